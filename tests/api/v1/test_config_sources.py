@@ -7,6 +7,7 @@ import pytest
 from relay.domain import ids
 from relay.domain.endpoints.flow import MAX_CHECKED
 from relay.domain.endpoints.implied_links import SECRET_SOURCE
+from relay.domain.vendors.providers import PROVIDERS
 from relay.services.credentials.models import SourceNew
 from tests.api.v1.test_config import URL, apply, export, wait_until_blocked
 from tests.api.v1.test_source_changes import SOURCES, authenticate, create_source, error_summary, patch
@@ -244,3 +245,31 @@ async def test_many_endpoints_hide_neither_a_handler_nor_a_missing_one(harness):
     await harness.sql("update endpoints set event_types = '{order.*}' where source is null")
     await create_source(harness, "alone", provider="token")
     assert {name: len(each["warnings"]) for name, each in (await listed(harness)).items()} == {"handled": 0, "alone": 1}
+
+
+BARE_HMAC = {"provider": "hmac", "hmac": {"header": "X-Mac"}}
+
+
+@pytest.mark.parametrize("is_stored", [False, True])
+@pytest.mark.parametrize(
+    ("section", "entry", "defaults"),
+    [
+        ("sources", {"provider": "stripe"}, {"type_prefix": "stripe", "id_from": "body:id", "type_from": "body:type"}),
+        ("sources", {"provider": "github"}, {"forward_headers": list(PROVIDERS["github"].forward_headers)}),
+        ("sources", {"provider": "token"}, {"challenge_response": "text", "keep_rejected": True}),
+        ("sources", BARE_HMAC, {"hmac": {"header": "X-Mac", "algorithm": "sha256", "tolerance": "5m"}}),
+        ("endpoints", {"url": URL, "hmac": {"header": "X-Mac"}}, {"hmac": {"header": "X-Mac", "encoding": "hex"}}),
+    ],
+)
+async def test_a_stated_default_equals_an_omitted_one(harness, section, entry, defaults, is_stored):
+    await create_all(harness, {section: {"a": entry | defaults if is_stored else entry}})
+    for each in (entry, entry | defaults, dict.fromkeys(defaults) | entry):
+        body = {"config": {section: {"a": each}}, "dry_run": True}
+        result = (await harness.send("POST", "/v1/config/apply", body)).json()
+        assert (result["changes"], result["omitted"]) == ([], [])
+        assert await apply(harness, body["config"], reset_omitted=True) == []
+
+
+async def test_a_value_that_is_not_the_default_is_stored_even_without_an_effect_yet(harness):
+    await create_all(harness, {"sources": {"a": {"provider": "token"}}})
+    assert await apply(harness, {"sources": {"a": {"challenge_response": "json:x"}}}) == ["change sources a"]

@@ -106,3 +106,11 @@ def test_only_a_single_signature_has_a_rotation_warning():
         own_format.rotation_warning(name, HMAC, seconds, is_overlapping=again) for name, seconds, again in cases
     }
     assert len(warnings - {None}) == len(cases)
+
+
+def test_a_stated_default_is_the_same_format():
+    bare = {"header": "X-Mac"}
+    assert own_format.is_same_format(bare, bare | {"algorithm": "sha256", "rotation": "single"})
+    assert not own_format.is_same_format(bare, bare | {"algorithm": "sha1"})
+    assert not own_format.is_same_format(bare, {"header": "x-mac"})
+    assert not own_format.is_same_format(bare, None)

@@ -7,7 +7,14 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
 from relay.domain.auth.secret import Secret
-from relay.domain.vendors.options import InvalidOption, changed_overrides, check_key, check_secret, parse_options
+from relay.domain.vendors.options import (
+    InvalidOption,
+    changed_overrides,
+    check_key,
+    check_secret,
+    keep_equivalent,
+    parse_options,
+)
 from relay.domain.vendors.providers import PROVIDERS
 from tests.support.vendor_requests import HMAC_OPTIONS
 
@@ -167,3 +174,11 @@ def test_only_schemes_that_sign_the_url_ask_for_it():
 
 def test_githubs_event_name_can_be_forwarded():
     assert parse_options("github", {"forward_headers": ["X-GitHub-Event"]}).forward_headers == ("x-github-event",)
+
+
+def test_an_equivalent_value_keeps_its_old_spelling():
+    old = {"hmac": {"header": "X-Mac"}, "type_prefix": "hmac"}
+    new = {"hmac": {"header": "x-mac", "encoding": "hex"}, "id_from": "body:id"}
+    assert keep_equivalent("hmac", old, new, has_former_types=False) == old | {"id_from": "body:id"}
+    assert keep_equivalent("hmac", {}, new, has_former_types=False) == new
+    assert keep_equivalent("hmac", old, {}, has_former_types=False) == {}

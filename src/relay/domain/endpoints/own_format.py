@@ -74,6 +74,14 @@ def parse_format(hmac: Mapping[str, Any]) -> Hmac:
     return scheme
 
 
+def is_same_format(old: Mapping[str, Any] | None, new: Mapping[str, Any] | None) -> bool:
+    """Return whether two valid values of `hmac` differ only in which defaults they state."""
+    if old is None or new is None:
+        return old is new
+    unparsed = ("header", "timestamp_header", "timestamp_header_format")  # Header names are sent in their given case.
+    return all(old.get(name) == new.get(name) for name in unparsed) and parse_format(old) == parse_format(new)
+
+
 def _check_header_text(scheme: Hmac) -> None:
     parts = {"prefix": scheme.prefix, "timestamp_prefix": scheme.timestamp_prefix or "", "separator": scheme.separator}
     for name, text in parts.items():

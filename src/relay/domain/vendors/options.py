@@ -141,6 +141,26 @@ def changed_overrides(provider_name: str, old: Mapping[str, Any], change: Mappin
     return {"keep_rejected": True} | parse_options(provider_name, {**old, **change}).to_json()
 
 
+def keep_equivalent(
+    provider_name: str, old: Mapping[str, Any], new: Mapping[str, Any], *, has_former_types: bool
+) -> dict[str, Any]:
+    """Return `new` with the value from `old` wherever both mean the same, such as null and the provider's default."""
+
+    def meaning(overrides: Mapping[str, Any]) -> object:
+        try:
+            options = parse_options(provider_name, overrides, has_former_types=has_former_types)
+        except InvalidOption:
+            return None
+        response = overrides.get("challenge_response") or options.provider.challenge_response
+        return replace(options, _overrides={}), response  # Without a challenge, the options omit its response.
+
+    kept, wanted = dict(new), meaning(new)
+    for name in OPTION_NAMES if wanted else ():
+        if old.get(name) != new.get(name) and meaning(kept | {name: old.get(name)}) == wanted:
+            kept[name] = old.get(name)
+    return kept
+
+
 def check_secret(provider: Provider, text: str) -> Secret:
     """Return a vendor's secret without surrounding whitespace, or raise `InvalidOption`."""
     if not provider.needs_secret:

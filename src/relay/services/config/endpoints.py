@@ -28,7 +28,7 @@ from relay.domain.endpoints.flow import MAX_CHECKED, Subscriber
 from relay.domain.endpoints.handlers import FIELDS as RULE_FIELDS
 from relay.domain.endpoints.handlers import HandlerDefaults, retry_warnings
 from relay.domain.endpoints.implied_links import named_sources
-from relay.domain.endpoints.own_format import rotation_warning
+from relay.domain.endpoints.own_format import is_same_format, rotation_warning
 from relay.domain.endpoints.source_link import follows_secret
 from relay.domain.events.operational import RESERVED_PREFIX, SVIX_PREFIX
 from relay.domain.events.routing import matching_patterns
@@ -248,6 +248,7 @@ async def _plan_change(
         requested = parse_body(EndpointChange, fields)
     validation.check_change(ctx.deps, requested)
     new = (await portal.read_change(ctx, endpoint, requested))(old)
+    new = replace(new, hmac=old.hmac) if is_same_format(old.hmac, new.hmac) else new
     stopped = links.check_conflicts(plan, fields, old, new)
     fields, new = fields | stopped, replace(new, **stopped)
     plan.warnings += (f"{old.name}: {each}" for each in unsigned_warnings(old, new))

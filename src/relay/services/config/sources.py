@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Mapping
 from collections.abc import Set as AbstractSet
 from functools import partial
 
@@ -18,6 +18,7 @@ from relay.domain.vendors.options import (
     VendorOptions,
     changed_overrides,
     check_key,
+    keep_equivalent,
     parse_options,
 )
 from relay.services.config.models import MAX_ENTRIES, ConfigDiff, Fields
@@ -53,12 +54,25 @@ async def load_sources(ctx: Context, needed: AbstractSet[str] | None = None) -> 
 
 
 async def export_sources(ctx: Context, *, brief: bool) -> Fields:
-    omitted = {**_VENDOR_DEFAULTS, "hmac": None} if brief else {}
-    return {name: without_defaults(_export_source(each), omitted) for name, each in (await load_sources(ctx)).items()}
+    export = _export_briefly if brief else _export_source
+    return {name: export(each) for name, each in (await load_sources(ctx)).items()}
+
+
+def _export_briefly(source: SourceRow) -> Fields:
+    """Return the fields whose values differ in effect from their defaults."""
+    fields = _export_source(source)
+    if source.vendor is not None:
+        fields |= _keep_equivalent(source.vendor, _VENDOR_DEFAULTS, source.vendor.overrides)
+    return without_defaults(fields, {**_VENDOR_DEFAULTS, "hmac": None})
+
+
+def _keep_equivalent(vendor: VendorRow, old: Mapping[str, object], new: Mapping[str, object]) -> Fields:
+    kept = keep_equivalent(vendor.provider, old, new, has_former_types=not vendor.created_since_0_5)
+    return {name: kept.get(name) for name in OPTION_NAMES}
 
 
 def _export_source(source: SourceRow) -> Fields:
-    """Return the fields that would create the source. An option that has its provider's default is null."""
+    """Return the fields that would create the source. An option that was left to its provider is null."""
     vendor = source.vendor
     if vendor is None:
         subject = {"certificate_subject": source.certificate_subject} if source.certificate_subject else {}
@@ -139,7 +153,8 @@ async def _plan_change(ctx: Context, plan: Plan, source: SourceRow, fields: Fiel
     old, vendor, path = _export_source(source), source.vendor, ("sources", source.name)
     if fields.pop("provider", old.get("provider")) != old.get("provider"):
         raise invalid_field("provider", "A source's provider cannot change. Add a source with another name.")
-    fields = plan.resolve_omitted(path, fields, old, {"type_from": None} if vendor is None else _VENDOR_DEFAULTS)
+    defaults = {"type_from": None} if vendor is None else _VENDOR_DEFAULTS
+    fields = plan.resolve_omitted(path, fields, _export_briefly(source), defaults)
     requested, secret = parse_body(SourceChange, fields), None
     if vendor is None:
         config = sources.read_change(requested, source)
@@ -152,7 +167,7 @@ async def _plan_change(ctx: Context, plan: Plan, source: SourceRow, fields: Fiel
     else:
         secret = vendors.read_secret(vendor.provider, requested)
         overrides = changed_overrides(vendor.provider, vendor.overrides, requested.overrides())
-        new = {name: overrides.get(name) for name in OPTION_NAMES}
+        new = _keep_equivalent(vendor, vendor.overrides, overrides)
         if differing(old, new) or secret not in (None, vendor.secret):
             options = parse_options(vendor.provider, overrides)
             check_key(options, secret or vendor.secret)
