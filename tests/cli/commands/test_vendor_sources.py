@@ -4,11 +4,13 @@ import hmac
 import json
 from contextlib import closing
 
+import asyncpg
 import httpx
 import pytest
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
+from relay.domain import ids
 from relay.domain.vendors.providers import PROVIDERS
 from relay.domain.vendors.setup import Status
 from tests.cli.conftest import EXAMPLE_KEY, Shell, only_line, run_on_terminal
@@ -268,3 +270,23 @@ def test_a_takeover_keeps_none_of_the_customers_hmac_options(shell, shared_dsn):
     update = "update shop --hmac-header B --secret-file -"
     assert sources(customer, update, b"own")["hmac"]["algorithm"] == "sha1"
     assert sources(organization, f"{update} --tenant {ada}", b"next")["hmac"].keys() == {"header"}
+
+
+async def test_show_lists_each_endpoints_health_with_the_failing_ones_first(shell, shared_dsn):
+    source = sources(shell, f"create unwell --provider github --forward-to {URL} --secret-file -", b"one")
+    shell.run_json("endpoints", "create", URL, "--name", "a-sound-one", "--source", "unwell")
+    assert post(source, b"one") == 200
+    connection = await asyncpg.connect(shared_dsn)
+    try:
+        await connection.execute(
+            "update endpoint_state set failing_since = now() - interval '1 hour', last_error = 'http_503'"
+            " where endpoint_id = $1",
+            ids.parse(ids.ENDPOINT, source["endpoint"]["id"]),
+        )
+    finally:
+        await connection.close()
+
+    lines = [line.split() for line in run_on_terminal(shell, "sources", "show", "unwell", columns=200).splitlines()]
+
+    failing, sound = ["unwell", "failing", "HTTP", "503", "1", "0"], ["a-sound-one", "active", "-", "1", "0"]
+    assert [each for each in lines if each in (failing, sound)] == [failing, sound], lines

@@ -24,7 +24,7 @@ from relay.cli.input.vendor_options import (
     vendor_options,
 )
 from relay.cli.output.escaping import printable
-from relay.cli.output.sources import print_source, print_sources
+from relay.cli.output.sources import MAX_ENDPOINT_ROWS, is_healthy, print_source, print_sources
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import show_fields
@@ -70,8 +70,26 @@ def list_all(relay: ApiClient, streams: Streams) -> None:
 @api_command(command, "show", "relay sources show billing")
 @source_argument
 def show_one(relay: ApiClient, streams: Streams, source: str) -> None:
-    """Show a source, with a vendor's URL, last event, last rejection and remaining steps."""
-    _print(streams, relay, find_resource(relay, "source", source))
+    """Show a source, its endpoints' health, and a vendor's URL, last event, last rejection and remaining steps."""
+    found = find_resource(relay, "source", source)
+    if streams.json:
+        _print(streams, relay, found)
+        return
+    setup = _review(relay, [found]).get(found["id"])
+    print_source(streams, found, setup, _read_endpoints(relay, found, setup))
+    streams.warn(*found.get("warnings", ()))
+
+
+def _read_endpoints(relay: ApiClient, source: Document, setup: Setup | None) -> list[Document]:
+    """Return the endpoints that a source feeds, unhealthy ones first. The first ones also have their backlog."""
+    # Earlier releases list no `endpoints`, and reject the filter.
+    linked = relay.pages("/v1/endpoints", {"source": source["name"]}) if source.get("endpoints") else ()
+    by_id = {each["id"]: each for each in (*linked, *(setup.subscribers if setup else ()))}
+    endpoints = sorted(by_id.values(), key=lambda each: (is_healthy(each), each["name"]))
+    for index, each in enumerate(endpoints[:MAX_ENDPOINT_ROWS]):
+        health = relay.find(f"/v1/endpoints/{each['id']}/health") or {}  # The endpoint may have just been deleted.
+        endpoints[index] = {**each, "pending": health.get("pending"), "dead": health.get("dead")}
+    return endpoints
 
 
 def _review(relay: ApiClient, sources: Sequence[Document]) -> dict[str, Setup]:

@@ -5,11 +5,20 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator, Mapping, Sequence
 
+from relay.cli.output.endpoints import state_text
+from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import key_values, show, table
+from relay.domain.endpoints.error_labels import error_label
 from relay.domain.vendors.outcomes import Rejection
 from relay.domain.vendors.setup import ENDPOINTS_CHECKED, Document, Setup
+
+MAX_ENDPOINT_ROWS = 20
+
+
+def is_healthy(endpoint: Document) -> bool:
+    return state_text(endpoint).plain == "active"
 
 
 def print_sources(streams: Streams, sources: Sequence[Document], setups: Mapping[str, Setup]) -> None:
@@ -31,17 +40,40 @@ def print_sources(streams: Streams, sources: Sequence[Document], setups: Mapping
     show(streams, table(columns, rows, optional=optional, shorten=("name", *details), omit=details, ids=("id",)))
 
 
-def print_source(streams: Streams, source: Document, setup: Setup | None) -> None:
-    """Print the fields that have a value. `setup` is None for a source without a provider."""
+def print_source(streams: Streams, source: Document, setup: Setup | None, endpoints: Sequence[Document] = ()) -> None:
+    """Print the fields that have a value, and the health of `endpoints`. Only a vendor source has a `setup`."""
     fields = {**source, "auth": " and ".join(source["auth"]), "has_secret": None, "warnings": None}
     fields["endpoints"] = ", ".join(each["name"] for each in source.get("endpoints", ()))
     if setup is not None:
         summary = _summary(source, setup)
         fields = summary | {name: value for name, value in fields.items() if name not in summary}
     show(streams, key_values((name, value) for name, value in fields.items() if value))
+    if endpoints:
+        _print_health(streams, endpoints)
     if setup is not None:
         for step in _next_steps(source, setup):
             streams.line(f"\n{step}")
+
+
+def _print_health(streams: Streams, endpoints: Sequence[Document]) -> None:
+    rows = [
+        (
+            each["name"],
+            state_text(each),
+            error_label(error) if (error := each.get("last_error")) else "",
+            each["pending"],
+            each["dead"],
+        )
+        for each in endpoints[:MAX_ENDPOINT_ROWS]
+    ]
+    columns = ("endpoint", "state", "last error", "pending", "dead letters")
+    streams.line("")
+    show(streams, table(columns, rows, optional=("last error",), shorten=("endpoint", "last error")))
+    if more := len(endpoints) - len(rows):
+        streams.line(f"{more:,} more are not shown. To list all endpoints, run `{suggest('endpoints', 'list')}`.")
+    if not is_healthy(first := endpoints[0]):
+        command = suggest("endpoints", "show", first["name"])
+        streams.line(printable(f"{first['name']} needs attention. For the cause, run `{command}`."))
 
 
 def print_rejections(streams: Streams, source: str, kept: Sequence[Document], not_kept: Document | None) -> None:
