@@ -28,7 +28,7 @@ class Echo(BaseHTTPRequestHandler):
         body = self.rfile.read(int(self.headers["content-length"]))
         headers = {name.lower(): ", ".join(self.headers.get_all(name)) for name in self.headers}
         self.server.requests.append(SignedRequest(f"http://{headers['host']}{self.path}", headers, body))
-        self.send_response(200)
+        self.send_response(self.server.statuses.pop(0) if self.server.statuses else 200)
         self.end_headers()
         self.wfile.write(json.dumps(headers).encode())
 
@@ -42,6 +42,7 @@ class EchoServer(ThreadingHTTPServer):
     def __init__(self):
         super().__init__(("127.0.0.1", 0), Echo)
         self.url, self.requests = f"http://127.0.0.1:{self.server_port}", []
+        self.statuses = []
 
     async def take(self, count):
         await eventually(lambda: asyncio.sleep(0, len(self.requests) >= count), DEADLINE, f"{count} requests")
@@ -285,3 +286,23 @@ async def test_waiting_event_of_a_deleted_source_is_not_sent_with_another_secret
     call("POST", "dead-letters/redrive", consumer="gitlab")
     (request,) = await echo.take(1)
     assert (request.body, request.headers["x-gitlab-token"]) == (b'"test"', "secret-of-live-mode")
+
+
+async def test_an_endpoint_test_does_not_get_a_handlers_retries(call, echo):
+    path = f"endpoints/{connect(call, 'github', echo.url)['endpoint']['id']}"
+    call("PATCH", path, retry={"base_seconds": 3_600})
+
+    async def result(*statuses):
+        echo.statuses = list(statuses)
+        delivery = call("POST", f"{path}/test")["deliveries"][0]["id"]
+
+        async def finished():
+            return (status := call("GET", f"deliveries/{delivery}")["status"]) in ("delivered", "dead") and status
+
+        return await eventually(finished, DEADLINE, "the test's last attempt")
+
+    assert await result(400) == "dead"
+    await echo.take(1)
+    assert await result(503) == "delivered"
+    await echo.take(2)
+    assert call("GET", path)["failing_since"] is None

@@ -161,13 +161,13 @@ class Executor:
             cut_short_tries=claimed.cut_short_tries,
             draw=self._runtime.draw(),
             now=_database_time(delivery, now),
-            rules=endpoint.vendor_status_rules if delivery.has_vendor_retries else endpoint.status_rules,
+            rules=delivery.status_rules,
         )
         if isinstance(decision.verdict, HandBack):
             self.failures.add(claimed, endpoint, result.detail, keep_waiting=result.lacks_capacity)
             return
         self._recorder.add(delivery, result, decision, wait_ms=(delivery.started_at - delivery.claimed_at) * 1000)
-        if TEST_MARK not in claimed.forwarded:
+        if TEST_MARK not in claimed.forwarded and not delivery.is_handler_test:
             self._update_limits(delivery, result, decision, now)
 
     def _update_limits(self, delivery: InFlightDelivery, result: SendResult, decision: Decision, now: float) -> None:

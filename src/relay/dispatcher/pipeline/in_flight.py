@@ -13,8 +13,10 @@ from relay.dispatcher.pipeline.endpoint_cache import CachedEndpoint
 from relay.dispatcher.pipeline.endpoint_queues import EndpointQueue, EndpointQueues
 from relay.dispatcher.pipeline.payloads import MIN_BUDGET_BYTES, Payloads
 from relay.domain.delivery.lifecycle import ClaimedDelivery
+from relay.domain.delivery.outcome import StatusRules
 from relay.domain.delivery.shares import Holder, Shares
 from relay.domain.delivery.vendor_retries import event_policy
+from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX
 
 SMALL_OUTPUT_BYTES = 16 << 10
 """A script's output up to this size is not charged to the budget, because the concurrency limit bounds its memory."""
@@ -56,6 +58,8 @@ class InFlightDelivery:
         self.claimed = claimed
         self.endpoint = endpoint
         self.retry = event_policy(endpoint.retry, claimed.forwarded) if claimed.forwarded else endpoint.retry
+        if endpoint.test_retry is not None and self.is_handler_test:
+            self.retry = endpoint.test_retry
         self.requested_at = requested_at
         self.claimed_at = claimed_at
         self.lease_ends_at = requested_at + lease_seconds
@@ -71,6 +75,17 @@ class InFlightDelivery:
     @property
     def has_vendor_retries(self) -> bool:
         return self.retry is self.endpoint.retry.for_vendors
+
+    @property
+    def is_handler_test(self) -> bool:
+        """Whether this is a test event that was sent to a handler directly, and not through its source."""
+        return self.endpoint.test_retry is not None and self.claimed.source.startswith(EXAMPLE_SOURCE_PREFIX)
+
+    @property
+    def status_rules(self) -> StatusRules:
+        if self.is_handler_test:
+            return self.endpoint.test_status_rules
+        return self.endpoint.vendor_status_rules if self.has_vendor_retries else self.endpoint.status_rules
 
     @property
     def lease(self) -> tuple[UUID, UUID]:

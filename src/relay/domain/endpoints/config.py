@@ -211,6 +211,8 @@ class Destination:
     event_id_header: str | None = None
     event_type_header: str | None = None
     source: str | None = None
+    # Set for a vendor's endpoint. It replaces `retry` for the endpoint's own test events.
+    test_retry: RetryPolicy | None = None
 
 
 @dataclass(frozen=True, slots=True)

@@ -30,6 +30,16 @@ def lacks_rules(current: Rules) -> bool:
     return current["timeout_seconds"] is None or not is_complete(current["retry"] or {})
 
 
+def policy_for_tests(default: RetryPolicy, own: RetryPolicy) -> RetryPolicy:
+    """Return the policy for a handler's own test event. Its window is at most the installation's."""
+    return own if own.window_seconds <= default.window_seconds else default
+
+
+def retry_on_for_tests(own: RetryOn) -> RetryOn:
+    """Return the failures of a handler's own test event to retry. A handler that rejects one will do so again."""
+    return RetryOn.TRANSIENT if own is RetryOn.ALL else own
+
+
 def retry_warnings(policy: RetryPolicy) -> list[str]:
     """Warn if the attempts run out before the window ends, or if the window cannot hold added ones."""
     if policy.schedule:

@@ -298,6 +298,7 @@ returning e.id, e.tenant, e.name;
 -- Load endpoints of any tenant for the dispatcher. An expired previous secret is omitted, because its encryption key
 -- may no longer exist.
 select e.*, s.ciphertext, p.ciphertext as previous_ciphertext, c.ciphertext as config_ciphertext,
+       case when e.source is not null then e.has_vendor_source else false end as is_linked_to_vendor,
        (select t.parent from tenants t where t.id = e.tenant) as organization,
        (select external_id(t) from tenants t where t.id = e.tenant and e.credentials <> '{}') as external_id
 from endpoints e

@@ -23,7 +23,7 @@ from relay.domain.endpoints.config import (
 from relay.domain.endpoints.credentials import (
     restore_credentials,
 )
-from relay.domain.endpoints.handlers import HandlerDefaults
+from relay.domain.endpoints.handlers import HandlerDefaults, policy_for_tests
 from relay.domain.endpoints.portal import external_id, has_customer_credentials
 from relay.domain.transformations.script import Script
 from relay.domain.vendors.options import VendorOptions
@@ -132,7 +132,7 @@ class Destinations:
         config = read_config(row)
         if row["config_ciphertext"]:
             config = restore_credentials(config, decrypt_credentials(self._vault, row["config_ciphertext"]))
-        timeout = config.timeout_seconds
+        timeout, retry = config.timeout_seconds, endpoint_policy(self._default_retry, config)
         return Destination(
             endpoint_id=row["id"],
             tenant=row["tenant"],
@@ -148,7 +148,8 @@ class Destinations:
             gets_vendor_query=not row["omits_vendor_query"],
             is_link_checked=row["is_link_checked"],
             headers=tuple(config.headers.items()),
-            retry=endpoint_policy(self._default_retry, config),
+            retry=retry,
+            test_retry=policy_for_tests(self._default_retry, retry) if row["is_linked_to_vendor"] else None,
             timeout_seconds=None if timeout is None else min(timeout, self._max_timeout_seconds),
             retry_on=config.retry_on,
             success_statuses=config.success_statuses,

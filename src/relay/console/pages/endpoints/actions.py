@@ -45,6 +45,7 @@ from relay.ui.wording import overlap_end
 from relay.web.auth.caller import require_scope
 from relay.web.problems import ErrorCode, ProblemError, reject
 
+_HANDLER_TEST = "Relay retries it only after a temporary failure, such as a 5xx, and not for three days."
 _NO_VENDOR_SIGNATURE = (
     "It is not signed as the vendor, so the handler may reject it. An admin can test the source instead."
 )
@@ -219,7 +220,7 @@ async def show_test(visit: PageVisit) -> Response:
         "Send test event",
         (
             "Relay sends an event of type relay.test to this endpoint only, regardless of its subscriptions.",
-            "The event is signed, retried and listed like any other.",
+            _HANDLER_TEST if endpoint.sign_as_vendor else "The event is signed, retried and listed like any other.",
             "It is sent even if the circuit breaker is open, but not while the endpoint is paused or disabled.",
             *([_NO_VENDOR_SIGNATURE] if endpoint.sign_as_vendor else []),
         ),
