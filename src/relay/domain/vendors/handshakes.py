@@ -18,7 +18,7 @@ from relay.domain.events.type_from import TypeField
 from relay.domain.vendors.keys import standard_key
 from relay.domain.vendors.outcomes import Rejection, Reply
 from relay.domain.vendors.request import Place, VendorRequest, parse_form
-from relay.domain.vendors.schemes import X_CHALLENGE
+from relay.domain.vendors.special_schemes import X_CHALLENGE
 
 Handshake = Callable[[VendorRequest, str], Reply | Rejection | None]
 

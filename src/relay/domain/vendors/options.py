@@ -20,6 +20,7 @@ from relay.domain.vendors.handshakes import Challenge
 from relay.domain.vendors.header_names import HeaderKind, header_kind
 from relay.domain.vendors.keys import KEY_ENCODINGS
 from relay.domain.vendors.option_fields import FIELDS, HMAC_FIELDS
+from relay.domain.vendors.passwords import ApiKey, Password
 from relay.domain.vendors.providers import PROVIDERS, Provider
 from relay.domain.vendors.request import Place, QueryParameter
 from relay.domain.vendors.schemes import (
@@ -29,9 +30,7 @@ from relay.domain.vendors.schemes import (
     HEADER_PLACEHOLDER,
     PLACEHOLDER,
     TOLERANCES,
-    ApiKey,
     Hmac,
-    Password,
     Scheme,
 )
 

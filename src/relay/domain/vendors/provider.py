@@ -7,7 +7,8 @@ from dataclasses import dataclass
 
 from relay.domain.vendors import handshakes
 from relay.domain.vendors.outcomes import Reply
-from relay.domain.vendors.schemes import BasicAuthentication, Scheme
+from relay.domain.vendors.passwords import BasicAuthentication
+from relay.domain.vendors.schemes import Scheme
 
 _EMPTY = Reply()
 

@@ -16,16 +16,10 @@ from relay.domain.vendors.keys import (
     stripe_secrets,
 )
 from relay.domain.vendors.outcomes import Reply
+from relay.domain.vendors.passwords import ApiKey, PlainSecret
 from relay.domain.vendors.provider import Provider
-from relay.domain.vendors.schemes import (
-    RETRY_TOLERANCE_SECONDS,
-    ApiKey,
-    Ecdsa,
-    Hmac,
-    PlainSecret,
-    TwilioHmac,
-    standard_webhooks,
-)
+from relay.domain.vendors.schemes import RETRY_TOLERANCE_SECONDS, Hmac, standard_webhooks
+from relay.domain.vendors.special_schemes import Ecdsa, TwilioHmac
 from relay.domain.vendors.timestamps import MILLISECONDS
 
 __all__ = ["PROVIDERS", "Provider"]

@@ -8,30 +8,25 @@ A timestamp's age is checked last, so only an authentic request can be reported 
 
 from __future__ import annotations
 
-import hashlib
 import hmac
 import re
 from abc import ABC, abstractmethod
-from base64 import b64decode, b64encode
+from base64 import b64encode
 from collections.abc import Callable, Sequence
-from copy import copy
 from dataclasses import dataclass
 from functools import cached_property
 from itertools import islice
-from urllib.parse import unquote
 
 from relay.domain.vendors.keys import (
     ED25519_PREFIX,
     KEY_ENCODINGS,
     ed25519_verifier,
     load_ed25519_key,
-    load_public_key,
     standard_key,
 )
 from relay.domain.vendors.original import Headers, Layout
 from relay.domain.vendors.outcomes import Rejection
-from relay.domain.vendors.request import VendorRequest, parse_form
-from relay.domain.vendors.signed_urls import spellings
+from relay.domain.vendors.request import VendorRequest
 from relay.domain.vendors.timestamps import SECONDS, format_timestamp, parse_timestamp
 
 TOLERANCES = {"5m": 300, "1h": 3_600, "1d": 86_400, "7d": 604_800}
@@ -39,18 +34,14 @@ RETRY_TOLERANCE_SECONDS = TOLERANCES["1d"]
 """For vendors whose retries can keep the first attempt's timestamp."""
 
 MAX_SIGNATURE_HEADER_BYTES = 2_048
-MAX_SIGNED_FORM_BYTES = 131_072
-# Each of these signatures or spellings costs another hash of the request.
+# Each of these signatures costs another hash of the request.
 MAX_ED25519_SIGNATURES = 4
-MAX_URL_SPELLINGS = 512
-MAX_BYTES_FOR_SPELLINGS = 1_048_576
 
 ED25519 = "ed25519"
 ALGORITHMS = ("sha256", "sha1", "sha512", ED25519)
 ENCODINGS = ("hex", "base64")
 PLACEHOLDER = re.compile(r"(\{[^{}]*\})")
 HEADER_PLACEHOLDER = "{header:"
-X_CHALLENGE = re.compile(rb"[A-Za-z0-9+/=_-]{8,1024}")
 
 USUAL_LAYOUT = Layout()
 MAX_BODY_AGE_SECONDS = 30
@@ -59,8 +50,6 @@ MAX_BODY_AGE_SECONDS = 30
 _MAX_TIME_FIELDS = 8
 _MAX_TEMPLATE_LENGTH = 256
 _MIN_SIGNATURE_LENGTH = 27
-_TWILIO_SETTINGS = "x-twilio-webhooks-signature-settings"
-_DECODED_BY_HUBSPOT = re.compile(r"%(?:2[14789ACF]|3[ABF]|40)", re.IGNORECASE)
 
 
 @dataclass(frozen=True)
@@ -273,40 +262,6 @@ class Hmac(Scheme):
         return verifies is not None and any(each and verifies(each, message) for each in decoded)
 
 
-class HubSpotHmac(Hmac):
-    """An HMAC of a URL in which some escapes may have been decoded."""
-
-    def verify(self, request: VendorRequest, secret: str, now: float) -> Rejection | None:
-        rejection = super().verify(request, secret, now)
-        if rejection is not Rejection.URL_SIGNATURE_MISMATCH or "%" not in request.url:
-            return rejection
-        return super().verify(self._decoded(request), secret, now)
-
-    def sign(
-        self, request: VendorRequest, secrets: Sequence[str], now: float, layout: Layout = USUAL_LAYOUT
-    ) -> Headers:
-        """Also sign with the older version that the request names. That is a plain hash."""
-        signed = super().sign(self._decoded(request), secrets, now, layout)
-        target = {b"v1": "", b"v2": "POST" + request.url}.get(request.header("x-hubspot-signature-version"))
-        if target is None:
-            return signed
-        older = hashlib.sha256((secrets[0] + target).encode() + request.body).hexdigest()
-        return (*signed, ("x-hubspot-signature", older))
-
-    def _decoded(self, request: VendorRequest) -> VendorRequest:
-        decoded = copy(request)
-        decoded.url = _DECODED_BY_HUBSPOT.sub(lambda escape: unquote(escape[0]), request.url)
-        return decoded
-
-
-class XHmac(Hmac):
-    """An HMAC of any body that cannot be a challenge. X's handshake signs challenges with the same key, for anyone."""
-
-    def verify(self, request: VendorRequest, secret: str, now: float) -> Rejection | None:
-        is_challenge = X_CHALLENGE.fullmatch(request.body)
-        return Rejection.SIGNATURE_MISMATCH if is_challenge else super().verify(request, secret, now)
-
-
 class StandardWebhooks(Hmac):
     """An HMAC, or an Ed25519 signature of the same text if the source's secret is a public key."""
 
@@ -340,139 +295,6 @@ def standard_webhooks(brand: str) -> StandardWebhooks:
     )
 
 
-class Password(Scheme):
-    """A scheme whose header reveals the secret."""
-
-
-class PlainSecret(Password):
-    """The secret itself, in a header."""
-
-    def verify(self, request: VendorRequest, secret: str, now: float) -> Rejection | None:
-        matches = hmac.compare_digest(secret.encode(), request.header(self.header))
-        return None if matches else Rejection.SIGNATURE_MISMATCH
-
-    def sign(
-        self, request: VendorRequest, secrets: Sequence[str], now: float, layout: Layout = USUAL_LAYOUT
-    ) -> Headers:
-        return ((self.header, secrets[0]),)
-
-
-class ApiKey(Password):
-    """The secret itself in a header, with or without `Bearer`."""
-
-    def verify(self, request: VendorRequest, secret: str, now: float) -> Rejection | None:
-        value = request.header(self.header)
-        matches = hmac.compare_digest(_credentials(secret.encode(), b"bearer"), _credentials(value, b"bearer"))
-        return None if matches else Rejection.SIGNATURE_MISMATCH
-
-    def layout(self, request: VendorRequest) -> Layout:
-        value = request.header(self.header).strip()
-        return Layout(value.removesuffix(_credentials(value, b"bearer")).decode() + "{secret}")
-
-    def sign(
-        self, request: VendorRequest, secrets: Sequence[str], now: float, layout: Layout = USUAL_LAYOUT
-    ) -> Headers:
-        key = _credentials(secrets[0].encode(), b"bearer").decode()
-        return ((self.header, layout.template.replace("{secret}", key) or secrets[0]),)
-
-
-class BasicAuthentication(Password):
-    """HTTP Basic authentication (RFC 7617). The secret is `user:password`."""
-
-    def verify(self, request: VendorRequest, secret: str, now: float) -> Rejection | None:
-        matches = hmac.compare_digest(b64encode(secret.encode()), _credentials(request.header(self.header), b"basic"))
-        return None if matches else Rejection.SIGNATURE_MISMATCH
-
-    def sign(
-        self, request: VendorRequest, secrets: Sequence[str], now: float, layout: Layout = USUAL_LAYOUT
-    ) -> Headers:
-        return ((self.header, "Basic " + b64encode(secrets[0].encode()).decode()),)
-
-
-class TwilioHmac(Scheme):
-    """An HMAC of the URL and the sorted form fields. For other bodies, the URL contains the body's hash."""
-
-    @property
-    def signs_url(self) -> bool:
-        return True
-
-    def verify(self, request: VendorRequest, secret: str, now: float) -> Rejection | None:
-        fields = self._signed_fields(request)
-        if isinstance(fields, Rejection):
-            return fields
-        algorithm = self._algorithm(request)
-        affordable = MAX_BYTES_FOR_SPELLINGS // (len(request.url) + len(fields))
-        for url in islice(spellings(request.url), min(affordable, MAX_URL_SPELLINGS)):
-            digest = hmac.digest(secret.encode(), url + fields, algorithm)
-            if hmac.compare_digest(b64encode(digest), request.header(self.header)):
-                return None
-        return Rejection.URL_SIGNATURE_MISMATCH
-
-    @property
-    def signed_headers(self) -> tuple[str, ...]:
-        return (_TWILIO_SETTINGS,)
-
-    def refresh(self, request: VendorRequest, now: float) -> tuple[str, bytes]:
-        is_form = not request.body or b"x-www-form-urlencoded" in request.header("content-type").lower()
-        if is_form and b"bodySHA256" not in request.query() and isinstance(self._signed_fields(request), bytes):
-            return request.url, request.body
-        base, _, query = request.url.partition("?")
-        fields = [each for each in query.split("&") if each and not each.startswith("bodySHA256=")]
-        fields.append(f"bodySHA256={hashlib.sha256(request.body).hexdigest()}")
-        return f"{base}?{'&'.join(fields)}", request.body
-
-    def sign(
-        self, request: VendorRequest, secrets: Sequence[str], now: float, layout: Layout = USUAL_LAYOUT
-    ) -> Headers:
-        fields = self._signed_fields(request)
-        assert isinstance(fields, bytes), "`refresh` puts the hash of any other body in the URL"
-        digest = hmac.digest(secrets[0].encode(), request.url.encode() + fields, self._algorithm(request))
-        return ((self.header, b64encode(digest).decode()),)
-
-    def _algorithm(self, request: VendorRequest) -> str:
-        return "sha256" if b"algorithm=hmac_sha256" in request.header(_TWILIO_SETTINGS).lower() else "sha1"
-
-    def _signed_fields(self, request: VendorRequest) -> bytes | Rejection:
-        if body_hash := request.query().get(b"bodySHA256"):
-            matches = hmac.compare_digest(hashlib.sha256(request.body).hexdigest().encode(), body_hash)
-            return b"" if matches else Rejection.SIGNATURE_MISMATCH
-        form = parse_form(request.body) if len(request.body) <= MAX_SIGNED_FORM_BYTES else None
-        if form is None:
-            return Rejection.FORM_TOO_LARGE
-        return b"".join([name + value for name, value in sorted(set(form))])
-
-
-@dataclass(frozen=True)
-class Ecdsa(Scheme):
-    """One ECDSA P-256 signature of the timestamp and the body. The source's secret is the public key."""
-
-    timestamp_header: str
-
-    def verify(self, request: VendorRequest, secret: str, now: float) -> Rejection | None:
-        timestamp = request.header(self.timestamp_header)
-        # Nothing separates the timestamp from the body, so only its length keeps bytes from moving between them.
-        if not re.fullmatch(rb"\d{10}", timestamp):
-            return Rejection.TIMESTAMP_INVALID
-        try:
-            signature = b64decode(request.header(self.header), validate=True)
-        except ValueError:
-            return Rejection.SIGNATURE_MALFORMED
-        verifies = load_public_key(secret)
-        return None if verifies and verifies(signature, timestamp + request.body) else Rejection.SIGNATURE_MISMATCH
-
-    @property
-    def signed_headers(self) -> tuple[str, ...]:
-        return (self.timestamp_header,)
-
-    def can_sign(self, secret: str) -> bool:
-        return False
-
-    def sign(
-        self, request: VendorRequest, secrets: Sequence[str], now: float, layout: Layout = USUAL_LAYOUT
-    ) -> Headers:
-        raise ValueError("a public key cannot sign")
-
-
 def _with_time(request: VendorRequest, field: str, now: float) -> bytes:
     """Return the body with a recent time in a top-level field. No other byte changes."""
     old = request.field(field)
@@ -486,12 +308,6 @@ def _with_time(request: VendorRequest, field: str, now: float) -> bytes:
             if VendorRequest(request.method, request.url, (), body).field(field) == new:
                 return body
     return request.body
-
-
-def _credentials(value: bytes, scheme: bytes) -> bytes:
-    """Return a header's value without the name of this authentication scheme, in any case."""
-    name, _, rest = value.partition(b" ")
-    return rest.strip() if name.lower() == scheme and rest.strip() else value
 
 
 def _fill(part: str, request: VendorRequest, timestamp: bytes) -> bytes:

@@ -21,8 +21,9 @@ from relay.domain.events.type_from import TypeHeader
 from relay.domain.vendors.keys import STANDARD_PREFIX, fingerprint
 from relay.domain.vendors.options import VendorOptions
 from relay.domain.vendors.original import Headers, Original, find_original
+from relay.domain.vendors.passwords import PlainSecret
 from relay.domain.vendors.request import VendorRequest
-from relay.domain.vendors.schemes import USUAL_LAYOUT, Hmac, PlainSecret, Scheme
+from relay.domain.vendors.schemes import USUAL_LAYOUT, Hmac, Scheme
 
 HEADERS_OMITTED = ("relay-headers-omitted", "true")
 

@@ -13,7 +13,7 @@ from pydantic import Field, field_validator
 from relay.domain import ids
 from relay.domain.auth.audit import AuditAction
 from relay.domain.events.source_test import TEST_MARK
-from relay.domain.vendors.schemes import Password
+from relay.domain.vendors.passwords import Password
 from relay.domain.vendors.signing import CannotSign, sign_as_vendor
 from relay.services.context import Context, command
 from relay.services.credentials.vendor_signing import find_vendor
