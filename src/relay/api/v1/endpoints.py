@@ -12,7 +12,8 @@ from relay.api.openapi.ingest import ACCEPTED
 from relay.api.removals import WITH_WARNINGS, removed
 from relay.api.routing import BODY_ERRORS, LIST_ERRORS, ApiClient, EndpointId, Router
 from relay.services import ingest
-from relay.services.endpoints import filters, health, secret, service, transformations
+from relay.services.endpoints import deliveries, filters, health, secret, secret_changes, service, transformations
+from relay.services.endpoints.deliveries import DeliveryQuery
 from relay.services.endpoints.filter_models import FilterTested, FilterToTest
 from relay.services.endpoints.flow import endpoint_removal_warnings
 from relay.services.endpoints.health import EndpointHealthPage, EndpointHealthShown
@@ -26,7 +27,7 @@ from relay.services.endpoints.models import (
     SecretRotated,
 )
 from relay.services.endpoints.secret import SecretShown
-from relay.services.endpoints.service import DeliveryQuery, EndpointListQuery, EndpointQuery, Versioned
+from relay.services.endpoints.service import EndpointListQuery, EndpointQuery, Versioned
 from relay.services.endpoints.transformation_models import TransformationTested, TransformationToTest
 from relay.services.receipts.models import DeliveryPage
 from relay.web.problems import ErrorCode
@@ -111,7 +112,7 @@ async def get_endpoint(client: ApiClient, endpoint_id: EndpointId, response: Res
 @router.operation(
     "list_deliveries",
     "GET /endpoints/{id}/deliveries",
-    service.list_deliveries.permission,
+    deliveries.list_deliveries.permission,
     ErrorCode.NOT_FOUND,
     *LIST_ERRORS,
 )
@@ -119,7 +120,7 @@ async def list_deliveries(
     client: ApiClient, endpoint_id: EndpointId, params: Annotated[DeliveryQuery, Query()]
 ) -> DeliveryPage:
     """List an endpoint's deliveries, newest first."""
-    return await service.list_deliveries(client, endpoint_id, params)
+    return await deliveries.list_deliveries(client, endpoint_id, params)
 
 
 @router.operation(
@@ -264,7 +265,7 @@ async def get_secret(client: ApiClient, endpoint_id: EndpointId, response: Respo
 @router.operation(
     "rotate_secret",
     "POST /endpoints/{id}/rotate-secret",
-    service.rotate_secret.permission,
+    secret_changes.rotate_secret.permission,
     *_CHANGE_ERRORS,
     responses={200: _WITH_ETAG},
 )
@@ -281,7 +282,7 @@ async def rotate_secret(
 
     For a chat endpoint, send the new token. It replaces the old token immediately.
     """
-    return _with_etag(response, await service.rotate_secret(client, endpoint_id, body, revisions))
+    return _with_etag(response, await secret_changes.rotate_secret(client, endpoint_id, body, revisions))
 
 
 @router.operation("list_endpoint_health", "GET /endpoint-health", health.list_endpoint_health.permission, *LIST_ERRORS)

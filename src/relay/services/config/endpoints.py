@@ -37,7 +37,14 @@ from relay.services.config.models import MAX_ENTRIES, FieldDiff, Fields
 from relay.services.config.plan import Plan, diff, differing, with_floats, without_defaults
 from relay.services.config.removals import plan_removals
 from relay.services.context import Context
-from relay.services.endpoints import access, portal, service, transformation_rules, validation
+from relay.services.endpoints import (
+    access,
+    portal,
+    secret_changes,
+    service,
+    transformation_rules,
+    validation,
+)
 from relay.services.endpoints.auth_models import OAuth2Shown
 from relay.services.endpoints.defaults import defaults_of, with_defaults
 from relay.services.endpoints.handlers import handler_defaults
@@ -289,7 +296,7 @@ async def _plan_rotation(ctx: Context, plan: Plan, endpoint: Endpoint, new: Endp
     if not is_rotation(current, secret, given.overlap_seconds):
         return
     overlap = planned_overlap(ctx, current, new, secret, given.overlap_seconds)
-    rotate = partial(service.rotate_secret, endpoint_id=endpoint.id, given=given, overlap_seconds=overlap)
+    rotate = partial(secret_changes.rotate_secret, endpoint_id=endpoint.id, given=given, overlap_seconds=overlap)
     plan.add("change", ("endpoints", new.name), rotate, diff(_MASKED_SECRET, _MASKED_SECRET, ["secret"]))
     if warning := rotation_warning(
         new.signature, new.hmac, overlap, is_overlapping=current.previous_secret is not None

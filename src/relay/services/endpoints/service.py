@@ -10,21 +10,17 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import Any, Generic, Literal, TypeVar
+from typing import Any, Generic, TypeVar
 from uuid import UUID
 
 from pydantic import Field
 
-from relay.domain import ids
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.tenants import AllTenants
-from relay.domain.delivery.lifecycle import DeliveryStatus
 from relay.domain.egress.masking import MASK
 from relay.domain.endpoints.config import Destination, Endpoint, EndpointState, SignatureProfile
 from relay.domain.endpoints.portal import DEFAULT_MAX_ENDPOINTS, shown_to
-from relay.domain.endpoints.signing import profile_after_rotation
-from relay.domain.endpoints.source_link import describe_link_change
 from relay.services.context import Context, command, query
 from relay.services.deps import ServiceDeps
 from relay.services.endpoints import (
@@ -33,7 +29,6 @@ from relay.services.endpoints import (
     handlers,
     portal,
     source_rules,
-    transformation_rules,
     validation,
     vendor_conflicts,
 )
@@ -44,17 +39,13 @@ from relay.services.endpoints.models import (
     EndpointNew,
     EndpointPage,
     EndpointShown,
-    SecretGiven,
-    SecretRotated,
     created_endpoint,
 )
-from relay.services.endpoints.rotation import generate_secret, is_rotation, is_undo, rotation_for_change
+from relay.services.endpoints.rotation import generate_secret, rotation_for_change
 from relay.services.endpoints.verification import verify_credentials
-from relay.services.endpoints.warnings import describe_rotation, unsigned_warnings
+from relay.services.endpoints.warnings import unsigned_warnings
 from relay.services.fields import TENANT_HELP, FilterText, PageQuery
 from relay.services.parsing import invalid_field, not_found
-from relay.services.receipts.models import DeliveryPage, Status
-from relay.services.receipts.views import endpoint_delivery
 from relay.store.db.errors import (
     CredentialsUnreadable,
     EndpointChanged,
@@ -64,9 +55,9 @@ from relay.store.db.errors import (
     StoreUnavailable,
 )
 from relay.store.db.pool import borrowing_for
-from relay.store.endpoints.config import NEWEST, Rotation
+from relay.store.endpoints.config import NEWEST
 from relay.transports.registry import DRIVERS
-from relay.web import paging, timestamps
+from relay.web import paging
 from relay.web.problems import ErrorCode, FieldError, Problem, ProblemError, invalid, pointer, reject
 
 T = TypeVar("T")
@@ -115,19 +106,6 @@ class EndpointListQuery(EndpointQuery):
     """A filter for listing endpoints, which can span tenants."""
 
     tenant: FilterText | None = Field(None, description=TENANT_HELP)
-
-
-class DeliveryQuery(PageQuery):
-    """A filter for listing an endpoint's deliveries."""
-
-    status: Literal[Status, "failed"] | None = Field(
-        None,
-        description=(
-            "Filter by status. `failed` selects the dead letters and the deliveries whose last attempt failed. "
-            "Its pages can be short or empty, so continue until `next_cursor` is null."
-        ),
-        json_schema_extra={"example": "dead"},
-    )
 
 
 @command(portal=True)
@@ -226,23 +204,6 @@ async def get_endpoints(ctx: Context, endpoint_ids: list[UUID]) -> list[Endpoint
     return await _checked(ctx, await ctx.deps.endpoints.get_many(ctx.tenant, endpoint_ids))
 
 
-@query(portal=True)
-async def list_deliveries(ctx: Context, endpoint_id: UUID, params: DeliveryQuery) -> DeliveryPage:
-    await load_endpoint(ctx, endpoint_id)
-    listing = paging.Paginator("deliveries", paging.BY_ID, (endpoint_id.hex, params.status))
-    before = NEWEST if params.cursor is None else listing.read_cursor(params.cursor)
-    history = ctx.deps.history
-    if params.status == "failed":
-        page = await history.failures.page(ctx.tenant, endpoint_id, before=before, limit=params.limit)
-    else:
-        status = None if params.status is None else DeliveryStatus(params.status)
-        page = await history.deliveries(ctx.tenant, endpoint_id, status=status, before=before, limit=params.limit)
-    return DeliveryPage(
-        data=[endpoint_delivery(delivery) for delivery in page.items],
-        next_cursor=None if page.next is None else listing.write_cursor(page.next),
-    )
-
-
 @command(portal=True)
 async def change_endpoint(
     ctx: Context,
@@ -255,7 +216,7 @@ async def change_endpoint(
     """Apply a change. If a new `signature` moves between HMAC and Ed25519, rotate to the validated `secret`."""
     before = await ctx.endpoints.get(ctx.tenant, endpoint_id)
     try:
-        changed = await _retry_if_changed(partial(_change, ctx, endpoint_id, change, revisions, secret), revisions)
+        changed = await retry_if_changed(partial(_change, ctx, endpoint_id, change, revisions, secret), revisions)
     except NameTaken:
         raise invalid_field("name", _NAME_TAKEN) from None
     except EndpointUidTaken:
@@ -277,7 +238,7 @@ async def change_endpoint(
 async def _change(
     ctx: Context, endpoint_id: UUID, change: EndpointChange, revisions: frozenset[int] | None, secret: Secret | None
 ) -> Endpoint | None:
-    endpoint = await _load_revision(ctx, endpoint_id, None if change.model_fields_set else revisions)
+    endpoint = await load_revision(ctx, endpoint_id, None if change.model_fields_set else revisions)
     if not change.model_fields_set:
         return endpoint
     if (completed := await handlers.complete_change(ctx, endpoint.config, change)) is not change:
@@ -350,82 +311,7 @@ async def probe_endpoint(ctx: Context, endpoint_id: UUID) -> None:
     ctx.deps.wake()
 
 
-@command(portal=True)
-async def rotate_secret(
-    ctx: Context,
-    endpoint_id: UUID,
-    given: SecretGiven,
-    revisions: frozenset[int] | None = None,
-    *,
-    overlap_seconds: float | None = None,
-) -> Versioned[SecretRotated]:
-    """Replace the secret. The old one also signs for `overlap_seconds`, which defaults to the installation's."""
-    if given.overlap_seconds is not None:
-        overlap_seconds = given.overlap_seconds
-    overlap = ctx.deps.secret_overlap_seconds if overlap_seconds is None else overlap_seconds
-    before = await load_endpoint(ctx, endpoint_id)
-    rotate = partial(_rotate, ctx, endpoint_id, given, revisions, overlap)
-    endpoint, secret, warning = await _retry_if_changed(rotate, revisions)
-    if endpoint is None:
-        raise not_found("endpoint")
-    expires_at = timestamps.write_optional(endpoint.previous_secret_expires_at)
-    rotated = SecretRotated(
-        id=ids.write(ids.ENDPOINT, endpoint.id),
-        secret=endpoint.public_key or secret.expose(),
-        public_key=endpoint.public_key,
-        previous_secret_expires_at=expires_at,
-        warnings=[*filter(None, [warning]), *describe_link_change(before.config, endpoint.config)],
-    )
-    return Versioned(rotated, endpoint.revision)
-
-
-async def _rotate(
-    ctx: Context, endpoint_id: UUID, given: SecretGiven, revisions: frozenset[int] | None, overlap_seconds: float
-) -> tuple[Endpoint | None, Secret, str | None]:
-    """Return the endpoint, its secret, and a warning about a format with one signature."""
-    endpoint = await _load_revision(ctx, endpoint_id, revisions)
-    signs = DRIVERS[endpoint.config.transport].signs
-    if not signs:
-        access.require_transport(await access.allowed_transports(ctx), endpoint.config.transport, "secret")
-        transformation_rules.check_token_change(ctx, endpoint.config)
-        revisions = frozenset({endpoint.revision})  # A concurrent change could add secrets.
-    profile = endpoint.config.signature
-    if given.secret is not None:
-        profile = profile_after_rotation(profile, given.secret.get_secret_value())
-    supplied = validation.read_rotation(replace(endpoint.config, signature=profile), given)
-    if supplied and signs:
-        current = (await ctx.deps.destinations.read([endpoint_id])).get(endpoint_id)
-        if isinstance(current, Destination) and current.revision == endpoint.revision:
-            # The Svix API's grace period ends an overlap only for `hmac`. Otherwise, its repeats change nothing.
-            if not is_rotation(current, supplied, overlap_seconds if current.hmac else given.overlap_seconds):
-                return endpoint, supplied, None
-            overlap_seconds = 0.0 if is_undo(current, endpoint.config, supplied) else overlap_seconds
-    if (supplied and signs) or endpoint.config.hmac:
-        # A concurrent change could select a profile or format that the secret does not fit.
-        revisions = frozenset({endpoint.revision})
-    secret = supplied or generate_secret(ctx, ed25519=endpoint.public_key is not None, hmac=endpoint.config.hmac)
-    rotation = Rotation(ctx.new_id(), secret, overlap_seconds if signs else 0.0)
-    linked = await source_rules.read_rotation(ctx, endpoint, secret)
-    if profile is not endpoint.config.signature or linked != endpoint.config:
-        link = partial(replace, signature=profile, source=linked.source, sign_as_vendor=linked.sign_as_vendor)
-        change = await handlers.with_implied_rules(ctx, endpoint.config, link)
-        revisions = frozenset({endpoint.revision})
-        rotated = await ctx.endpoints.update(ctx.tenant, endpoint_id, change, revisions=revisions, rotation=rotation)
-    else:
-        rotated = await ctx.endpoints.rotate_secret(
-            ctx.tenant,
-            endpoint_id,
-            secret_id=rotation.secret_id,
-            secret=secret,
-            overlap_seconds=rotation.overlap_seconds,
-            revisions=revisions,
-            profile=profile,
-            is_customers_token=not signs and ctx.customer_access is not None,
-        )
-    return rotated, secret, describe_rotation(ctx.deps, endpoint, overlap_seconds)
-
-
-async def _retry_if_changed(attempt: Callable[[], Awaitable[T]], revisions: frozenset[int] | None) -> T:
+async def retry_if_changed(attempt: Callable[[], Awaitable[T]], revisions: frozenset[int] | None) -> T:
     """Repeat a write that conflicted with a concurrent change, unless the caller asked for specific revisions."""
     for _ in range(_CHANGE_ATTEMPTS if revisions is None else 1):
         with suppress(EndpointChanged):
@@ -433,7 +319,7 @@ async def _retry_if_changed(attempt: Callable[[], Awaitable[T]], revisions: froz
     raise ProblemError(_STALE)
 
 
-async def _load_revision(ctx: Context, endpoint_id: UUID, revisions: frozenset[int] | None) -> Endpoint:
+async def load_revision(ctx: Context, endpoint_id: UUID, revisions: frozenset[int] | None) -> Endpoint:
     endpoint = await with_checked_link(ctx, await load_endpoint(ctx, endpoint_id))
     if revisions is not None and endpoint.revision not in revisions:
         raise EndpointChanged

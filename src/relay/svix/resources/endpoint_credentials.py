@@ -14,7 +14,7 @@ from relay.domain.delivery.headers import MAX_HEADERS, encode_header_value
 from relay.domain.endpoints.config import EndpointConfig
 from relay.domain.svix.endpoints import patch_headers, split_headers
 from relay.domain.svix.urls import custom_headers, header_options, url_authorization
-from relay.services.endpoints import secret, service
+from relay.services.endpoints import secret, secret_changes
 from relay.services.endpoints.models import SecretGiven
 from relay.svix import responses
 from relay.svix.errors import invalid
@@ -79,7 +79,7 @@ async def rotate_secret(request: Request) -> HttpResponse:
     new = SecretGiven() if given.key is None else SecretGiven(secret=SecretStr(given.key))
     grace = DEFAULT_GRACE_SECONDS if given.grace_period_seconds is None else given.grace_period_seconds
     try:
-        rotated = await service.rotate_secret(client, endpoint.id, new, overlap_seconds=grace)
+        rotated = await secret_changes.rotate_secret(client, endpoint.id, new, overlap_seconds=grace)
     except ProblemError as failure:
         if failure.problem.code is ErrorCode.INVALID:
             raise invalid(("body", "key"), failure.problem.detail) from None

@@ -24,6 +24,7 @@ from relay.domain.auth.credentials import Scope
 from relay.services.endpoints.flow import endpoint_removal_warnings
 from relay.services.endpoints.health import get_endpoint_health
 from relay.services.endpoints.models import EndpointShown, SecretGiven
+from relay.services.endpoints.secret_changes import rotate_secret
 from relay.services.endpoints.service import (
     Versioned,
     disable_endpoint,
@@ -32,7 +33,6 @@ from relay.services.endpoints.service import (
     probe_endpoint,
     remove_endpoint,
     resume_endpoint,
-    rotate_secret,
 )
 from relay.services.ingest import send_test_event
 from relay.services.parsing import parse_body, parse_id

@@ -38,7 +38,8 @@ from relay.domain.vendors.option_fields import ENDPOINT_HMAC_FIELDS
 from relay.services.credentials.models import SourceShown
 from relay.services.endpoints.fan_out import list_sent_types, producer_of
 from relay.services.endpoints.models import EndpointChange, EndpointShown, SecretGiven
-from relay.services.endpoints.service import change_endpoint, rotate_secret
+from relay.services.endpoints.secret_changes import rotate_secret
+from relay.services.endpoints.service import change_endpoint
 from relay.services.endpoints.source_rules import NEEDS_NEW_SECRET
 from relay.services.parsing import bad_filter, parse_body
 from relay.transports.registry import DRIVERS, unsupported_fields

@@ -17,15 +17,10 @@ from relay.console.requests import SCOPE, PageVisit, page_endpoint
 from relay.domain import ids
 from relay.domain.auth.tenants import ALL_TENANTS
 from relay.domain.egress.masking import mask_endpoint_url
+from relay.services.endpoints.deliveries import DeliveryQuery, list_deliveries
 from relay.services.endpoints.health import get_endpoint_health, summarize_endpoints
 from relay.services.endpoints.models import EndpointPage
-from relay.services.endpoints.service import (
-    DeliveryQuery,
-    EndpointListQuery,
-    get_endpoint,
-    list_deliveries,
-    list_endpoints,
-)
+from relay.services.endpoints.service import EndpointListQuery, get_endpoint, list_endpoints
 from relay.services.endpoints.transformations import may_transform
 from relay.services.receipts.service import get_payload_starts
 from relay.services.recoveries.service import get_manual_disabling

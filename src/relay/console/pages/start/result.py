@@ -18,7 +18,7 @@ from relay.domain.vendors.setup import Status, source_status
 from relay.services.credentials.models import SourceShown
 from relay.services.credentials.rejections import list_rejections
 from relay.services.credentials.vendor_models import SourceLastRejection
-from relay.services.endpoints.service import DeliveryQuery, list_deliveries
+from relay.services.endpoints.deliveries import DeliveryQuery, list_deliveries
 from relay.services.fields import PageQuery
 from relay.services.parsing import parse_body
 from relay.ui import wording

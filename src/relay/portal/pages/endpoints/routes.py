@@ -13,7 +13,7 @@ from relay.portal.pages.catalog.routes import current_event_types
 from relay.portal.pages.deliveries.routes import log_rows, payload_previews
 from relay.portal.pages.endpoints.forms import current_endpoint, filter_text
 from relay.portal.requests import PAGE_SIZE, Visit, page
-from relay.services.endpoints import service
+from relay.services.endpoints import secret_changes, service
 from relay.services.endpoints.health import get_endpoint_health, list_endpoint_health
 from relay.services.endpoints.models import SecretGiven
 from relay.services.endpoints.secret import get_secret
@@ -98,7 +98,7 @@ async def rotate_secret(visit: Visit) -> Response:
     if visit.form.get("seen", str(revision)) != str(revision):
         return await confirm("rotate-secret", visit, {"": _STALE_FORM})
     given = parse_body(SecretGiven, {"overlap_seconds": 0} if visit.form.get("switch_now") else {})
-    rotated = await service.rotate_secret(visit.client, endpoint_id, given, frozenset({revision}))
+    rotated = await secret_changes.rotate_secret(visit.client, endpoint_id, given, frozenset({revision}))
     return visit.redirect(f"/endpoints/{rotated.value.id}", "key_rotated" if rotated.value.public_key else "rotated")
 
 

@@ -1,0 +1,107 @@
+"""Replace an endpoint's secret. `rotation` has the rules that this shares with other changes."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from functools import partial
+from uuid import UUID
+
+from relay.domain import ids
+from relay.domain.auth.secret import Secret
+from relay.domain.endpoints.config import Destination, Endpoint
+from relay.domain.endpoints.signing import profile_after_rotation
+from relay.domain.endpoints.source_link import describe_link_change
+from relay.services.context import Context, command
+from relay.services.endpoints import (
+    access,
+    handlers,
+    source_rules,
+    transformation_rules,
+    validation,
+)
+from relay.services.endpoints.models import (
+    SecretGiven,
+    SecretRotated,
+)
+from relay.services.endpoints.rotation import generate_secret, is_rotation, is_undo
+from relay.services.endpoints.service import Versioned, load_endpoint, load_revision, retry_if_changed
+from relay.services.endpoints.warnings import describe_rotation
+from relay.services.parsing import not_found
+from relay.store.endpoints.config import Rotation
+from relay.transports.registry import DRIVERS
+from relay.web import timestamps
+
+
+@command(portal=True)
+async def rotate_secret(
+    ctx: Context,
+    endpoint_id: UUID,
+    given: SecretGiven,
+    revisions: frozenset[int] | None = None,
+    *,
+    overlap_seconds: float | None = None,
+) -> Versioned[SecretRotated]:
+    """Replace the secret. The old one also signs for `overlap_seconds`, which defaults to the installation's."""
+    if given.overlap_seconds is not None:
+        overlap_seconds = given.overlap_seconds
+    overlap = ctx.deps.secret_overlap_seconds if overlap_seconds is None else overlap_seconds
+    before = await load_endpoint(ctx, endpoint_id)
+    rotate = partial(_rotate, ctx, endpoint_id, given, revisions, overlap)
+    endpoint, secret, warning = await retry_if_changed(rotate, revisions)
+    if endpoint is None:
+        raise not_found("endpoint")
+    expires_at = timestamps.write_optional(endpoint.previous_secret_expires_at)
+    rotated = SecretRotated(
+        id=ids.write(ids.ENDPOINT, endpoint.id),
+        secret=endpoint.public_key or secret.expose(),
+        public_key=endpoint.public_key,
+        previous_secret_expires_at=expires_at,
+        warnings=[*filter(None, [warning]), *describe_link_change(before.config, endpoint.config)],
+    )
+    return Versioned(rotated, endpoint.revision)
+
+
+async def _rotate(
+    ctx: Context, endpoint_id: UUID, given: SecretGiven, revisions: frozenset[int] | None, overlap_seconds: float
+) -> tuple[Endpoint | None, Secret, str | None]:
+    """Return the endpoint, its secret, and a warning about a format with one signature."""
+    endpoint = await load_revision(ctx, endpoint_id, revisions)
+    signs = DRIVERS[endpoint.config.transport].signs
+    if not signs:
+        access.require_transport(await access.allowed_transports(ctx), endpoint.config.transport, "secret")
+        transformation_rules.check_token_change(ctx, endpoint.config)
+        revisions = frozenset({endpoint.revision})  # A concurrent change could add secrets.
+    profile = endpoint.config.signature
+    if given.secret is not None:
+        profile = profile_after_rotation(profile, given.secret.get_secret_value())
+    supplied = validation.read_rotation(replace(endpoint.config, signature=profile), given)
+    if supplied and signs:
+        current = (await ctx.deps.destinations.read([endpoint_id])).get(endpoint_id)
+        if isinstance(current, Destination) and current.revision == endpoint.revision:
+            # The Svix API's grace period ends an overlap only for `hmac`. Otherwise, its repeats change nothing.
+            if not is_rotation(current, supplied, overlap_seconds if current.hmac else given.overlap_seconds):
+                return endpoint, supplied, None
+            overlap_seconds = 0.0 if is_undo(current, endpoint.config, supplied) else overlap_seconds
+    if (supplied and signs) or endpoint.config.hmac:
+        # A concurrent change could select a profile or format that the secret does not fit.
+        revisions = frozenset({endpoint.revision})
+    secret = supplied or generate_secret(ctx, ed25519=endpoint.public_key is not None, hmac=endpoint.config.hmac)
+    rotation = Rotation(ctx.new_id(), secret, overlap_seconds if signs else 0.0)
+    linked = await source_rules.read_rotation(ctx, endpoint, secret)
+    if profile is not endpoint.config.signature or linked != endpoint.config:
+        link = partial(replace, signature=profile, source=linked.source, sign_as_vendor=linked.sign_as_vendor)
+        change = await handlers.with_implied_rules(ctx, endpoint.config, link)
+        revisions = frozenset({endpoint.revision})
+        rotated = await ctx.endpoints.update(ctx.tenant, endpoint_id, change, revisions=revisions, rotation=rotation)
+    else:
+        rotated = await ctx.endpoints.rotate_secret(
+            ctx.tenant,
+            endpoint_id,
+            secret_id=rotation.secret_id,
+            secret=secret,
+            overlap_seconds=rotation.overlap_seconds,
+            revisions=revisions,
+            profile=profile,
+            is_customers_token=not signs and ctx.customer_access is not None,
+        )
+    return rotated, secret, describe_rotation(ctx.deps, endpoint, overlap_seconds)
