@@ -1116,7 +1116,9 @@ CREATE TABLE public.search_blocks (
     due_at timestamp with time zone,
     lease_token uuid,
     offsets integer[],
-    entries bytea
+    entries bytea,
+    organizations bytea,
+    tenants bytea
 );
 ALTER TABLE ONLY public.search_blocks ALTER COLUMN entries SET STORAGE EXTERNAL;
 

@@ -28,3 +28,7 @@ def test_percent_encoding_matches_only_in_a_form():
     assert search.find("payload", payload, search.spellings("ada@b", in_form=False)) is None
     found = search.find("payload", payload, search.spellings("ada@b", in_form=True))
     assert found == ("payload", " to=", "Ada%40b", "&" + "x" * 39)
+
+
+def test_an_assigned_event_id_adds_no_word():
+    assert search.readable("evt_" + "0a" * 16, "text/plain", b"paid") == b"paid"

@@ -1,6 +1,7 @@
 """The word index narrows a search to its caller's blocks, and forgets erased events."""
 
 from dataclasses import replace
+from zlib import crc32
 
 import pytest
 
@@ -8,7 +9,7 @@ from relay.dispatcher.maintenance.indexer import build_block
 from relay.domain.events.search import INDEXED_BYTES
 from relay.store.db.errors import StoreBusy
 from relay.store.history.listing import NEWEST, OLDEST
-from relay.store.search.entries import COMMON_TENANTS, entries_of
+from relay.store.search.entries import BlockWords, has_word, hash_word, owner_key
 from relay.store.search.index import IdRange, WordIndex, likely_ranges
 from tests.store.harness import TENANT
 from tests.store.search.support import LATER, add_customers, build_index, event_at, pages, receipt_at
@@ -17,18 +18,19 @@ from tests.support.runtime import fast_runtime
 ADDRESS = b"ada@example.com"
 
 
-async def likely(harness, word, *owner, count=12):
+async def likely(harness, word, *owner, count=12, max_bytes=1000):
     """Return the numbers of the events that a search would read first."""
     ranges, end = [], NEWEST
     while end > OLDEST:
-        more, end = await likely_ranges(harness.database, [word], owner, IdRange(OLDEST, end), 2)
+        more, end = await likely_ranges(harness.database, [word], owner, IdRange(OLDEST, end), 2, max_bytes)
         ranges += more
     return [n for n in range(count) for each in ranges if each.first <= receipt_at(n) < each.end]
 
 
 async def is_stored(harness, word):
-    ((_, hashed),) = entries_of([word], [TENANT, TENANT])
-    return any(hashed in (entries or b"") for (entries,) in await harness.sql("select entries from search_blocks"))
+    bucket, hashed = hash_word(word)
+    blocks = await harness.sql("select offsets, entries from search_blocks where entries is not null")
+    return any(has_word(None, entries[slice(*offsets[bucket : bucket + 2])], hashed) for offsets, entries in blocks)
 
 
 @pytest.fixture
@@ -54,12 +56,50 @@ async def test_only_the_callers_words_select_a_block(harness):
         assert await likely(harness, ADDRESS, *owner) == []
 
 
-async def test_common_word_is_stored_once_for_all_its_tenants(harness):
-    customers = await add_customers(harness, COMMON_TENANTS)
-    await harness.append(*(event_at(n, b"paid", each) for n, each in enumerate(customers)))
-    await build_index(harness, COMMON_TENANTS)
-    assert await harness.value("select octet_length(entries) from search_blocks") == 5
-    assert await likely(harness, b"paid", TENANT, customers[0], count=1) == [0]
+async def test_word_that_all_other_tenants_use_selects_no_block(harness):
+    *others, outsider = await add_customers(harness, 20)
+    await harness.add_tenant("acct_other", 6)
+    users = [event_at(n, b"paid", each) for n, each in enumerate(others)]
+    await harness.append(*users, event_at(19, tenant=outsider), event_at(20, tenant="acct_other"))
+    await build_index(harness, 21)
+    for owner in ([TENANT, outsider], ["acct_other"], ["acct_other", "acct_other"]):
+        assert await likely(harness, b"paid", *owner, count=1) == []
+    for owner in ([], [TENANT], *([TENANT, each] for each in others)):
+        assert await likely(harness, b"paid", *owner, count=1) == [0]
+
+
+async def test_only_the_callers_own_collisions_select_a_block(harness):
+    assert crc32(b"plumless") == crc32(b"buckeroo")
+    user, neighbor = await add_customers(harness, 2)
+    await harness.append(event_at(0, b"plumless", user), event_at(1, tenant=neighbor))
+    await build_index(harness, 2)
+    assert await likely(harness, b"buckeroo", TENANT, user, count=1) == [0]
+    assert await likely(harness, b"buckeroo", TENANT, neighbor, count=1) == []
+
+
+async def test_block_with_more_tenants_than_numbers_keeps_every_word():
+    words = BlockWords()
+    for n in range(2050):
+        await words.add(TENANT, f"acct_{n}", b"word%d" % n)
+    block = await words.encode()
+    for n in (0, 2047, 2049):
+        bucket, hashed = hash_word(b"word%d" % n)
+        span = block.tenants.partition(owner_key(f"acct_{n}"))[2][:4]
+        assert has_word(span, block.entries[slice(*block.offsets[bucket : bucket + 2])], hashed)
+
+
+async def test_lookup_continues_after_its_limit_of_bytes(harness):
+    await harness.append(*(event_at(n, ADDRESS if n in (1, 9) else b"{}") for n in range(12)))
+    await build_index(harness)
+    assert await likely(harness, ADDRESS, max_bytes=1) == [0, 1, 2, 3, 8, 9, 10, 11]
+
+
+@pytest.mark.usefixtures("ada")
+async def test_block_in_the_format_without_owners_is_ignored(harness):
+    await build_index(harness)
+    await harness.sql("update search_blocks set organizations = null, tenants = null, offsets = '{0,5}', entries = 'abcde'")
+    for owner in ([], [TENANT], [TENANT, TENANT]):
+        assert await likely(harness, ADDRESS, *owner) == list(range(12))
 
 
 async def test_large_payloads_fill_a_block_sooner(harness):

@@ -7,6 +7,7 @@ Words never decide whether an event matches. They only decide how soon a search 
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Collection, Iterable
 from typing import Literal, NamedTuple
 from urllib.parse import quote, quote_plus, unquote_to_bytes
@@ -18,6 +19,9 @@ MIN_WORD_BYTES = 3
 
 CONTEXT_BYTES = 40
 """Length of an excerpt on each side of a match."""
+
+_ASSIGNED_ID = re.compile(r"evt_[0-9a-f]{32}")
+"""Such an ID has no parts to search for, and the index of event IDs finds all of it."""
 
 _JOINERS = b"_-.@"
 _SPACE_OUT = bytes(b if b > 127 or chr(b).isalnum() or b in _JOINERS else 32 for b in range(256)).lower()
@@ -89,7 +93,7 @@ def readable(event_id: str, content_type: str, payload: bytes) -> bytes:
         decoded = text.decode(errors="replace").encode("raw_unicode_escape").decode("raw_unicode_escape", "replace")
         # UTF-16 joins the surrogate pairs.
         text = decoded.encode("utf-16", "surrogatepass").decode("utf-16", "replace").encode()
-    return b"%b %b" % (event_id.encode(), text)
+    return text if _ASSIGNED_ID.fullmatch(event_id) else b"%b %b" % (event_id.encode(), text)
 
 
 def tokens(text: bytes) -> set[bytes]:

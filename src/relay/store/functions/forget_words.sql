@@ -23,7 +23,8 @@ begin
         ) b
         where e.id < b.end_id order by b.first_id
     loop
-        update search_blocks b set due_at = rebuild_at, lease_token = null, offsets = null, entries = null
+        update search_blocks b
+        set due_at = rebuild_at, lease_token = null, organizations = null, tenants = null, offsets = null, entries = null
         where b.first_id = block and (b.due_at is distinct from rebuild_at or b.lease_token is not null);
     end loop;
     return null;

@@ -1,6 +1,6 @@
 """Encrypt a search's position after its first pass.
 
-Such a position can be the next block that may have the word. Tenants share blocks, so it must not be readable.
+Such a position can be the edge of a block, which shows when other tenants' events arrived, so it must not be readable.
 """
 
 from __future__ import annotations

@@ -1,32 +1,36 @@
 """Encode the words of a block of events.
 
-An entry has five bytes: two of a word's hash, one for the organization and two for the tenant that used it. The rest of
-the hash selects a bucket. A search looks for the prefix that its caller may read, so other tenants' words affect its
-duration only through chance collisions. To save space, a word that many of the block's tenants use has one
-entry for all of them.
+A block numbers its tenants, with each organization's next to each other, and records exactly which of them used each
+hash. A lookup examines only its caller's numbers. Other tenants' words therefore never select a block, even if they are
+common or their hashes collide, and the hashes need no key. They lie beside the payloads, and are deleted with them.
 
-The hashes have no key: they lie beside the payloads, and are deleted with them. A change to them or to the rules for
-words needs a new table, because earlier releases keep using this one.
+One byte of a word's hash selects a bucket of sorted entries. An entry has four bytes: two more of the hash, one for a
+group of eight tenants, and one with a bit for each of them.
+
+After a release, a change to the hashes or to the rules for words needs a new table, because that release uses this one.
 """
 
 from __future__ import annotations
 
 import asyncio
-from collections import Counter, defaultdict
-from collections.abc import Iterable, Sequence
+import struct
+from bisect import bisect_left
+from collections import defaultdict
 from hashlib import blake2b
 from itertools import accumulate
+from typing import NamedTuple
 from zlib import crc32
 
 from relay.domain.events import search
 
-COMMON_TENANTS = 8
-"""A word is common once this many tenants use it in one block."""
+_BUCKETS = 256
+_MAX_TENANTS = 256 * 8
+"""Twice a block's usual number of events. Any further tenants share the last number."""
 
-EVERYONE = ("", "")
-"""The owner of common words."""
+_SPAN = struct.Struct(">HH")
+"""An owner's first and last tenant number."""
 
-_BUCKET_TOKENS = 48
+_EVERYONE = _SPAN.pack(0, _MAX_TENANTS - 1)
 _SLICE_SECONDS = 0.002
 _SLICE_TOKENS = 2_000
 
@@ -43,15 +47,32 @@ class Pacer:
             self._since = asyncio.get_running_loop().time()
 
 
-def entries_of(words: Iterable[bytes], owner: Sequence[str]) -> list[tuple[int, bytes]]:
-    """Return each word's bucket and entry. `owner` is an organization and a tenant; omit them to get a prefix."""
-    organization, tenant = (blake2b(each.encode()).digest() for each in (*owner, *EVERYONE)[:2])
-    tag, length = int.from_bytes(tenant[:2]), (2, 3, 5)[len(owner)]
-    # The organization's byte varies with the word, so that no two organizations collide on every word.
-    return [
-        (each >> 16, ((each & 0xFFFF) << 24 | organization[each & 63] << 16 | tag).to_bytes(5)[:length])
-        for each in map(crc32, words)
-    ]
+class EncodedBlock(NamedTuple):
+    """A block's columns. `organizations` and `tenants` list each owner's key, followed by its span of numbers."""
+
+    organizations: bytes
+    tenants: bytes
+    offsets: list[int]
+    entries: bytes
+
+
+def owner_key(owner: str) -> bytes:
+    return blake2b(owner.encode(), digest_size=8).digest()
+
+
+def hash_word(word: bytes) -> tuple[int, int]:
+    """Return a word's bucket, and the upper half of its entries."""
+    hashed = crc32(word)
+    return hashed % _BUCKETS, hashed & 0xFFFF0000
+
+
+def has_word(span: bytes | None, bucket: bytes, hashed: int) -> bool:
+    """Return whether a tenant in the span used the hash. A span of None has every tenant."""
+    first, last = _SPAN.unpack(span or _EVERYONE)
+    entries = struct.unpack(f">{len(bucket) // 4}I", bucket)
+    start, end = (bisect_left(entries, hashed + (group << 8)) for group in (first // 8, last // 8 + 1))
+    own = (2 << last) - (1 << first)
+    return any((each & 0xFF) << 8 * (each >> 8 & 0xFF) & own for each in entries[start:end])
 
 
 class BlockWords:
@@ -65,26 +86,28 @@ class BlockWords:
         self._tokens[organization, tenant] |= search.tokens(text)
         await self._pacer.pause()
 
-    async def encode(self) -> tuple[list[int], bytes]:
-        """Return the buckets' offsets and their entries."""
-        common = await self._common()
-        shared = search.words(common)
-        by_owner = {owner: list(tokens - common) for owner, tokens in self._tokens.items()} | {EVERYONE: list(common)}
-        count = sum(map(len, by_owner.values())) // _BUCKET_TOKENS + 1
-        buckets = [bytearray() for _ in range(count)]
-        for owner, own in by_owner.items():
-            for start in range(0, len(own), _SLICE_TOKENS):
-                words = search.words(own[start : start + _SLICE_TOKENS])
-                for bucket, entry in entries_of(words if owner == EVERYONE else words - shared, owner):
-                    buckets[bucket % count] += entry
+    async def encode(self) -> EncodedBlock:
+        organizations: defaultdict[str, list[int]] = defaultdict(list)
+        tenants: dict[str, list[int]] = {}
+        buckets: list[defaultdict[int, int]] = [defaultdict(int) for _ in range(_BUCKETS)]
+        # Tenants with many words have the most in common, so putting them in the same groups saves entries.
+        owners = sorted(self._tokens, key=lambda owner: (owner[0], len(self._tokens[owner])))
+        for position, (organization, tenant) in enumerate(owners):
+            number = min(position, _MAX_TENANTS - 1)
+            organizations[organization].append(number)
+            tenants[tenant] = [number]
+            tokens, group, bit = list(self._tokens[organization, tenant]), number // 8 << 8, 1 << number % 8
+            for start in range(0, len(tokens), _SLICE_TOKENS):
+                for bucket, hashed in map(hash_word, search.words(tokens[start : start + _SLICE_TOKENS])):
+                    buckets[bucket][hashed | group] |= bit
                 await self._pacer.pause()
-        return list(accumulate(map(len, buckets), initial=0)), b"".join(buckets)
-
-    async def _common(self) -> set[bytes]:
-        if len(self._tokens) < COMMON_TENANTS:
-            return set()
-        users: Counter[bytes] = Counter()
-        for tokens in self._tokens.values():
-            users.update(tokens)
+        encoded = []
+        for each in buckets:
+            encoded.append(struct.pack(f">{len(each)}I", *sorted(map(sum, each.items()))))
             await self._pacer.pause()
-        return {token for token, count in users.items() if count >= COMMON_TENANTS}
+        offsets = list(accumulate(map(len, encoded), initial=0))
+        return EncodedBlock(_spans(organizations), _spans(tenants), offsets, b"".join(encoded))
+
+
+def _spans(numbers: dict[str, list[int]]) -> bytes:
+    return b"".join(owner_key(owner) + _SPAN.pack(own[0], own[-1]) for owner, own in numbers.items())

@@ -13,6 +13,7 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from datetime import date, datetime, timedelta
+from functools import partial
 from typing import NamedTuple
 from uuid import UUID
 
@@ -20,7 +21,7 @@ from relay.domain import ids
 from relay.domain.events import search
 from relay.store.db.calls import on
 from relay.store.db.database import Connection, Database, Queryable, set_lock_timeout
-from relay.store.search.entries import EVERYONE, BlockWords, entries_of
+from relay.store.search.entries import BlockWords, has_word, hash_word, owner_key
 
 BLOCK_EVENTS = 1024
 BLOCK_BYTES = 2 * 1024 * 1024
@@ -34,6 +35,7 @@ MILLISECOND = 1 << 80
 """The number of IDs in a millisecond."""
 
 _LOOKUP_BLOCKS = 2_000
+_LOOKUP_BYTES = 1024 * 1024
 _LOOKUP_WORDS = 8
 
 
@@ -131,10 +133,20 @@ async def likely_ranges(
     owner: Sequence[str],
     within: IdRange,
     max_blocks: int = _LOOKUP_BLOCKS,
+    max_bytes: int = _LOOKUP_BYTES,
 ) -> tuple[list[IdRange], UUID]:
-    """Return the ranges in which the owner's events may have all the words, newest first, and the lowest ID covered."""
+    """Return the ranges in which the owner's events may have all the words, newest first, and the lowest ID covered.
+
+    `owner` is an organization and one of its tenants, only an organization, or empty for all tenants.
+    """
     longest = sorted(sorted(words), key=len, reverse=True)[:_LOOKUP_WORDS]
-    buckets, own = zip(*entries_of(longest, owner), strict=True)
-    common = [entry for _, entry in entries_of(longest, EVERYONE)]
-    rows = await on(connection).fetch("likely_ranges", *within, buckets, own, common, max_blocks)
-    return [IdRange(*row[:2]) for row in rows if row[0] < row[1]], rows[-1]["first_id"]
+    buckets, hashes = zip(*map(hash_word, longest), strict=True)
+    key, is_tenant = owner_key(owner[-1]) if owner else None, len(owner) > 1
+    blocks = await on(connection).fetch("read_search_buckets", *within, buckets, key, is_tenant, max_blocks, max_bytes)
+    floor = max(within.first, blocks[-1]["first_id"]) if blocks and blocks[-1]["is_last"] else within.first
+    ranges, end = [], within.end
+    for first_id, end_id, span, entries, _ in blocks:
+        if entries is not None and not (entries and all(map(partial(has_word, span), entries, hashes))):
+            ranges.append(IdRange(max(end_id, floor), end))
+            end = first_id
+    return [each for each in (*ranges, IdRange(floor, end)) if each.first < each.end], floor

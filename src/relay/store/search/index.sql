@@ -71,9 +71,10 @@ from (
 where s.total - s.size < $4::bigint;
 
 -- name: save_search_block
--- parameters: first id, lease token, offsets, entries
+-- parameters: first id, lease token, organizations, tenants, offsets, entries
 -- index: search_blocks_pkey
-update search_blocks b set due_at = null, lease_token = null, offsets = $3, entries = $4
+update search_blocks b
+set due_at = null, lease_token = null, organizations = $3, tenants = $4, offsets = $5, entries = $6
 where b.first_id = $1 and b.lease_token = $2;
 
 -- name: prune_search_blocks
@@ -94,30 +95,38 @@ delete from search_blocks b where b.first_id = any (array(
 select $1::uuid < b.end_id and $2::timestamptz > b.added_at from search_blocks b
 where b.first_id <= $1 order by b.first_id desc limit 1;
 
--- name: likely_ranges
--- parameters: first id, end id, buckets integer[], the caller's entries bytea[], common entries bytea[], max blocks
+-- name: read_search_buckets
+-- parameters: first id, end id, buckets integer[], owner's key or null, whether it is a tenant, max blocks, max bytes
 -- index: search_blocks_pkey
--- Return the gaps between the blocks that lack a word. The last row starts at the lowest ID covered, and can be empty.
-with seen as materialized (
-    select b.first_id, b.end_id, b.entries is not null and exists (
-        select from unnest($3::integer[], $4::bytea[], $5::bytea[]) as w (bucket, own, common)
-        cross join lateral (select w.bucket % (cardinality(b.offsets) - 1) + 1 as n) i
+-- Return the blocks newest first, with the owner's span and the entries of the given buckets. `entries` is null if the
+-- block is not built, and empty if the owner has no events in it. `is_last` marks the block that reaches a limit.
+select s.first_id, s.end_id, s.span, s.entries, s.number = $6::bigint or s.total >= $7::bigint as is_last
+from (
+    select f.*, row_number() over w as number, sum(f.size) over w as total
+    from (
+        select b.first_id, b.end_id, o.span, coalesce(e.size, 0) as size,
+               case when b.organizations is not null then coalesce(e.entries, '{}') end as entries
+        from (
+            select b0.* from search_blocks b0
+            where b0.first_id < $2::uuid and b0.first_id >= coalesce((
+                select b1.first_id from search_blocks b1 where b1.first_id <= $1::uuid order by b1.first_id desc limit 1
+            ), $1)
+            order by b0.first_id desc limit $6
+        ) b
+        -- The concatenation reads a stored value once, instead of once for each use.
         cross join lateral (
-            select substring(b.entries from b.offsets[i.n] + 1 for b.offsets[i.n + 1] - b.offsets[i.n]) as entries offset 0
+            select case when $5::boolean then b.tenants else b.organizations end || ''::bytea as owners offset 0
+        ) d
+        cross join lateral (
+            select substring(d.owners from nullif(position($4::bytea in d.owners), 0) + length($4) for 4) as span offset 0
+        ) o
+        cross join lateral (
+            select array_agg(substring(b.entries from b.offsets[n + 1] + 1 for b.offsets[n + 2] - b.offsets[n + 1]))
+                       as entries,
+                   sum(b.offsets[n + 2] - b.offsets[n + 1]) as size
+            from unnest($3::integer[]) as n where $4 is null or o.span is not null
         ) e
-        where position(w.own in e.entries) = 0 and position(w.common in e.entries) = 0
-    ) as lacks_word
-    from search_blocks b
-    where b.first_id < $2::uuid and b.first_id >= coalesce(
-        (select b0.first_id from search_blocks b0 where b0.first_id <= $1::uuid order by b0.first_id desc limit 1), $1)
-    order by b.first_id desc limit $6::bigint
-), skipped as (
-    select s.first_id, s.end_id, false as is_floor from seen s where s.lacks_word and s.end_id > $1
-    union all
-    select null, greatest($1, (select s.first_id from seen s order by s.first_id desc offset $6 - 1)), true
-)
-select g.first_id, g.end_id from (
-    select k.end_id as first_id, lag(k.first_id, 1, $2) over (order by k.end_id desc) as end_id, k.is_floor
-    from skipped k
-) g
-where g.first_id < g.end_id or g.is_floor order by g.first_id desc;
+    ) f
+    window w as (order by f.first_id desc rows unbounded preceding)
+) s
+where s.total - s.size < $7 order by s.first_id desc;
