@@ -26,6 +26,20 @@ def event_at(second, payload=b"{}", tenant=TENANT, **envelope):
     return replace(new, envelope=new.envelope._replace(**{"event_id": f"#{second}", **envelope}))
 
 
+async def store(harness, *events, delay=0):
+    """Store events as if each had committed `delay` seconds after the time in its ID."""
+    await harness.append(*events)
+    receipts = [each.envelope.receipt_id for each in events]
+    async with harness.database.transaction() as connection:
+        await connection.execute("set local session_replication_role = replica")  # A trigger would empty the blocks.
+        await connection.execute(
+            "update journal j set committed_at = to_timestamp(e.seconds)"
+            " from unnest($1::uuid[], $2::float8[]) as e (id, seconds) where j.receipt_id = e.id",
+            receipts,
+            [ids.unix_ms(each) / 1000 + delay for each in receipts],
+        )
+
+
 async def add_customers(harness, count):
     names = [f"acct_c{n}" for n in range(count)]
     await harness.sql(

@@ -1,6 +1,7 @@
 """A search returns what a plain scan would, whole words first, and takes turns with other tenants' searches."""
 
 import asyncio
+import itertools
 import json
 import random
 from datetime import timedelta
@@ -19,7 +20,7 @@ from relay.store.search.events import EventSearch, Position, SearchLimits
 from relay.store.search.matcher import Query
 from relay.web.outages import outage_problem
 from tests.store.harness import TENANT
-from tests.store.search.support import SMALL, START, add_customers, build_index, each_page, event_at, pages, receipt_at
+from tests.store.search.support import SMALL, START, add_customers, build_index, each_page, event_at, pages, receipt_at, store
 from tests.support.variants import slow_after
 
 FORM = "application/x-www-form-urlencoded"
@@ -58,7 +59,7 @@ async def test_search_agrees_with_a_plain_scan(harness, seed):
     own = [TENANT, *await add_customers(harness, 11)]
     await harness.add_tenant("acct_other", 6)
     events = [random_event(rng, second, [*own, "acct_other", *[own[1]] * 4]) for second in range(120)]
-    await harness.append(*events)
+    await store(harness, *events)
     for seconds in (75, 135):  # The index grows in both directions, and omits the newest and oldest events.
         await build_index(harness, 20, START + timedelta(seconds=seconds))
     scopes = [(AllTenants(TENANT), own), (AllTenants(None), [*own, "acct_other"]), (own[1], own[1:2])]
@@ -76,7 +77,7 @@ async def test_search_agrees_with_a_plain_scan(harness, seed):
 
 @pytest.mark.parametrize("is_indexed", [True, False])
 async def test_exact_matches_and_whole_words_do_not_wait_for_partial_ones(harness, is_indexed):
-    await harness.append(
+    await store(harness, 
         event_at(0),
         event_at(1, event_id="1042"),
         event_at(2, subject_digest=subject_digest("1042")),
@@ -92,17 +93,17 @@ async def test_exact_matches_and_whole_words_do_not_wait_for_partial_ones(harnes
 async def test_text_is_found_as_common_json_encoders_write_it(harness):
     php, go = rb"\u00e9\/?a=b&c+d", r"é/?a=b\u0026c+d".encode()
     gson, dotnet = r"é/?a\u003db\u0026c+d".encode(), rb"\u00E9/?a=b\u0026c\u002Bd"
-    await harness.append(*(event_at(n, each) for n, each in enumerate((php, go, gson, dotnet))))
+    await store(harness, *(event_at(n, each) for n, each in enumerate((php, go, gson, dotnet))))
     assert await pages(harness, "é/?a=b&c+d", limits=SearchLimits()) == [["#3", "#2", "#1", "#0"]]
 
 
 async def test_frequent_matches_come_newest_first(harness):
-    await harness.append(*(event_at(n, b"paid" if n % 2 else b"unpaid") for n in range(6)))
+    await store(harness, *(event_at(n, b"paid" if n % 2 else b"unpaid") for n in range(6)))
     assert await pages(harness, "paid", limit=2) == [["#5", "#4"], ["#3", "#2"], ["#1", "#0"]]
 
 
 async def test_each_match_appears_once_while_the_index_comes_and_goes(harness):
-    await harness.append(*(event_at(n, [b"paid", b"unpaid", b"{}"][n % 3]) for n in range(15)))
+    await store(harness, *(event_at(n, [b"paid", b"unpaid", b"{}"][n % 3]) for n in range(15)))
     found = []
     async for page in each_page(harness, "paid", limits=SearchLimits(0, (2,))):
         found += page
@@ -111,34 +112,45 @@ async def test_each_match_appears_once_while_the_index_comes_and_goes(harness):
     assert sorted(found) == sorted(f"#{n}" for n in range(15) if n % 3 < 2)
 
 
-async def test_event_that_commits_after_its_block_was_built_is_found(harness):
-    await harness.append(*map(event_at, range(12)))
+@pytest.mark.parametrize("delay", [0, 60], ids=["stalled commit", "late insert"])
+async def test_event_that_commits_after_its_block_was_built_is_found(harness, delay):
+    await store(harness, *(event_at(n, b"needle" if n == 6 else b"{}") for n in range(12)))
     await build_index(harness)
-    await harness.append(event_at(1.5, b"needle"))
-    assert await pages(harness, "needle") == [["#1.5"]]
+    await store(harness, event_at(1.5, b"needle"), delay=delay)
+    assert await pages(harness, "needle") == [["#6"], ["#1.5"]]
 
 
-@pytest.mark.parametrize("rebuilt_after", [0, 1])
-async def test_late_event_appears_once_if_its_block_is_rebuilt_between_pages(harness, rebuilt_after):
-    await harness.append(*(event_at(n, b"needle" if n == 6 else b"{}") for n in range(12)))
-    await build_index(harness)
-    await harness.append(event_at(1.5, b"needle"))
-    searching = each_page(harness, "needle")
-    found = [await anext(searching) for _ in range(rebuilt_after)]
-    await harness.sql("select erase_events($1)", [receipt_at(2)])
-    await build_index(harness)
-    assert found + [page async for page in searching] == [["#6"], ["#1.5"]]
+@pytest.mark.parametrize("is_rebuilt", [False, True], ids=["truncated", "rebuilt"])
+@pytest.mark.parametrize(("delay", "others"), [(60, ["#6"]), (0, [])], ids=["late insert", "stalled commit"])
+async def test_late_event_appears_once_if_the_index_is_replaced_between_pages(harness, is_rebuilt, delay, others):
+    await store(harness, *(event_at(n, b"needle" if f"#{n}" in others else b"{}") for n in range(12)))
+    for replaced_after in itertools.count():
+        await harness.sql("delete from search_blocks")
+        await build_index(harness)
+        await store(harness, event_at(1.5, b"needle"), delay=delay)
+        found = []
+        async for page in each_page(harness, "needle", limits=SearchLimits(0, (3,))):
+            if len(found) == replaced_after:
+                await harness.sql("delete from search_blocks")
+                if is_rebuilt:
+                    await build_index(harness)
+            found.append(page)
+        assert sorted(itertools.chain(*found)) == ["#1.5", *others], replaced_after
+        if replaced_after >= len(found):
+            break
+        await harness.sql("delete from journal where receipt_id = $1", receipt_at(1.5))
+        await harness.sql("delete from receipts where id = $1", receipt_at(1.5))
 
 
 async def test_large_payloads_keep_their_place_among_small_ones(harness):
-    await harness.append(*(event_at(n, b"paid".ljust(LARGE_BYTES + 1 if n in (1, 5) else 0)) for n in range(6)))
+    await store(harness, *(event_at(n, b"paid".ljust(LARGE_BYTES + 1 if n in (1, 5) else 0)) for n in range(6)))
     found = await pages(harness, "paid", limits=SearchLimits(600), limit=2)
     assert found == [["#5", "#4"], ["#3", "#2"], ["#1", "#0"]]
 
 
 async def test_search_that_waits_for_memory_delays_no_other(harness):
     large, small = await add_customers(harness, 2)
-    await harness.append(event_at(0, b"paid".ljust(LARGE_BYTES + 1), large), event_at(1, b"paid", small))
+    await store(harness, event_at(0, b"paid".ljust(LARGE_BYTES + 1), large), event_at(1, b"paid", small))
     search = EventSearch(harness.database)
 
     async def look(tenant):
@@ -153,13 +165,13 @@ async def test_search_that_waits_for_memory_delays_no_other(harness):
 
 
 async def test_text_that_spans_two_parts_of_a_large_payload_is_found(harness):
-    await harness.append(event_at(0, b"needle".rjust(9 * INDEXED_BYTES + 3, b"\xff")), *map(event_at, range(1, 8)))
+    await store(harness, event_at(0, b"needle".rjust(9 * INDEXED_BYTES + 3, b"\xff")), *map(event_at, range(1, 8)))
     await build_index(harness)
     assert await pages(harness, "needle") == [["#0"]]
 
 
 async def test_event_that_is_erased_during_a_search_is_not_returned(harness):
-    await harness.append(*map(event_at, range(5)), event_at(5, b"needle"))
+    await store(harness, *map(event_at, range(5)), event_at(5, b"needle"))
     async with harness.database.transaction() as connection:
         await connection.execute("lock table search_blocks")
         searching = asyncio.create_task(pages(harness, "needle"))
@@ -178,14 +190,14 @@ async def test_search_that_gets_no_turn_is_rejected_as_overloaded(harness):
 
 
 async def test_void_event_is_not_found(harness):
-    await harness.append(event_at(0, b"needle"), event_at(1, b"needle"))
+    await store(harness, event_at(0, b"needle"), event_at(1, b"needle"))
     await harness.sql("update receipts set void_at = now(), unrouted_at = null where id = $1", receipt_at(1))
     assert await pages(harness, "needle", limit=1) == [["#0"]]
 
 
 async def test_many_searches_leave_a_connection_free_and_let_another_tenant_pass(harness, database_dsn):
     noisy, quiet = await add_customers(harness, 2)
-    await harness.append(*(event_at(n, tenant=noisy) for n in range(4)))
+    await store(harness, *(event_at(n, tenant=noisy) for n in range(4)))
     pool = await Database.connect(database_dsn, name="searches", size=2)
     search, finished = EventSearch(pool, SMALL), []
 
@@ -198,7 +210,7 @@ async def test_many_searches_leave_a_connection_free_and_let_another_tenant_pass
             await blocker.execute("lock table search_blocks")
             searches = [tasks.create_task(look(noisy)) for _ in range(8)]
             await harness.until_blocked(searches[0])
-            await harness.append(event_at(5, tenant=quiet))
+            await store(harness, event_at(5, tenant=quiet))
             assert len((await History(pool).receipts(quiet, ReceiptFilter(), limit=5)).items) == 1
             tasks.create_task(look(quiet))
     finally:

@@ -4,8 +4,9 @@ A search reads events newest first for as long as its pages fill. Once a page do
 older events: for exact IDs, for the subject, for whole words, and for the rest. An event's content decides which pass
 returns it, so it appears once even if the index changes between pages.
 
-The last pass reads every event, and also returns the whole words that the index lacks. An event that was stored after
-its block was added always belongs to that pass, because a rebuild can add its words between two pages.
+The last pass reads every event, and also returns the whole words that the index lacks. An event that was stored late
+always belongs to that pass, because a rebuild can add its words between two pages. If the pass for whole words found
+nothing, the last pass ignores the index, so "no match" never depends on it.
 
 A process examines one window at a time, and tenants take turns. Searches therefore leave the other connections free.
 Large payloads have their own turns, so that a wait for their memory delays no other search.
@@ -31,7 +32,7 @@ from relay.store.db.paging import Page
 from relay.store.history.listing import NEWEST, OLDEST, load_receipts
 from relay.store.history.receipts import ReceiptView
 from relay.store.journal.payload_memory import LARGE_BYTES
-from relay.store.search.index import IdRange, is_newer_than_block, likely_ranges, millisecond_of
+from relay.store.search.index import IdRange, likely_ranges, millisecond_of
 from relay.store.search.matcher import Candidate, Matcher, Pass, Query
 
 PAGE_SECONDS = 2.0
@@ -55,6 +56,7 @@ class Position(NamedTuple):
     before: UUID = NEWEST
     current: Pass = Pass.RECENT
     split: UUID = NEWEST
+    found_words: bool = False
 
     @property
     def searched_to(self) -> UUID:
@@ -63,12 +65,12 @@ class Position(NamedTuple):
 
     def to_bytes(self) -> bytes:
         """Encode the position. In the first pass, it is the same as any other list's."""
-        return self.before.bytes + (self.split.bytes + bytes([self.current]) if self.current else b"")
+        return self.before.bytes + (self.split.bytes + bytes([self.current | self.found_words << 7]) if self.current else b"")
 
     @classmethod
     def from_bytes(cls, raw: bytes) -> Position:
         before, rest = UUID(bytes=raw[:16]), raw[16:]
-        return cls(before, Pass(rest[-1]), UUID(bytes=rest[:-1])) if rest else cls(before)
+        return cls(before, Pass(rest[-1] & 127), UUID(bytes=rest[:-1]), rest[-1] > 127) if rest else cls(before)
 
 
 class EventSearch:
@@ -168,14 +170,14 @@ class _Walk:
     def _advance(self, before: UUID) -> None:
         current, split = self.at.current, self.at.split
         if before > self._first:
-            self.at = Position(before, current, split)
+            self.at = self.at._replace(before=before)
             if current is Pass.RECENT and not self._windows:
                 self.at = Position(before, Pass.RECEIPT, before)
                 self._ranges.clear()
         elif current in (Pass.RECENT, Pass.REST):
             self._is_finished = self.is_page_ready = True
         else:
-            self.at = Position(split, Pass(current + 1), split)
+            self.at = self.at._replace(before=split, current=Pass(current + 1))
             self.is_page_ready = self.at.current is Pass.REST and bool(self._found)
 
     def _filters(self) -> ReceiptFilter | None:
@@ -216,11 +218,10 @@ class _Walk:
             if (found := await self._matcher.match(event)) is None:
                 continue
             (its_pass, match), receipt = found, event.receipt_id
-            needs_index = its_pass is Pass.WORDS and current >= Pass.WORDS
-            if needs_index and await is_newer_than_block(self._database, receipt, event.committed_at):
-                its_pass = Pass.REST
+            if current is its_pass is Pass.WORDS:
+                self.at = self.at._replace(found_words=True)
             if current is Pass.REST and its_pass is Pass.WORDS:
-                if receipt < checked_to:
+                if self.at.found_words and receipt < checked_to:
                     remaining = IdRange(candidates[-1].receipt_id, millisecond_of(receipt).end)
                     likely, checked_to = await self._likely(remaining)
                 if not any(each.first <= receipt < each.end for each in likely):

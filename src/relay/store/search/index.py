@@ -120,11 +120,9 @@ class WordIndex:
         await self.database.execute("prune_search_blocks", _LOOKUP_BLOCKS)
 
 
-async def is_newer_than_block(connection: Queryable, receipt: UUID, committed_at: datetime) -> bool:
-    """Return whether an event was stored after its block was added, so that the first build may have missed it."""
-    if receipt >= ids.first_at(committed_at - SETTLE):
-        return False
-    return bool(await on(connection).fetch_value("is_newer_than_block", receipt, committed_at))
+def is_late(receipt: UUID, committed_at: datetime) -> bool:
+    """Return whether a build of an event's block may have missed it. The margin is for the commit itself."""
+    return receipt < ids.first_at(committed_at - SETTLE / 2)
 
 
 async def likely_ranges(

@@ -89,12 +89,6 @@ delete from search_blocks b where b.first_id = any (array(
     order by b0.first_id limit $1 for update skip locked
 ));
 
--- name: is_newer_than_block
--- parameters: receipt, commit time
--- index: search_blocks_pkey
-select $1::uuid < b.end_id and $2::timestamptz > b.added_at from search_blocks b
-where b.first_id <= $1 order by b.first_id desc limit 1;
-
 -- name: read_search_buckets
 -- parameters: first id, end id, buckets integer[], owner's key or null, whether it is a tenant, max blocks, max bytes
 -- index: search_blocks_pkey

@@ -19,7 +19,7 @@ from relay.store.db.filters import ReceiptFilter
 from relay.store.history.listing import receipt_scan
 from relay.store.journal.payload_memory import turn
 from relay.store.search.entries import Pacer
-from relay.store.search.index import IdRange, millisecond_of
+from relay.store.search.index import IdRange, is_late, millisecond_of
 
 _SAMPLE_EVENTS = 100
 _DIRECT_SHARE = 0.5
@@ -159,5 +159,7 @@ class Matcher:
             found = found or search.find("payload", payload, self._spellings[search.is_form(event.content_type)], start)
         if found is None:
             return None
+        if is_late(event.receipt_id, event.committed_at):
+            return Pass.REST, found
         words = search.words(search.tokens(search.readable(event.event_id, event.content_type, payload)))
         return Pass.WORDS if self.words and self.words <= words else Pass.REST, found
