@@ -124,3 +124,16 @@ def test_sdk_filters_by_tag(sdk, svix, api, app, receiver):
             assert ([getattr(each, "msg_id", each.id) for each in page.data], page.done) == (expected, True)
     svix.message.expunge_content(app, tagged.id)
     assert svix.message.get(app, tagged.id).tags is None
+
+
+def test_tag_filter_omits_no_message_with_invalid_or_oversized_tags(api, app, receiver):
+    add_endpoint(api, receiver.url(), "hook")
+    mixed, large = post(api, "mixed", tags=["eu", 42]), post(api, "large", tags=["eu", "x" * 5000])
+    post(api, "untagged")
+    wait_for(api, 3, "attempt/endpoint/hook")
+    for tag in ("eu", "42"):
+        assert {each["id"]: each["tags"] for each in listed(api, "msg", tag=tag)} == {
+            mixed: ["eu", "42"],
+            large: ["relay:tags-too-large"],
+        }
+        assert {each["msgId"] for each in listed(api, "attempt/endpoint/hook", tag=tag)} == {mixed, large}

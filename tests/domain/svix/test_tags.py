@@ -3,7 +3,7 @@
 import pytest
 
 from relay.domain.delivery.headers import vendor_headers
-from relay.domain.svix.tags import read_tags, tags_as_headers
+from relay.domain.svix.tags import TOO_LARGE, read_tags, tags_as_headers
 
 
 def test_tags_are_distinct_and_storable():
@@ -11,10 +11,20 @@ def test_tags_are_distinct_and_storable():
 
 
 @pytest.mark.parametrize(
-    "encoded", [b"null", b'"a"', b"[1e999]", b'["\xff"]', b'["a"' + b',"a"' * 1024 + b"]"], ids=len
+    ("encoded", "tags"),
+    [
+        (b"null", ()),
+        (b'"a"', ("a",)),
+        (b'["a", 42, null, 1e999, {"b":1}]', ("a", "42", "1e999", '{"b":1}')),
+        (b'["a", "\xff"]', ("a", '"\ufffd"')),
+    ],
 )
-def test_invalid_tags_count_as_absent(encoded):
-    assert read_tags(encoded) == ()
+def test_any_value_is_kept_as_text(encoded, tags):
+    assert read_tags(encoded) == tags
+
+
+def test_oversized_tags_are_marked():
+    assert read_tags(b'["a"' + b',"a"' * 1024 + b"]") == (TOO_LARGE,)
 
 
 def test_tags_are_not_forwarded():

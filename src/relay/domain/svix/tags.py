@@ -11,18 +11,30 @@ import msgspec
 
 HEADER = "relay-tag"
 MAX_BYTES = 4 * 1024
+TOO_LARGE = "relay:tags-too-large"
+"""Replaces tags that exceed `MAX_BYTES`. It matches every filter, so that no list omits the message: see has_tag.sql."""
 
-_decode = msgspec.json.Decoder(list[str]).decode
+_split = msgspec.json.Decoder(list[msgspec.Raw]).decode
+_decode_text = msgspec.json.Decoder(str).decode
 
 
 def read_tags(encoded: bytes) -> tuple[str, ...]:
-    """Return the distinct tags in a JSON array. An invalid value counts as absent, because 0.4.0 accepts any."""
-    if not encoded.startswith(b"[") or len(encoded) > MAX_BYTES:
-        return ()
+    """Return the distinct tags in a JSON value. Any value is valid, because 0.4.0 accepts any.
+
+    A value that is not an array is one tag, and null is none.
+    """
+    if len(encoded) > MAX_BYTES:
+        return (TOO_LARGE,)
+    values = map(bytes, _split(encoded)) if encoded.startswith(b"[") else [encoded]
+    return tuple(dict.fromkeys(storable_tag(_as_text(each)) for each in values if each != b"null"))
+
+
+def _as_text(value: bytes) -> str:
+    """Decode a JSON string. Return any other value as it was written."""
     try:
-        return tuple(dict.fromkeys(map(storable_tag, _decode(encoded))))
+        return _decode_text(value)
     except (msgspec.DecodeError, UnicodeDecodeError):
-        return ()
+        return value.decode(errors="replace")
 
 
 def storable_tag(tag: str) -> str:

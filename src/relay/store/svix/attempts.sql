@@ -75,7 +75,7 @@ with candidates as (
     where d.tenant = $tenant and ($types::text[] is null and $channel::text is null and $tag::text is null or exists (
         select from journal j
         where j.day = d.journal_day and j.receipt_id = d.receipt_id and ($types is null or j.type = any ($types))
-          and ($channel is null or $channel = any (j.channels)) and ($tag is null or $tag = any (tags_of(j.forwarded)))
+          and ($channel is null or $channel = any (j.channels)) and ($tag is null or has_tag(j.forwarded, $tag))
         offset 0))
     order by a.ascending_id, a.id desc limit $limit
 )

@@ -34,7 +34,7 @@ select (select s.id from seen s where s.scan_order = $window::bigint) as reached
              ) j
              where s.void_at is null and ($types::text[] is null or s.type = any ($types))
                and ($channel::text is null or $channel = any (j.channels))
-               and ($tag::text is null or $tag = any (tags_of(j.forwarded)))
+               and ($tag::text is null or has_tag(j.forwarded, $tag))
              order by s.scan_order limit $limit) as found;
 
 -- name: walk_endpoint_messages
@@ -70,7 +70,7 @@ select (select s.receipt_id from seen s where s.scan_order = $window::bigint) as
              ) a
              where j.tenant = $tenant and ($types::text[] is null or j.type = any ($types))
                and ($channel::text is null or $channel = any (j.channels))
-               and ($tag::text is null or $tag = any (tags_of(j.forwarded)))
+               and ($tag::text is null or has_tag(j.forwarded, $tag))
              order by s.scan_order limit $limit) as found;
 
 -- name: read_messages
