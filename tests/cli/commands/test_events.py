@@ -49,7 +49,7 @@ def test_a_customers_event_is_found_read_and_resent(organization, send):
     assert found() == found("--endpoint", "hooks") == [failed, delivered]
     assert found("--customer", ada) == found("--search", "inv_4711") == found("--endpoint", endpoint) == [delivered]
     assert [found("--status", each) for each in ("delivered", "failed", "pending")] == [[delivered], [failed], []]
-    assert found("--search", " inv_4711 ") == [delivered]
+    assert found("--search", "inv_4711 ") == []
     assert organization.run("events", "list", "--endpoint", "typo").returncode == 1
     assert {"ada", "bob", "Delivered", "Failed"} <= set(
         run_on_terminal(organization, "events", "list", columns=100).split()

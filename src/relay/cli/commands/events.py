@@ -90,8 +90,6 @@ def list_all(
     """
     include_customers(relay)
     filters |= {"consumer": endpoint_name(relay, filters["consumer"]), "state": status}
-    if search := filters["search"]:
-        filters["search"] = search.strip() or search
     batches = _fetch_events(relay, streams, {**filters, **relay.scope}, limit)
     first = next(batches, []) if streams.is_live_terminal else list(chain.from_iterable(batches))
     if not first:
