@@ -6,6 +6,7 @@ A malformed id gets the same 404 as an id that does not exist. Error messages ne
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from typing import TypeVar
 from uuid import UUID
 
@@ -14,6 +15,7 @@ from pydantic_core import ErrorDetails
 
 from relay.domain import ids
 from relay.domain.auth.tenants import is_reference
+from relay.domain.svix import ids as svix_ids
 from relay.web.problems import MAX_FIELD_ERRORS, ErrorCode, FieldError, ProblemError, invalid, pointer, reject
 
 M = TypeVar("M", bound=BaseModel)
@@ -118,3 +120,11 @@ def _message(error: ErrorDetails) -> str:
 
 def _escape(part: str | int) -> str:
     return ascii(part[:MAX_ECHOED_CHARACTERS])[1:-1] if isinstance(part, str) else str(part)
+
+
+def uuid_in(text: str) -> UUID | None:
+    """Parse the id of a receipt, event, endpoint or delivery, in Relay's format or Svix's."""
+    for prefix in (ids.RECEIPT, ids.EVENT, ids.ENDPOINT):
+        with suppress(ValueError):
+            return UUID(text.removeprefix(prefix))
+    return svix_ids.decode(svix_ids.MESSAGE, text) or svix_ids.decode(svix_ids.ENDPOINT, text)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Collection, Iterable, Sequence
-from contextlib import suppress
 from dataclasses import dataclass
 from uuid import UUID
 
@@ -14,8 +13,9 @@ from relay.domain.egress.masking import mask_endpoint_url
 from relay.domain.svix import ids as svix_ids
 from relay.services.context import Client, Context, query
 from relay.services.credentials.tenants import visible_tenant
-from relay.services.parsing import bad_filter
+from relay.services.parsing import bad_filter, uuid_in
 from relay.services.receipts.models import ReceiptPage, ReceiptShown
+from relay.services.receipts.service import ReceiptQuery, list_receipts
 from relay.store.db.filters import ReceiptFilter
 from relay.store.history.lookup import EndpointNames, Located, TenantLabel
 from relay.web.problems import Problem, ProblemError
@@ -47,14 +47,19 @@ async def search(ctx: Context, text: str) -> Matches:
     return Matches(tenants, [*endpoints, *receipts])
 
 
-def named_event(page: ReceiptPage) -> ReceiptShown | None:
-    """Return the one event whose whole ID a search matched. After a full page, other events may have that ID too."""
+async def named_event(client: Client, params: ReceiptQuery, first_page: ReceiptPage) -> ReceiptShown | None:
+    """Return the one event whose whole ID is a search's text, even if newer matches filled the first page."""
     named = [
         each
-        for each in page.data
+        for each in first_page.data
         if each.match and each.match.field == "event_id" and not (each.match.before or each.match.after)
     ]
-    return named[0] if len(named) == 1 and (page.incomplete or page.next_cursor is None) else None
+    if len(named) == 1 and (first_page.incomplete or first_page.next_cursor is None):
+        return named[0]
+    if first_page.next_cursor is None or params.event_id is not None:
+        return None
+    page = await list_receipts(client, params.model_copy(update={"search": None, "event_id": params.search, "limit": 2}))
+    return page.data[0] if len(page.data) == 1 and page.next_cursor is None else None
 
 
 @query()
@@ -101,14 +106,6 @@ async def client_for(ctx: Context, resource: UUID, tenant: str | None) -> Client
 async def _locate(ctx: Context, text: str) -> Located | None:
     wanted = uuid_in(text)
     return None if wanted is None else await ctx.deps.history.lookup.by_id(visible_tenant(ctx), wanted)
-
-
-def uuid_in(text: str) -> UUID | None:
-    """Parse the id of a receipt, event, endpoint or delivery, in Relay's format or Svix's."""
-    for prefix in (ids.RECEIPT, ids.EVENT, ids.ENDPOINT):
-        with suppress(ValueError):
-            return UUID(text.removeprefix(prefix))
-    return svix_ids.decode(svix_ids.MESSAGE, text) or svix_ids.decode(svix_ids.ENDPOINT, text)
 
 
 async def _find_tenants(ctx: Context, text: str) -> list[str]:

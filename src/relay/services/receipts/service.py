@@ -28,7 +28,7 @@ from relay.services.fields import (
     TypePattern,
     isoformat,
 )
-from relay.services.parsing import bad_filter, not_found, parse_delivery_id
+from relay.services.parsing import uuid_in, bad_filter, not_found, parse_delivery_id
 from relay.services.receipts.diagnosis import Explanation, diagnose, explain_deliveries
 from relay.services.receipts.models import (
     AckGiven,
@@ -42,7 +42,6 @@ from relay.services.receipts.models import (
 from relay.services.receipts.outputs import show_transformations
 from relay.services.receipts.requests import reconstruct_requests
 from relay.services.receipts.views import show_delivery, show_receipt
-from relay.services.search import uuid_in
 from relay.store.db.filters import ReceiptFilter
 from relay.store.history.evidence import Evidence
 from relay.store.history.listing import MAX_DELIVERIES, NEWEST

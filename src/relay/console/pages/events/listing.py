@@ -68,13 +68,18 @@ def read_listing(visit: PageVisit) -> ListRequest:
 
 
 async def list_events(visit: PageVisit, listing: ListRequest, limit: int = PAGE_SIZE) -> ReceiptPage:
-    """Return a page of events. Raise `ProblemError` if the filter is invalid. The API's `search` is the form's `q`."""
+    """Return a page of events. Raise `ProblemError` if the filter is invalid."""
+    return await list_receipts(visit.organization_client, await event_query(visit, listing, limit))
+
+
+async def event_query(visit: PageVisit, listing: ListRequest, limit: int = PAGE_SIZE) -> EventQuery:
+    """Convert the form to the API's filter, whose `search` is the form's `q`."""
     fields = {"search" if name == "q" else name: listing.fields[name] for name in FILTERS}
     params = replace(listing, fields=fields).params(EventQuery, limit=limit, deliveries=0)
     params.tenant = ALL_TENANTS if visit.spans_customers else visit.caller.tenant
     if params.customer is not None:
         params.tenant = await find_customer(visit.organization_client, params.customer)
-    return await list_receipts(visit.organization_client, params)
+    return params
 
 
 def field_errors(rejection: ProblemError) -> dict[str, str]:

@@ -19,6 +19,7 @@ from relay.console.pages.events.listing import (
     PATH,
     TAIL,
     Results,
+    event_query,
     field_errors,
     list_events,
     read_listing,
@@ -30,7 +31,7 @@ from relay.console.pages.receipts.view import Story
 from relay.console.requests import PageVisit, if_found, page_endpoint
 from relay.domain import ids
 from relay.services.parsing import parse_id
-from relay.services.receipts.models import ReceiptPage, ReceiptShown
+from relay.services.receipts.models import ReceiptPage
 from relay.services.search import named_event
 from relay.web.problems import ProblemError
 
@@ -74,7 +75,8 @@ async def _list(visit: PageVisit, listing: ListRequest, limit: int = PAGE_SIZE) 
 
 async def _shortcut(visit: PageVisit, search: ListRequest, found: ReceiptPage) -> str | None:
     """Return the URL of the event that the text names, or of the type filter if the text is an event type."""
-    if event := named_event(found) or await _event_behind(visit, search, found):
+    has_results = found.data or found.incomplete  # An invalid filter has none.
+    if has_results and (event := await named_event(visit.organization_client, await event_query(visit, search), found)):
         return _url_in_tenant(visit, event.receipt_id, event.tenant)
     if search.fields["type"]:
         return None
@@ -82,15 +84,6 @@ async def _shortcut(visit: PageVisit, search: ListRequest, found: ReceiptPage) -
     by_type = replace(search, fields={**search.fields, "q": "", "type": text})
     page, _ = await _list(visit, by_type, limit=1)
     return by_type.url() if page.data or ("*" in text and page.incomplete) else None
-
-
-async def _event_behind(visit: PageVisit, search: ListRequest, found: ReceiptPage) -> ReceiptShown | None:
-    """Look the text up as an ID, because newer events that mention it can fill the first page."""
-    if found.next_cursor is None or search.fields["event_id"]:
-        return None
-    by_id = replace(search, fields={**search.fields, "q": "", "event_id": search.fields["q"]})
-    page, _ = await _list(visit, by_id, limit=2)
-    return page.data[0] if len(page.data) == 1 and page.next_cursor is None else None
 
 
 async def _panel(visit: PageVisit, listing: ListRequest, selected: str) -> Story:
