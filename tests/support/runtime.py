@@ -54,3 +54,10 @@ class EventRecorder:
             while not condition():
                 self._changed.clear()
                 await self._changed.wait()
+
+
+async def next_millisecond() -> None:
+    """Wait until the clock has advanced, so that new IDs sort after the existing ones."""
+    now = time.time_ns() // 1_000_000
+    while time.time_ns() // 1_000_000 <= now:
+        await asyncio.sleep(0)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import re
 from datetime import UTC, datetime, timedelta, timezone
 from typing import Any
@@ -15,6 +14,7 @@ from relay.domain.delivery.outcome import OutcomeClass
 from relay.services.fields import parse_timestamp
 from tests.api.harness import ENDPOINTS, Harness, new_id
 from tests.support.claiming import claim_due
+from tests.support.runtime import next_millisecond
 
 RECEIPTS = "/v1/receipts"
 TIED = 150
@@ -136,9 +136,9 @@ async def test_receipt_filters_select_exact_matches(harness: Harness) -> None:
     await harness.create(name="ledger", event_types=["invoice.*"])
     paid = await harness.post_event("invoice.paid", Idempotency_Key="k1")
     await harness.attempt(DeliveryTransition.ACK, OutcomeClass.SUCCESS)
-    await asyncio.sleep(0.002)  # IDs from the same millisecond sort randomly.
+    await next_millisecond()
     sent = await harness.post_event("invoice.sent")
-    await asyncio.sleep(0.002)
+    await next_millisecond()
     unrouted = await harness.post_event("unmatched.event")
     cases = {
         "state=open": [unrouted, sent],

@@ -3,7 +3,6 @@
 The browser's requests go to applications in this process, whose searches end each page as early as they can.
 """
 
-import asyncio
 from dataclasses import dataclass, field, replace
 
 import pytest
@@ -21,6 +20,7 @@ from tests.support.asgi import call
 from tests.support.browser import monitored
 from tests.support.database import TEMPLATE
 from tests.support.organizations import create_organization
+from tests.support.runtime import next_millisecond
 
 ORIGIN = "http://127.0.0.1"
 ROWS = "[data-results] tbody tr"
@@ -69,7 +69,7 @@ async def site(chromium, database_server):
         orders = [{"type": "a", "payload": {"order": "gift" if n in (15, 45) else n}} for n in range(70)]
         for start in range(0, 70, 10):
             assert (await relay.send("POST", "/v1/events/batch", orders[start : start + 10])).status == 202
-            await asyncio.sleep(0.002)  # A search examines the events of one millisecond together.
+            await next_millisecond()  # A search examines the events of one millisecond together.
         console = ConsoleHarness.wrapping(relay)
         session = console.browser()
         await session.sign_in(organization.secret)
