@@ -58,7 +58,9 @@ async def named_event(client: Client, params: ReceiptQuery, first_page: ReceiptP
         return named[0]
     if first_page.next_cursor is None or params.event_id is not None:
         return None
-    page = await list_receipts(client, params.model_copy(update={"search": None, "event_id": params.search, "limit": 2}))
+    page = await list_receipts(
+        client, params.model_copy(update={"search": None, "event_id": params.search, "limit": 2})
+    )
     return page.data[0] if len(page.data) == 1 and page.next_cursor is None else None
 
 

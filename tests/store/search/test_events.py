@@ -20,7 +20,17 @@ from relay.store.search.events import EventSearch, Position, SearchLimits
 from relay.store.search.matcher import Query
 from relay.web.outages import outage_problem
 from tests.store.harness import TENANT
-from tests.store.search.support import SMALL, START, add_customers, build_index, each_page, event_at, pages, receipt_at, store
+from tests.store.search.support import (
+    SMALL,
+    START,
+    add_customers,
+    build_index,
+    each_page,
+    event_at,
+    pages,
+    receipt_at,
+    store,
+)
 from tests.support.variants import slow_after
 
 FORM = "application/x-www-form-urlencoded"
@@ -77,7 +87,8 @@ async def test_search_agrees_with_a_plain_scan(harness, seed):
 
 @pytest.mark.parametrize("is_indexed", [True, False])
 async def test_exact_matches_and_whole_words_do_not_wait_for_partial_ones(harness, is_indexed):
-    await store(harness, 
+    await store(
+        harness,
         event_at(0),
         event_at(1, event_id="1042"),
         event_at(2, subject_digest=subject_digest("1042")),

@@ -97,7 +97,9 @@ async def test_lookup_continues_after_its_limit_of_bytes(harness):
 @pytest.mark.usefixtures("ada")
 async def test_block_in_the_format_without_owners_is_ignored(harness):
     await build_index(harness)
-    await harness.sql("update search_blocks set organizations = null, tenants = null, offsets = '{0,5}', entries = 'abcde'")
+    await harness.sql(
+        "update search_blocks set organizations = null, tenants = null, offsets = '{0,5}', entries = 'abcde'"
+    )
     for owner in ([], [TENANT], [TENANT, TENANT]):
         assert await likely(harness, ADDRESS, *owner) == list(range(12))
 

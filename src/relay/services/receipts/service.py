@@ -28,7 +28,7 @@ from relay.services.fields import (
     TypePattern,
     isoformat,
 )
-from relay.services.parsing import uuid_in, bad_filter, not_found, parse_delivery_id
+from relay.services.parsing import bad_filter, not_found, parse_delivery_id, uuid_in
 from relay.services.receipts.diagnosis import Explanation, diagnose, explain_deliveries
 from relay.services.receipts.models import (
     AckGiven,

@@ -65,7 +65,9 @@ class Position(NamedTuple):
 
     def to_bytes(self) -> bytes:
         """Encode the position. In the first pass, it is the same as any other list's."""
-        return self.before.bytes + (self.split.bytes + bytes([self.current | self.found_words << 7]) if self.current else b"")
+        return self.before.bytes + (
+            self.split.bytes + bytes([self.current | self.found_words << 7]) if self.current else b""
+        )
 
     @classmethod
     def from_bytes(cls, raw: bytes) -> Position:
