@@ -59,5 +59,5 @@ class EventRecorder:
 async def next_millisecond() -> None:
     """Wait until the clock has advanced, so that new IDs sort after the existing ones."""
     now = time.time_ns() // 1_000_000
-    while time.time_ns() // 1_000_000 <= now:
+    while time.time_ns() // 1_000_000 <= now:  # noqa: ASYNC110 - a clock has no event to wait for
         await asyncio.sleep(0)

@@ -8,6 +8,7 @@ import pytest
 from relay.dispatcher.maintenance.indexer import build_block
 from relay.domain.events.search import INDEXED_BYTES
 from relay.store.db.errors import StoreBusy
+from relay.store.db.migrate import migrations
 from relay.store.history.listing import NEWEST, OLDEST
 from relay.store.search.entries import BlockWords, has_word, hash_word, owner_key
 from relay.store.search.index import IdRange, WordIndex, likely_ranges
@@ -95,13 +96,17 @@ async def test_lookup_continues_after_its_limit_of_bytes(harness):
 
 
 @pytest.mark.usefixtures("ada")
-async def test_block_in_the_format_without_owners_is_ignored(harness):
+async def test_block_in_the_format_without_owners_is_ignored_and_rebuilt(harness):
     await build_index(harness)
     await harness.sql(
         "update search_blocks set organizations = null, tenants = null, offsets = '{0,5}', entries = 'abcde'"
     )
     for owner in ([], [TENANT], [TENANT, TENANT]):
         assert await likely(harness, ADDRESS, *owner) == list(range(12))
+    backfill = next(each for each in migrations() if "rebuild_search_blocks" in each.name)
+    await harness.sql(backfill.sql, None)
+    await build_index(harness)
+    assert await likely(harness, ADDRESS) == [8, 9, 10, 11]
 
 
 async def test_large_payloads_fill_a_block_sooner(harness):

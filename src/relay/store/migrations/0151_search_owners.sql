@@ -1,7 +1,5 @@
--- Record which tenants used each word. See search/entries.py. Dispatchers rebuild the blocks, and a search reads the
--- events of a block without `organizations` directly.
+-- Record which tenants used each word. See search/entries.py. A block without `organizations` counts as not built.
 
 select lock_alone(array['search_blocks'::regclass]);
 
-truncate search_blocks;
 alter table search_blocks add column organizations bytea, add column tenants bytea;
