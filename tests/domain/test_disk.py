@@ -27,6 +27,14 @@ def test_only_a_full_volume_rejects_an_event(total, free, days, state):
     assert 0 < space.reserve_file < space.reserve
 
 
+@pytest.mark.parametrize(
+    ("total", "data", "servers", "reserve"),
+    [(200 * GIB, 32 * MIB, 1, 100), (200 * GIB, 32 * MIB, 3, 300), (200 * GIB, 50 * GIB, 1, 512), (300 * MIB, 0, 1, 50)],
+)
+def test_reserve_follows_the_data(total, data, servers, reserve):
+    assert DiskSpace(total, 0, servers, data=data).reserve == reserve * MIB
+
+
 def test_large_write_must_fit_on_every_server():
     assert DiskSpace(500 * MIB, 150 * MIB).admits(25 * MIB)
     assert not DiskSpace(500 * MIB, 150 * MIB, servers=3).admits(25 * MIB)

@@ -47,3 +47,11 @@ def test_data_directory_on_another_disk_is_measured_there(tmp_path):
     (tmp_path / "r1").mkdir()
     disks = {tmp_path: (500 * MIB, 0, 0), tmp_path / "r1": (5000 * MIB, 0, 4000 * MIB)}
     assert Volume(tmp_path, disks.get).measure().admits(25 * MIB)
+
+
+@pytest.mark.parametrize(("data", "accepts"), [(40, True), (2000, False)])
+def test_only_a_small_database_accepts_events_on_a_nearly_full_large_disk(tmp_path, data, accepts):
+    (tmp_path / "r1/base/5").mkdir(parents=True)
+    with (tmp_path / "r1/base/5/1234").open("wb") as table:
+        table.truncate(data * MIB)
+    assert Volume(tmp_path, lambda _: (500_000 * MIB, 0, 150 * MIB)).measure().admits(MIB) is accepts

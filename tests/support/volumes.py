@@ -18,6 +18,9 @@ class SimulatedVolume:
 
     def __init__(self, directory):
         self.free = 500 * MIB
+        (directory / "r1/base/1").mkdir(parents=True, exist_ok=True)
+        with (directory / "r1/base/1/simulated").open("wb") as table:
+            table.truncate(100 * MIB)
         self.volume = Volume(directory, lambda _: (600 * MIB, 0, self.free))
         self.guard = DiskGuard(self.volume, system_runtime())
 

@@ -1,7 +1,7 @@
 """Divide the embedded database's volume among events, WAL and a reserve. All sizes are in bytes.
 
-Only deliveries, crash recovery and pruning may use the reserve. It has an upper limit, so a large shared disk that is
-nearly full keeps accepting events.
+Only deliveries, crash recovery and pruning may use the reserve. It follows the database's size, so a small database on
+a large shared disk that is nearly full keeps accepting events.
 """
 
 from __future__ import annotations
@@ -16,6 +16,9 @@ MAX_RESERVE_FILE = 32 * MIB
 
 MIN_WAL, MAX_WAL = 32 * MIB, 3072 * MIB
 """PostgreSQL needs two WAL segments, which have 16 MiB each in the oldest data directories."""
+
+MIN_RESERVE = 3 * MIN_WAL
+"""Each server's reserve without data: the reserve file, and WAL up to twice its limit on a nearly full volume."""
 
 DELIVERY_BYTES = 600
 """The space that a pending delivery still needs, for the records of its wait and its attempt."""
@@ -39,12 +42,16 @@ class DiskState(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class DiskSpace:
-    """One measurement of the volume. `free` includes the reserve file. Each of the `servers` stores all data."""
+    """One measurement of the volume. `free` includes the reserve file. Each of the `servers` stores all data.
+
+    `data` is the size of one server's tables, or None if that is unknown.
+    """
 
     total: int
     free: int
     servers: int = 1
     pending_deliveries: int = 0
+    data: int | None = None
 
     @property
     def backlog(self) -> int:
@@ -53,7 +60,9 @@ class DiskSpace:
 
     @property
     def reserve(self) -> int:
-        return min(self.total // 6, MAX_RESERVE)
+        """The space for recovery and pruning. An eighth of the data allows for the rows that they copy or update."""
+        needed = MAX_RESERVE if self.data is None else (MIN_RESERVE + self.data // 8) * self.servers
+        return min(needed, self.total // 6, MAX_RESERVE)
 
     @property
     def reserve_file(self) -> int:

@@ -36,6 +36,7 @@ def test_start_on_a_full_volume_deletes_only_caches_and_logs(tmp_path):
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text("data")
     disk = SimulatedVolume(layout.home)
+    (layout.cluster / "base/1/simulated").unlink()
     disk.leave(0)
     make_space_to_start(layout, disk.volume, lambda _: None)
     assert {path: path.read_text() for path in tmp_path.rglob("*") if path.is_file()} == dict.fromkeys(kept, "data")
@@ -46,9 +47,10 @@ def test_idle_server_gives_up_its_recycled_wal(initialized, make_server):
     layout, server = ServerPaths(initialized), make_server(initialized)
     server.start()
     client, disk = server.client(), SimulatedVolume(layout.home)
+    (layout.cluster / "base/1/simulated").unlink()
     client.query("select pg_logical_emit_message(false, '', repeat('x', 1000000)) from generate_series(1, 100)")
     client.query("checkpoint")
     assert wal_bytes(disk.volume) > 90 * MIB
-    disk.leave(99)
+    disk.leave(90)
     SpaceKeeper(disk.volume).step({layout.cluster: client}, pytest.fail)
     assert wal_bytes(disk.volume) < 48 * MIB

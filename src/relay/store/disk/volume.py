@@ -4,7 +4,10 @@ from __future__ import annotations
 
 import os
 import shutil
+import time
 from collections.abc import Callable
+from contextlib import suppress
+from functools import lru_cache
 from pathlib import Path
 
 from relay.domain.disk import MIB, DiskSpace
@@ -13,6 +16,9 @@ from relay.portability.allocation import allocate_file
 RESERVE_FILE = "reserve"
 WORKING_BYTES = 6 * MIB
 """Enough for a server's lock files, its settings and two new WAL segments."""
+
+_DATA_SECONDS = 60
+"""How long a process uses one measurement of the tables' size."""
 
 _MIN_TOTAL = 16 * MIB
 _UNLIMITED = 1 << 50
@@ -35,6 +41,7 @@ class Volume:
         self._servers = max(len(clusters), 1)
         # An operator may have moved the only data directory to a larger disk, with a symlink or a mount.
         self._measured = clusters[0] if len(clusters) == 1 else directory
+        self._tables = (clusters[0] if clusters else directory / "r1") / "base"
 
     def clusters(self) -> list[Path]:
         return sorted(self.directory.glob("r[1-9]"))
@@ -43,7 +50,8 @@ class Volume:
         total, _, free = self._usage(self._measured)
         if total < _MIN_TOTAL:
             return DiskSpace(_UNLIMITED, _UNLIMITED, self._servers)
-        return DiskSpace(total, free + file_size(self._reserve_file), self._servers, self.pending_deliveries)
+        data = _data_bytes(self._tables, time.monotonic() // _DATA_SECONDS)
+        return DiskSpace(total, free + file_size(self._reserve_file), self._servers, self.pending_deliveries, data)
 
     def release_reserve_if_needed(self) -> None:
         """Delete the reserve file if the rest of the volume is nearly used up."""
@@ -66,6 +74,22 @@ class Volume:
         for size in (space.reserve_file, WORKING_BYTES):
             if space.free >= 3 * size and file_size(self._reserve_file) < size:
                 allocate_file(self._reserve_file, size)
+
+
+@lru_cache(maxsize=8)
+def _data_bytes(base: Path, _period: float) -> int | None:
+    """Return the size of a server's tables, once per period. Return None if this user may not read its directory."""
+    total = 0
+    try:
+        with suppress(FileNotFoundError):  # The server has not been created yet.
+            for database in base.iterdir():
+                with suppress(FileNotFoundError, NotADirectoryError), os.scandir(database) as files:
+                    for file in files:
+                        with suppress(FileNotFoundError):  # Pruning has just dropped it.
+                            total += file.stat().st_size
+    except PermissionError:
+        return None
+    return total
 
 
 def file_size(path: Path) -> int:
