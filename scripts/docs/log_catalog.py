@@ -76,7 +76,6 @@ FIELDS: dict[str, str] = {
     "available_bytes": "The space for new events on that volume.",
     "seconds_left": "The time until that volume is full.",
     "days_left": "The days until that volume is full, unless retention stops its growth first.",
-    "needed_bytes": "The space to add to that volume.",
     "remedy": "How to fix the problem.",
     "address": "The listening address.",
     "path": "A file path.",

@@ -84,9 +84,3 @@ def test_full_disk_omits_responses(move, body, stored):
     fields = {"move": DeliveryTransition[move], "snippet": body, "response_headers": "a: b"}
     record = for_full_disk(AttemptRecord(**dict.fromkeys(AttemptRecord._fields) | fields))
     assert (record.snippet, record.response_headers) == (stored, None)
-
-
-@pytest.mark.parametrize("servers", [1, 3])
-def test_copy_fits_once_its_space_is_added(servers):
-    added = DiskSpace(600 * MIB, 90 * MIB, servers).space_for_copy(150 * MIB)
-    assert DiskSpace(600 * MIB + added, 90 * MIB + added, servers).can_copy(150 * MIB)

@@ -26,11 +26,6 @@ DELIVERY_BYTES = 600
 LOW_BYTES, LOW_DAYS = 5120 * MIB, 7
 """The alert RelayDiskLow has the same thresholds."""
 
-COPY_REMEDY = (
-    "Add that much space and restart. If the events are dead letters that you do not need, restart with a lower "
-    "RELAY_RETAIN_DEAD_DAYS instead."
-)
-
 
 class DiskState(StrEnum):
     """Whether the volume has space for new events."""
@@ -75,6 +70,11 @@ class DiskSpace:
         return max(self.free - self.reserve - self.backlog, 0)
 
     @property
+    def is_nearly_full(self) -> bool:
+        """Whether to reclaim space that is expensive to reclaim, so that new events are not rejected."""
+        return self.available <= self.reserve
+
+    @property
     def shortfall(self) -> int:
         """The space to add so that a full volume accepts events again. A larger volume has a larger reserve."""
         return (max(self.reserve - self.free, 0) + MIN_WAL * self.servers) * 6 // 5
@@ -91,10 +91,6 @@ class DiskSpace:
     def can_copy(self, size: int) -> bool:
         """Return whether pruning may copy this much data in order to drop the table that holds it."""
         return size == 0 or self.free - size * self.servers >= min(self.reserve // 4, self.free // 2)
-
-    def space_for_copy(self, size: int) -> int:
-        """Return how much added space is enough for a copy that does not fit."""
-        return max(size * self.servers + self.reserve - self.free, 0) * 6 // 5
 
     def wal_limit(self, wal_bytes: int) -> int:
         """Return each server's `max_wal_size`, given the size of all WAL. It moves in steps, so it rarely changes."""

@@ -14,6 +14,7 @@ from relay.dispatcher.maintenance.runner import MaintenanceLoop
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.telemetry.events import AttemptsRecorded, Loop, LoopHeldUp, LoopSucceeded, ReceiptsClosed
 from relay.domain.telemetry.maintenance import DaysDropped, DayTable, EventsPruned, QueueMeasured, RetentionMeasured
+from relay.store.disk.reclaim import SpaceReclaimer
 from relay.store.maintenance.retention import Retention, RetentionPeriods
 from tests.support.consistency import assert_consistent
 from tests.support.dispatching import DEADLINE, TUNING, DispatchHarness
@@ -76,7 +77,7 @@ async def test_pruner_helps_another_only_when_that_one_is_behind(harness):
 
     emitted, runtime = [], replace(FAST_RUNTIME, monotonic=lambda: now, sleep=sleep)
     second = pruner.Pruner(
-        store=Retention(harness.database), windows=RetentionPeriods(), runtime=runtime, emit=emitted.append
+        store=Retention(harness.database), reclaimer=SpaceReclaimer(harness.database, runtime), windows=RetentionPeriods(), runtime=runtime, emit=emitted.append
     )
     async with harness.database.transaction() as first:
         await first.execute(

@@ -27,7 +27,6 @@ NOT_COUNTED: frozenset[type[t.TelemetryEvent]] = frozenset(
         t.DiskSpaceLow,  # Gauges show the disk's state.
         t.DiskFilled,
         t.DiskAcceptsEvents,
-        t.PruningNeedsSpace,
         t.DiskRecovered,
         h.BacklogLimited,
         t.DeliveriesClaimed,
@@ -178,7 +177,6 @@ def test_excluded_event_changes_no_metric(process: t.Process, kind: type[t.Telem
         t.DiskSpaceLow: t.DiskSpaceLow(1, 2.5, "Add space."),
         t.DiskFilled: t.DiskFilled(0, "Add space."),
         t.DiskAcceptsEvents: t.DiskAcceptsEvents(1),
-        t.PruningNeedsSpace: t.PruningNeedsSpace("2026-11-30", 1, 1, "Add space."),
         t.DiskRecovered: t.DiskRecovered(1, None),
         t.DeliveriesClaimed: t.DeliveriesClaimed(1, 1, 0.1),
         t.SendsFailedHere: t.SendsFailedHere(3, "billing", "Too many open files"),

@@ -5,18 +5,13 @@ import os
 
 import pytest
 
-from relay.admin.doctor.findings import Level
-from relay.admin.doctor.size import diagnose_size
-from relay.app.wiring.runtime import system_runtime
-from relay.dispatcher.maintenance.pruner import Pruner
 from relay.domain import ids
-from relay.domain.telemetry.events import PruningNeedsSpace
 from relay.store.backup.bridge import dump_session
 from relay.store.db.errors import StoreBusy
 from relay.store.dead_letters.redrive import RedriveTransaction
 from relay.store.erasure.expiry import PayloadExpiry
 from relay.store.journal.routing_rules import read_rule
-from relay.store.maintenance.retention import DEFAULT_RETENTION, PruneResult, Retention, RetentionPeriods
+from relay.store.maintenance.retention import DEFAULT_RETENTION, PruneResult, Retention
 from relay.store.replays.sender import EventSender
 from tests.store.harness import TENANT, attempt, event, idempotency_key, single_connection
 from tests.store.maintenance.test_retention import NOTHING, dead, delivered, row_counts, verifies
@@ -296,42 +291,3 @@ async def test_copy_that_does_not_fit_is_left_to_a_later_pass(harness, day, tmp_
         await day.finish()
         assert await harness.value(f"select pg_table_size('{day.table}')") < 4 * PAYLOAD_BYTES
         assert await day.payloads() == set(day.kept[1:])
-
-
-@pytest.mark.parametrize("adds_space", [True, False])
-async def test_blocked_copy_is_reported_and_each_remedy_frees_the_day(harness, tmp_path, adds_space):
-    async def restart(periods):
-        events = []
-        await Pruner(Retention(harness.database), periods, system_runtime(), events.append).step()
-        return [each for each in events if isinstance(each, PruningNeedsSpace)]
-
-    await delivered(harness, await harness.add_endpoint(), days=40, number=6)
-    table = f"journal_{ids.day_of(await dead(harness, days=40)):%Y%m%d}"
-    await harness.sql("update journal set payload = $1, payload_sha256 = sha256($1)", os.urandom(PAYLOAD_BYTES))
-    with simulated_volume(harness.database, tmp_path) as volume:
-        volume.leave(0.01)
-        (blocked,) = await restart(DEFAULT_RETENTION)
-        (finding,) = await diagnose_size(harness.database, DEFAULT_RETENTION)
-        assert (blocked.kept, finding.level, blocked.day in finding.text) == (1, Level.WARNING, True)
-
-        if adds_space:
-            volume.free += blocked.needed_bytes
-        assert await restart(DEFAULT_RETENTION if adds_space else RetentionPeriods(dead_days=35)) == []
-    assert await harness.value("select coalesce(pg_table_size(to_regclass($1)), 0)", table) < 3 * PAYLOAD_BYTES
-    assert await harness.count_rows("journal") == int(adds_space)
-
-
-async def test_emptied_table_returns_its_space_only_to_a_full_disk(harness, tmp_path):
-    await harness.enqueue(3, await harness.add_endpoint())
-    await harness.sql(
-        "do $$ begin insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at)"
-        " select overlay(id::text placing to_hex(268435456 + n) from 29)::uuid, receipt_id, endpoint_id, tenant,"
-        " journal_day, due_at from deliveries, generate_series(1, 4000) n;"
-        " raise no_data_found; exception when no_data_found then null; end $$"
-    )
-    retention = Retention(harness.database)
-    with simulated_volume(harness.database, tmp_path) as volume:
-        assert await retention.return_unused_space() is None
-        volume.leave(90)
-        assert [await retention.return_unused_space() for _ in range(2)] == ["deliveries", None]
-    assert len((await harness.claim()).deliveries) == 3

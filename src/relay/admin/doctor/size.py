@@ -6,12 +6,12 @@ from relay.admin.backup.programs import format_size
 from relay.admin.doctor.findings import Findings, ok, warning
 from relay.app.installation import one_line
 from relay.app.wiring.runtime import system_runtime
-from relay.domain.disk import COPY_REMEDY, LOW_DAYS
+from relay.domain.disk import LOW_DAYS
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
 from relay.store.disk.forecast import DiskForecast
 from relay.store.maintenance.growth import measure_growth
-from relay.store.maintenance.retention import Retention, RetentionPeriods
+from relay.store.maintenance.retention import RetentionPeriods
 from relay.web.wording.disk import REMEDY, format_days_left
 
 
@@ -19,16 +19,9 @@ async def diagnose_size(database: Database, periods: RetentionPeriods) -> Findin
     try:
         growth = await measure_growth(database, periods)
         disk = await DiskForecast(database, periods, system_runtime()).status()
-        blocked = await Retention(database).blocked_copy()
     except StoreUnavailable as error:
         return (warning("size", f"Not measured. {one_line(error)}"),)
     size = f"The database uses {format_size(growth.database_bytes)}"
-    if blocked is not None:
-        cause = (
-            f"Pruning cannot free the space of {blocked.day}. A copy of that day's remaining events ({blocked.kept:,}) "
-            f"needs {format_size(blocked.needed_bytes)} more"
-        )
-        return (warning("size", f"{size}. {cause}. {COPY_REMEDY}"),)
     if not growth.events:
         return (ok("size", f"{size}, with no recent events to project its size from"),)
     text = (

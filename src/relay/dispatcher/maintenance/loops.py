@@ -27,6 +27,7 @@ from relay.dispatcher.pipeline.wakeup import Wakeup
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Loop
 from relay.process.supervisor import LoopBody
+from relay.store.disk.reclaim import SpaceReclaimer
 from relay.store.history.signal_rollup import SignalRollup
 from relay.store.history.signals import SignalStore
 from relay.store.maintenance.pending_work import PendingWork
@@ -112,7 +113,7 @@ class Maintenance:
         maintain = partitions.PartitionMaintainer(stores.health, retention, config.windows, runtime, emit)
         yield MaintenanceLoop(Loop.MAINTAINER, maintain.step, partitions.INTERVAL_SECONDS)
 
-        prune = pruner.Pruner(retention, config.windows, runtime, emit)
+        prune = pruner.Pruner(retention, SpaceReclaimer(stores.retention, runtime), config.windows, runtime, emit)
         yield MaintenanceLoop(Loop.PRUNER, prune.step, pruner.INTERVAL_SECONDS)
 
         report = queue_metrics.QueueMetricsReporter(

@@ -12,14 +12,14 @@ from dataclasses import dataclass, field
 from datetime import date
 
 from relay.dispatcher.maintenance.runner import Round
-from relay.domain.disk import COPY_REMEDY
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.pacing import rest_after
 from relay.domain.runtime import Runtime
-from relay.domain.telemetry.events import Listener, Loop, LoopHeldUp, LoopSucceeded, PruningNeedsSpace, ReceiptsClosed
+from relay.domain.telemetry.events import Listener, Loop, LoopHeldUp, LoopSucceeded, ReceiptsClosed
 from relay.domain.telemetry.maintenance import DaysDropped, DayTable, EventsPruned
 from relay.domain.vendors.rejections import MAX_DAYS as MAX_REJECTION_DAYS
 from relay.store.db.errors import StoreBusy
+from relay.store.disk.reclaim import SpaceReclaimer
 from relay.store.maintenance.retention import PrunedDay, PruneResult, Retention, RetentionPeriods
 
 INTERVAL_SECONDS = 60.0
@@ -39,6 +39,7 @@ class Pruner:
     """Applies retention to the whole installation."""
 
     store: Retention
+    reclaimer: SpaceReclaimer
     windows: RetentionPeriods
     runtime: Runtime
     emit: Listener
@@ -52,7 +53,7 @@ class Pruner:
         await self._prune_rejections()
         if self.runtime.monotonic() >= self._retention_due and await self._apply_retention():
             self._retention_due, self._is_blocked = self.runtime.monotonic() + RETENTION_INTERVAL_SECONDS, False
-        await self.store.return_unused_space()
+        await self._reclaim_space()
         return Round(is_held_up=self._is_blocked)
 
     async def _prune_keys(self) -> None:
@@ -116,8 +117,6 @@ class Pruner:
             await self._expire_successes()
         if busy:
             raise busy[0]
-        if blocked := await self.store.blocked_copy():
-            self.emit(PruningNeedsSpace(blocked.day.isoformat(), blocked.kept, blocked.needed_bytes, COPY_REMEDY))
 
     async def _prune_day(self, day: date) -> PrunedDay:
         while True:
@@ -137,6 +136,14 @@ class Pruner:
                 return
             self._report_progress(examined)
             await self.runtime.sleep(rest_after(self.runtime.monotonic() - started, IDLE_TO_WORK_RATIO))
+
+    async def _reclaim_space(self) -> None:
+        started = self.runtime.monotonic()
+        async for _ in self.reclaimer.pack_days():
+            self._report_progress(0)
+            await self.runtime.sleep(rest_after(self.runtime.monotonic() - started, IDLE_TO_WORK_RATIO))
+            started = self.runtime.monotonic()
+        await self.reclaimer.rewrite_table()
 
     async def _delete_secrets(self) -> None:
         while True:

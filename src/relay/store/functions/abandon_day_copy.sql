@@ -1,4 +1,5 @@
 -- End a day's pass without replacing its partition, because the copy does not fit on the disk. The next pass tries again.
+-- Meanwhile, disk/reclaim.py packs the partition in place if the space is needed.
 create or replace function abandon_day_copy(p_day date) returns void language plpgsql set timezone = 'UTC' as $$
 declare
     day_table regclass := (select p.child from partitions_of('journal') p where p.from_at = p_day::timestamptz);

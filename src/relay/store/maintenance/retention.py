@@ -22,9 +22,6 @@ STEP_ROWS = 1000
 STEP_BYTES = 8 * 1024 * 1024
 """A pruning step ends with the event that reaches either `STEP_ROWS` deliveries or this many stored bytes."""
 
-MAX_REWRITE_ROWS = 100_000
-REWRITE_ROW_BYTES = 1024
-
 
 @dataclass(frozen=True, slots=True)
 class RetentionPeriods:
@@ -64,15 +61,6 @@ class PrunedDay:
     result: PruneResult
     gone: int
     kept: int
-
-
-@dataclass(frozen=True, slots=True)
-class BlockedCopy:
-    """An expired day that keeps its disk space until `needed_bytes` are added, or its `kept` events expire."""
-
-    day: date
-    kept: int
-    needed_bytes: int
 
 
 @dataclass(frozen=True, slots=True)
@@ -185,26 +173,6 @@ class Retention:
                     await on(connection).execute("abandon_day_copy", day)
                     result = PruneResult.THINNED if row["gone"] else PruneResult.KEPT
         return PrunedDay(day, result, row["gone"], row["kept"])
-
-    async def blocked_copy(self) -> BlockedCopy | None:
-        """Return the day that needs the least space, among those whose remaining events are too large to copy."""
-        if self._database.disk is None:
-            return None
-        space = self._database.disk.measure()
-        for day, kept, size in await self._database.fetch("abandoned_copies", timeout=self._step_seconds):
-            if not space.can_copy(size):
-                return BlockedCopy(day, kept, space.space_for_copy(size))
-        return None
-
-    async def return_unused_space(self) -> str | None:
-        """If the disk is full, rewrite one table that is nearly empty, and return its name."""
-        if self._database.disk is None or (space := self._database.disk.measure()).available:
-            return None
-        rows = min(space.free // (4 * space.servers * REWRITE_ROW_BYTES), MAX_REWRITE_ROWS)
-        async with self._database.transaction(self._step_seconds) as connection:
-            await set_lock_timeout(connection)
-            table: str | None = await on(connection).fetch_value("rewrite_emptied_table", rows, REWRITE_ROW_BYTES)
-        return table
 
     async def overdue(self, periods: RetentionPeriods) -> RetentionBacklog:
         """Count the days of data whose deletion is at least a day overdue."""

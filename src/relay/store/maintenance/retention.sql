@@ -161,21 +161,7 @@ select greatest(o.kept_bytes * 1.05 + o.kept * 400
                 - coalesce(pg_total_relation_size(to_regclass(day_copy_name(o.day))), 0), 0)::bigint
 from old_days o where o.day = $1 and o.phase = 'copy';
 
--- name: abandoned_copies
--- parameters:
--- index: old_days_pkey
--- Return the days that delete_expired_events would copy, with the estimate of bytes_to_copy, smallest first.
-select o.day, o.kept, (o.kept_bytes * 1.05 + o.kept * 400)::bigint as bytes from partitions_of('journal') p
-join old_days o on o.day = (p.from_at at time zone 'UTC')::date
-where o.phase is null and o.kept > 0 and o.kept_bytes <= 0.8 * coalesce(o.compacted_bytes, pg_table_size(p.child))
-order by bytes;
-
 -- name: abandon_day_copy
 -- parameters: day date
 -- index:
 select abandon_day_copy($1);
-
--- name: rewrite_emptied_table
--- parameters: rows integer, row bytes integer
--- index:
-select rewrite_emptied_table($1, $2);

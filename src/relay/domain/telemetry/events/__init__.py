@@ -40,7 +40,6 @@ from relay.domain.telemetry.events.disk import DiskFilled as DiskFilled
 from relay.domain.telemetry.events.disk import DiskMeasured as DiskMeasured
 from relay.domain.telemetry.events.disk import DiskRecovered as DiskRecovered
 from relay.domain.telemetry.events.disk import DiskSpaceLow as DiskSpaceLow
-from relay.domain.telemetry.events.disk import PruningNeedsSpace as PruningNeedsSpace
 from relay.domain.telemetry.events.endpoints import BreakerMoved as BreakerMoved
 from relay.domain.telemetry.events.endpoints import EmailNotSent as EmailNotSent
 from relay.domain.telemetry.events.endpoints import EmailSent as EmailSent

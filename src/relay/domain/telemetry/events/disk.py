@@ -44,13 +44,3 @@ class DiskRecovered(TelemetryEvent):
 
     available_bytes: int
     days_left: float | None
-
-
-@telemetry_event(WARNING)
-class PruningNeedsSpace(TelemetryEvent):
-    """An expired day cannot return its disk space, because a copy of its remaining events does not fit."""
-
-    day: str
-    kept: int
-    needed_bytes: int
-    remedy: str

@@ -1,0 +1,129 @@
+"""Return the space of pruned rows to a nearly full volume.
+
+Pruning normally copies an expired day's remaining events, which needs space for all of them. Packing needs almost none.
+It stores each event again in the first free space of the same partition, and vacuums between batches. The gaps thus
+move to the end of the files, which vacuum then cuts off. Packing is safe to interrupt, and starts over.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import AsyncIterator
+from dataclasses import dataclass
+from datetime import date
+from uuid import UUID
+
+import asyncpg
+
+from relay.domain.disk import DiskSpace
+from relay.domain.runtime import Runtime
+from relay.store.db.calls import on
+from relay.store.db.database import Database, set_lock_timeout
+from relay.store.db.errors import StoreBusy
+from relay.store.maintenance.retention import STEP_BYTES, STEP_ROWS, STEP_TIMEOUT_SECONDS
+
+MIN_SAVING = 256 * 1024
+VACUUMS_PER_DAY = 64
+"""A packed partition keeps gaps as large as the events that moved between two vacuums."""
+
+SNAPSHOT_WAIT_SECONDS = 5.0
+_POLL_SECONDS = 0.05
+
+MAX_REWRITE_ROWS = 100_000
+REWRITE_ROW_BYTES = 1024
+REWRITE_SECONDS = 1.0
+"""A rewrite blocks its table, so it is canceled after this time."""
+REWRITE_RETRY_SECONDS = 900.0
+
+
+@dataclass(frozen=True, slots=True)
+class _ExpiredDay:
+    day: date
+    kept: int
+    kept_bytes: int
+    vacuum: str
+    has_gaps: bool
+
+
+class SpaceReclaimer:
+    """Does nothing for an external database. All methods can raise `StoreUnavailable` or its subclass `StoreBusy`."""
+
+    def __init__(self, database: Database, runtime: Runtime, *, rewrite_seconds: float = REWRITE_SECONDS) -> None:
+        self._database = database
+        self._runtime = runtime
+        self._rewrite_seconds = rewrite_seconds
+        self._rewrite_after: dict[str, float] = {}
+
+    async def pack_days(self) -> AsyncIterator[None]:
+        """Pack expired days for as long as the volume is nearly full. Yield after each step."""
+        if self._nearly_full() is None:
+            return
+        for day in await self._database.fetch("expired_days", MIN_SAVING, into=_ExpiredDay):
+            if (space := self._nearly_full()) is None:
+                return
+            if day.has_gaps:
+                async for _ in self._pack(day, space):
+                    yield
+            else:  # Readers may have kept an earlier vacuum from cutting off the files.
+                await self._vacuum(day)
+            yield
+
+    async def rewrite_table(self) -> str | None:
+        """If the volume is full, rewrite one table that is nearly empty, and return its name."""
+        if (space := self._nearly_full()) is None or space.available:
+            return None
+        rows = min(space.free // (4 * space.servers * REWRITE_ROW_BYTES), MAX_REWRITE_ROWS)
+        now = self._runtime.monotonic()
+        skipped = [name for name, due_at in self._rewrite_after.items() if now < due_at]
+        async with self._database.transaction(STEP_TIMEOUT_SECONDS) as connection:
+            await set_lock_timeout(connection)
+            sql = on(connection)
+            table: str | None = await sql.fetch_value("lock_emptied_table", rows, REWRITE_ROW_BYTES, skipped)
+            if table is not None:
+                try:
+                    await sql.execute("limit_statements", str(math.ceil(self._rewrite_seconds * 1000)))
+                    await sql.execute("rewrite_table", table)
+                except asyncpg.QueryCanceledError as error:
+                    self._rewrite_after[table] = now + REWRITE_RETRY_SECONDS
+                    raise StoreBusy(f"shrinking the table {table} would block it for too long") from error
+        return table
+
+    def _nearly_full(self) -> DiskSpace | None:
+        space = None if self._database.disk is None else self._database.disk.measure()
+        return space if space is not None and space.is_nearly_full else None
+
+    async def _pack(self, day: _ExpiredDay, space: DiskSpace) -> AsyncIterator[None]:
+        # If the partition has no gaps after all, it grows by this much.
+        round_bytes = max(min(day.kept_bytes // VACUUMS_PER_DAY, space.free // (4 * space.servers)), 1)
+        reached: UUID | None = UUID(int=0)
+        while reached is not None:
+            await self._wait_for_snapshots()
+            await self._vacuum(day)
+            remaining = round_bytes
+            while reached is not None and remaining > 0:
+                async with self._database.transaction(STEP_TIMEOUT_SECONDS) as connection:
+                    await set_lock_timeout(connection)
+                    ((reached, moved),) = await on(connection).fetch(
+                        "pack_events", day.day, day.kept, reached, STEP_ROWS, min(round_bytes, STEP_BYTES)
+                    )
+                remaining -= moved
+                yield
+        await self._wait_for_snapshots()
+        await self._vacuum(day)
+        await self._database.execute("mark_day_packed", day.day, day.kept_bytes)
+
+    async def _wait_for_snapshots(self) -> None:
+        """Wait until vacuum can remove every row that is already deleted. Otherwise, packing would extend the files."""
+        horizon = await self._database.fetch_value("next_transaction_id")
+        for _ in range(round(SNAPSHOT_WAIT_SECONDS / _POLL_SECONDS)):
+            if not await self._database.fetch_value("has_older_snapshot", horizon):
+                return
+            await self._runtime.sleep(_POLL_SECONDS)
+        raise StoreBusy("a long transaction keeps pruning from returning disk space")
+
+    async def _vacuum(self, day: _ExpiredDay) -> None:
+        async with self._database.connection() as connection:
+            try:
+                await connection.execute(day.vacuum)
+            except asyncpg.UndefinedTableError as error:
+                raise StoreBusy(f"another process has dropped the events of {day.day}") from error
