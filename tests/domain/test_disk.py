@@ -3,7 +3,6 @@
 import pytest
 
 from relay.domain.delivery.attempt import OMITTED_SNIPPET, AttemptRecord, for_full_disk
-from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.disk import MIB, DiskSpace, DiskState, DiskStatus
 
 GIB = 1024 * MIB
@@ -29,7 +28,12 @@ def test_only_a_full_volume_rejects_an_event(total, free, days, state):
 
 @pytest.mark.parametrize(
     ("total", "data", "servers", "reserve"),
-    [(200 * GIB, 32 * MIB, 1, 100), (200 * GIB, 32 * MIB, 3, 300), (200 * GIB, 50 * GIB, 1, 512), (300 * MIB, 0, 1, 50)],
+    [
+        (200 * GIB, 32 * MIB, 1, 100),
+        (200 * GIB, 32 * MIB, 3, 300),
+        (200 * GIB, 50 * GIB, 1, 512),
+        (300 * MIB, 0, 1, 50),
+    ],
 )
 def test_reserve_follows_the_data(total, data, servers, reserve):
     assert DiskSpace(total, 0, servers, data=data).reserve == reserve * MIB
@@ -77,10 +81,8 @@ def test_attempt_history_leaves_space_for_the_backlog(free, pending, keeps):
     assert DiskSpace(600 * MIB, free * MIB, pending_deliveries=pending).keeps_attempt_history is keeps
 
 
-@pytest.mark.parametrize(
-    ("move", "body", "stored"), [("RETRY", "x", None), ("ACK", "x", OMITTED_SNIPPET), ("ACK", "", "")]
-)
-def test_full_disk_omits_responses(move, body, stored):
-    fields = {"move": DeliveryTransition[move], "snippet": body, "response_headers": "a: b"}
+@pytest.mark.parametrize(("body", "stored"), [("x", OMITTED_SNIPPET), ("", "")])
+def test_full_disk_omits_responses(body, stored):
+    fields = {"snippet": body, "response_headers": "a: b"}
     record = for_full_disk(AttemptRecord(**dict.fromkeys(AttemptRecord._fields) | fields))
     assert (record.snippet, record.response_headers) == (stored, None)

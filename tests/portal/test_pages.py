@@ -103,6 +103,13 @@ async def test_every_page_shows_text_as_text_in_plain_language(harness, organiza
         assert "set-cookie" not in page.reply.headers
 
 
+async def test_delivery_says_that_its_history_is_incomplete(harness, organization):
+    ada = await customer(organization, "ada")
+    for is_omitted in (False, True):
+        await harness.sql("update deliveries set has_omitted_history = $1", is_omitted)
+        assert ("data-history-omitted" in (await ada.open("GET", f"{BASE}/deliveries/{{id}}")).markup) is is_omitted
+
+
 async def test_token_reaches_only_its_own_customer(harness, organization):
     ada, bob = await customer(organization, "ada"), await customer(organization, "bob")
     intruder = replace(bob, token=ada.token)

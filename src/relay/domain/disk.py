@@ -23,6 +23,9 @@ MIN_RESERVE = 3 * MIN_WAL
 DELIVERY_BYTES = 600
 """The space that a pending delivery still needs, for the records of its wait and its attempt."""
 
+CHANGE_SHARE = 0.5
+"""Re-drives, recoveries and changes that add data need this share of the reserve to be free."""
+
 LOW_BYTES, LOW_DAYS = 5120 * MIB, 7
 """The alert RelayDiskLow has the same thresholds."""
 

@@ -172,6 +172,7 @@ class UseCase(Generic[P, R]):
     permission: Permission
     waits_for_quorum: bool
     _run: Callable[Concatenate[Context, P], Awaitable[R]]
+    needs_space: bool = False
 
     @property
     def scope(self) -> Scope:
@@ -181,6 +182,8 @@ class UseCase(Generic[P, R]):
         require_permission(client.caller, self.permission)
         try:
             with store_errors(), borrowing_for(client.caller.tenant):
+                if self.needs_space:
+                    client.deps.disk.require_space_for_change()
                 ctx = Context(client, await _find_customer_access(client))
                 waits = self.waits_for_quorum and not client.is_planned
                 async with _confirmed(client.deps.barrier) if waits else nullcontext():
@@ -221,9 +224,10 @@ def store_errors() -> Iterator[None]:
 class _Decorator:
     permission: Permission
     waits_for_quorum: bool
+    needs_space: bool = False
 
     def __call__(self, run: Callable[Concatenate[Context, P], Awaitable[R]]) -> UseCase[P, R]:
-        return UseCase(self.permission, self.waits_for_quorum, run)
+        return UseCase(self.permission, self.waits_for_quorum, run, self.needs_space)
 
 
 def query(scope: Scope = Scope.READ, *alternatives: Scope, portal: bool = False) -> _Decorator:
@@ -231,13 +235,20 @@ def query(scope: Scope = Scope.READ, *alternatives: Scope, portal: bool = False)
 
 
 def command(
-    scope: Scope = Scope.ADMIN, *alternatives: Scope, portal: bool = False, confirms_itself: bool = False
+    scope: Scope = Scope.ADMIN,
+    *alternatives: Scope,
+    portal: bool = False,
+    confirms_itself: bool = False,
+    on_full_disk: bool = False,
 ) -> _Decorator:
     """Declare a use case that writes data, and that returns only after the replicas have confirmed the write.
 
-    Set `confirms_itself` if the use case already waits for that confirmation.
+    Set `confirms_itself` if the use case already waits for that confirmation. Set `on_full_disk` if it may use the last
+    of the disk's reserve, because it completes deliveries, repairs an endpoint, revokes access or removes data.
     """
-    return _Decorator(Permission(scope, portal, alternatives), waits_for_quorum=not confirms_itself)
+    return _Decorator(
+        Permission(scope, portal, alternatives), waits_for_quorum=not confirms_itself, needs_space=not on_full_disk
+    )
 
 
 def require_quorum(barrier: Barrier) -> None:

@@ -68,7 +68,7 @@ class ErasureShown(ResponseModel):
     )
 
 
-@command()
+@command(on_full_disk=True)
 async def erase_payload(ctx: Context, receipt_id: UUID) -> None:
     """Erase an event's payload. Repeating the call changes nothing."""
     closed = await ctx.deps.erasures.erase_payload(ctx.tenant, receipt_id, ctx.author)
@@ -77,7 +77,7 @@ async def erase_payload(ctx: Context, receipt_id: UUID) -> None:
     _count_closed(ctx, closed)
 
 
-@command()
+@command(on_full_disk=True)
 async def create_erasure(ctx: Context, new: ErasureNew, tenant: str | None = None) -> ErasureShown:
     digest, covers = subject_digest(new.subject), await _covered(ctx, tenant)
     erasure, closed = await ctx.deps.erasures.start(ctx.tenant, ctx.new_id(), digest, ctx.author, covers)

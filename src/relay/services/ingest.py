@@ -34,7 +34,7 @@ class EndpointTest(RequestModel):
     type: Text | None = Field(None, description="An event type whose catalog example to send instead of `relay.test`.")
 
 
-@command(Scope.INGEST, confirms_itself=True)
+@command(Scope.INGEST, confirms_itself=True, on_full_disk=True)
 async def publish(ctx: Context, event: NewEvent) -> Idempotent[EventAccepted]:
     return await ctx.deps.publisher.publish(ctx.caller, event)
 

@@ -403,6 +403,7 @@ CREATE TABLE public.deliveries (
     batch_token uuid,
     script_runs jsonb,
     first_failed_at timestamp with time zone,
+    has_omitted_history boolean,
     CONSTRAINT deliveries_check CHECK (((status <> 'in_flight'::public.delivery_status) OR (lease_token IS NOT NULL) OR (received_at IS NOT NULL))),
     CONSTRAINT deliveries_check1 CHECK (((status = 'in_flight'::public.delivery_status) OR (lease_token IS NULL))),
     CONSTRAINT deliveries_check2 CHECK (((status = 'delivered'::public.delivery_status) = (acked_at IS NOT NULL))),

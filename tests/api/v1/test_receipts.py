@@ -52,6 +52,7 @@ async def test_receipt_has_envelope_and_deliveries(harness: Harness) -> None:
     assert TIMESTAMP.fullmatch(delivery.pop("next_attempt_at"))
     assert delivery == {
         "canceled": False,
+        "history_omitted": False,
         "id": accepted["deliveries"][0]["id"],
         "endpoint_id": endpoint["id"],
         "consumer": "ledger",

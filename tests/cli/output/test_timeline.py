@@ -11,6 +11,7 @@ from rich.console import Console
 
 from relay.cli.output.tables import escaped_text
 from relay.cli.output.timeline import MAX_STEPS, ReceiptView, render_receipt
+from relay.web.wording.disk import HISTORY_OMITTED
 from relay.web.wording.durations import format_timestamp
 from relay.web.wording.stages import MAX_TIMELINES
 from tests.support.messages import numbers
@@ -214,3 +215,8 @@ def test_clock_skew_does_not_reorder_timeline() -> None:
     late = receipt(delivery(status="delivered", attempts=1), entries=(timeline_entry("B4", "acked", 8.0, "ledger"),))
     shown = lines(late, attempt(1, -5.0, "success"))
     assert [line.split()[1] for line in shown if line.startswith(("  o +", "  * +"))] == ["+7.0", "+8.0"]
+
+
+@pytest.mark.parametrize("is_omitted", [False, True])
+def test_incomplete_history_is_pointed_out(is_omitted: bool) -> None:
+    assert (HISTORY_OMITTED in text(receipt(delivery(history_omitted=is_omitted)), width=200)) is is_omitted

@@ -17,7 +17,7 @@ from relay.store.replays.steps import ReplaySteps
 from tests.api.v1.test_recoveries import finish, start
 from tests.api.v1.test_replays import pending
 from tests.support.credentials import bearer
-from tests.support.failing import exhaust, fail, succeed
+from tests.support.failing import exhaust, fail, gone, succeed
 from tests.support.volumes import simulated_volume
 
 EVENT = {"type": "invoice.paid", "payload": 1}
@@ -130,14 +130,50 @@ async def test_only_the_operator_sees_the_disk(harness, browser, volume):
     assert "disk-full" not in page.values("data-alert")
 
 
-async def test_retries_continue_without_using_up_the_reserve(harness, volume):
+async def test_retries_continue_without_using_up_the_reserve(harness, browser, volume):
     relay = harness.relay
     await relay.create()
     receipt = (await relay.post_event())["receipt_id"]
     for free in (76, 74, 74):
         volume.leave(free)
         await fail(relay)
-    assert (await relay.get(f"/v1/receipts/{receipt}")).status == 200
+        (delivery,) = (await relay.get(f"/v1/receipts/{receipt}")).json()["deliveries"]
+        assert delivery["history_omitted"] is (free < 75)
+    assert (await relay.get(f"/v1/deliveries/{delivery['id']}")).json()["history_omitted"]
+    await browser.sign_in((await relay.credentials.key("admin")).secret)
+    assert "data-history-omitted" in (await browser.get(f"/console/receipts/{receipt}")).markup
     await exhaust(relay)
     stored = await relay.sql("select attempt, snippet from delivery_attempts order by attempt")
     assert [tuple(row) for row in stored] == [(1, "thanks"), (4, OMITTED_SNIPPET)]
+
+
+async def test_last_half_of_the_reserve_is_only_for_repairs(harness, volume):
+    relay = harness.relay
+    endpoint = f"/v1/endpoints/{(await relay.create())['id']}"
+    resend = f"/v1/receipts/{(await relay.post_event())['receipt_id']}/redrive"
+    await exhaust(relay)
+    volume.leave(49)
+    assert (await relay.send("POST", resend)).status == 503
+    assert (await relay.send("POST", "/v1/sources", {"name": "shop", "provider": "token"})).status == 503
+    for action in ("pause", "resume"):
+        assert (await relay.send("POST", f"{endpoint}/{action}")).status == 200
+    volume.leave(51)
+    assert (await relay.send("POST", resend)).status < 300
+
+
+@pytest.mark.parametrize(("free", "reports_dead_letter"), [(76, True), (74, False)])
+async def test_full_disk_reports_only_disabled_endpoints(harness, volume, free, reports_dead_letter):
+    relay = harness.relay
+    await relay.create()
+    await relay.sql("update tenants set operational_events = true")
+    claims = []
+    for _ in range(2):
+        await relay.post_event()
+        claims.append(await relay.claim())
+    await relay.create(name="alerts", event_types=["relay.*"])
+    volume.leave(free)
+    await exhaust(relay, claims[0])
+    await gone(relay, claims[1])
+    types = {row[0] for row in await relay.sql("select type from journal")}
+    assert "relay.endpoint.disabled" in types
+    assert any(each.endswith(".exhausted") for each in types) is reports_dead_letter

@@ -77,7 +77,11 @@ async def test_pruner_helps_another_only_when_that_one_is_behind(harness):
 
     emitted, runtime = [], replace(FAST_RUNTIME, monotonic=lambda: now, sleep=sleep)
     second = pruner.Pruner(
-        store=Retention(harness.database), reclaimer=SpaceReclaimer(harness.database, runtime), windows=RetentionPeriods(), runtime=runtime, emit=emitted.append
+        store=Retention(harness.database),
+        reclaimer=SpaceReclaimer(harness.database, runtime),
+        windows=RetentionPeriods(),
+        runtime=runtime,
+        emit=emitted.append,
     )
     async with harness.database.transaction() as first:
         await first.execute(

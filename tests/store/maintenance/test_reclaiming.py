@@ -47,7 +47,8 @@ async def old_day(harness, events, size, expired_every):
 
 async def deliver(harness, receipts):
     await harness.sql(
-        "update deliveries set due_at = now() + interval '1 day' * (receipt_id <> all ($1))::int where status = 'pending'",
+        "update deliveries set due_at = now() + interval '1 day' * (receipt_id <> all ($1))::int"
+        " where status = 'pending'",
         receipts,
     )
     await harness.sql("update endpoint_state set looked_from = null")

@@ -75,8 +75,8 @@ def query(volume, sql):
     return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True, timeout=DEADLINE).stdout.strip()
 
 
-def post(service, size=0):
-    body = b'{"type": "a.b", "data": "%s"}' % base64.b64encode(os.urandom(size))
+def post(service, size=0, kind=b"a.b"):
+    body = b'{"type": "%s", "data": "%s"}' % (kind, base64.b64encode(os.urandom(size)))
     with api(service) as client:
         return client.post("/v1/events", content=body, headers={"Content-Type": "application/json"}).status_code
 
@@ -90,7 +90,7 @@ def until(condition, description):
     asyncio.run(eventually(lambda: asyncio.to_thread(condition), DEADLINE, description))
 
 
-def test_volume_that_events_fill_delivers_them_all_and_accepts_after_retention(installation, volume, receiver):
+def up_four_days_ago(installation, volume):
     offset = installation.directory / "offset"
     offset.write_text(str(-4 * 86_400))
     relay = up(installation, volume, PYTHONPATH=str(CLOCK_SHIM), CLOCK_OFFSET_FILE=str(offset))
@@ -98,6 +98,11 @@ def test_volume_that_events_fill_delivers_them_all_and_accepts_after_retention(i
         day = datetime.now(UTC).date() - timedelta(days=age)
         bounds = f"from ('{day}') to ('{day + timedelta(days=1)}')"
         query(volume, f"create table if not exists journal_{day:%Y%m%d} partition of journal for values {bounds}")
+    return relay
+
+
+def test_volume_that_events_fill_delivers_them_all_and_accepts_after_retention(installation, volume, receiver):
+    relay = up_four_days_ago(installation, volume)
     endpoint = add_endpoint(relay, receiver.url())
     change(relay, endpoint, "pause")
     accepted = 0
@@ -122,6 +127,26 @@ def test_volume_that_events_fill_delivers_them_all_and_accepts_after_retention(i
     relay = up(installation, volume, RELAY_RETAIN_DELIVERED_DAYS="1")
     until(lambda: "days_dropped" in relay.log.read_text() and post(relay) == 202, "retention has made space")
     assert {post(relay, 375_000) for _ in range(100)} == {202}
+    assert "No space left" not in (volume.outside / "pg/r1.log").read_text()
+
+
+def test_day_that_is_mostly_dead_letters_makes_space_for_new_events(installation, volume, receiver):
+    relay = up_four_days_ago(installation, volume)
+    add_endpoint(relay, receiver.url(), event_types=["a.b"])
+    accepted = 0
+    while post(relay, 375_000, b"no.route" if accepted % 4 else b"a.b") == 202:
+        accepted += 1
+    delivered = (accepted + 3) // 4
+    closed = "select count(*) from receipts where outcome = 'delivered'"
+    until(lambda: int(query(volume, closed)) == delivered, "the routed events are delivered")
+
+    query(volume, "update receipts set closed_at = closed_at - interval '4 days'")
+    assert relay.stop() == 0
+    relay = up(installation, volume, RELAY_RETAIN_DELIVERED_DAYS="1")
+    until(lambda: query(volume, "select max(compacted_bytes) from old_days") != "None", "the day is packed")
+    assert {post(relay, 375_000) for _ in range(delivered // 2)} == {202}
+    intact = "select count(*) from journal where type = 'no.route' and sha256(payload) = payload_sha256"
+    assert int(query(volume, intact)) == accepted - delivered
     assert "No space left" not in (volume.outside / "pg/r1.log").read_text()
 
 

@@ -581,6 +581,7 @@ class DeliveryShown(TypedDict):
     endpoint_state: Literal["active", "paused", "disabled", "removed"]
     status: Literal["pending", "in_flight", "delivered", "dead"]
     canceled: NotRequired[bool]
+    history_omitted: NotRequired[bool]
     attempts: int
     generation: int
     acked_at: str | None

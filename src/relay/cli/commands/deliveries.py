@@ -19,6 +19,7 @@ from relay.cli.output.receipts import status
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import Columns, escaped_text, key_values, show, show_list, table
 from relay.command_errors import CommandFailed
+from relay.web.wording.disk import HISTORY_OMITTED
 from relay.web.wording.limits import deferral_reason, wait_reason
 from relay.web.wording.timeline import is_cancellation
 
@@ -118,22 +119,23 @@ def _show(delivery: dict[str, Any], streams: Streams) -> None:
     shown = {**delivery, "status": status(delivery), "waiting_for": wait_reason(delivery)}
     if awaited := delivery.get("waiting_for_event"):
         shown["waiting_for_event"] = f"{awaited['event_id']} ({awaited['receipt_id']})"
-    fields = {
-        name: value for name, value in shown.items() if name not in ("attempts", "incomplete") and value is not None
-    }
+    below = ("attempts", "incomplete", "history_omitted")
+    fields = {name: value for name, value in shown.items() if name not in below and value is not None}
     show(
         streams,
         key_values(fields.items()),
         escaped_text(""),
-        *_attempts_table(delivery["attempts"]),
+        *_attempts_table(delivery["attempts"], has_none_yet=not delivery.get("history_omitted")),
     )
     if delivery.get("incomplete"):
         show(streams, escaped_text("Older attempts are not shown."))
+    if delivery.get("history_omitted"):
+        show(streams, escaped_text(HISTORY_OMITTED))
 
 
-def _attempts_table(attempts: list[dict[str, Any]]) -> Iterator[RenderableType]:
+def _attempts_table(attempts: list[dict[str, Any]], *, has_none_yet: bool) -> Iterator[RenderableType]:
     if not attempts:
-        yield escaped_text("No attempts yet.")
+        yield escaped_text("No attempts yet." if has_none_yet else "No attempt is on record.")
         return
     columns = ("at", "attempt", "generation", "outcome", "status", "ms", "waited", "error", "response")
     yield table(

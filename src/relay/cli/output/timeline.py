@@ -20,6 +20,7 @@ from relay.cli.output.blocked import next_commands
 from relay.cli.output.receipts import headline, status
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import escaped_text
+from relay.web.wording.disk import HISTORY_OMITTED
 from relay.web.wording.durations import TICKS, format_duration, milliseconds_between, parse_timestamp, with_countdowns
 from relay.web.wording.limits import wait_reason
 from relay.web.wording.stages import StageStatus, stages, timeline_deliveries
@@ -204,6 +205,8 @@ def _render_delivery(
         cells.pop()
     yield Text.assemble(" " * _INDENT, *(Text(_CHARACTERS.get(cell, " "), _STYLES.get(cell, "")) for cell in cells))
     yield from _describe_steps(timeline, delivery, width)
+    if delivery.get("history_omitted"):
+        yield from _wrap(Text(HISTORY_OMITTED, "yellow").split(" "), width, gap=" ", indent=_INDENT)
     if delivery["reason"]:
         text = f"{delivery['reason']} at {delivery['boundary']}"
         yield from _wrap([Text("dead-letter reason"), escaped_text(text, "red")], width, gap="  ", indent=_INDENT)

@@ -37,8 +37,8 @@ class AttemptRecord(NamedTuple):
     reason: str | None
     status_code: int | None
     error_class: ErrorClass | None
-    # The start of the response body. If None, the attempt changes its delivery but is left out of the history.
-    snippet: str | None
+    # The start of the response body.
+    snippet: str
     phases: PhaseTimings
     display_url: str
     # None if the attempt revealed nothing about the endpoint's health.
@@ -102,9 +102,7 @@ class AckTelemetry(NamedTuple):
 
 
 def for_full_disk(record: AttemptRecord) -> AttemptRecord:
-    """Omit the response's body and headers, and leave an attempt that will be retried out of the history."""
-    if record.move is DeliveryTransition.RETRY:
-        return record._replace(snippet=None, response_headers=None)
+    """Omit the response's body and headers."""
     return record._replace(snippet=record.snippet and OMITTED_SNIPPET, response_headers=None)
 
 

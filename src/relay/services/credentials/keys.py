@@ -86,7 +86,7 @@ async def get_key(ctx: Context, key_id: UUID) -> KeyShown:
     return KeyShown.of(key)
 
 
-@command()
+@command(on_full_disk=True)
 async def revoke_key(ctx: Context, key_id: UUID) -> None:
     try:
         await apply_change(

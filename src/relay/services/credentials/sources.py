@@ -115,7 +115,7 @@ async def change_source(
     return await _with_endpoints(ctx, source, changed, warnings, replace(source, vendor=vendor))
 
 
-@command()
+@command(on_full_disk=True)
 async def rotate_source(
     ctx: Context, source_id: UUID, rotation: SourceRotation, base_url: str, secret_version: str | None = None
 ) -> SourceRotated:
@@ -143,7 +143,7 @@ async def rotate_source(
     )
 
 
-@command()
+@command(on_full_disk=True)
 async def remove_source(ctx: Context, source_id: UUID) -> None:
     with source_errors():
         if (await ctx.credentials.source(ctx.tenant, source_id)).vendor is not None:

@@ -151,7 +151,7 @@ async def change_tenant(ctx: Context, reference: str, change: TenantChange) -> T
     return await _write(ctx, tenant.config, apply)
 
 
-@command()
+@command(on_full_disk=True)
 async def remove_tenant(ctx: Context, reference: str) -> None:
     """Delete a customer with all its data, or remove another tenant that no longer owns anything."""
     require_manager(ctx)

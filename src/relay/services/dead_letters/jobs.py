@@ -15,7 +15,7 @@ from relay.web.auth.caller import require_scope
 from relay.web.problems import ErrorCode, reject
 
 
-@command(Scope.ADMIN, Scope.SUPPORT)
+@command(Scope.ADMIN, Scope.SUPPORT, on_full_disk=True)
 async def start_bulk_job(ctx: Context, selection: DeadLettersWanted, *, is_discard: bool, total: int | None) -> BulkJob:
     """Start a job. It covers only the dead letters that exist now, so it ends even if they keep failing."""
     if is_discard:
@@ -47,7 +47,7 @@ async def recent_bulk_jobs(ctx: Context, limit: int) -> list[BulkJob]:
     return await ctx.deps.bulk_jobs.recent(ctx.tenant, limit)
 
 
-@command(Scope.ADMIN, Scope.SUPPORT)
+@command(Scope.ADMIN, Scope.SUPPORT, on_full_disk=True)
 async def cancel_bulk_job(ctx: Context, job_id: UUID) -> None:
     job = await ctx.deps.bulk_jobs.get(ctx.tenant, job_id)
     if job is None:

@@ -58,13 +58,13 @@ async def create_portal_session(
     )
 
 
-@command()
+@command(on_full_disk=True)
 async def revoke_portal_sessions(ctx: Context, reference: str) -> None:
     customer = await _find_customer(ctx, reference)
     await ctx.deps.portal_sessions.revoke(customer.id, ctx.author)
 
 
-@command(Scope.READ, portal=True)
+@command(Scope.READ, portal=True, on_full_disk=True)
 async def end_own_session(ctx: Context) -> bool:
     """Revoke the caller's portal session. Return false if the caller is not one."""
     if ctx.caller.portal is not None:

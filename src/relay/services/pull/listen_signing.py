@@ -54,7 +54,7 @@ class EventSigned(ResponseModel):
     headers: dict[str, str] = Field(examples=[{"stripe-signature": "t=1767225600,v1=5257a869"}])
 
 
-@command()
+@command(on_full_disk=True)
 async def sign_event(ctx: Context, given: EventToSign) -> EventSigned:
     event = await stored_event(ctx, ids.parse(ids.RECEIPT, given.receipt_id))
     vendor = await find_vendor(ctx, event.source)

@@ -36,7 +36,7 @@ from relay.transports.registry import DRIVERS
 from relay.web.problems import ErrorCode, ProblemError, reject
 
 
-@command(Scope.CONSUME, confirms_itself=True)
+@command(Scope.CONSUME, confirms_itself=True, on_full_disk=True)
 async def receive(
     ctx: Context, endpoint_id: UUID, options: ReceiveOptions, until_disconnected: Callable[[], Awaitable[bool]]
 ) -> ReceivedDeliveries:
@@ -88,7 +88,7 @@ async def _dead_letter(ctx: Context, leases: list[Lease], reason: DeadReason, er
             ctx.deps.emit(DeadLettered(consumer, reason, count))
 
 
-@command(Scope.CONSUME)
+@command(Scope.CONSUME, on_full_disk=True)
 async def ack(ctx: Context, endpoint_id: UUID, given: LeasesGiven) -> LeasesApplied:
     """Complete deliveries. An expired lease still counts, because the consumer has done the work."""
     await _require_pull_endpoint(ctx, endpoint_id)
@@ -117,7 +117,7 @@ async def _ack_late(ctx: Context, endpoint_id: UUID, leases: set[Lease]) -> int:
     return sum(each is not None and each.is_new for each in acks)
 
 
-@command(Scope.CONSUME)
+@command(Scope.CONSUME, on_full_disk=True)
 async def nack(ctx: Context, endpoint_id: UUID, given: LeasesGiven) -> LeasesApplied:
     await _require_pull_endpoint(ctx, endpoint_id)
     deps, leases = ctx.deps, given.parsed()
@@ -130,14 +130,14 @@ async def nack(ctx: Context, endpoint_id: UUID, given: LeasesGiven) -> LeasesApp
     return _applied(len(leased) - len(result.lost | result.acked_concurrently), leases)
 
 
-@command(Scope.CONSUME)
+@command(Scope.CONSUME, on_full_disk=True)
 async def extend(ctx: Context, endpoint_id: UUID, given: LeasesToExtend) -> LeasesApplied:
     await _require_pull_endpoint(ctx, endpoint_id)
     leases = given.parsed()
     return _applied(await ctx.deps.pull.extend(endpoint_id, leases, given.visibility_seconds), leases)
 
 
-@command(Scope.CONSUME)
+@command(Scope.CONSUME, on_full_disk=True)
 async def release(ctx: Context, endpoint_id: UUID, given: LeasesGiven) -> LeasesApplied:
     await _require_pull_endpoint(ctx, endpoint_id)
     leases = given.parsed()

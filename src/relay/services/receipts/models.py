@@ -31,6 +31,7 @@ EndpointNow = Literal["active", "paused", "disabled", "removed"]
 
 
 _CANCELED_HELP = "Whether a transformation canceled the delivery. Its status is then `delivered`, but nothing was sent."
+_OMITTED_HELP = "Whether some of the delivery's attempts or waits were not stored, because Relay's disk was full."
 _AWAITED_HELP = "The event that has the turn on this delivery's ordering key. Null unless `waiting_for` is `order`."
 
 
@@ -51,6 +52,7 @@ class DeliveryShown(ResponseModel):
     endpoint_state: EndpointNow
     status: Status = Field(examples=["delivered"])
     canceled: bool = Field(False, description=_CANCELED_HELP)
+    history_omitted: bool = Field(False, description=_OMITTED_HELP)
     attempts: int = Field(description="The total number of attempts, including those before a resend.", examples=[1])
     generation: int
     acked_at: Timestamp | None = Field(examples=["2026-11-30T09:05:00.164Z"])
@@ -344,6 +346,7 @@ class DeliveryDetail(ResponseModel):
     endpoint_state: EndpointNow
     status: Status = Field(examples=["delivered"])
     canceled: bool = Field(False, description=_CANCELED_HELP)
+    history_omitted: bool = Field(False, description=_OMITTED_HELP)
     attempt_count: int = Field(examples=[1])
     generation: int
     acked_at: Timestamp | None = Field(examples=["2026-11-30T09:05:00.164Z"])

@@ -240,7 +240,7 @@ async def get_delivery(ctx: Context, delivery_id: UUID) -> DeliveryDetail:
     return show_delivery(ctx.tenant, delivery, event, attempts, requests, transformations, incomplete=incomplete)
 
 
-@command(Scope.INGEST)
+@command(Scope.INGEST, on_full_disk=True)
 async def acknowledge(ctx: Context, receipt_id: UUID, given: AckGiven) -> AckShown:
     """Acknowledge a delivery. Repeating the call changes nothing and returns the same result."""
     delivery = None if given.delivery_id is None else parse_delivery_id(given.delivery_id)

@@ -147,6 +147,7 @@ def _delivery_fields(view: DeliveryView) -> dict[str, Any]:
         "endpoint_state": "removed" if view.endpoint_removed else view.endpoint_state.value,
         "status": view.status.value,
         "canceled": view.is_canceled,
+        "history_omitted": view.history_omitted,
         "generation": view.generation,
         "acked_at": timestamps.write_optional(view.acked_at),
         "next_attempt_at": timestamps.write_optional(next_attempt_at(view)),

@@ -55,7 +55,7 @@ async def get_recovery(ctx: Context, recovery_id: UUID) -> RecoveryShown:
     return RecoveryShown.of(await _load(ctx, recovery_id))
 
 
-@command(Scope.ADMIN, Scope.SUPPORT, portal=True)
+@command(Scope.ADMIN, Scope.SUPPORT, portal=True, on_full_disk=True)
 async def cancel_recovery(ctx: Context, recovery_id: UUID) -> RecoveryShown:
     await ctx.deps.recoveries.cancel(await _load(ctx, recovery_id), ctx.author)
     return RecoveryShown.of(await _load(ctx, recovery_id))

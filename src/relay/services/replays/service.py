@@ -55,7 +55,7 @@ async def get_replay(ctx: Context, replay_id: UUID) -> ReplayShown:
     return _shown(await ctx.deps.replays.get(ctx.tenant, replay_id))
 
 
-@command(Scope.ADMIN, Scope.SUPPORT, portal=True)
+@command(Scope.ADMIN, Scope.SUPPORT, portal=True, on_full_disk=True)
 async def cancel_replay(ctx: Context, replay_id: UUID) -> ReplayShown:
     return _shown(await ctx.deps.replays.cancel(ctx.tenant, replay_id, ctx.author))
 

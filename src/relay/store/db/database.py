@@ -84,7 +84,8 @@ _SESSION_SETTINGS = {
 async def _skip_reset(_: Connection) -> None:
     """Skip asyncpg's connection reset, which would cost a round trip each time a connection is released.
 
-    No reset is needed: settings change only inside transactions, and code that takes a session lock releases it.
+    No reset is needed: settings change only inside transactions or on borrowing, and code that takes a session lock
+    releases it.
     """
 
 
@@ -134,6 +135,7 @@ class Database(StatementRunner):
         self._waits_for_standbys = commits is CommitMode.SERVER_DEFAULT
         self.disk: DiskGuard | None = None
         """The guard of the embedded database's volume. Writes that can wait or be rejected consult it."""
+        self._sessions_without_history: set[int] = set()
 
     @property
     def is_disk_full(self) -> bool:
@@ -289,6 +291,9 @@ class Database(StatementRunner):
             async with asyncio.timeout(effective_timeout):
                 connection = await self._pool.borrow()
                 try:
+                    omits_history = self.disk is not None and not self.disk.sample().keeps_attempt_history
+                    if omits_history or self._sessions_without_history:
+                        await self._set_history(connection, omit=omits_history)
                     if self._waits_for_standbys:
                         with reject_canceled_wait(connection):
                             yield connection
@@ -302,6 +307,16 @@ class Database(StatementRunner):
         except Exception:
             with errors.translate_errors(), self._discard_idle_on_timeout():
                 raise
+
+    async def _set_history(self, connection: Connection, *, omit: bool) -> None:
+        """Set the result of the SQL function `keeps_history` for a session."""
+        session = connection.get_server_pid()
+        if omit:
+            self._sessions_without_history.add(session)
+            await connection.execute("set relay.omit_history = on")
+        elif session in self._sessions_without_history:
+            await connection.execute("set relay.omit_history = off")
+            self._sessions_without_history.discard(session)
 
     @contextmanager
     def _discard_idle_on_timeout(self) -> Iterator[None]:

@@ -12,6 +12,7 @@ import msgspec
 from relay.domain import ids
 from relay.domain.auth.audit import AuditActor
 from relay.domain.delivery.replay import ReplayStatus
+from relay.domain.disk import CHANGE_SHARE
 from relay.store.db.calls import on
 from relay.store.db.database import Connection, Database
 from relay.store.db.filters import DeadLetterFilter, UnknownConsumer, endpoints_named
@@ -97,6 +98,8 @@ class BulkSteps(JobSteps):
 
     async def step(self, connection: Connection, job: asyncpg.Record) -> StepResult:
         bulk, after = _read(job), msgspec.json.decode(job["cursor"], type=DeadLetterCursor | None)
+        if not bulk.is_discard and self._database.disk is not None:
+            self._database.disk.check_reserve(CHANGE_SHARE)
         entry_id = ids.uuid7(int(job["now"].timestamp() * 1000), self._entropy(ids.ENTROPY_BYTES))
         author = AuditActor(job["actor"], job["actor_tenant"], entry_id, job["user_name"])
         requeuer = Requeuer(connection, job["tenant"], self._entropy)

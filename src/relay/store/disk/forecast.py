@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 
-from relay.domain.disk import DELIVERY_BYTES, MIB, DiskSpace, DiskStatus
+from relay.domain.disk import CHANGE_SHARE, DELIVERY_BYTES, MIB, DiskSpace, DiskStatus
 from relay.domain.runtime import Runtime
 from relay.store.db.database import Database
 from relay.store.maintenance.growth import measure_growth
@@ -49,6 +49,11 @@ class DiskForecast:
             return None
         space = self._database.disk.measure()
         return DiskStatus(space, space.days_left(self._daily_growth, self._remaining_growth))
+
+    def require_space_for_change(self) -> None:
+        """Raise `DiskFull` if a change that adds data would take space that pruning needs."""
+        if self._database.disk is not None:
+            self._database.disk.check_reserve(CHANGE_SHARE)
 
     async def count_backlog(self) -> None:
         """Count the pending deliveries if the last count is old, or if the free space has changed by 2%."""

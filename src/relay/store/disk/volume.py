@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
+import math
 import os
 import shutil
-import time
 from collections.abc import Callable
 from contextlib import suppress
-from functools import lru_cache
 from pathlib import Path
 
 from relay.domain.disk import MIB, DiskSpace
@@ -17,8 +16,8 @@ RESERVE_FILE = "reserve"
 WORKING_BYTES = 6 * MIB
 """Enough for a server's lock files, its settings and two new WAL segments."""
 
-_DATA_SECONDS = 60
-"""How long a process uses one measurement of the tables' size."""
+_MIN_CHANGE = 8 * MIB
+"""The tables are measured again once the free space has changed by a sixteenth, and by at least this much."""
 
 _MIN_TOTAL = 16 * MIB
 _UNLIMITED = 1 << 50
@@ -42,6 +41,8 @@ class Volume:
         # An operator may have moved the only data directory to a larger disk, with a symlink or a mount.
         self._measured = clusters[0] if len(clusters) == 1 else directory
         self._tables = (clusters[0] if clusters else directory / "r1") / "base"
+        self._data: int | None = None
+        self._free_then = -math.inf
 
     def clusters(self) -> list[Path]:
         return sorted(self.directory.glob("r[1-9]"))
@@ -50,8 +51,10 @@ class Volume:
         total, _, free = self._usage(self._measured)
         if total < _MIN_TOTAL:
             return DiskSpace(_UNLIMITED, _UNLIMITED, self._servers)
-        data = _data_bytes(self._tables, time.monotonic() // _DATA_SECONDS)
-        return DiskSpace(total, free + file_size(self._reserve_file), self._servers, self.pending_deliveries, data)
+        free += file_size(self._reserve_file)
+        if abs(free - self._free_then) > max(free // 16, _MIN_CHANGE):
+            self._data, self._free_then = _data_bytes(self._tables), free
+        return DiskSpace(total, free, self._servers, self.pending_deliveries, self._data)
 
     def release_reserve_if_needed(self) -> None:
         """Delete the reserve file if the rest of the volume is nearly used up."""
@@ -76,9 +79,8 @@ class Volume:
                 allocate_file(self._reserve_file, size)
 
 
-@lru_cache(maxsize=8)
-def _data_bytes(base: Path, _period: float) -> int | None:
-    """Return the size of a server's tables, once per period. Return None if this user may not read its directory."""
+def _data_bytes(base: Path) -> int | None:
+    """Return the size of a server's tables, or None if this user may not read its directory."""
     total = 0
     try:
         with suppress(FileNotFoundError):  # The server has not been created yet.

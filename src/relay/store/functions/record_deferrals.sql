@@ -22,7 +22,7 @@ begin
         where b.until > greatest(d.due_at, d.claimed_at, d.redriven_at)
         group by b.reason
     ) w
-    where d.id = any (p_deliveries) and w.waited >= interval '1 millisecond'
+    where d.id = any (p_deliveries) and w.waited >= interval '1 millisecond' and keeps_history()
     on conflict do nothing;
     get diagnostics added = row_count;
     return added;

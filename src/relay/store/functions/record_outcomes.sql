@@ -4,7 +4,7 @@
 -- Otherwise, the attempt is stored as late, unless an explicit ack completed the delivery during the send. Repeating a
 -- call changes nothing and reports the original effect. A null `p_threshold` disables the circuit breaker.
 -- `o_answered` is `p_responded` in next_breaker_state. The `o_move` of a retry that spends no budget is 'free_retry'.
--- A retry with a null `o_snippet` is applied but not stored, so a repeated call reports its lease as lost.
+-- Without keeps_history, only the attempt that ends the first generation is stored. A repeated call reports the others' leases as lost.
 --
 -- Return one row per attempt. `moved` is true if it was applied, false if its lease was lost, and null if an explicit
 -- ack came first. `outcome` is set if its receipt closed. Additional rows with a null `delivery_id` report endpoint
@@ -103,6 +103,8 @@ begin
             acked_at = case when o.move = 'ack' then now() end,
             dead_at = case when o.move = 'bury' then now() end,
             dead_reason = o.dead_reason::dead_reason,
+            has_omitted_history = case when not keeps_history() and (o.move in ('retry', 'free_retry') or d.generation > 0)
+                                       then true else d.has_omitted_history end,
             last_error = case when o.move in ('ack', 'receive') then d.last_error else o.reason end,
             generation_attempts = d.generation_attempts - (c.is_cut_short or c.is_free)::integer,
             generation_started_at = case when not c.is_free or d.generation_attempts > 1 then d.generation_started_at end,
@@ -151,7 +153,8 @@ begin
               wait_ms, connect_ms, send_ms, first_byte_ms, total_ms, display_url, headers, move)
     left join unnest(leased || preacked, lease_tokens || preacked_tokens) as h (id, token)
         on h.id = o.delivery and h.token = o.token
-    where (o.snippet is not null or o.move not in ('retry', 'free_retry'))
+    where (keeps_history() or o.delivery = any (preacked)
+           or h.id is not null and o.generation = 0 and o.move not in ('retry', 'free_retry'))
       -- An earlier call of record_successes may have stored the attempt in its delivery.
       and (h.id is not null or not exists (
         select from deliveries d

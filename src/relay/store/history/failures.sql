@@ -22,7 +22,9 @@ select (select e.id from examined e order by e.id desc offset $3 - 1) as floor,
 -- name: show_failed_deliveries
 -- parameters: tenant, deliveries uuid[]
 -- index: deliveries_pkey, receipts_pkey
-select d.*, event_id_of(d.receipt_id, r.event_id) as event_id, r.type as event_type from shown_deliveries d
+select d.*, event_id_of(d.receipt_id, r.event_id) as event_id, r.type as event_type,
+       -- include: history_omitted
+from shown_deliveries d
 cross join lateral (select r0.event_id, r0.type from receipts r0 where r0.id = d.receipt_id offset 0) r
 where d.tenant = $1 and d.id = any ($2::uuid[])
 order by d.id desc;

@@ -169,7 +169,9 @@ order by r.id desc;
 -- name: show_deliveries_of_receipts
 -- parameters: tenants text[], receipts uuid[], max per receipt
 -- index: deliveries_pkey
-select d.* from unnest($2::uuid[]) as r (id)
+select d.*,
+       -- include: history_omitted
+from unnest($2::uuid[]) as r (id)
 cross join lateral (
     select s.* from shown_deliveries s
     where s.tenant = any ($1::text[]) and s.receipt_id = r.id
@@ -190,7 +192,9 @@ with chosen as materialized (
     ) d
     order by d.id desc limit $4
 )
-select d.*, event_id_of(d.receipt_id, r.event_id) as event_id, r.type as event_type from shown_deliveries d
+select d.*, event_id_of(d.receipt_id, r.event_id) as event_id, r.type as event_type,
+       -- include: history_omitted
+from shown_deliveries d
 cross join lateral (select r0.event_id, r0.type from receipts r0 where r0.id = d.receipt_id offset 0) r
 where d.tenant = $1 and d.id = any (array(select c.id from chosen c))
 order by d.id desc;

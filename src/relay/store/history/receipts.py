@@ -74,6 +74,7 @@ class DeliveryView:
     event_type: str | None = None
     awaited: AwaitedEvent | None = None
     script_runs: tuple[ScriptRun, ...] = ()
+    history_omitted: bool = False
 
     @property
     def is_canceled(self) -> bool:

@@ -16,14 +16,18 @@ where r.tenant = $1 and r.id = $2 and r.void_at is null;
 -- name: receipt_deliveries
 -- parameters: tenant, receipt, first delivery id, last delivery id
 -- index: deliveries_pkey
-select d.* from shown_deliveries d
+select d.*,
+       -- include: history_omitted
+from shown_deliveries d
 where d.tenant = $1 and d.id between $3 and $4 and d.receipt_id = $2
 order by d.id;
 
 -- name: get_delivery
 -- parameters: tenant, id
 -- index: deliveries_pkey
-select d.* from shown_deliveries d where d.tenant = $1 and d.id = $2;
+select d.*,
+       -- include: history_omitted
+from shown_deliveries d where d.tenant = $1 and d.id = $2;
 
 -- name: past_generations
 -- parameters: deliveries uuid[]

@@ -36,12 +36,13 @@ with late as materialized (
         generation_started_at = case when o.is_last then d.generation_started_at end,
         due_at = case when o.is_last then d.due_at else now() end,
         redriven_at = case when o.is_last then d.redriven_at else now() end,
-        received_at = case when o.is_last then d.received_at end
+        received_at = case when o.is_last then d.received_at end,
+        has_omitted_history = case when keeps_history() or o.is_last then d.has_omitted_history else true end
     from overdue o where d.id = o.id
     returning d.id, d.receipt_id, d.endpoint_id, d.generation, o.is_last
 ), ended as (
     insert into past_generations (delivery_id, generation)
-    select m.id, m.generation - 1 from moved m where not m.is_last
+    select m.id, m.generation - 1 from moved m where not m.is_last and keeps_history()
 ), locked as materialized (
     select r.id from receipts r
     where r.id = any (array(select m.receipt_id from moved m where not m.is_last)) and not r.redriven

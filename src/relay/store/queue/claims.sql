@@ -174,7 +174,11 @@ with visited as (
     update deliveries d
     set status = 'in_flight', lease_token = $token, lease_until = now() + $lease_seconds * interval '1 second',
         claimed_at = now(), attempts = d.attempts + 1, generation_attempts = d.generation_attempts + 1,
-        generation_started_at = coalesce(d.generation_started_at, now())
+        generation_started_at = coalesce(d.generation_started_at, now()),
+        has_omitted_history = case when not keeps_history() and exists (
+            select from picked p cross join unnest(p.past_blocks) b
+            where p.endpoint_id = d.endpoint_id and b.until > greatest(d.due_at, d.claimed_at, d.redriven_at)
+        ) then true else d.has_omitted_history end
     where d.id = any (array(select unnest(p.ids) from picked p)) and d.status::text = 'pending'
     returning d.id, d.receipt_id, d.endpoint_id, d.journal_day, d.attempts, d.generation, d.generation_attempts,
               d.generation_started_at, d.owed_by, d.internal_failures, d.cut_short_tries

@@ -124,7 +124,8 @@ with expired as materialized (
 ), reaped as (
     update deliveries d
     set status = 'pending', lease_token = null, lease_until = null, due_at = now(), last_error = $4,
-        cut_short_tries = coalesce(d.cut_short_tries, 0) + 1
+        cut_short_tries = coalesce(d.cut_short_tries, 0) + 1,
+        has_omitted_history = case when keeps_history() then d.has_omitted_history else true end
     where d.id = any (array(select e.id from expired e))
     returning d.id, d.endpoint_id, d.claimed_at, d.attempts, d.generation
 ), written as (
@@ -132,7 +133,7 @@ with expired as materialized (
     select r.id, r.claimed_at - interval '1 microsecond', e.lease_token, r.attempts, r.generation, $2::text::outcome_class,
            $3, $4
     from reaped r join expired e on e.id = r.id
-    where $5
+    where $5 and keeps_history()
     on conflict do nothing
 )
 select r.id, r.endpoint_id from reaped r;

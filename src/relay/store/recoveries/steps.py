@@ -13,6 +13,7 @@ import asyncpg
 import msgspec
 
 from relay.domain.delivery.recovery import RecoveryCounts
+from relay.domain.disk import CHANGE_SHARE
 from relay.domain.telemetry.events import ReceiptsRedriven
 from relay.store.db.calls import on
 from relay.store.db.database import Connection, Database
@@ -59,7 +60,7 @@ class RecoveryTaskSteps(JobSteps):
     """Advances the recovery of one endpoint."""
 
     kind = RECOVERY_TASKS
-    required_reserve = 0.5  # The dead letters to recover may be what fills the disk.
+    required_reserve = CHANGE_SHARE  # The dead letters to recover may be what fills the disk.
 
     def __init__(self, database: Database, *, entropy: Entropy, limits: RecoveryLimits | None = None) -> None:
         super().__init__(database)

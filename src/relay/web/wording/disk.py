@@ -9,6 +9,7 @@ REMEDY = (
     "Enlarge the volume or delete other files on it. If old events fill it, you can restart with a lower "
     "RELAY_RETAIN_DELIVERED_DAYS or RELAY_RETAIN_DEAD_DAYS."
 )
+HISTORY_OMITTED = "This history is incomplete. Some attempts or waits were not stored, because the disk was full."
 
 
 def format_space(size: int) -> str:
