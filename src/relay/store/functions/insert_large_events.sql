@@ -1,6 +1,7 @@
 -- Insert the events whose payloads exceed `p_bytes` into the journal, and return their ordinals, or null.
 --
 -- The rows get negative numbers that no concurrent transaction uses. The caller must replace them before it commits.
+-- That update also runs forget_words, so an event that commits late is not missing from a search block.
 create or replace function insert_large_events(p_events new_event[], p_payloads bytea[], p_bytes integer)
 returns integer[] language plpgsql as $$
 declare
