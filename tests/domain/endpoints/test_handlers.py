@@ -6,13 +6,12 @@ import pytest
 
 from relay.domain.delivery.backoff import DEFAULT, PATIENT, planned_retries
 from relay.domain.delivery.vendor_retries import endpoint_policy
-from relay.domain.endpoints.config import EndpointConfig, RetryOn
+from relay.domain.endpoints.config import EndpointConfig
 from relay.domain.endpoints.handlers import (
     PLAIN_RULES,
     HandlerDefaults,
     lacks_rules,
     policy_for_tests,
-    retry_on_for_tests,
     retry_warnings,
 )
 
@@ -93,7 +92,17 @@ def test_added_attempts_that_do_not_fit_the_window_get_a_warning(retry, count):
     assert len(retry_warnings(DEFAULT.with_overrides(DEFAULTS.changed(RULES, {"retry": retry})["retry"]))) == count
 
 
-def test_a_test_event_gets_no_more_retries_than_the_installations():
-    short = replace(DEFAULT, max_attempts=1)
-    assert [policy_for_tests(DEFAULT, own) for own in (DEFAULT.with_overrides(RETRY), short)] == [DEFAULT, short]
-    assert [retry_on_for_tests(own) for own in (RetryOn.ALL, RetryOn.ANY)] == [RetryOn.TRANSIENT, RetryOn.ANY]
+@pytest.mark.parametrize(
+    "own",
+    [
+        {},
+        {"max_attempts": 1},
+        {"max_attempts": 50},
+        {"base_seconds": 5},
+        {"preset": "patient"},
+        {"max_attempts": 200, "max_seconds": 3_600, "window_seconds": 604_800},
+    ],
+)
+def test_a_test_event_keeps_the_retries_that_it_had_before_the_upgrade(own):
+    upgraded = DEFAULTS.upgraded({**PLAIN_RULES, "retry": own or None})["retry"]
+    assert policy_for_tests(DEFAULT, DEFAULT.with_overrides(upgraded)) == DEFAULT.with_overrides(own)

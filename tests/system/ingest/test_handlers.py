@@ -288,11 +288,11 @@ async def test_waiting_event_of_a_deleted_source_is_not_sent_with_another_secret
     assert (request.body, request.headers["x-gitlab-token"]) == (b'"test"', "secret-of-live-mode")
 
 
-async def test_an_endpoint_test_does_not_get_a_handlers_retries(call, echo):
+async def test_an_endpoint_test_gets_only_the_retries_that_the_user_chose(call, echo):
     path = f"endpoints/{connect(call, 'github', echo.url)['endpoint']['id']}"
-    call("PATCH", path, retry={"base_seconds": 3_600})
 
-    async def result(*statuses):
+    async def result(*statuses, **rules):
+        call("PATCH", path, **rules)
         echo.statuses = list(statuses)
         delivery = call("POST", f"{path}/test")["deliveries"][0]["id"]
 
@@ -301,8 +301,9 @@ async def test_an_endpoint_test_does_not_get_a_handlers_retries(call, echo):
 
         return await eventually(finished, DEADLINE, "the test's last attempt")
 
-    assert await result(400) == "dead"
-    await echo.take(1)
-    assert await result(503) == "delivered"
+    assert await result(400, retry_on="all", retry={"base_seconds": 1, "window_seconds": 604_800}) == "delivered"
     await echo.take(2)
     assert call("GET", path)["failing_since"] is None
+    call("PATCH", path, retry=None)
+    assert await result(503, retry={"base_seconds": 3_600}) == "dead"  # The installation's window holds no retry.
+    await echo.take(1)

@@ -270,9 +270,6 @@ def test(relay: ApiClient, streams: Streams, endpoint: str, event_type: str | No
         if shown.get("sign_as_vendor"):
             instead = suggest("sources", "test", shown["source"])
             streams.warn(f"This is not a vendor's event, so your handler may reject it. To send one, run `{instead}`.")
-            streams.note(
-                "Relay retries this test only after a temporary failure, such as a 5xx, and not for three days."
-            )
         if note := endpoint_note(relay, shown):
             streams.note(note)
     watch = suggest("events", "show", accepted["receipt_id"], "--watch")

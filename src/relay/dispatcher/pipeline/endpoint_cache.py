@@ -22,7 +22,6 @@ from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.outcome import DEFAULT_STATUS_RULES, StatusRules
 from relay.domain.delivery.vendor_retries import vendor_retry_on
 from relay.domain.endpoints.config import AckMode, Destination, SignatureProfile, TlsOptions
-from relay.domain.endpoints.handlers import retry_on_for_tests
 from relay.domain.vendors.signing import SigningSource
 from relay.store.encryption.vault import DecryptionFailed
 from relay.store.endpoints.destinations import Destinations
@@ -66,9 +65,8 @@ class CachedEndpoint:
     vendor_failing_limit: int = 1
     source: str | None = None
     vendor: SigningSource | None = None
-    # For a handler, these replace `retry` and `status_rules` for its own test events.
+    # For a handler, this replaces `retry` for its own test events.
     test_retry: RetryPolicy | None = None
-    test_status_rules: StatusRules = DEFAULT_STATUS_RULES
 
 
 @dataclass(frozen=True, slots=True)
@@ -173,7 +171,6 @@ class EndpointCache:
             found.source,
             found.vendor,
             found.test_retry if is_webhook else None,
-            _shared_status_rules(retry_on_for_tests(found.retry_on), found.success_statuses, is_svix),
         )
 
     def _token_cache(self, destination: Destination) -> TokenCache | None:

@@ -83,8 +83,6 @@ class InFlightDelivery:
 
     @property
     def status_rules(self) -> StatusRules:
-        if self.is_handler_test:
-            return self.endpoint.test_status_rules
         return self.endpoint.vendor_status_rules if self.has_vendor_retries else self.endpoint.status_rules
 
     @property

@@ -31,13 +31,10 @@ def lacks_rules(current: Rules) -> bool:
 
 
 def policy_for_tests(default: RetryPolicy, own: RetryPolicy) -> RetryPolicy:
-    """Return the policy for a handler's own test event. Its window is at most the installation's."""
-    return own if own.window_seconds <= default.window_seconds else default
-
-
-def retry_on_for_tests(own: RetryOn) -> RetryOn:
-    """Return the failures of a handler's own test event to retry. A handler that rejects one will do so again."""
-    return RetryOn.TRANSIENT if own is RetryOn.ALL else own
+    """Return the policy for a handler's own test event, without the numbers that only handlers start with."""
+    initial = vendor_policy(default, {}).numbers()
+    chosen = {name: value for name, value in own.numbers().items() if value != initial[name]}
+    return own if "window_seconds" in chosen or own.schedule else default.with_overrides(chosen)
 
 
 def retry_warnings(policy: RetryPolicy) -> list[str]:

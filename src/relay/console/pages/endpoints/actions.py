@@ -45,7 +45,7 @@ from relay.ui.wording import overlap_end
 from relay.web.auth.caller import require_scope
 from relay.web.problems import ErrorCode, ProblemError, reject
 
-_HANDLER_TEST = "Relay retries it only after a temporary failure, such as a 5xx, and not for three days."
+_HANDLER_TEST = "It is retried like an ordinary event, not for three days, unless you changed the retry window."
 _NO_VENDOR_SIGNATURE = (
     "It is not signed as the vendor, so the handler may reject it. An admin can test the source instead."
 )
