@@ -101,14 +101,10 @@ class Uploads:
         self._turns.release(size)
 
     def rest(self, owner: Owner) -> None:
-        """Delay this source's next expansion.
-
-        One organization's rests follow one another, so forging at many of its sources costs no more.
-        """
+        """Delay this source's next expansion. Rests follow one another, so forging at many sources costs no more."""
         now = self._runtime.monotonic()
         self._rests_until = {each: until for each, until in self._rests_until.items() if until > now}
-        latest = max((until for each, until in self._rests_until.items() if each[0] == owner[0]), default=now)
-        self._rests_until[owner] = latest + self._limits.rest_seconds
+        self._rests_until[owner] = max(self._rests_until.values(), default=now) + self._limits.rest_seconds
 
 
 class Upload:
