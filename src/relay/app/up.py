@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator, Mapping
-from contextlib import AsyncExitStack, asynccontextmanager
+from contextlib import AbstractAsyncContextManager, AsyncExitStack, asynccontextmanager, nullcontext
 from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -95,41 +95,25 @@ async def run_local_stack(  # noqa: PLR0913 - All but two are keyword arguments.
     `replicas` is the number of embedded database servers. `log` receives progress messages and `warn` receives messages
     about recoverable problems.
     """
+    data_dir = settings.data_dir.expanduser().absolute()
     broker_address(settings)
     _check_replicas(settings, replicas)
-    roles = local_roles(receiver=receiver)
-    data_dir = settings.data_dir.expanduser().absolute()
-    if settings.database_url is None:
-        if container:
-            check_data_directory(data_dir, warn)
-        check_not_external(data_dir, settings.initial_api_key)
-    protect_secrets(data_dir, warn)
+    _check_volume(settings, data_dir, warn, container=container)
     async with AsyncExitStack() as stack:
-        listeners = bind_sockets(roles, settings)
+        listeners = bind_sockets(local_roles(receiver=receiver), settings)
         for listener in listeners.values():
             stack.enter_context(listener)
-        urls = {role: local_url(bound_address(listeners[role]), url_scheme(role, settings)) for role in roles}
-        database_supervisor = None
-        if settings.database_url is None:
-            database_supervisor = await stack.enter_async_context(
-                local_database(settings, replicas, log=log, warn=warn)
-            )
+        urls = {role: local_url(bound_address(each), url_scheme(role, settings)) for role, each in listeners.items()}
+        database_supervisor = await stack.enter_async_context(_database(settings, replicas, log, warn))
         has_credential = await _prepare_database(settings, log, key_directory=data_dir if container else None)
         if container and settings.database_url is not None:
             record_external_database(data_dir, warn)
         pools: list[WorkerPool | InProcessWorker] = []
-        secrets_file = settings.testkit_secrets_file or data_dir / SECRETS_FILE
-        overrides = {"RELAY_URL": urls[Role.GATEWAY], "RELAY_TESTKIT_SECRETS_FILE": str(secrets_file)}
+        environment = {**environment, **_worker_overrides(settings, data_dir, urls[Role.GATEWAY])}
         for role in local_roles(receiver=receiver, single_process=single_process):
             log(f"Starting the {role}")
             pool = worker_pool(
-                role,
-                settings,
-                {**environment, **overrides},
-                listener=listeners[role],
-                forked=forked,
-                warn=warn,
-                force_stop=force_stop,
+                role, settings, environment, listener=listeners[role], forked=forked, warn=warn, force_stop=force_stop
             )
             pools.append(await stack.enter_async_context(pool))
             stack.callback(log, f"Stopping the {role}")
@@ -155,6 +139,27 @@ def _check_replicas(settings: Settings, replicas: int) -> None:
     elif settings.journal_quorum > replicas:
         detail = "1 server. Lower the quorum, or use --replicas 3." if replicas == 1 else "3 servers. Lower the quorum."
         raise CannotRun(f"RELAY_JOURNAL_QUORUM is {settings.journal_quorum}, but the database has {detail}")
+
+
+def _check_volume(settings: Settings, data_dir: Path, warn: LogMessage, *, container: bool) -> None:
+    """Raise `CannotRun` if the embedded database must not start in the directory. Repair the modes of its secrets."""
+    if settings.database_url is None:
+        if container:
+            check_data_directory(data_dir, warn)
+        check_not_external(data_dir, settings.initial_api_key)
+    protect_secrets(data_dir, warn)
+
+
+def _database(
+    settings: Settings, replicas: int, log: LogMessage, warn: LogMessage
+) -> AbstractAsyncContextManager[asyncio.Task[None] | None]:
+    """Run the embedded database and yield its supervisor, unless the database is external."""
+    return local_database(settings, replicas, log=log, warn=warn) if settings.database_url is None else nullcontext()
+
+
+def _worker_overrides(settings: Settings, data_dir: Path, gateway_url: str) -> dict[str, str]:
+    secrets_file = settings.testkit_secrets_file or data_dir / SECRETS_FILE
+    return {"RELAY_URL": gateway_url, "RELAY_TESTKIT_SECRETS_FILE": str(secrets_file)}
 
 
 async def _prepare_database(settings: Settings, log: LogMessage, *, key_directory: Path | None) -> bool:

@@ -35,7 +35,7 @@ from relay.admin.doctor.findings import (
 from relay.admin.doctor.gateway import GatewayDiagnosis, diagnose_gateway
 from relay.admin.doctor.limits import diagnose_limits
 from relay.admin.doctor.receivers import diagnose_receivers
-from relay.admin.doctor.running import read_running_settings
+from relay.admin.doctor.running import RunningSettings, read_running_settings
 from relay.admin.doctor.size import diagnose_size
 from relay.admin.doctor.sources import diagnose_flows, diagnose_secret_copies, diagnose_sources
 from relay.admin.threads import DaemonThreadExecutor
@@ -144,41 +144,68 @@ async def _check_with_database(
     settings: Settings, gateway: Awaitable[GatewayDiagnosis], endpoint: str | None
 ) -> Findings:
     running = asyncio.create_task(read_running_settings(settings), name="running settings")
-    pending_deliveries = 0
+    checks = _InstallationChecks(settings, running, gateway, endpoint)
+    database = asyncio.create_task(checks.database(), name="database")
+    groups = await asyncio.gather(
+        checks.settings(),
+        checks.tls(),
+        checks.disk(after=database),
+        *_port_checks(settings),
+        checks.gateway(),
+        checks.broker(),
+        database,
+    )
+    return tuple(finding for findings in groups for finding in findings)
 
-    async def effective_settings() -> Settings:
-        return (await running).settings
 
-    async def settings_findings() -> Findings:
-        found = await running
+class _InstallationChecks:
+    """The checks that wait for the running services' settings or for the gateway's response."""
+
+    def __init__(
+        self,
+        shell: Settings,
+        running: Awaitable[RunningSettings],
+        gateway: Awaitable[GatewayDiagnosis],
+        endpoint: str | None,
+    ) -> None:
+        self._shell = shell
+        self._running = running
+        self._gateway = gateway
+        self._endpoint = endpoint
+        self._pending_deliveries = 0
+
+    async def settings(self) -> Findings:
+        found = await self._running
         return (*await _in_thread("settings", lambda: machine.diagnose_settings(found.settings)), *found.findings)
 
-    async def broker_findings() -> Findings:
-        return await diagnose_broker(await effective_settings())
-
-    async def tls_findings() -> Findings:
+    async def tls(self) -> Findings:
         # This shell's RELAY_CA_FILE may be valid although the dispatchers run without it.
-        return await _diagnose_tls(replace(settings, ca_file=(await effective_settings()).ca_file))
+        return await _diagnose_tls(replace(self._shell, ca_file=(await self._effective_settings()).ca_file))
 
-    async def gateway_findings() -> Findings:
-        return (await gateway).findings
+    async def disk(self, *, after: Awaitable[Findings]) -> Findings:
+        await after  # The size check counts the pending deliveries.
+        return await _diagnose_disk(self._shell, self._pending_deliveries)
 
-    async def runs_with_unknown_settings() -> bool:
-        return (await gateway).is_relay and not (await running).is_known
+    async def gateway(self) -> Findings:
+        return (await self._gateway).findings
 
-    async def diagnose_contents(database: Database) -> Findings:
-        nonlocal pending_deliveries
-        vault = await asyncio.to_thread(_find_vault, settings)
-        effective = await effective_settings()
-        receivers = await diagnose_receivers(database, effective, endpoint, runs_with_unknown_settings, vault=vault)
+    async def broker(self) -> Findings:
+        return await diagnose_broker(await self._effective_settings())
+
+    async def database(self) -> Findings:
+        return await diagnose_database(self._shell, self._effective_settings, self._contents)
+
+    async def _contents(self, database: Database) -> Findings:
+        vault = await asyncio.to_thread(_find_vault, self._shell)
+        effective, endpoint = await self._effective_settings(), self._endpoint
+        receivers = await diagnose_receivers(database, effective, endpoint, self._has_unknown_settings, vault=vault)
         limits = await diagnose_limits(database, endpoint)
         if endpoint is not None:
             return (*receivers, *limits)
         size = await diagnose_size(database, retention_windows(effective))
-        pending_deliveries = 0 if database.disk is None else database.disk.pending_deliveries
-        foreign = await diagnose_shared_stream(effective, database)
+        self._pending_deliveries = 0 if database.disk is None else database.disk.pending_deliveries
         return (
-            *foreign,
+            *await diagnose_shared_stream(effective, database),
             *await diagnose_customers(database),
             *await diagnose_failing(database),
             *receivers,
@@ -188,26 +215,15 @@ async def _check_with_database(
             *await diagnose_secret_copies(database, vault),
             *await diagnose_emails(database),
             *size,
-            *await diagnose_backups(database, is_embedded=settings.database_url is None),
+            *await diagnose_backups(database, is_embedded=self._shell.database_url is None),
             *await diagnose_backlog(database, retention_windows(effective)),
         )
 
-    contents = asyncio.create_task(diagnose_database(settings, effective_settings, diagnose_contents), name="database")
+    async def _effective_settings(self) -> Settings:
+        return (await self._running).settings
 
-    async def disk_findings() -> Findings:
-        await contents  # The size check counts the pending deliveries.
-        return await _diagnose_disk(settings, pending_deliveries)
-
-    groups = await asyncio.gather(
-        settings_findings(),
-        tls_findings(),
-        disk_findings(),
-        *_port_checks(settings),
-        gateway_findings(),
-        broker_findings(),
-        contents,
-    )
-    return tuple(finding for findings in groups for finding in findings)
+    async def _has_unknown_settings(self) -> bool:
+        return (await self._gateway).is_relay and not (await self._running).is_known
 
 
 async def _diagnose_tls(settings: Settings) -> Findings:
