@@ -10,7 +10,7 @@ from alembic.migration import MigrationContext
 from alembic.operations import Operations
 from psycopg.conninfo import make_conninfo
 
-from relay_client import Relay, outbox
+from relay_client import Relay, inbox, outbox
 from relay_client.__main__ import run
 from relay_client.sqlalchemy import inbox_table
 from tests.support.outbox import count_rows, drop_tables
@@ -76,6 +76,36 @@ def test_new_tables_are_closed_and_insert_is_enough_to_enqueue(db, dsn, capsys):
     db.execute("grant insert on relay_outbox to application; set role application; select relay_enqueue('a', '{}')")
     with pytest.raises(psycopg.errors.InsufficientPrivilege):
         db.execute("set role anon; select relay_enqueue('a', '{}')")
+
+
+@pytest.mark.parametrize(("module", "table"), [(outbox, "relay_outbox"), (inbox, "relay_inbox")])
+def test_schema_starts_with_the_plain_table_and_closes_it(db, module, table):
+    assert module.SCHEMA[0].startswith(f"create table if not exists {table} (")
+    for statement in module.SCHEMA:
+        db.execute(statement)
+    assert readers(db, table) == ["reporting"]
+
+
+@pytest.mark.parametrize(
+    "use",
+    [
+        "revoke delete on relay_outbox from anon",
+        "insert into relay_outbox (type, payload) values ('a', '1')",
+        "insert into relay_outbox (type, payload) values ('a', '1'); delete from relay_outbox; vacuum relay_outbox",
+        "insert into relay_outbox (type, payload) values ('a', '1'); truncate relay_outbox",
+    ],
+)
+def test_schema_keeps_the_grants_of_a_table_in_use(db, use):
+    for statement in (outbox.SCHEMA[0], *use.split(";"), *outbox.SCHEMA):
+        db.execute(statement)
+    assert "anon" in readers(db, "relay_outbox")
+
+
+def test_schema_rejects_another_programs_table(db):
+    db.execute("create table relay_inbox (id bigint)")
+    with pytest.raises(psycopg.errors.DuplicateTable):
+        db.execute(";".join(inbox.SCHEMA))
+    assert "anon" in readers(db, "relay_inbox")
 
 
 def test_alembic_closes_its_table(db, dsn):

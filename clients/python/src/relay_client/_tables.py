@@ -1,7 +1,8 @@
 """Statements that create a table in the application's database, and check who can use it.
 
 A new table is closed to PUBLIC and to web roles, such as Supabase's `anon`. An existing one keeps its privileges.
-`relay_enqueue` runs with its caller's privileges, so the table's privileges also decide who can enqueue.
+`relay_enqueue` runs with its caller's privileges, so the table's privileges also decide who can enqueue. It stays
+executable by PUBLIC, because `insert` on the table is the only grant that an application is told to need.
 
 The statements follow the rules for portable SQL in `_outbox_function`.
 """
@@ -45,11 +46,27 @@ begin
     elsif ({is_foreign(table)}) then
         raise duplicate_table using message = '{describe_foreign(table)}';
     end if;
-    roles = ({_exposed_to(table)});
-    if roles is not null then
-        raise warning using message = '{table} is open to ' || roles || ', which may include visitors from the web. '
-            || 'Unless you intend that, run: REVOKE ALL ON {table} FROM ' || roles;
+{_warn_if_exposed(table)}
+end
+""")
+
+
+def check_statement(table: str) -> str:
+    """Return a statement that follows a plain `create table if not exists`, and does the rest of `create_statement`.
+
+    It may run in a later transaction. A table therefore counts as new if it has never held a row, and all its
+    privileges are the default ones.
+    """
+    return do_block(f"""
+declare
+    roles text;
+begin
+    if ({is_foreign(table)}) then
+        raise duplicate_table using message = '{describe_foreign(table)}';
+    elsif ({_is_untouched(table)}) then
+{_close(table)}
     end if;
+{_warn_if_exposed(table)}
 end
 """)
 
@@ -72,6 +89,24 @@ def describe_foreign(table: str) -> str:
         f"The table {table} belongs to another program, so rename it, or create a schema for Relay and put it first "
         "in the search_path."
     )
+
+
+def _is_untouched(table: str) -> str:
+    return f"""select pg_relation_size(c.oid) = 0 and reltuples < 0 and relfilenode = c.oid
+            and pg_has_role(relowner, 'usage')
+            and array(select row(grantee, privilege_type) from aclexplode(relacl) where grantee <> relowner order by 1)
+                = array(select distinct row(grantee, privilege_type) from pg_default_acl, aclexplode(defaclacl)
+                    where defaclrole = relowner and defaclobjtype = 'r' and defaclnamespace in (0, relnamespace)
+                        and grantee <> relowner order by 1)
+        from pg_class c where c.oid = to_regclass('{table}')"""
+
+
+def _warn_if_exposed(table: str) -> str:
+    return f"""    roles = ({_exposed_to(table)});
+    if roles is not null then
+        raise warning using message = '{table} is open to ' || roles || ', which may include visitors from the web. '
+            || 'Unless you intend that, run: REVOKE ALL ON {table} FROM ' || roles;
+    end if;"""
 
 
 def _close(table: str) -> str:

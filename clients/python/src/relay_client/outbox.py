@@ -22,7 +22,7 @@ from relay_client._orm_rows import find_rows, flush_row
 from relay_client._outbox_function import CREATE_FUNCTION
 from relay_client._outbox_rows import insert_event
 from relay_client._payload import encode_payload
-from relay_client._tables import create_statement
+from relay_client._tables import check_statement, create_statement
 
 __all__ = ["SCHEMA", "create_table", "enqueue", "forward"]
 
@@ -40,11 +40,18 @@ _TABLE = """create table if not exists relay_outbox (
 )"""
 
 SCHEMA = (
-    create_statement("relay_outbox", _TABLE),
+    _TABLE,
     "create index if not exists relay_outbox_rejected on relay_outbox (ordering_key) where rejected_at is not null",
     CREATE_FUNCTION,
+    check_statement("relay_outbox"),
 )
-"""The statements that create the table and the function `relay_enqueue`, for use in a migration."""
+"""The statements that create the table and the function `relay_enqueue`, for use in a migration.
+
+Programs refer to them by position, so a new one goes last.
+"""
+
+_GUARDED_SCHEMA = (create_statement("relay_outbox", _TABLE), *SCHEMA[1:3])
+"""Like `SCHEMA`, but rejects another program's table before any other statement runs."""
 
 _SQLITE_SCHEMA = (
     _TABLE.replace("bigint generated always as identity", "integer not null")
@@ -62,7 +69,7 @@ def create_table(connection: AsyncConnection) -> Coroutine[Any, Any, None]: ... 
 def create_table(connection: object) -> None: ...
 def create_table(connection: object) -> object:
     """Create the table `relay_outbox` unless it exists. On PostgreSQL, also create or update `relay_enqueue`."""
-    return execute(connection, Query(SCHEMA, sqlite_statements=_SQLITE_SCHEMA), lambda _: None)
+    return execute(connection, Query(_GUARDED_SCHEMA, sqlite_statements=_SQLITE_SCHEMA), lambda _: None)
 
 
 @overload
