@@ -26,6 +26,9 @@ from relay.app.installation import (
 from relay.app.local_database import LogMessage, local_database
 from relay.app.migration import migrate_database
 from relay.app.volume import forget_external_database
+from relay.app.wiring.retention import retention_windows
+from relay.app.wiring.runtime import system_runtime
+from relay.domain.disk import DiskState, DiskStatus
 from relay.domain.events.restores import ClockBehind, Restore
 from relay.process.errors import CannotRun
 from relay.settings import Settings, check_database
@@ -34,7 +37,9 @@ from relay.store.db.database import CommitMode
 from relay.store.db.errors import NotMigrated
 from relay.store.db.inspection import DatabaseInspector
 from relay.store.db.migrate import migrations, pending_migrations, reject_later_schema
+from relay.store.disk.forecast import DiskForecast
 from relay.store.encryption.keys import EncryptionKeyMismatch, check_keys
+from relay.web.wording.disk import REMEDY, format_space
 
 _COMMITS = CommitMode.SERVER_DEFAULT
 """A restore waits for synchronous standbys, so that a failover cannot undo the jump in positions."""
@@ -72,9 +77,34 @@ async def restore_backup(settings: Settings, path: Path, log: LogMessage, pg_res
         if settings.database_url is None:
             forget_external_database(directory)
         await _migrate(installation, log)
+        disk = None if settings.database_url is not None else await _forecast_disk(settings, installation, log)
     if settings.database_url is None and read_keys(directory) is None:
         log(f"Keep RELAY_SECRET_KEYS set when you start Relay, or put the keys in {directory / KEY_FILE}")
+    if disk is not None:  # The server has stopped, so it has deleted the WAL that it no longer needs.
+        _warn_of_little_space(disk.cached_status(), log)
     return loaded.restore
+
+
+async def _forecast_disk(settings: Settings, installation: Installation, log: LogMessage) -> DiskForecast | None:
+    """Return a forecast that has counted the restored backlog, and so needs no further query."""
+    try:
+        async with installation.database("relay restore", 1) as database:
+            forecast = DiskForecast(database, retention_windows(settings), system_runtime())
+            with database_errors():
+                await forecast.status()
+    except CannotRun as error:
+        log(f"Warning: the volume's free space was not checked. {error}")
+        return None
+    return forecast
+
+
+def _warn_of_little_space(status: DiskStatus | None, log: LogMessage) -> None:
+    if status is None or status.state is DiskState.OK:
+        return
+    if status.state is DiskState.FULL:
+        log(f"Warning: the volume is too full for new events, so Relay will reject them when it starts. {REMEDY}")
+    else:
+        log(f"Warning: the volume has only {format_space(status.space.available)} left for new events. {REMEDY}")
 
 
 async def _restore_others(loaded: LoadedDump, archive: Archive, selection: Selection, log: LogMessage) -> None:
