@@ -72,6 +72,8 @@ FIELDS: dict[str, str] = {
     "confirmed": "The number of database servers that must store an event before Relay returns 202.",
     "of": "The total number of database servers that store events.",
     "abandoned": "The amount of work that was unfinished at shutdown.",
+    "age_seconds": "The age of the last backup.",
+    "failing": "Whether daily backups are failing.",
     "size_bytes": "The size of the embedded database's volume.",
     "available_bytes": "The space for new events on that volume.",
     "seconds_left": "The time until that volume is full.",

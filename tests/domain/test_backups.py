@@ -4,7 +4,7 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from relay.domain.backups import BackupStatus, expired_files, is_due, next_file, parse_file
+from relay.domain.backups import BackupStatus, Claim, Series, expired_files, is_due, next_file, parse_file, renew_claim
 
 NOW = datetime(2026, 11, 30, 9, tzinfo=UTC)
 FIRST = next_file("abc", None, NOW)
@@ -44,3 +44,37 @@ def test_rotation_follows_the_numbers_whatever_the_clock_does():
 )
 def test_state(status, state):
     assert status.state == state
+
+
+@pytest.mark.parametrize(
+    ("status", "seconds"),
+    [
+        (BackupStatus(age=timedelta(days=9)), 0),
+        (BackupStatus(is_embedded=True), 0),
+        (BackupStatus(directory="/b"), float("inf")),
+        (BackupStatus(is_embedded=True, age=timedelta(hours=1)), 3600),
+    ],
+)
+def test_monitored_age(status, seconds):
+    assert status.monitored_age == seconds
+
+
+def at(seconds):
+    return NOW + timedelta(seconds=seconds)
+
+
+@pytest.mark.parametrize(
+    ("recorded", "found", "renewed_at"),
+    [
+        pytest.param(None, None, at(60), id="first claim"),
+        pytest.param(at(-9), Claim(at(-9), at(-99)), at(60), id="restart"),
+        pytest.param(at(-9), Claim(at(-69), at(-99)), at(60), id="crash before the file was written"),
+        pytest.param(at(-69), Claim(at(-9), at(-99)), None, id="copy of an earlier state"),
+        pytest.param(None, Claim(at(-9), at(-99)), None, id="copy from before the first claim"),
+        pytest.param(at(3), Claim(at(30), at(20)), at(60), id="running original"),
+        pytest.param(at(99), Claim(at(99), NOW), at(99.000001), id="clock jumped back"),
+    ],
+)
+def test_claim(recorded, found, renewed_at):
+    claim = renew_claim(Series("abc", [], recorded), found, Claim(at(60), NOW))
+    assert claim == (renewed_at and Claim(renewed_at, NOW))

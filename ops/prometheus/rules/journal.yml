@@ -58,6 +58,27 @@ groups:
             New events have {{ $value | humanize1024 }}B left on the embedded database's volume. After that, they get 503.
           runbook: docs/operations.md#relaydisklow
 
+      - alert: RelayBackupFailing
+        expr: max by (installation) (relay_backup_failing) > 0
+        for: 30m
+        labels:
+          severity: warn
+        annotations:
+          summary: Daily backups are failing
+          description: No retry has succeeded for 30 minutes. `relay doctor` shows the error.
+          runbook: docs/operations.md#relaybackupfailing
+
+      - alert: RelayBackupOverdue
+        # The delay leaves time for the first backup after a start.
+        expr: max by (installation) (relay_backup_age_seconds) > 2 * 86400
+        for: 1h
+        labels:
+          severity: warn
+        annotations:
+          summary: There is no recent backup
+          description: The database has no backup from the last two days.
+          runbook: docs/operations.md#relaybackupoverdue
+
       - alert: RelayVendorEventsRejected
         expr: sum by (installation, provider) (increase(gateway_vendor_rejects_total[1h])) > 0
         labels:

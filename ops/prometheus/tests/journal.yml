@@ -486,6 +486,56 @@ tests:
               description: "New events have 1MiB left on the embedded database's volume. After that, they get 503."
               runbook: "docs/operations.md#relaydisklow"
 
+  - name: a backup that succeeds on a retry, and then backups that keep failing
+    interval: 1m
+    input_series:
+      - series: 'relay_backup_failing{job="relay-gateway", instance="g:8080", installation="compose"}'
+        values: '1x9 0x9 1x40'
+    alert_rule_test:
+      - alertname: RelayBackupFailing
+        eval_time: 35m
+        exp_alerts: []
+      - alertname: RelayBackupFailing
+        eval_time: 55m
+        exp_alerts:
+          - exp_labels: {severity: warn, installation: compose}
+            exp_annotations:
+              summary: Daily backups are failing
+              description: No retry has succeeded for 30 minutes. `relay doctor` shows the error.
+              runbook: "docs/operations.md#relaybackupfailing"
+
+  - name: a first backup that takes 20 minutes, a recent one, and one that is three days old
+    interval: 1m
+    input_series:
+      - series: 'relay_backup_age_seconds{job="relay-gateway", instance="g:8080", installation="compose"}'
+        values: 'Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf 90000x69 259200x70'
+    alert_rule_test:
+      - alertname: RelayBackupOverdue
+        eval_time: 19m
+        exp_alerts: []
+      - alertname: RelayBackupOverdue
+        eval_time: 85m
+        exp_alerts: []
+      - alertname: RelayBackupOverdue
+        eval_time: 155m
+        exp_alerts:
+          - exp_labels: {severity: warn, installation: compose}
+            exp_annotations:
+              summary: There is no recent backup
+              description: The database has no backup from the last two days.
+              runbook: "docs/operations.md#relaybackupoverdue"
+
+  - name: no backup metrics
+    interval: 1m
+    input_series: []
+    alert_rule_test:
+      - alertname: RelayBackupFailing
+        eval_time: 65m
+        exp_alerts: []
+      - alertname: RelayBackupOverdue
+        eval_time: 65m
+        exp_alerts: []
+
   - name: no disk metrics
     interval: 1m
     input_series: []

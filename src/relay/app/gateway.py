@@ -31,6 +31,7 @@ from relay.app.installation import (
     database_errors,
     find_installation,
 )
+from relay.app.wiring.backups import monitor_backups
 from relay.app.wiring.clock_skew import monitor_clock_skew
 from relay.app.wiring.credential_conversion import convert_credentials
 from relay.app.wiring.database_warnings import log_database_warnings
@@ -207,7 +208,11 @@ async def run_gateway(
                 deps = _deps(work, pools, vault, parts)
                 apis = LazyApp(partial(_load_apis, work.settings, deps, pools, metrics))
                 key_usage = record_key_usage(authenticator.credential_cache.used, deps.credentials, runtime)
-                async with key_usage, monitor_disk(deps.disk, runtime, emit):
+                async with (
+                    key_usage,
+                    monitor_disk(deps.disk, runtime, emit),
+                    monitor_backups(deps.backups, runtime, emit),
+                ):
                     await _serve(work, gateway, apis, deps, anonymous)
 
 

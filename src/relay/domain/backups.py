@@ -2,10 +2,15 @@
 
 Each installation writes its own series of files. Their numbers give their order, so a wrong clock cannot make rotation
 delete the wrong file.
+
+A copy of a volume has its original's series, and nothing in its data tells it so. An installation therefore renews a
+claim on the series every minute, in its database and in the directory. If the directory has a later claim than the
+database, two copies exist. The one that started later leaves the files to the other, and begins a new series.
 """
 
 from __future__ import annotations
 
+import math
 import re
 from collections.abc import Iterable
 from dataclasses import dataclass
@@ -26,6 +31,34 @@ class BackupFile:
     number: int
     at: datetime
     name: str
+
+
+@dataclass(frozen=True, slots=True)
+class Series:
+    """An installation's record of its series: the names of the files that it wrote, and the time of its last claim."""
+
+    id: str
+    files: list[str]
+    claimed_at: datetime | None
+
+
+@dataclass(frozen=True, slots=True)
+class Claim:
+    """A claim on a series, made at `at` by a process that has run since `started`."""
+
+    at: datetime
+    started: datetime
+
+
+def renew_claim(series: Series, found: Claim | None, mine: Claim) -> Claim | None:
+    """Return the claim that replaces the one in the directory, or None if the series belongs to another copy."""
+    latest = series.claimed_at
+    if found is not None and (latest is None or found.at > latest):
+        if found.started < mine.started:
+            return None
+        latest = found.at
+    # Claims stay in order even if the clock jumps back.
+    return mine if latest is None else Claim(max(mine.at, latest + timedelta.resolution), mine.started)
 
 
 def next_file(series: str, newest: BackupFile | None, now: datetime) -> BackupFile:
@@ -84,3 +117,10 @@ class BackupStatus:
         if self.age is None:
             return BackupState.NONE
         return BackupState.RECENT if self.age < OVERDUE else BackupState.OVERDUE
+
+    @property
+    def monitored_age(self) -> float:
+        """The seconds that an alert compares with `OVERDUE`. They are 0 if Relay is not expected to have a backup."""
+        if self.age is None:
+            return 0.0 if self.directory is None else math.inf
+        return 0.0 if self.state is BackupState.EXTERNAL else self.age.total_seconds()

@@ -521,7 +521,9 @@ CREATE TABLE public.backup_status (
     scheduled_at timestamp with time zone,
     manual_at timestamp with time zone,
     error text,
-    failing_since timestamp with time zone
+    failing_since timestamp with time zone,
+    files text[] DEFAULT '{}'::text[] NOT NULL,
+    claimed_at timestamp with time zone
 );
 
 CREATE TABLE public.commit_days (

@@ -16,7 +16,7 @@ async def test_only_the_operator_sees_the_status(harness, browser, database, day
     store = BackupStore(database)
     series = await store.register("/private-directory", is_embedded=True)
     await store.record_scheduled(series, days and datetime.now(UTC) - timedelta(days=days))
-    await store.record_error(series, error)
+    await store.record_error(error)
 
     assert (await browser.get(SETTINGS)).values("data-backups") == [state]
     page = await browser.get(OVERVIEW)

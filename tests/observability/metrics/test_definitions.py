@@ -14,6 +14,8 @@ GATEWAY = {
     "journal_commit_seconds",
     "journal_quorum_failures_total",
     "journal_cannot_write_total",
+    "relay_backup_age_seconds",
+    "relay_backup_failing",
     "relay_disk_size_bytes",
     "relay_disk_available_bytes",
     "relay_disk_time_left_seconds",

@@ -177,7 +177,7 @@ async def test_120_days_and_a_lost_volume(container, receiver):
     since = await relay.value("select now() - interval '28 days'")
     receipts = await relay.value(recent, since)
     assert container.service.stop() == 0
-    backups = sorted(container.backups.iterdir())
+    backups = sorted(container.backups.glob("*.dump"))
     assert len(backups) == 7
 
     shutil.rmtree(container.volume)

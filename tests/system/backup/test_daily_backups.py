@@ -6,7 +6,8 @@ import os
 import shutil
 import signal
 import subprocess
-from contextlib import closing
+from contextlib import closing, suppress
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
@@ -16,16 +17,20 @@ from relay.admin.backup.archive import Archive
 from relay.admin.backup.dump import Dump
 from relay.admin.backup.schedule import Schedule
 from relay.app.installation import find_installation
+from relay.app.wiring.runtime import background_task, system_runtime
 from relay.domain.backups import next_file
 from relay.process.errors import CannotRun
 from relay.settings import read
 from relay.store.backup.restores import record_restore
 from relay.store.backup.status import BackupStore
+from relay.tools.embedded.programs import find_programs
 from tests.support.installation import RELAY, START_SECONDS, Installation, Service, api, eventually, post
 from tests.support.postgres import throwaway_directory
 from tests.support.volumes import private_volume
 
 EVENT = b'{"type": "invoice.paid"}'
+PG_DUMP = find_programs().path("pg_dump")
+LOCK = "set local idle_in_transaction_session_timeout = 0; lock table {}"
 
 
 @pytest.fixture
@@ -53,11 +58,12 @@ async def week(pool, directory):
     for days in range(7, 0, -1):
         file = next_file(series, file, datetime.now(UTC) - timedelta(days=days))
         (directory / file.name).write_text("backup")
+        await BackupStore(pool).record_file(series, file.name)
     return files(directory)
 
 
 def files(directory, pattern="*"):
-    return sorted(directory.glob(pattern))
+    return sorted(each for each in directory.glob(pattern) if each.suffix != ".claim")
 
 
 async def wait_for_files(directory, pattern):
@@ -97,15 +103,84 @@ async def test_up_writes_a_backup_and_reports_it(installation, pool, directory):
     assert up.stop() == 0
 
 
+async def test_metrics_show_a_failure_and_a_missing_backup(installation, pool, directory):
+    await BackupStore(pool).register(str(directory), is_embedded=False)
+    await BackupStore(pool).record_error("full")
+    directory.write_text("not a directory")
+    up = installation.up("--single-process", backup_dir=str(directory))
+
+    async def is_reported():
+        with api(up) as client:
+            lines = client.get("/metrics").text.splitlines()
+        values = {line.split()[0]: float(line.split()[1]) for line in lines if line.startswith("relay_backup_")}
+        return values == {"relay_backup_age_seconds": float("inf"), "relay_backup_failing": 1}
+
+    await eventually(is_reported, START_SECONDS, "the metrics show the failure")
+
+
 async def test_two_processes_write_one_backup_and_delete_only_the_oldest(schedule, directory, week):
     foreign = next_file("0" * 12, None, datetime.now(UTC)).name
-    others = {directory / name for name in ("relay.dump", f"{week[0].name}.gz", ".relay-backup-x.partial", foreign)}
+    unrecorded = [week[0].name.replace("-00001-", f"-{number:05}-") for number in (0, 99)]
+    names = ("relay.dump", f"{week[0].name}.gz", ".relay-backup-x.partial", foreign, *unrecorded)
+    others = {directory / name for name in names}
     for each in others:
         each.write_text("other")
     await asyncio.gather(schedule.check(datetime.now(UTC)), schedule.check(datetime.now(UTC)))
     await schedule.check(datetime.now(UTC))
     (new,) = set(files(directory)) - {*week, *others}
     assert set(files(directory)) == {*week[1:], new, *others}
+
+
+async def copy_volume(installation, schedule):
+    """Return a function that runs the check of a copy, which starts with the original's current backup status."""
+    await installation.fetch("create table other_status as table backup_status")
+    copy = replace(schedule, started=schedule.started + timedelta(seconds=1))
+    swap = """
+        with mine as (update backup_status b set (series, files, claimed_at) = (o.series, o.files, o.claimed_at)
+                      from other_status o)
+        update other_status o set (series, files, claimed_at) = (b.series, b.files, b.claimed_at)
+        from backup_status b"""
+
+    async def check(now):
+        await installation.fetch(swap)
+        await copy.check(now)
+        await installation.fetch(swap)
+
+    return check
+
+
+@pytest.mark.parametrize("copy_is_first", [False, True])
+async def test_a_copy_beside_the_original_keeps_its_own_backups(installation, schedule, directory, week, copy_is_first):
+    now = datetime.now(UTC) - timedelta(hours=12)
+    await schedule.check(now)
+    check_copy = await copy_volume(installation, schedule)
+    if copy_is_first:
+        await check_copy(now)
+    await schedule.check(now)
+    for days in range(2):
+        await check_copy(now + timedelta(days=days))
+    copies = set(files(directory)) - set(week)
+    assert (len(copies), len(files(directory))) == (2, 9)
+    await schedule.check(now + timedelta(days=1))
+    (new,) = set(files(directory)) - {*week, *copies}
+    assert set(files(directory)) == {*week[1:], new, *copies}
+
+
+async def test_a_moved_volume_continues_the_rotation(installation, schedule, directory, week):
+    await schedule.check(datetime.now(UTC) - timedelta(hours=12))
+    check_copy = await copy_volume(installation, schedule)
+    await check_copy(datetime.now(UTC))
+    moved = files(directory)
+    assert moved[:-1] == week[1:]
+    await replace(schedule, started=datetime.now(UTC) + timedelta(hours=1)).check(datetime.now(UTC))
+    assert set(files(directory)) > set(moved), "the original returns, and writes its own backup"
+
+
+async def test_a_damaged_claim_deletes_nothing(schedule, directory, week):
+    await schedule.check(datetime.now(UTC) - timedelta(hours=12))
+    next(directory.glob("*.claim")).write_bytes(b"\xff")
+    await schedule.check(datetime.now(UTC))
+    assert set(files(directory)) > set(week)
 
 
 async def test_an_old_backup_that_is_copied_back_stays_until_the_next_backup(schedule, directory, week):
@@ -115,12 +190,64 @@ async def test_an_old_backup_that_is_copied_back_stays_until_the_next_backup(sch
     assert week[0] in files(directory)
 
 
-async def test_backup_gives_up_on_a_locked_table(schedule, pool, tmp_path):
+@pytest.mark.parametrize("table", ["heartbeats", "journal"])
+async def test_backup_names_a_locked_table_and_outlasts_it(installation, schedule, pool, tmp_path, table):
     (file := tmp_path / "dump").touch()
+    dump = Dump(find_installation(schedule.settings), print, lock_seconds=2)
+    waiters = set()
+
+    async def has_waited():
+        waiters.update(await installation.fetch("select pid from pg_locks where not granted"))
+        return table in dump.describe_progress() and (table == "journal" or len(waiters) > 1)
+
     async with pool.dedicated_connection() as connection, connection.transaction():
-        await connection.execute("set local idle_in_transaction_session_timeout = 0; lock table heartbeats")
-        with pytest.raises(CannotRun, match="timeout"):
-            await Dump(find_installation(schedule.settings), print, lock_seconds=1).to_file(file, None)
+        await connection.execute(LOCK.format(table))
+        task = asyncio.create_task(dump.to_file(file, None))
+        await eventually(has_waited, START_SECONDS, "the backup waits, and starts again if pg_dump gives up")
+    assert await task == []
+    assert (await Archive(file).inspect()).migrations
+
+
+async def test_backup_lets_a_statement_pass_that_is_queued_between_its_sessions(installation, schedule, pool, tmp_path):
+    (file := tmp_path / "dump").touch()
+    (program := tmp_path / "pg_dump").write_text(
+        f'#!/bin/sh\ncd {tmp_path}; touch started; until [ -e go ]; do sleep 0.1; done\nexec {PG_DUMP} "$@"'
+    )
+    program.chmod(0o700)
+    task = asyncio.create_task(Dump(find_installation(schedule.settings), print, program, 1).to_file(file, None))
+    await wait_for_files(tmp_path, "started")
+    statement = asyncio.create_task(installation.fetch("do $$ begin lock table journal; end $$"))
+    await eventually(lambda: installation.fetch("select 1 from pg_locks where not granted"), START_SECONDS, "queued")
+    (tmp_path / "go").touch()
+    await statement
+    assert await task == []
+
+
+async def test_stalled_backup_is_ended_reported_and_retried(schedule, pool, directory, week, tmp_path):
+    """The first `pg_dump` is a wrapper whose child is frozen. Both hold the output pipe."""
+    (program := tmp_path / "pg_dump").write_text(f"""#!/bin/sh
+        [ -e {tmp_path}/frozen ] && exec {PG_DUMP} "$@"
+        sh -c 'echo $$ > {tmp_path}/frozen; kill -STOP $$'""")
+    program.chmod(0o700)
+    stalling = replace(schedule, settings=replace(schedule.settings, postgres_bin=tmp_path), stall_seconds=5)
+    statuses = asyncio.Queue()
+
+    async def sleep(_seconds):
+        statuses.put_nowait((await BackupStore(pool).status(), files(directory)))
+        if len(files(directory, "*-00008-*")):
+            await asyncio.Event().wait()
+
+    async with background_task(stalling.run(replace(system_runtime(), sleep=sleep)), name="backups"):
+        await statuses.get()
+        status, found = await asyncio.wait_for(statuses.get(), START_SECONDS)
+        assert (status.state, status.failing_since is not None, found) == ("failing", True, week)
+        child = Path(f"/proc/{(tmp_path / 'frozen').read_text().strip()}/stat")
+        with suppress(FileNotFoundError, ProcessLookupError):
+            assert (await asyncio.to_thread(child.read_text)).split()[2] != "T"
+        async with asyncio.timeout(START_SECONDS):
+            while status.state == "failing":  # On a busy machine, a retry can also exceed the short limit.
+                status, found = await statuses.get()
+    assert (status.state, found[:-1]) == ("recent", week[1:])
 
 
 async def test_restored_installation_leaves_the_original_backups(schedule, pool, directory, week):
@@ -143,6 +270,8 @@ async def test_failure_is_a_warning_until_a_backup_succeeds(installation, schedu
     with pytest.raises(CannotRun):
         await schedule.check(datetime.now(UTC))
     status = await BackupStore(pool).status()
+    await BackupStore(pool).record_error("another cause")
+    assert (await BackupStore(pool).status()).failing_since == status.failing_since
     assert (status.state, status.age, status.failing_since is not None) == ("failing", None, True)
     assert doctor_level(installation) == "warning"
     directory.unlink()
@@ -167,7 +296,7 @@ async def test_interrupted_backup_displaces_none_and_is_repeated(installation, p
     await installation.fetch("create table obstacle ()")
     blocked = "select count(*) from pg_locks where relation = 'obstacle'::regclass and not granted"
     async with pool.dedicated_connection() as connection, connection.transaction():
-        await connection.execute("set local idle_in_transaction_session_timeout = 0; lock table obstacle")
+        await connection.execute(LOCK.format("obstacle"))
         up = installation.up("--single-process", backup_dir=str(directory))
         await eventually(lambda: installation.value(blocked), START_SECONDS, "pg_dump holds its other locks")
         assert post(up, EVENT).status_code == 202
@@ -229,3 +358,17 @@ async def test_unwritable_directory_is_reported_before_a_backup_is_due(schedule,
     with pytest.raises(CannotRun):
         await schedule.check(before_due)
     assert ((await BackupStore(pool).status()).state, files(directory)) == ("failing", week)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("free", "warning"), [(590, None), (250, "has only"), (140, "will reject")])
+def test_restore_warns_if_little_space_is_left(installation, tmp_path, free, warning):
+    assert installation.run("backup", str(tmp_path / "dump")).returncode == 0
+    with throwaway_directory() as root, private_volume(root / "volume", 600) as volume:
+        with (volume.outside / "other").open("wb") as other:
+            os.posix_fallocate(other.fileno(), 0, (600 - free) * 2**20)
+        environment = {name: value for name, value in installation.environment.items() if name != "DATABASE_URL"}
+        command = [*volume.enter, RELAY, "admin", "restore", tmp_path / "dump", "--data", volume.path / "data"]
+        result = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=300, check=False)
+    assert result.returncode == 0, result.stderr
+    assert [each for each in ("has only", "will reject") if each in result.stderr] == ([warning] if warning else [])

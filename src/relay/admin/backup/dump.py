@@ -7,14 +7,14 @@ import os
 import select
 import tempfile
 import time
-from collections.abc import AsyncIterator, Callable, Iterator
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from contextlib import AsyncExitStack, asynccontextmanager, contextmanager
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
 from relay.admin.backup.archive import Archive
-from relay.admin.backup.files import Headroom, new_file
+from relay.admin.backup.files import Headroom, in_thread, new_file
 from relay.admin.backup.programs import (
     TIMEOUT_SECONDS,
     ProgramFailed,
@@ -25,29 +25,29 @@ from relay.admin.backup.programs import (
 )
 from relay.admin.backup.selection import summarize
 from relay.admin.database import existing_database
-from relay.admin.threads import DaemonThreadExecutor
 from relay.app.installation import Installation, database_errors
 from relay.app.local_database import LogMessage
+from relay.app.wiring.runtime import background_task
 from relay.process.errors import CannotRun
 from relay.settings import Settings
 from relay.store.backup.bridge import dump_session
-from relay.store.backup.objects import DumpScope, find_dump_scope, find_outside_dependencies
+from relay.store.backup.objects import DumpScope, find_dump_scope, find_lock_wait, find_outside_dependencies
 from relay.store.backup.status import BackupStore
 from relay.store.db.database import Database
-from relay.store.db.errors import NotMigrated
+from relay.store.db.errors import NotMigrated, StoreUnavailable
 from relay.store.db.migrate import find_later_schema
 
 HEADROOM_BYTES = 32 * 1024 * 1024
 """The space that a manual backup leaves on the embedded database's volume, which is two WAL segments."""
 
 LOCK_SECONDS = 20
-"""How long `pg_dump` waits for a table. It may be queued behind a statement that waits for the backup's other session,
-which is a deadlock that PostgreSQL cannot detect.
+"""How long `pg_dump` waits for a table before the backup releases its locks and starts again. It may be queued behind a
+statement that waits for the backup's other session, which is a deadlock that PostgreSQL cannot detect.
 """
 
 WATCH_SECONDS = 0.05
-STALL_SECONDS = 600.0
-"""How long the destination may block. A backup that waited forever would keep its locks, and so stop retention."""
+PROGRESS_CHECK_SECONDS = 1.0
+LOCK_QUERY_SECONDS = 10.0
 
 _CHUNK_BYTES = 1024 * 1024
 
@@ -89,7 +89,7 @@ async def _manual_dump(
     async with existing_database(settings, log, programs) as dsn:
         pg_dump = pg_dump or configured_program(settings, "pg_dump")
         dump, started = Dump(Installation(dsn, ()), log, pg_dump), time.monotonic()
-        async with show_progress(log, lambda: f"Writing {name}: {format_size(dump.size)}"):
+        async with show_progress(log, lambda: f"Writing {name}: {dump.describe_progress()}"):
             yield dump
         try:
             async with dump.installation.database("relay backup", 1) as database:
@@ -112,8 +112,6 @@ def file_errors(destination: Path | str) -> Iterator[None]:
         advice = (
             " Name a newer program with `relay admin backup --pg-dump`." if "version mismatch" in str(error) else ""
         )
-        if "LOCK TABLE" in str(error) and "timeout" in str(error):
-            advice = " Another session keeps a table locked. Back up again after it ends."
         raise CannotRun(f"The backup to {destination} failed: {error}{advice}") from error
 
 
@@ -126,13 +124,21 @@ def describe_obstacles(obstacles: list[str]) -> str:
 
 @dataclass(slots=True)
 class Dump:
-    """One backup. `size` counts the bytes written so far. Its methods can raise `CannotRun` or `OSError`."""
+    """One backup. `size` counts the bytes written so far. Its methods can raise `CannotRun` or `OSError`.
+
+    The backup fails if it writes nothing for `stall_seconds`, whatever the cause.
+    """
 
     installation: Installation
     warn: LogMessage
     pg_dump: Path | None = None
     lock_seconds: int = LOCK_SECONDS
+    stall_seconds: float = TIMEOUT_SECONDS
     size: int = 0
+    waiting_for: str | None = None
+
+    def describe_progress(self) -> str:
+        return format_size(self.size) + (f", waiting for {self.waiting_for}" if self.waiting_for else "")
 
     async def to_file(self, file: Path, headroom: Headroom | None) -> list[str]:
         """Write the dump, and return the dependencies that would prevent its restore."""
@@ -142,49 +148,99 @@ class Dump:
             if headroom is not None:
                 headroom.check(file.parent)
 
+        async def watch_file(process: asyncio.subprocess.Process) -> None:
+            while process.returncode is None:
+                await asyncio.sleep(WATCH_SECONDS)
+                await _access_destination(measure)
+
         await _access_destination(measure)
         async with self._open() as (database, scope):
-            async with self._run(database, scope, f"--file={file}") as process:
-                while process.returncode is None:
-                    await asyncio.sleep(WATCH_SECONDS)
-                    await _access_destination(measure)
+            await self._run(database, scope, watch_file, f"--file={file}")
             await _access_destination(measure)
             return await self._find_obstacles(database, scope, file)
 
     async def to_stream(self, descriptor: int) -> list[str]:
         """Like `to_file`. A stream cannot be read back, so the checks use a small dump without rows."""
+
+        async def copy_output(process: asyncio.subprocess.Process) -> None:
+            assert process.stdout is not None, "the output is a pipe"
+            while chunk := await process.stdout.read(_CHUNK_BYTES):
+                await _access_destination(partial(_write_all, descriptor, chunk))
+                self.size += len(chunk)
+
         async with self._open() as (database, scope):
             with tempfile.NamedTemporaryFile() as outline:
-                async with self._run(database, scope, "--schema-only", f"--file={outline.name}"):
-                    pass
+                await self._run(database, scope, lambda each: each.wait(), "--schema-only", f"--file={outline.name}")
                 obstacles = await self._find_obstacles(database, scope, Path(outline.name), has_rows=False)
-            async with self._run(database, scope) as process:
-                assert process.stdout is not None, "the output is a pipe"
-                while chunk := await process.stdout.read(_CHUNK_BYTES):
-                    await _access_destination(partial(_write_all, descriptor, chunk))
-                    self.size += len(chunk)
+            await self._run(database, scope, copy_output)
         return obstacles
 
     @asynccontextmanager
     async def _open(self) -> AsyncIterator[tuple[Database, DumpScope]]:
-        async with self.installation.database("relay backup", 2, timeout=TIMEOUT_SECONDS) as database:
+        async with (
+            self.installation.database("relay backup", 3, timeout=TIMEOUT_SECONDS) as database,
+            self._limit_stalls(database),
+        ):
             with database_errors():
                 if (scope := await find_dump_scope(database)) is None:
                     raise CannotRun("The database has no Relay tables. Check DATABASE_URL or RELAY_DATA_DIR.")
                 yield database, scope
 
     @asynccontextmanager
+    async def _limit_stalls(self, database: Database) -> AsyncIterator[None]:
+        deadline = asyncio.timeout(self.stall_seconds)
+        try:
+            async with deadline, background_task(self._watch_progress(database, deadline), name="watching the backup"):
+                yield
+        except TimeoutError as error:
+            if not deadline.expired():
+                raise
+            cause = f"It waited for {self.waiting_for}." if self.waiting_for else "Check the database and the disks."
+            raise CannotRun(
+                f"The backup made no progress for {self.stall_seconds:,g} s, so Relay stopped it. {cause}"
+            ) from error
+
+    async def _watch_progress(self, database: Database, deadline: asyncio.Timeout) -> None:
+        """Extend the deadline while the backup grows. Otherwise find out whether it waits for a lock."""
+        size = self.size
+        while True:
+            await asyncio.sleep(PROGRESS_CHECK_SECONDS)
+            if deadline.expired():
+                return
+            if self.size != size:
+                size, self.waiting_for = self.size, None
+                deadline.reschedule(asyncio.get_running_loop().time() + self.stall_seconds)
+                continue
+            try:
+                self.waiting_for = await find_lock_wait(database, LOCK_QUERY_SECONDS)
+            except StoreUnavailable as error:  # The backup itself needs no third connection.
+                self.waiting_for = f"pg_dump or the database (cannot check for locks: {error})"
+
     async def _run(
-        self, database: Database, scope: DumpScope, *extra: str
-    ) -> AsyncIterator[asyncio.subprocess.Process]:
+        self,
+        database: Database,
+        scope: DumpScope,
+        attend: Callable[[asyncio.subprocess.Process], Awaitable[object]],
+        *extra: str,
+    ) -> None:
+        """Run `pg_dump` until it gets its locks. It writes nothing before that, so a stream can start again too."""
         options = ["--format=custom", "--compress=1", "--encoding=UTF8", f"--schema={scope.schema}", *extra]
         options.append(f"--lock-wait-timeout={self.lock_seconds}s")
         options += [f"--exclude-table={name}" for name in scope.unreadable]
-        async with (
-            dump_session(database) as session,
-            run_program(self.pg_dump or "pg_dump", *options, session) as process,
-        ):
-            yield process
+        while True:
+            started = time.monotonic()
+            try:
+                async with (
+                    dump_session(database) as session,
+                    run_program(self.pg_dump or "pg_dump", *options, session) as process,
+                ):
+                    await attend(process)
+            except ProgramFailed as error:
+                # The server may report the timeout in any language.
+                if self.size or "LOCK TABLE" not in str(error) or time.monotonic() - started < self.lock_seconds:
+                    raise
+            else:
+                return
 
     async def _find_obstacles(
         self, database: Database, scope: DumpScope, file: Path, *, has_rows: bool = True
@@ -206,10 +262,7 @@ class Dump:
 async def _access_destination(work: Callable[[], None]) -> None:
     """Run `work` in a thread. Convert its errors here, because the store would take them for a lost connection."""
     try:
-        async with asyncio.timeout(STALL_SECONDS):
-            await asyncio.wrap_future(DaemonThreadExecutor().submit(work))
-    except TimeoutError as error:
-        raise CannotRun(f"The backup's destination did not respond for {STALL_SECONDS:g} s.") from error
+        await in_thread(work)
     except OSError as error:
         raise CannotRun(f"Cannot write the backup: {error.strerror}.") from error
 

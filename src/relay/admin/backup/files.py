@@ -2,21 +2,30 @@
 
 from __future__ import annotations
 
+import asyncio
 import os
 import tempfile
-from collections.abc import Iterator
-from contextlib import contextmanager
+from collections.abc import AsyncIterator, Callable, Iterator
+from contextlib import asynccontextmanager, contextmanager
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
+from typing import TypeVar
 
 from relay.admin.backup.programs import format_size
+from relay.admin.threads import DaemonThreadExecutor
 from relay.app.installation import link_exclusively
 from relay.portability.files import flush_to_disk
 from relay.process.errors import CannotRun
 from relay.store.disk.volume import Volume
 from relay.tools.embedded.files import fsync_directory
 
+T = TypeVar("T")
+
 PARTIAL_SUFFIX = ".partial"
+
+STALL_SECONDS = 600.0
+"""How long a destination may block, and a daily backup may write nothing. A backup's locks stop retention."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,3 +65,28 @@ def new_file(path: Path, *, overwrite: bool = False, prefix: str = ".relay-backu
     finally:
         os.close(descriptor)
         temporary.unlink(missing_ok=True)
+
+
+@asynccontextmanager
+async def new_file_in_thread(path: Path, *, prefix: str) -> AsyncIterator[Path]:
+    """Like `new_file`, but raise `CannotRun` if the file system hangs."""
+    manager = new_file(path, prefix=prefix)
+    file = await in_thread(manager.__enter__)
+    try:
+        yield file
+    except BaseException as error:
+        await in_thread(partial(manager.__exit__, type(error), error, error.__traceback__))
+        raise
+    await in_thread(partial(manager.__exit__, None, None, None))
+
+
+async def in_thread(work: Callable[[], T]) -> T:
+    """Run a file operation, and raise `CannotRun` if it hangs."""
+    deadline = asyncio.timeout(STALL_SECONDS)
+    try:
+        async with deadline:
+            return await asyncio.wrap_future(DaemonThreadExecutor().submit(work))
+    except TimeoutError as error:
+        if not deadline.expired():
+            raise
+        raise CannotRun(f"The backup's destination did not respond for {STALL_SECONDS:g} s.") from error

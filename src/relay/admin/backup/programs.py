@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import asyncio
+import os
+import signal
 import tempfile
 import time
 from collections.abc import AsyncIterator, Callable
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 from pathlib import Path
 
 from relay.app.installation import one_line
@@ -21,6 +23,7 @@ TIMEOUT_SECONDS = 86_400.0
 """The time limit for a backup or a restore."""
 
 PROGRESS_SECONDS = 2.0
+KILL_SECONDS = 30.0
 
 _BUFFER_BYTES = 16 * 1024 * 1024
 """The size of the output buffer, which must hold all of a dump's table definitions."""
@@ -65,13 +68,20 @@ async def run_program(name: str | Path, *arguments: str) -> AsyncIterator[asynci
             yield process
             await process.wait()
         finally:
-            if process.returncode is None:
-                process.kill()
-            await process.communicate()
+            await _end(process)
         if process.returncode != 0:
             errors.seek(0)
             message = " ".join(errors.read(_MAX_ERROR_BYTES).decode(errors="replace").split())
             raise ProgramFailed(message or f"{name} exited with status {process.returncode}")
+
+
+async def _end(process: asyncio.subprocess.Process) -> None:
+    """Kill the program if it still runs, with the children that a wrapper script has started."""
+    if process.returncode is None:
+        with suppress(ProcessLookupError):
+            os.killpg(process.pid, signal.SIGKILL)
+    with suppress(TimeoutError):  # A process cannot die while its disk hangs. The caller reports why it was killed.
+        await asyncio.wait_for(process.communicate(), KILL_SECONDS)
 
 
 @asynccontextmanager

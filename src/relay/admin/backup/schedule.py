@@ -1,7 +1,8 @@
 """Write daily backups for `relay up`, and rotate them.
 
-The files decide when a backup is due, so a restart or a lost file needs no special care. Old files are deleted only
-after a new one is on disk. A failure is logged, stored and retried, and never stops Relay.
+The files decide when a backup is due, so a restart or a lost file needs no special care. Only files that the database
+has recorded count. Old ones are deleted only after a new one is on disk. A failure or a stall is logged, stored and
+retried, and never stops Relay.
 """
 
 from __future__ import annotations
@@ -12,19 +13,21 @@ import os
 from collections.abc import AsyncIterator
 from concurrent.futures import Future
 from contextlib import asynccontextmanager, suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field
 from datetime import UTC, datetime
+from functools import partial
 from pathlib import Path
 
+from relay.admin.backup.directory import SeriesDirectory
 from relay.admin.backup.dump import Dump, describe_obstacles, file_errors
-from relay.admin.backup.files import PARTIAL_SUFFIX, Headroom, new_file
+from relay.admin.backup.files import STALL_SECONDS, Headroom, in_thread, new_file_in_thread
 from relay.admin.backup.programs import configured_program, format_size
 from relay.admin.threads import DaemonThreadExecutor
 from relay.app.installation import KEY_FILE, Installation, database_errors, find_installation, one_line
 from relay.app.local_database import LogMessage
 from relay.app.wiring.runtime import background_task, system_runtime
 from relay.domain import backups
-from relay.domain.backups import BackupFile
+from relay.domain.backups import BackupFile, Claim
 from relay.domain.runtime import Runtime
 from relay.portability.files import is_on_volume
 from relay.process.errors import CannotRun
@@ -43,12 +46,14 @@ STOP_SECONDS = 5.0
 
 @dataclass(frozen=True, slots=True)
 class Schedule:
-    """The backups in one directory. Its methods block on file operations, so they need their own event loop."""
+    """The backups in one directory."""
 
     settings: Settings
     directory: Path
     log: LogMessage
     warn: LogMessage
+    started: datetime = field(default_factory=lambda: datetime.now(UTC))
+    stall_seconds: float = STALL_SECONDS
 
     async def run(self, runtime: Runtime) -> None:
         await runtime.sleep(START_SECONDS)
@@ -73,60 +78,66 @@ class Schedule:
         async with installation.database("relay backup", 2, timeout=STATEMENT_SECONDS) as database:
             store = BackupStore(database)
             with database_errors():
-                series = await store.register(str(self.directory), is_embedded=self.settings.database_url is None)
+                await store.register(str(self.directory), is_embedded=self.settings.database_url is None)
                 async with store.try_lock() as is_locked:
                     if not is_locked:
                         return CHECK_SECONDS
                     try:
                         with file_errors(self.directory):
-                            newest = await self._update(installation, store, series, now)
+                            newest = await self._update(installation, store, now)
                     except Exception as error:
-                        await store.record_error(series, one_line(error) or repr(error))
+                        await store.record_error(one_line(error) or repr(error))
                         raise
-                    await store.record_error(series, None)
+                    await store.record_error(None)
         # A file server with a wrong clock makes every file look old. That must not cause a backup every minute.
         return backups.INTERVAL.total_seconds() if backups.is_due(newest, now) else CHECK_SECONDS
 
-    async def _update(
-        self, installation: Installation, store: BackupStore, series: str, now: datetime
-    ) -> BackupFile | None:
+    async def _update(self, installation: Installation, store: BackupStore, now: datetime) -> BackupFile | None:
         """Write and delete files as needed, and return the newest."""
-        with suppress(FileExistsError):  # If it is not a directory, listing it gives a clearer error.
-            self.directory.mkdir(mode=0o700, parents=True)
-        prefix = f".relay-{series}-"
-        for leftover in self.directory.glob(f"{prefix}*{PARTIAL_SUFFIX}"):
-            leftover.unlink(missing_ok=True)
-        newest = await self._record_newest(store, series)
-        if not os.access(self.directory, os.W_OK):  # Report this now, not when the next backup is due.
-            raise CannotRun(f"Cannot write to {self.directory}. Check its owner, its mode and how it is mounted.")
+        files = await self._claim(store, now)
+        newest = await self._record_newest(store, files)
         if backups.is_due(newest, now):
-            await self._write(installation, backups.next_file(series, newest, now), prefix)
-            newest = await self._record_newest(store, series)
-            for each in backups.expired_files(self._list(series)):
-                (self.directory / each.name).unlink(missing_ok=True)
+            await self._write(installation, store, files, backups.next_file(files.series.id, newest, now))
+            files = SeriesDirectory(self.directory, await store.series())
+            newest = await self._record_newest(store, files)
+            await in_thread(files.rotate)
         return newest
 
-    async def _record_newest(self, store: BackupStore, series: str) -> BackupFile | None:
-        newest = max(self._list(series), default=None)
-        await store.record_scheduled(series, None if newest is None else newest.at)
+    async def _claim(self, store: BackupStore, now: datetime) -> SeriesDirectory:
+        """Renew the claim on the series, or start a new series if another copy of this installation has it."""
+        files, mine = SeriesDirectory(self.directory, await store.series()), Claim(now, self.started)
+        await in_thread(files.prepare)
+        if (claim := backups.renew_claim(files.series, await in_thread(files.read_claim), mine)) is None:
+            inherited = files.series.id
+            files, claim = SeriesDirectory(self.directory, await store.start_series()), mine
+            self.warn(
+                f"Another copy of this installation has used {self.directory}, so this one's backups now have the ID "
+                f"{files.series.id}. If that copy is gone, delete the files with the ID {inherited} when you no longer "
+                "need them."
+            )
+        await in_thread(files.delete_partial_files)
+        # The database comes first. Otherwise a crash would leave a claim that looks like another copy's.
+        await store.record_claim(files.series.id, claim.at)
+        await in_thread(partial(files.write_claim, claim))
+        return files
+
+    async def _record_newest(self, store: BackupStore, files: SeriesDirectory) -> BackupFile | None:
+        newest = max(await in_thread(files.backups), default=None)
+        await store.record_scheduled(files.series.id, None if newest is None else newest.at)
         return newest
 
-    def _list(self, series: str) -> list[BackupFile]:
-        """List the series. A file is as old as its name or its modification time says, whichever is earlier."""
-        return [
-            replace(file, at=min(file.at, datetime.fromtimestamp(status.st_mtime, UTC)))
-            for path in self.directory.iterdir()
-            if (file := backups.parse_file(series, path.name)) and path.is_file() and (status := path.stat()).st_size
-        ]
-
-    async def _write(self, installation: Installation, backup: BackupFile, prefix: str) -> None:
-        dump = Dump(installation, self.warn, configured_program(self.settings, "pg_dump"))
+    async def _write(
+        self, installation: Installation, store: BackupStore, files: SeriesDirectory, backup: BackupFile
+    ) -> None:
+        program = configured_program(self.settings, "pg_dump")
+        dump = Dump(installation, self.warn, program, stall_seconds=self.stall_seconds)
         path = self.directory / backup.name
-        with new_file(path, prefix=prefix) as file:
+        async with new_file_in_thread(path, prefix=files.partial_prefix) as file:
             if obstacles := await dump.to_file(file, self._headroom()):
                 raise CannotRun(f"A new backup {describe_obstacles(obstacles)}")
             with suppress(OSError):  # Some network file systems allow only their own clock.
-                os.utime(file, (backup.at.timestamp(), backup.at.timestamp()))
+                await in_thread(partial(os.utime, file, (backup.at.timestamp(), backup.at.timestamp())))
+            await store.record_file(files.series.id, backup.name)  # First, so that a crash leaves no unrecorded file.
         keys = "RELAY_SECRET_KEYS" if self.settings.secret_keys else self.settings.data_dir / KEY_FILE
         self.log(f"Wrote {path} ({format_size(dump.size)}). A restore also needs {keys}, so keep a copy elsewhere.")
 

@@ -290,6 +290,20 @@ DISK_TIME_LEFT = _gauge(
     "Time until the embedded database rejects events at the last week's traffic; +Inf if retention prevents that",
     trigger=Trigger(t.DiskMeasured, "seconds_left"),
 )
+BACKUP_AGE = _gauge(
+    "relay_backup_age_seconds",
+    _GATEWAY,
+    Merge.LATEST,
+    "Age of the last backup; +Inf before the first daily one; 0 if Relay does not back up this database",
+    trigger=Trigger(t.BackupsMeasured, "age_seconds"),
+)
+BACKUP_FAILING = _gauge(
+    "relay_backup_failing",
+    _GATEWAY,
+    Merge.LATEST,
+    "1 from a failed daily backup until the next success, otherwise 0",
+    trigger=Trigger(t.BackupsMeasured, "failing"),
+)
 GLOBAL_WAIT = _histogram(
     "relay_global_wait_seconds",
     _DISPATCHER,

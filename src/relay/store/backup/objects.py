@@ -30,3 +30,9 @@ async def find_dump_scope(database: Database) -> DumpScope | None:
 async def find_outside_dependencies(database: Database, oids: list[int]) -> list[str]:
     """Describe the parts of these objects that cannot be created without some other object."""
     return [row["description"] for row in await database.fetch("outside_dependencies", oids)]
+
+
+async def find_lock_wait(database: Database, seconds: float) -> str | None:
+    """Describe a table lock that a session with this pool's name waits for."""
+    description: str | None = await database.fetch_value("backup_lock_wait", timeout=seconds)
+    return description

@@ -31,6 +31,16 @@ select current_schema()::text as name, to_regclass('journal_heads') is not null 
 -- missing from the dump.
 lock table journal, delivery_attempts in access share mode;
 
+-- name: backup_lock_wait
+-- parameters:
+-- index:
+select format('a lock on %s, behind PostgreSQL process %s', l.relation::regclass,
+              array_to_string(pg_blocking_pids(l.pid), ', '))
+from pg_locks l join pg_stat_activity a on a.pid = l.pid
+where not l.granted and l.relation is not null and a.datname = current_database()
+  and a.application_name = current_setting('application_name')
+limit 1;
+
 -- name: lock_heads
 -- parameters:
 -- index:

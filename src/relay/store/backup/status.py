@@ -10,7 +10,7 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from datetime import datetime
 
-from relay.domain.backups import BackupStatus
+from relay.domain.backups import BackupStatus, Series
 from relay.store.db.calls import on
 from relay.store.db.database import Database, discard_connection
 
@@ -29,15 +29,31 @@ class BackupStore:
     async def register(self, directory: str | None, *, is_embedded: bool) -> str:
         """Store the configuration of `relay up`, and return the series that names this installation's files."""
         await self._database.execute("register_backups", is_embedded, directory)
-        series: str = await self._database.fetch_value("read_backup_series")
+        return (await self.series()).id
+
+    async def series(self) -> Series:
+        series = await self._database.fetch_one("read_backup_series", into=Series)
+        assert series is not None, "`register` creates the row"
         return series
+
+    async def start_series(self) -> Series:
+        """Forget the backups so far, and return a new series."""
+        await self._database.execute("start_backup_series")
+        return await self.series()
+
+    async def record_claim(self, series: str, at: datetime) -> None:
+        await self._database.execute("record_backup_claim", series, at)
+
+    async def record_file(self, series: str, name: str) -> None:
+        await self._database.execute("record_backup_file", series, name)
 
     async def record_scheduled(self, series: str, at: datetime | None) -> None:
         """Store the time of the newest file, or None if the directory has none."""
         await self._database.execute("record_scheduled_backup", series, at)
 
-    async def record_error(self, series: str, error: str | None) -> None:
-        await self._database.execute("record_backup_error", series, error)
+    async def record_error(self, error: str | None) -> None:
+        """Store why backups fail, or None after a success. `failing_since` keeps the time of the first failure."""
+        await self._database.execute("record_backup_error", error)
 
     async def record_manual(self, seconds_ago: float) -> None:
         """Store the time of a manual backup, if this session can write it."""

@@ -13,7 +13,7 @@ where b.lineage =
 -- name: read_backup_series
 -- parameters:
 -- index:
-select b.series from backup_status b
+select b.series as id, b.files, b.claimed_at from backup_status b
 where b.lineage =
 -- include: backup_lineage
 ;
@@ -27,16 +27,37 @@ insert into backup_status as b (is_embedded, directory, lineage) values ($1, $2,
 on conflict (lineage) do update set is_embedded = $1, directory = $2, error = null, failing_since = null
 where (b.is_embedded, b.directory) is distinct from ($1, $2);
 
+-- name: start_backup_series
+-- parameters:
+-- index:
+update backup_status set series = default, files = default, claimed_at = null, scheduled_at = null, manual_at = null
+where lineage =
+-- include: backup_lineage
+;
+
+-- name: record_backup_claim
+-- parameters: series, at
+-- index:
+update backup_status set claimed_at = $2 where series = $1;
+
+-- name: record_backup_file
+-- parameters: series, name
+-- index:
+-- Keep the last 100 names, including those of missing files. Their directory may only be unmounted.
+update backup_status set files = array_prepend($2::text, files[1:99]) where series = $1;
+
 -- name: record_scheduled_backup
 -- parameters: series, at
 -- index:
 update backup_status set scheduled_at = $2 where series = $1 and scheduled_at is distinct from $2;
 
 -- name: record_backup_error
--- parameters: series, error
+-- parameters: error
 -- index:
-update backup_status set error = $2, failing_since = case when $2::text is not null then coalesce(failing_since, now()) end
-where series = $1 and error is distinct from $2;
+update backup_status set error = $1, failing_since = case when $1::text is not null then coalesce(failing_since, now()) end
+where error is distinct from $1 and lineage =
+-- include: backup_lineage
+;
 
 -- name: can_record_backup
 -- parameters:

@@ -15,6 +15,7 @@ from relay.domain.delivery.attempt import AttemptTelemetry
 from relay.domain.telemetry import maintenance as maintenance  # Importing it declares its events.
 from relay.domain.telemetry.declaration import EVENT_TYPES as EVENT_TYPES
 from relay.domain.telemetry.declaration import TelemetryEvent as TelemetryEvent
+from relay.domain.telemetry.events.backups import BackupsMeasured as BackupsMeasured
 from relay.domain.telemetry.events.broker import BrokerEmptied as BrokerEmptied
 from relay.domain.telemetry.events.broker import BrokerEntriesDropped as BrokerEntriesDropped
 from relay.domain.telemetry.events.broker import BrokerModeChanged as BrokerModeChanged

@@ -1,0 +1,69 @@
+"""Read and change the files of one series in the backup directory."""
+
+from __future__ import annotations
+
+import os
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from datetime import UTC, datetime
+from pathlib import Path
+
+from relay.admin.backup.files import PARTIAL_SUFFIX, new_file
+from relay.domain import backups
+from relay.domain.backups import BackupFile, Claim, Series
+from relay.process.errors import CannotRun
+
+_CLAIM_FORMAT = "%Y%m%dT%H%M%S.%f%z"
+
+
+@dataclass(frozen=True, slots=True)
+class SeriesDirectory:
+    """The files of a series in a directory. Its methods block, and can raise `CannotRun` or `OSError`."""
+
+    path: Path
+    series: Series
+
+    @property
+    def partial_prefix(self) -> str:
+        return f".relay-{self.series.id}-"
+
+    @property
+    def _claim_file(self) -> Path:
+        return self.path / f".relay-{self.series.id}.claim"
+
+    def backups(self) -> list[BackupFile]:
+        """List the recorded files. Each is as old as its name or its modification time says, whichever is earlier."""
+        return [
+            replace(file, at=min(file.at, datetime.fromtimestamp(status.st_mtime, UTC)))
+            for path in self.path.iterdir()
+            if path.name in self.series.files and (file := backups.parse_file(self.series.id, path.name))
+            if path.is_file() and (status := path.stat()).st_size
+        ]
+
+    def prepare(self) -> None:
+        """Create the directory. Report one that is read-only now, not when the next backup is due."""
+        with suppress(FileExistsError):  # If it is not a directory, using it gives a clearer error.
+            self.path.mkdir(mode=0o700, parents=True)
+        if not os.access(self.path, os.W_OK):
+            raise CannotRun(f"Cannot write to {self.path}. Check its owner, its mode and how it is mounted.")
+
+    def read_claim(self) -> Claim | None:
+        try:
+            at, started = (datetime.strptime(each, _CLAIM_FORMAT) for each in self._claim_file.read_text().split())  # noqa: DTZ007 - The format has a zone.
+        except FileNotFoundError:
+            return None
+        except ValueError:  # A damaged claim may be anyone's, so it takes precedence.
+            return Claim(datetime.max.replace(tzinfo=UTC), datetime.min.replace(tzinfo=UTC))
+        return Claim(at, started)
+
+    def write_claim(self, claim: Claim) -> None:
+        with new_file(self._claim_file, overwrite=True, prefix=self.partial_prefix) as file:
+            file.write_text(f"{claim.at:{_CLAIM_FORMAT}} {claim.started:{_CLAIM_FORMAT}}\n")
+
+    def delete_partial_files(self) -> None:
+        for leftover in self.path.glob(f"{self.partial_prefix}*{PARTIAL_SUFFIX}"):
+            leftover.unlink(missing_ok=True)
+
+    def rotate(self) -> None:
+        for each in backups.expired_files(self.backups()):
+            (self.path / each.name).unlink(missing_ok=True)
