@@ -4,7 +4,7 @@ import asyncio
 import itertools
 import json
 import random
-from datetime import timedelta
+from datetime import UTC, datetime, timedelta
 from urllib.parse import quote, quote_plus, urlencode
 
 import pytest
@@ -151,6 +151,21 @@ async def test_late_event_appears_once_if_the_index_is_replaced_between_pages(ha
             break
         await harness.sql("delete from journal where receipt_id = $1", receipt_at(1.5))
         await harness.sql("delete from receipts where id = $1", receipt_at(1.5))
+
+
+async def test_stalled_append_is_found_among_other_words_if_the_index_is_rebuilt_between_pages(harness):
+    now = int((datetime.now(UTC) - START).total_seconds())
+    await store(harness, *(event_at(now + n, b"needle" if n == 4 else b"{}") for n in range(-3, 9)))
+    async with asyncio.TaskGroup() as tasks, harness.database.transaction() as blocker:
+        await blocker.execute("lock table journal in share mode")
+        await harness.until_blocked(tasks.create_task(harness.append(event_at(now - 0.5, b"needle"))))
+        await build_index(harness)
+    found = []
+    async for page in each_page(harness, "needle"):
+        found += page
+        await harness.sql("delete from search_blocks")
+        await build_index(harness)
+    assert found == [f"#{now + 4}", f"#{now - 0.5}"]
 
 
 async def test_large_payloads_keep_their_place_among_small_ones(harness):

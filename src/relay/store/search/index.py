@@ -27,7 +27,7 @@ BLOCK_EVENTS = 1024
 BLOCK_BYTES = 2 * 1024 * 1024
 
 SETTLE = timedelta(seconds=30)
-"""Newer events are not indexed, because events with lower IDs may still commit."""
+"""New blocks end this long before now and before any append in progress, because lower IDs may still commit."""
 
 LEASE = timedelta(minutes=1)
 
@@ -78,12 +78,13 @@ class WordIndex:
             return None
         async with self.database.transaction() as connection:
             lease = await on(connection).fetch_one("claim_search_block", LEASE, into=Lease)
-            if lease is None and await self._add_block(connection, ids.first_at(now - SETTLE)):
+            if lease is None and await self._add_block(connection, now):
                 lease = await on(connection).fetch_one("claim_search_block", LEASE, into=Lease)
             return lease
 
-    async def _add_block(self, connection: Connection, settled: UUID) -> bool:
+    async def _add_block(self, connection: Connection, now: datetime) -> bool:
         sql, size = on(connection), (self.block_events, BLOCK_BYTES, search.INDEXED_BYTES)
+        settled = ids.first_at(min(now, await sql.fetch_value("oldest_append_start") or now) - SETTLE)
         (indexed,) = await sql.fetch("indexed_range")
         bottom, top = indexed["first_id"] or settled, indexed["end_id"] or settled
         if last := await sql.fetch_value("fill_block_upward", top, settled, *size):
@@ -121,7 +122,7 @@ class WordIndex:
 
 
 def is_late(receipt: UUID, committed_at: datetime) -> bool:
-    """Return whether a build of an event's block may have missed it. The margin is for the commit itself."""
+    """Return whether a build of an event's block may have missed it. The margin is for differences between clocks."""
     return receipt < ids.first_at(committed_at - SETTLE / 2)
 
 

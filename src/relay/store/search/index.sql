@@ -4,6 +4,14 @@
 select (select b.first_id from search_blocks b order by b.first_id limit 1) as first_id,
        (select b.end_id from search_blocks b order by b.first_id desc limit 1) as end_id;
 
+-- name: oldest_append_start
+-- parameters:
+-- index:
+-- Return when the oldest append in progress began, or null. An append takes this lock before it sets `committed_at`,
+-- and keeps it until its events are visible, even while it waits for a standby.
+select min(a.xact_start) from pg_locks l join pg_stat_activity a on a.pid = l.pid
+where a.datname = current_database() and l.relation = 'journal_heads'::regclass and l.mode = 'RowExclusiveLock';
+
 -- name: fill_block_upward
 -- parameters: from id, before id, events, bytes, bytes per payload
 -- index: receipts_pkey, journal_pkey
