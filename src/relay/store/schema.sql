@@ -1115,7 +1115,6 @@ CREATE TABLE public.schemas (
 CREATE TABLE public.search_blocks (
     first_id uuid NOT NULL,
     end_id uuid NOT NULL,
-    added_at timestamp with time zone DEFAULT now() NOT NULL,
     due_at timestamp with time zone,
     lease_token uuid,
     offsets integer[],
