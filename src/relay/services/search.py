@@ -48,20 +48,19 @@ async def search(ctx: Context, text: str) -> Matches:
 
 
 async def named_event(client: Client, params: ReceiptQuery, first_page: ReceiptPage) -> ReceiptShown | None:
-    """Return the one event whose whole ID is a search's text, even if newer matches filled the first page."""
+    """Return the one event whose whole ID is a search's text, even if the first page does not have every match."""
     named = [
         each
         for each in first_page.data
         if each.match and each.match.field == "event_id" and not (each.match.before or each.match.after)
     ]
-    if len(named) == 1 and (first_page.incomplete or first_page.next_cursor is None):
-        return named[0]
-    if first_page.next_cursor is None or params.event_id is not None:
-        return None
-    page = await list_receipts(
-        client, params.model_copy(update={"search": None, "event_id": params.search, "limit": 2})
-    )
-    return page.data[0] if len(page.data) == 1 and page.next_cursor is None else None
+    if first_page.next_cursor is not None and params.event_id in (None, params.search):
+        by_id = params.model_copy(update={"search": None, "event_id": params.search, "limit": 2})
+        page = await list_receipts(client, by_id)
+        if page.next_cursor is not None:
+            return None
+        named = page.data or named  # The text may be a receipt or delivery ID.
+    return named[0] if len(named) == 1 else None
 
 
 @query()

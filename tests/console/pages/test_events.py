@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from dataclasses import replace
 from html import unescape
 from urllib.parse import quote, urlencode
 
@@ -11,10 +12,13 @@ import pytest
 from relay.console.pages.events.rows import LIMITS
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
+from relay.store.search.events import EventSearch, SearchLimits
 from relay.ui.previews import MAX_CHARACTERS
 from tests.console.harness import Browser, ConsoleHarness, Page
 from tests.console.pages.test_endpoint_forms import form_fields
 from tests.store.endpoints.test_health import BLOCKING_SQL
+from tests.support.organizations import create_organization
+from tests.support.runtime import next_millisecond
 
 PATH = "/console/events"
 HOSTILE = "<script>alert(1)</script>"
@@ -148,6 +152,23 @@ async def test_search_by_id_redirects_to_receipt(harness: ConsoleHarness, browse
     for sought in (accepted["receipt_id"], delivery, delivery.upper(), accepted["event_id"], f" {delivery} "):
         page = await get_page(browser, q=sought)
         assert (page.status, page.location) == (303, f"/console/receipts/{accepted['receipt_id']}")
+
+
+@pytest.mark.parametrize(("older_id", "status"), [("order-0", 303), ("order-1", 200)])
+async def test_search_that_ends_early_redirects_only_to_a_unique_id(
+    harness: ConsoleHarness, older_id: str, status: int
+) -> None:
+    relay = harness.relay
+    search = EventSearch(relay.database, SearchLimits(seconds=0, windows=(1,)))
+    relay.api.state.deps = replace(relay.api.state.deps, search=search)
+    organization = await create_organization(relay)
+    for customer, event_id in (("ada", older_id), ("bob", "order-1")):
+        organization.act_in(customer)
+        await next_millisecond()
+        await relay.post_event(idempotency_key=event_id)
+    browser = ConsoleHarness.wrapping(relay).browser()
+    await browser.sign_in(organization.secret)
+    assert (await get_page(browser, q="order-1")).status == status
 
 
 async def test_search_by_type_redirects_to_filtered_list(harness: ConsoleHarness, browser: Browser) -> None:
