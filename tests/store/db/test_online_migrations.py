@@ -19,7 +19,15 @@ pytestmark = pytest.mark.own_database
 
 TIMEOUT_SECONDS = 60.0
 LAST_BLOCKING_MIGRATION = 66
-SMALL_TABLES = ["versions", "service_settings", "key_marks", "journal_heads", "schema_migrations", "schema_functions"]
+SMALL_TABLES = [
+    "versions",
+    "service_settings",
+    "key_marks",
+    "journal_heads",
+    "schema_migrations",
+    "schema_functions",
+    "unannounced_schema",
+]
 
 GUIDE = (Path(__file__).parents[3] / "docs/migrations.md").read_text()
 BACKFILL = re.search(r"```sql\n(with batch.*?)```", GUIDE, re.DOTALL)[1]
