@@ -76,7 +76,9 @@ def show_one(relay: ApiClient, streams: Streams, source: str) -> None:
         _print(streams, relay, found)
         return
     setup = _review(relay, [found]).get(found["id"])
-    print_source(streams, found, setup, _read_endpoints(relay, found, setup))
+    print_source(
+        streams, found, setup, _read_endpoints(relay, found, setup), has_rejections=_has_rejections(relay, found)
+    )
     streams.warn(*found.get("warnings", ()))
 
 
@@ -92,6 +94,14 @@ def _read_endpoints(relay: ApiClient, source: Document, setup: Setup | None) -> 
     return endpoints
 
 
+def _has_rejections(relay: ApiClient, source: Document) -> bool:
+    """Return whether the source has kept rejections. Its `last_rejection` outlasts them, and may not have been kept."""
+    if not source.get("last_rejection"):
+        return False
+    page = relay.find(f"{PATH}/{source['id']}/rejections?limit=1")  # Earlier releases lack the route.
+    return bool(page and page["data"])
+
+
 def _review(relay: ApiClient, sources: Sequence[Document]) -> dict[str, Setup]:
     vendors = [each for each in sources if each.get("provider") in PROVIDERS]
     endpoints = relay.call("GET", f"/v1/endpoints?limit={ENDPOINTS_CHECKED}") if vendors else {}
@@ -102,7 +112,9 @@ def _print(streams: Streams, relay: ApiClient, source: Document) -> None:
     if streams.json:
         streams.document(source)
     else:
-        print_source(streams, source, _review(relay, [source]).get(source["id"]))
+        print_source(
+            streams, source, _review(relay, [source]).get(source["id"]), has_rejections=_has_rejections(relay, source)
+        )
     streams.warn(*source.get("warnings", ()))
 
 

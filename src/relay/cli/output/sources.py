@@ -40,7 +40,9 @@ def print_sources(streams: Streams, sources: Sequence[Document], setups: Mapping
     show(streams, table(columns, rows, optional=optional, shorten=("name", *details), omit=details, ids=("id",)))
 
 
-def print_source(streams: Streams, source: Document, setup: Setup | None, endpoints: Sequence[Document] = ()) -> None:
+def print_source(
+    streams: Streams, source: Document, setup: Setup | None, endpoints: Sequence[Document] = (), *, has_rejections: bool
+) -> None:
     """Print the fields that have a value, and the health of `endpoints`. Only a vendor source has a `setup`."""
     fields = {**source, "auth": " and ".join(source["auth"]), "has_secret": None, "warnings": None}
     fields["endpoints"] = ", ".join(each["name"] for each in source.get("endpoints", ()))
@@ -51,7 +53,7 @@ def print_source(streams: Streams, source: Document, setup: Setup | None, endpoi
     if endpoints:
         _print_health(streams, endpoints)
     if setup is not None:
-        for step in _next_steps(source, setup):
+        for step in _next_steps(source, setup, has_rejections):
             streams.line(f"\n{step}")
 
 
@@ -136,17 +138,17 @@ def _describe_duplicate(duplicate: Document) -> str:
     return f"{described}. Warning: {duplicate['warning']}" if duplicate["warning"] else described
 
 
-def _next_steps(source: Document, setup: Setup) -> Iterator[str]:
+def _next_steps(source: Document, setup: Setup, has_rejections: bool) -> Iterator[str]:
     provider = setup.provider
     if not source["last_event"]:
         yield provider.url_help
     if provider.needs_secret and not source["has_secret"]:
         command = suggest("sources", "update", source["name"], "--secret-file", "FILE")
         yield f"{provider.secret_help}\nEvents get 503 until you run `{command}`."
-    elif source["last_rejection"] and source.get("keep_rejected"):
+    elif has_rejections:
         command = suggest("sources", "rejections", source["name"])
         yield f"To see the rejected requests that you can retry, run `{command}`."
-    elif source["last_rejection"]:
+    elif source["last_rejection"] and not source.get("keep_rejected"):
         yield "This source does not keep rejected requests. Resend them from the vendor if it does not retry."
     if not setup.subscribers and not setup.is_partial:
         yield f"To deliver its events, run `{suggest('sources', 'update', source['name'], '--forward-to', 'URL')}`."
