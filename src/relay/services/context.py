@@ -96,7 +96,8 @@ class Context:
 
     @cached_property
     def author(self) -> AuditActor:
-        return AuditActor(self.caller.actor, self.caller.actors_tenant, self.new_id(), self.caller.user_name)
+        caller = self.caller
+        return AuditActor(caller.actor, caller.actors_tenant, self.new_id(), caller.user_name, self.client.is_planned)
 
     @property
     def endpoints(self) -> EndpointStore:

@@ -81,17 +81,6 @@ def test_trying_a_handlers_filter_warns_like_saving_it(shell):
         assert set(tried) <= set(saved)
 
 
-def test_a_file_that_undoes_a_rotation_gets_a_warning(shell):
-    sources(shell, f"create stale --provider github --forward-to {URL} --secret-file -", b"one")
-    sources(shell, "rotate-secret stale --secret-file -", b"two")
-
-    def warnings(secret):
-        text = json.dumps({"sources": {"stale": {"secret": secret}}})
-        return set(shell.run_json("apply", "-", "--dry-run", stdin=text.encode())["warnings"])
-
-    assert [len(warnings(each) - warnings("two")) for each in ("one", "three")] == [1, 0]
-
-
 def test_a_public_key_can_be_a_pem_file(shell):
     key = ec.generate_private_key(ec.SECP256R1()).public_key()
     pem = key.public_bytes(Encoding.PEM, PublicFormat.SubjectPublicKeyInfo)
@@ -191,7 +180,7 @@ def test_an_error_names_the_option_or_file(shell, arguments, stdin, named):
     assert named in only_line(result.stderr)
 
 
-def test_rejections_are_listed_retried_and_discarded(shell):
+async def test_rejections_are_listed_retried_and_discarded(shell):
     source = sources(shell, "create typo --provider github --secret-file -", b"wrong")
     assert [post(source, each, body=each) for each in (b"right", b"forged")] == [401, 401]
     assert shell.run("sources", "rejections", "typo").stdout.count(b"signature_mismatch") == 2
@@ -200,7 +189,14 @@ def test_rejections_are_listed_retried_and_discarded(shell):
     assert (retried["accepted"], retried["rejected"], len(sources(shell, "rejections typo")["data"])) == (1, 1, 1)
     assert retried["not_kept"] is None
     assert "rejections typo --discard" in run_on_terminal(shell, "sources", "rejections", "typo", "--retry")
+
+    async def last_rejection():
+        return sources(shell, "show typo")["last_rejection"]
+
+    await eventually(last_rejection, 60, "the source shows its rejection")
+    assert "sources rejections typo" in run_on_terminal(shell, "sources", "show", "typo")
     sources(shell, "rejections typo --discard --yes")
+    assert "sources rejections typo" not in run_on_terminal(shell, "sources", "show", "typo")
     assert sources(shell, "rejections typo") == {"data": [], "not_kept": None}
 
 

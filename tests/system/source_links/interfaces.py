@@ -4,6 +4,7 @@
 """
 
 import json
+import re
 from html.parser import HTMLParser
 
 from tests.cli.conftest import Shell
@@ -83,7 +84,9 @@ class Apply(Api):
             return self.tenant.call("POST", "/v1/config/apply", {"config": config, **options}).json()
 
         predicted, made, repeated = (send(config, dry_run=each, **options) for each in (True, False, True))
-        assert (predicted["warnings"], repeated["changes"]) == (made["warnings"], [])
+        # An overlap's end depends on the time of the request.
+        expected, given = (re.sub(r"until \S+Z", "", str(each["warnings"])) for each in (predicted, made))
+        assert (expected, repeated["changes"]) == (given, [])
         brief = self.tenant.call("GET", "/v1/config?brief=true").json()
         assert send(brief, dry_run=True, prune=True, reset_omitted=True)["changes"] == []
         return made["warnings"]

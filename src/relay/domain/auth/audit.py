@@ -69,6 +69,8 @@ class AuditActor:
     entry_id: UUID
     user_name: str | None = None
     """The signed-in user, or the user of the portal session that the caller is using or creating."""
+    is_apply: bool = False
+    """Whether a configuration file makes the change."""
 
 
 @dataclass(frozen=True, slots=True)

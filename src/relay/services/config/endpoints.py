@@ -8,6 +8,7 @@ from functools import partial
 
 from pydantic_core import to_jsonable_python
 
+from relay.domain.auth.secret import Secret
 from relay.domain.auth.tenants import TenantConfig
 from relay.domain.delivery.headers import PUBLIC_HEADERS, mask_headers
 from relay.domain.delivery.vendor_retries import endpoint_policy
@@ -36,6 +37,7 @@ from relay.services.config import handlers, links
 from relay.services.config.models import MAX_ENTRIES, FieldDiff, Fields
 from relay.services.config.plan import Plan, diff, differing, with_floats, without_defaults
 from relay.services.config.removals import plan_removals
+from relay.services.config.secrets import warn_of_endpoint_secret
 from relay.services.context import Context
 from relay.services.endpoints import (
     access,
@@ -53,6 +55,7 @@ from relay.services.endpoints.rotation import generate_secret, is_rotation, plan
 from relay.services.endpoints.verification import verify_credentials
 from relay.services.endpoints.warnings import endpoint_warnings, unsigned_warnings
 from relay.services.parsing import invalid_field, parse_body
+from relay.store.endpoints.config import Rotation
 from relay.transports.registry import CREDENTIALS, DRIVERS, option_errors
 from relay.web.problems import ErrorCode, reject
 
@@ -268,9 +271,7 @@ async def _plan_change(
     rotation, rotated = None, diff(_MASKED_SECRET, _MASKED_SECRET, ["secret"])
     if names := [name for name in fields if name in visible or _value(old, name) != _value(new, name)]:
         if {"signature", "hmac"}.intersection(names) and DRIVERS[old.transport].signs:
-            rotation = rotation_for_change(ctx, await _read_destination(ctx, endpoint), new, supplied)
-            if rotation and overlap not in (None, rotation.overlap_seconds):
-                raise invalid_field("overlap_seconds", "This change of signature decides the overlap. Omit the field.")
+            rotation = await _rotation_for_format(ctx, plan, endpoint, new, supplied, overlap)
         # `adaptive_concurrency` can replace `max_in_flight`. Send the file's value with it, or show the new one.
         sent = {*names, "max_in_flight"} if "adaptive_concurrency" in names else set(names)
         if "source" in names:  # Becoming a handler would replace the rules that are not sent.
@@ -291,6 +292,18 @@ async def _plan_change(
     return new
 
 
+async def _rotation_for_format(
+    ctx: Context, plan: Plan, endpoint: Endpoint, new: EndpointConfig, supplied: Secret | None, overlap: float | None
+) -> Rotation | None:
+    """Return the rotation that a new `signature` or `hmac` includes, if any, and warn about its effects."""
+    current = await _read_destination(ctx, endpoint)
+    if rotation := rotation_for_change(ctx, current, new, supplied):
+        if overlap not in (None, rotation.overlap_seconds):
+            raise invalid_field("overlap_seconds", "This change of signature decides the overlap. Omit the field.")
+        await warn_of_endpoint_secret(ctx, plan, endpoint, current, new, rotation.secret, rotation.overlap_seconds)
+    return rotation
+
+
 async def _plan_rotation(ctx: Context, plan: Plan, endpoint: Endpoint, new: EndpointConfig, given: SecretGiven) -> None:
     current, secret = await _read_destination(ctx, endpoint), validation.read_rotation(new, given)
     if not is_rotation(current, secret, given.overlap_seconds):
@@ -298,6 +311,8 @@ async def _plan_rotation(ctx: Context, plan: Plan, endpoint: Endpoint, new: Endp
     overlap = planned_overlap(ctx, current, new, secret, given.overlap_seconds)
     rotate = partial(secret_changes.rotate_secret, endpoint_id=endpoint.id, given=given, overlap_seconds=overlap)
     plan.add("change", ("endpoints", new.name), rotate, diff(_MASKED_SECRET, _MASKED_SECRET, ["secret"]))
+    if secret is not None:
+        await warn_of_endpoint_secret(ctx, plan, endpoint, current, new, secret, overlap)
     if warning := rotation_warning(
         new.signature, new.hmac, overlap, is_overlapping=current.previous_secret is not None
     ):

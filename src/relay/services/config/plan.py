@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
+from datetime import datetime
 from decimal import Decimal
 from itertools import count
 from typing import Any
@@ -48,6 +49,7 @@ class Plan:
     changed_prefixes: dict[str, tuple[str, str]] = field(default_factory=dict)  # The old and new one, by source.
     supplied_secrets: set[str] = field(default_factory=set)  # The sources whose secrets this file sets or leaves unset.
     invalid_sources: set[str] = field(default_factory=set)
+    outside_secret_changes: dict[str, datetime] | None = None  # Read from the audit log when a secret first differs.
     # Where the file has the shorthand that an entry or a field comes from. Errors point there.
     origins: dict[Path, Path] = field(default_factory=dict)
 

@@ -23,6 +23,7 @@ from relay.domain.vendors.options import (
 )
 from relay.services.config.models import MAX_ENTRIES, ConfigDiff, Fields
 from relay.services.config.plan import Plan, diff, differing, with_floats, without_defaults
+from relay.services.config.secrets import warn_of_source_secret
 from relay.services.context import Client, Context
 from relay.services.credentials import sources, vendors
 from relay.services.credentials.changes import FIRST_KEY
@@ -173,11 +174,9 @@ async def _plan_change(ctx: Context, plan: Plan, source: SourceRow, fields: Fiel
             check_key(options, secret or vendor.secret)
             if not _fits(options, vendor.secret):
                 new["secret"] = MASK  # The old secret cannot overlap, so the change itself replaces it.
-        stored = plan.vendors.get(source.name)
-        if stored and secret not in (None, vendor.secret) and secret == stored.previous_secret:
-            plan.warnings.append(
-                f"{source.name}: The file restores the previous secret. To keep the rotation, apply the new `secret`."
-            )
+        if secret is not None and vendor.secret not in (None, secret):
+            overlap = 0.0 if "secret" in new else ctx.deps.secret_overlap_seconds
+            await warn_of_source_secret(ctx, plan, source, secret, overlap)
         _record_vendor(plan, source.name, vendor, overrides, secret)
     names = differing(old | {"secret": None}, new)
     if names:

@@ -80,6 +80,9 @@ Store them under their own names when support for upgrades from 0.3.0 ends.
 _UNKNOWN_TO_0_4 = dict.fromkeys((AuditAction.SOURCE_TEST, AuditAction.SOURCE_READ_SECRET), AuditAction.SOURCE_CHANGE)
 """Likewise, but with the real action in `details.operation`, because 0.4.0 fails on an unknown `details.action`."""
 
+_SECRET_CHANGES_WINDOW = 20_000
+"""How many of a tenant's newest entries are searched for changes of secrets."""
+
 _decode_changes = msgspec.json.Decoder(list[FieldChange]).decode
 _decode_details = msgspec.json.Decoder(dict[str, Any]).decode
 
@@ -102,6 +105,8 @@ async def append(
     """Add an audit entry in the caller's transaction. Do nothing if there is no author, as for automatic changes."""
     if author is None:
         return
+    if author.is_apply:
+        details = {**(details or {}), "via": "apply"}
     if action in _STORED_AS:
         action, details = _STORED_AS[action], {**(details or {}), "action": action}
     elif action in _UNKNOWN_TO_0_4:
@@ -139,6 +144,13 @@ class AuditLog:
         """Record an action that leaves a source unchanged. This commits on its own."""
         subject = ids.write(ids.SOURCE, source)
         await append(self._database, author, tenant, action, subject, name=name, details=details)
+
+    async def outside_secret_changes(self, tenant: str) -> dict[str, datetime]:
+        """Return the time of each source's and endpoint's last change of secret by ID, unless an apply made it."""
+        rows = await on(self._database).fetch(
+            "list_outside_secret_changes", tenant=tenant, window=_SECRET_CHANGES_WINDOW
+        )
+        return {row["subject"]: row["at"] for row in rows}
 
     async def list(
         self, tenant: str | AllTenants, filters: AuditFilter, *, before: AuditCursor = AUDIT_NEWEST, limit: int
