@@ -115,7 +115,7 @@ def run(arguments: Sequence[str], program: str) -> str:
     """Run a subcommand, and return its output. Raise `SystemExit` on failure, and after printing help."""
     args = _parser(program).parse_args(arguments)
     if args.command == "schema":
-        statements = (*outbox._GUARDED_SCHEMA, *inbox._GUARDED_SCHEMA)
+        statements = (*outbox._GUARDED_SCHEMA, *inbox.SCHEMA)
         return "".join(f"{statement};\n" for statement in statements)
     try:
         import psycopg  # noqa: PLC0415 - psycopg is optional

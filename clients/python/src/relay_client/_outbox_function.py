@@ -157,7 +157,7 @@ _IS_CURRENT = """exists (
 
 # PostgreSQL resolves an untyped argument to the `text` variant. `to_json` returns a `json` value's text unchanged.
 # Several applications may run this at every start. The lock lasts until they commit, so only a change takes it.
-_BLOCK = f"""
+FUNCTION_BLOCK = f"""
 declare
     home regnamespace = (select relnamespace from pg_class where oid = cast('relay_outbox' as regclass));
     variant record;
@@ -179,4 +179,4 @@ begin
 end
 """
 
-CREATE_FUNCTION = do_block(_BLOCK)
+CREATE_FUNCTION = do_block(FUNCTION_BLOCK)

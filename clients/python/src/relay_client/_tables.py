@@ -51,13 +51,13 @@ end
 """)
 
 
-def check_statement(table: str) -> str:
-    """Return a statement that follows a plain `create table if not exists`, and does the rest of `create_statement`.
+def check_block(table: str) -> str:
+    """Return a block that follows a plain `create table if not exists`, and does the rest of `create_statement`.
 
     It may run in a later transaction. A table therefore counts as new if it has never held a row, and all its
     privileges are the default ones.
     """
-    return do_block(f"""
+    return f"""
 declare
     roles text;
 begin
@@ -68,7 +68,7 @@ begin
     end if;
 {_warn_if_exposed(table)}
 end
-""")
+"""
 
 
 def close_statement(table: str) -> str:

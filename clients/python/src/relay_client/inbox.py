@@ -15,7 +15,7 @@ from types import CoroutineType
 from typing import Any, NoReturn, overload
 
 from relay_client._database import AsyncConnection, Query, execute
-from relay_client._tables import check_statement, create_statement
+from relay_client._tables import create_statement
 
 __all__ = ["SCHEMA", "NoTransactionWarning", "claim", "create_table"]
 
@@ -24,10 +24,8 @@ _TABLE = """create table if not exists relay_inbox (
     created_at timestamptz not null default now()
 )"""
 
-SCHEMA = (_TABLE, check_statement("relay_inbox"))
-"""The statements that create the table, for use in a migration. Programs refer to them by position."""
-
-_GUARDED_SCHEMA = (create_statement("relay_inbox", _TABLE),)
+SCHEMA = (create_statement("relay_inbox", _TABLE),)
+"""The statements that create the table, for use in a migration. Programs rely on there being exactly one."""
 
 _SQLITE_SCHEMA = (
     """create table if not exists relay_inbox (
@@ -56,7 +54,7 @@ def create_table(connection: AsyncConnection) -> Coroutine[Any, Any, None]: ... 
 def create_table(connection: object) -> None: ...
 def create_table(connection: object) -> object:
     """Create the table `relay_inbox` unless it exists."""
-    return execute(connection, Query(_GUARDED_SCHEMA, sqlite_statements=_SQLITE_SCHEMA), lambda _: None)
+    return execute(connection, Query(SCHEMA, sqlite_statements=_SQLITE_SCHEMA), lambda _: None)
 
 
 @overload

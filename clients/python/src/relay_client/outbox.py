@@ -19,10 +19,10 @@ from relay_client._event_rules import check_event
 from relay_client._json import Encoder
 from relay_client._models import Event, new_key
 from relay_client._orm_rows import find_rows, flush_row
-from relay_client._outbox_function import CREATE_FUNCTION
+from relay_client._outbox_function import CREATE_FUNCTION, FUNCTION_BLOCK
 from relay_client._outbox_rows import insert_event
 from relay_client._payload import encode_payload
-from relay_client._tables import check_statement, create_statement
+from relay_client._tables import check_block, create_statement, do_block
 
 __all__ = ["SCHEMA", "create_table", "enqueue", "forward"]
 
@@ -42,15 +42,14 @@ _TABLE = """create table if not exists relay_outbox (
 SCHEMA = (
     _TABLE,
     "create index if not exists relay_outbox_rejected on relay_outbox (ordering_key) where rejected_at is not null",
-    CREATE_FUNCTION,
-    check_statement("relay_outbox"),
+    do_block(f"begin {check_block('relay_outbox')}; {FUNCTION_BLOCK}; end"),
 )
 """The statements that create the table and the function `relay_enqueue`, for use in a migration.
 
-Programs refer to them by position, so a new one goes last.
+Programs unpack them and refer to them by position, so their number and order are fixed.
 """
 
-_GUARDED_SCHEMA = (create_statement("relay_outbox", _TABLE), *SCHEMA[1:3])
+_GUARDED_SCHEMA = (create_statement("relay_outbox", _TABLE), SCHEMA[1], CREATE_FUNCTION)
 """Like `SCHEMA`, but rejects another program's table before any other statement runs."""
 
 _SQLITE_SCHEMA = (
