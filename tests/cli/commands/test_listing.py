@@ -9,6 +9,7 @@ from urllib.parse import parse_qsl, urlsplit
 
 import pytest
 
+from relay.web.wording.disk import HISTORY_OMITTED
 from tests.cli.commands.test_endpoints_and_receipts import receiver_url
 from tests.cli.conftest import Shell, only_line, run_on_terminal
 from tests.cli.scripted_api import Call, ScriptedResponse, scripted
@@ -176,6 +177,15 @@ def test_deferral_is_not_shown_as_an_attempt(offline: Shell) -> None:
         shown = run_on_terminal(offline, "deliveries", delivery_id)
     assert re.search(r"Z +1 +0 +retryable: 500 \(server_error\) +500 +2\.0 +- *\r?$", shown, re.MULTILINE)
     assert re.search(r"Z +- +0 +deferred: breaker +- +- +30\.2 s *\r?$", shown, re.MULTILINE)
+
+
+@pytest.mark.parametrize("is_omitted", [False, True])
+def test_delivery_says_that_its_history_is_incomplete(offline: Shell, is_omitted: bool) -> None:
+    one = {"id": "0198c0de-4b5e-7a3c-9f10-d2b4a6c8e0f1", "status": "pending", "attempts": []}
+    with scripted(lambda _: (200, one | {"history_omitted": is_omitted, "data": []})) as api:
+        offline.environment["RELAY_URL"] = api.url
+        shown = run_on_terminal(offline, "deliveries", "show", one["id"])
+    assert (HISTORY_OMITTED in " ".join(shown.split())) is is_omitted
 
 
 def test_terminal_shows_one_line_per_receipt(shell: Shell) -> None:

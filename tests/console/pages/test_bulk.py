@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import re
 from html import unescape
+from pathlib import Path
 from urllib.parse import urlencode
 
 import pytest
@@ -12,9 +13,11 @@ import pytest
 from relay.console.deps import BulkLimits
 from relay.store.dead_letters.jobs import BulkSteps
 from relay.store.jobs.history import MAX_RUNNING
+from relay.store.jobs.steps import StepFailed
 from tests.console.harness import Browser, ConsoleHarness, Page
 from tests.console.pages.test_dead_letters import PATH, dead_letter_pending
 from tests.console.pages.test_events import HOSTILE, listed
+from tests.support.volumes import simulated_volume
 
 REDRIVE = f"{PATH}/redrive"
 DISCARD = f"{PATH}/discard"
@@ -304,3 +307,17 @@ async def test_endpoint_page_links_to_its_own_redrive(harness: ConsoleHarness, b
     link = re.search(f'href="({REDRIVE}[^"]*)"', (await browser.get(f"/console/endpoints/{endpoint['id']}")).markup)
     assert link
     assert (await browser.get(unescape(link[1]))).values("data-counted") == ["2"]
+
+
+async def test_redrive_waits_for_space(harness: ConsoleHarness, browser: Browser, tmp_path: Path) -> None:
+    await create_dead_letters(harness, 40)
+    with simulated_volume(harness.relay.database, tmp_path) as volume:
+        volume.leave(49)
+        url = await start(browser)
+        with pytest.raises(StepFailed):
+            await step(harness)
+        assert await statuses(harness) == {"dead": 40}
+        volume.leave(51)
+        await harness.relay.sql("update dead_letter_jobs set next_step_at = now()")
+        await finish(harness, browser, url)
+    assert await statuses(harness) == {"pending": 40}

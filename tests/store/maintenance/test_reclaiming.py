@@ -2,18 +2,23 @@
 
 import asyncio
 import os
+from contextlib import AsyncExitStack, aclosing
 from dataclasses import replace
+from functools import partial
 
+import asyncpg
 import pytest
 
 from relay.app.wiring.runtime import system_runtime
 from relay.dispatcher.maintenance.pruner import Pruner
 from relay.domain import ids
-from relay.store.db.errors import StoreBusy
+from relay.store.db.database import Database
+from relay.store.db.errors import StoreBusy, StoreUnavailable
 from relay.store.disk.reclaim import REWRITE_RETRY_SECONDS, SpaceReclaimer
 from relay.store.maintenance.retention import DEFAULT_RETENTION, Retention
-from tests.store.harness import attempt
+from tests.store.harness import Harness, attempt
 from tests.store.maintenance.test_retention import verifies
+from tests.support.installation import eventually
 from tests.support.partitions import backdate, prune_day
 from tests.support.volumes import simulated_volume
 
@@ -145,3 +150,37 @@ async def test_slow_rewrite_is_canceled_and_postponed(harness, volume):
         assert await reclaimer.rewrite_table() is None
         now += REWRITE_RETRY_SECONDS
     assert len((await harness.claim()).deliveries) == 3
+
+
+async def test_packing_survives_a_kill_and_reaches_the_standbys(cluster, cluster_database, tmp_path):
+    async with AsyncExitStack() as stack:
+        database = await Database.connect(cluster.dsn(cluster_database), name="relay-tests", size=3)
+        stack.push_async_callback(database.close)
+        harness = Harness.for_database(database)
+        day = await old_day(harness, 40, 100_000, 4)
+        before = await size_of(harness, day)
+        stack.enter_context(simulated_volume(database, tmp_path)).leave(1)
+        await prune_day(Retention(database), day, 30)
+        kept = await harness.sql(EVENTS)
+        async with aclosing(SpaceReclaimer(database, system_runtime()).pack_days()) as steps:
+            for _ in range(10):
+                await anext(steps)
+        with pytest.raises(StoreUnavailable):  # noqa: PT012 - the transaction must be open when its session dies
+            async with database.transaction() as connection:
+                await connection.execute("select pack_events($1, 0, $2, 10, 1000000)", day, ids.first_of(day))
+                await connection.execute("select pg_terminate_backend(pg_backend_pid())")
+        async for _ in SpaceReclaimer(database, system_runtime()).pack_days():
+            pass
+        assert await size_of(harness, day) < 0.85 * before
+        assert await verifies(harness)
+
+    async def is_replicated(name):
+        connection = await asyncpg.connect(cluster.dsn(cluster_database, only=name), target_session_attrs="any")
+        try:
+            size = await connection.fetchval(f"select pg_table_size('journal_{day:%Y%m%d}')")
+            return size < 0.85 * before and await connection.fetch(EVENTS) == kept
+        finally:
+            await connection.close()
+
+    for name in cluster.standbys:
+        await eventually(partial(is_replicated, name), 60, f"{name} has the packed day")
