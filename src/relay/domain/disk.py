@@ -23,8 +23,14 @@ MIN_RESERVE = 3 * MIN_WAL
 DELIVERY_BYTES = 600
 """The space that a pending delivery still needs, for the records of its wait and its attempt."""
 
+OPERATIONAL_EVENT_WEIGHT = 5
+"""An operational event, with one delivery and its attempt, takes the space of this many pending deliveries."""
+
 CHANGE_SHARE = 0.5
 """Re-drives, recoveries and changes that add data need this share of the reserve to be free."""
+
+MAX_REPAIRS = 1000
+"""Without that share, each credential can still make this many repairs. Each adds an audit entry."""
 
 LOW_BYTES, LOW_DAYS = 5120 * MIB, 7
 """The alert RelayDiskLow has the same thresholds."""
@@ -42,7 +48,8 @@ class DiskState(StrEnum):
 class DiskSpace:
     """One measurement of the volume. `free` includes the reserve file. Each of the `servers` stores all data.
 
-    `data` is the size of one server's tables, or None if that is unknown.
+    `data` is the size of one server's tables, or None if that is unknown. `pending_deliveries` includes the weight of
+    the operational events that they can cause.
     """
 
     total: int

@@ -174,6 +174,7 @@ class UseCase(Generic[P, R]):
     waits_for_quorum: bool
     _run: Callable[Concatenate[Context, P], Awaitable[R]]
     needs_space: bool = False
+    is_repair: bool = False
 
     @property
     def scope(self) -> Scope:
@@ -183,7 +184,9 @@ class UseCase(Generic[P, R]):
         require_permission(client.caller, self.permission)
         try:
             with store_errors(), borrowing_for(client.caller.tenant):
-                if self.needs_space:
+                if self.is_repair:
+                    client.deps.disk.require_space_for_repair(client.caller.actors_tenant, client.caller.actor)
+                elif self.needs_space:
                     client.deps.disk.require_space_for_change()
                 ctx = Context(client, await _find_customer_access(client))
                 waits = self.waits_for_quorum and not client.is_planned
@@ -226,9 +229,10 @@ class _Decorator:
     permission: Permission
     waits_for_quorum: bool
     needs_space: bool = False
+    is_repair: bool = False
 
     def __call__(self, run: Callable[Concatenate[Context, P], Awaitable[R]]) -> UseCase[P, R]:
-        return UseCase(self.permission, self.waits_for_quorum, run, self.needs_space)
+        return UseCase(self.permission, self.waits_for_quorum, run, self.needs_space, self.is_repair)
 
 
 def query(scope: Scope = Scope.READ, *alternatives: Scope, portal: bool = False) -> _Decorator:
@@ -241,14 +245,19 @@ def command(
     portal: bool = False,
     confirms_itself: bool = False,
     on_full_disk: bool = False,
+    is_repair: bool = False,
 ) -> _Decorator:
     """Declare a use case that writes data, and that returns only after the replicas have confirmed the write.
 
     Set `confirms_itself` if the use case already waits for that confirmation. Set `on_full_disk` if it may use the last
-    of the disk's reserve, because it completes deliveries, repairs an endpoint, revokes access or removes data.
+    of the disk's reserve, because it completes deliveries, revokes access or removes data. Set `is_repair` instead if
+    it may be needed there, but can be repeated without end. Its calls are then limited.
     """
     return _Decorator(
-        Permission(scope, portal, alternatives), waits_for_quorum=not confirms_itself, needs_space=not on_full_disk
+        Permission(scope, portal, alternatives),
+        waits_for_quorum=not confirms_itself,
+        needs_space=not on_full_disk,
+        is_repair=is_repair,
     )
 
 

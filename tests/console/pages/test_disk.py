@@ -1,6 +1,7 @@
 """A filling volume is announced to the operator, rejects only new data, and needs no restart afterward."""
 
 import os
+from collections import Counter
 from dataclasses import replace
 from urllib.parse import urlsplit
 
@@ -8,12 +9,14 @@ import pytest
 
 from relay.app.wiring.runtime import system_runtime
 from relay.domain.delivery.attempt import OMITTED_SNIPPET
+from relay.domain.disk import MAX_REPAIRS
 from relay.store.disk.forecast import BACKLOG_SECONDS, DiskForecast
 from relay.store.jobs.steps import StepFailed
 from relay.store.maintenance.retention import DEFAULT_RETENTION
 from relay.store.recoveries.steps import RecoveryTaskSteps
 from relay.store.recoveries.task import RecoveryLimits
 from relay.store.replays.steps import ReplaySteps
+from tests.api.v1.test_pull import Consumer, expire_leases
 from tests.api.v1.test_recoveries import finish, start
 from tests.api.v1.test_replays import pending
 from tests.support.credentials import bearer
@@ -161,19 +164,59 @@ async def test_last_half_of_the_reserve_is_only_for_repairs(harness, volume):
     assert (await relay.send("POST", resend)).status < 300
 
 
-@pytest.mark.parametrize(("free", "reports_dead_letter"), [(76, True), (74, False)])
-async def test_full_disk_reports_only_disabled_endpoints(harness, volume, free, reports_dead_letter):
+async def test_endless_edits_stop_without_blocking_another_key(harness, volume):
+    relay = harness.relay
+    pause = f"/v1/endpoints/{(await relay.create())['id']}/pause"
+    looping, other = [bearer((await relay.credentials.key("admin")).secret) for _ in range(2)]
+    volume.leave(49)
+    relay.default_headers[:] = [looping]
+    for _ in range(MAX_REPAIRS):
+        assert (await relay.send("POST", pause)).status == 200
+    assert (await relay.send("POST", pause)).status == 503
+    relay.default_headers[:] = [other]
+    assert (await relay.send("POST", pause)).status == 200
+    relay.default_headers[:] = [looping]
+    for free in (51, 49):
+        volume.leave(free)
+        assert (await relay.send("POST", pause)).status == 200
+
+
+async def test_full_disk_omits_no_operational_event(harness, volume):
     relay = harness.relay
     await relay.create()
     await relay.sql("update tenants set operational_events = true")
     claims = []
-    for _ in range(2):
+    for _ in range(5):
         await relay.post_event()
         claims.append(await relay.claim())
     await relay.create(name="alerts", event_types=["relay.*"])
-    volume.leave(free)
-    await exhaust(relay, claims[0])
-    await gone(relay, claims[1])
-    types = {row[0] for row in await relay.sql("select type from journal")}
-    assert "relay.endpoint.disabled" in types
-    assert any(each.endswith(".exhausted") for each in types) is reports_dead_letter
+    volume.leave(10)
+    for claim in claims[:3]:
+        await exhaust(relay, claim)
+    await succeed(relay, claims[3])
+    await gone(relay, claims[4])
+    types = Counter(row[0].rpartition(".")[2] for row in await relay.sql("select type from journal"))
+    assert [types[each] for each in ("exhausted", "failing", "recovered", "disabled")] == [3, 1, 1, 1]
+
+
+@pytest.mark.parametrize(("pattern", "events"), [("relay.endpoint.*", 0), ("relay.*", 1), ("relay.svix.*", 2)])
+async def test_backlog_keeps_the_space_for_its_operational_events(harness, volume, pattern, events):
+    relay = harness.relay
+    await relay.create()
+    await relay.create(name="alerts", event_types=[pattern])
+    await relay.sql("update tenants set operational_events = true")
+    await relay.post_event()
+    status = await DiskForecast(relay.database, DEFAULT_RETENTION, system_runtime()).status()
+    assert status.space.backlog == 600 + events * 3000
+
+
+async def test_late_ack_counts_although_its_expiry_was_omitted(harness, volume):
+    relay = harness.relay
+    consumer = await Consumer.create(relay)
+    await relay.post_batch(2)
+    expired, nacked = await consumer.receive()
+    volume.leave(74)
+    await consumer.settle("nack", nacked)
+    await expire_leases(relay)
+    assert await relay.count("delivery_attempts") == 0
+    assert [(await consumer.settle("ack", each))["applied"] for each in (expired, nacked)] == [1, 0]

@@ -115,7 +115,7 @@ async def change_source(
     return await _with_endpoints(ctx, source, changed, warnings, replace(source, vendor=vendor))
 
 
-@command(on_full_disk=True)
+@command(is_repair=True)
 async def rotate_source(
     ctx: Context, source_id: UUID, rotation: SourceRotation, base_url: str, secret_version: str | None = None
 ) -> SourceRotated:

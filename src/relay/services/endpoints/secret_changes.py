@@ -32,7 +32,7 @@ from relay.transports.registry import DRIVERS
 from relay.web import timestamps
 
 
-@command(portal=True, on_full_disk=True)
+@command(portal=True, is_repair=True)
 async def rotate_secret(
     ctx: Context,
     endpoint_id: UUID,

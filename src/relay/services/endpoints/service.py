@@ -204,7 +204,7 @@ async def get_endpoints(ctx: Context, endpoint_ids: list[UUID]) -> list[Endpoint
     return await _checked(ctx, await ctx.deps.endpoints.get_many(ctx.tenant, endpoint_ids))
 
 
-@command(portal=True, on_full_disk=True)
+@command(portal=True, is_repair=True)
 async def change_endpoint(
     ctx: Context,
     endpoint_id: UUID,
@@ -286,26 +286,26 @@ async def remove_endpoint(ctx: Context, endpoint_id: UUID) -> Callable[[], Await
     return partial(_dead_letter_removed, ctx.deps, ctx.tenant)
 
 
-@command(portal=True, on_full_disk=True)
+@command(portal=True, is_repair=True)
 async def pause_endpoint(ctx: Context, endpoint_id: UUID) -> Versioned[EndpointShown]:
     return await _versioned(ctx, await ctx.endpoints.set_state(ctx.tenant, endpoint_id, EndpointState.PAUSED))
 
 
-@command(portal=True, on_full_disk=True)
+@command(portal=True, is_repair=True)
 async def disable_endpoint(ctx: Context, endpoint_id: UUID) -> Versioned[EndpointShown]:
     before = await ctx.endpoints.get(ctx.tenant, endpoint_id)
     disabled = await ctx.endpoints.set_state(ctx.tenant, endpoint_id, EndpointState.DISABLED, "a user requested it")
     return await _versioned(ctx, disabled, before)
 
 
-@command(portal=True, on_full_disk=True)
+@command(portal=True, is_repair=True)
 async def resume_endpoint(ctx: Context, endpoint_id: UUID) -> Versioned[EndpointShown]:
     resumed = await ctx.endpoints.set_state(ctx.tenant, endpoint_id, EndpointState.ACTIVE)
     ctx.deps.wake()
     return await _versioned(ctx, resumed)
 
 
-@command(Scope.ADMIN, Scope.SUPPORT, on_full_disk=True)
+@command(Scope.ADMIN, Scope.SUPPORT, is_repair=True)
 async def probe_endpoint(ctx: Context, endpoint_id: UUID) -> None:
     await ctx.endpoints.request_probe(ctx.tenant, endpoint_id)
     ctx.deps.wake()

@@ -3,10 +3,20 @@
 from __future__ import annotations
 
 import math
+from collections import Counter
 
-from relay.domain.disk import CHANGE_SHARE, DELIVERY_BYTES, MIB, DiskSpace, DiskStatus
+from relay.domain.disk import (
+    CHANGE_SHARE,
+    DELIVERY_BYTES,
+    MAX_REPAIRS,
+    MIB,
+    OPERATIONAL_EVENT_WEIGHT,
+    DiskSpace,
+    DiskStatus,
+)
 from relay.domain.runtime import Runtime
 from relay.store.db.database import Database
+from relay.store.db.errors import DiskFull
 from relay.store.maintenance.growth import measure_growth
 from relay.store.maintenance.retention import RetentionPeriods
 
@@ -30,6 +40,7 @@ class DiskForecast:
         self._expires_at = -math.inf
         self._counted_at = -math.inf
         self._free_at_count = 0
+        self._repairs: Counter[tuple[str, str]] = Counter()
 
     async def status(self) -> DiskStatus | None:
         """Return None for an external database. A full volume needs no query, because its server may be down."""
@@ -55,6 +66,17 @@ class DiskForecast:
         if self._database.disk is not None:
             self._database.disk.check_reserve(CHANGE_SHARE)
 
+    def require_space_for_repair(self, tenant: str, actor: str) -> None:
+        """Like `require_space_for_change`, but allow each credential `MAX_REPAIRS` until there is space again."""
+        try:
+            self.require_space_for_change()
+        except DiskFull:
+            self._repairs[tenant, actor] += 1
+            if self._repairs[tenant, actor] > MAX_REPAIRS:
+                raise
+        else:
+            self._repairs.clear()
+
     async def count_backlog(self) -> None:
         """Count the pending deliveries if the last count is old, or if the free space has changed by 2%."""
         disk, now = self._database.disk, self._runtime.monotonic()
@@ -63,7 +85,8 @@ class DiskForecast:
         seconds = BACKLOG_SECONDS if space.backlog > space.available else GROWTH_SECONDS
         if now >= self._counted_at + seconds or abs(space.free - self._free_at_count) > space.free // 50:
             limit = space.free // DELIVERY_BYTES
-            disk.set_pending_deliveries(await self._database.fetch_value("count_pending_for_disk", limit))
+            count = await self._database.fetch_value("count_pending_for_disk", limit, OPERATIONAL_EVENT_WEIGHT)
+            disk.set_pending_deliveries(count)
             self._counted_at, self._free_at_count = now, space.free
 
     def _is_outdated(self, space: DiskSpace) -> bool:

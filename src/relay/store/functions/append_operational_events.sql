@@ -10,7 +10,7 @@
 -- starts with `relay.svix.`. An object whose `type` has that prefix is stored only in that format.
 --
 -- An event that reports a disabled endpoint goes ahead of its subscribers' backlogs, up to ten times a minute per tenant.
--- A full disk stores only those events, because an endpoint stays disabled until someone acts.
+-- A full disk omits no event. count_pending_for_disk keeps the space for those that a backlog can cause.
 --
 -- This locks partition heads, in order, as append_events does. Call it once per transaction, after all other locks.
 create or replace function append_operational_events(p_events jsonb) returns void language plpgsql as $$
@@ -52,7 +52,7 @@ begin
             select array_agg(s0.id order by s0.id) as subscribers from endpoints s0
             where s0.tenant = o.id and s0.removed_at is null and s0.source is null and active_patterns(s0) && k.patterns
         ) s
-        where s.subscribers is not null and (keeps_history() or k.type like '%.endpoint.disabled')
+        where s.subscribers is not null
         order by o.partition, n.ordinal
     loop
         if event.type like 'relay.svix.%' then

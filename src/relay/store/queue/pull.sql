@@ -104,13 +104,17 @@ order by d.endpoint_id, d.id limit $1;
 -- parameters: endpoint uuid, deliveries uuid[], tokens uuid[]
 -- index: deliveries_pkey, delivery_attempts_pkey
 -- Return the unacknowledged deliveries for which these leases were recorded as expired, and not re-driven since.
+-- If a full disk omitted that record, any lease counts, provided that the delivery's last failure was an expiry.
 select distinct d.id, d.receipt_id
 from unnest($2::uuid[], $3::uuid[]) as o (delivery, token)
 cross join lateral (select * from deliveries d0 where d0.id = o.delivery offset 0) d
-where d.endpoint_id = $1 and d.status <> 'delivered' and exists (
-    select from delivery_attempts a
-    where a.delivery_id = d.id and a.at >= d.generation_started_at and a.lease_token = o.token
-      and a.generation = d.generation and a.error_class = 'lease_expired' offset 0
+where d.endpoint_id = $1 and d.status <> 'delivered' and (
+    d.has_omitted_history and d.generation = 0 and starts_with(d.last_error, 'lease_expired:')
+    or exists (
+        select from delivery_attempts a
+        where a.delivery_id = d.id and a.at >= d.generation_started_at and a.lease_token = o.token
+          and a.generation = d.generation and a.error_class = 'lease_expired' offset 0
+    )
 );
 
 -- name: extend_leases
