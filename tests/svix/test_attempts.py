@@ -137,3 +137,13 @@ def test_tag_filter_omits_no_message_with_invalid_or_oversized_tags(api, app, re
             large: ["relay:tags-too-large"],
         }
         assert {each["msgId"] for each in listed(api, "attempt/endpoint/hook", tag=tag)} == {mixed, large}
+
+
+def test_unsent_attempt_differs_from_a_timeout_without_content(api, app, receiver):
+    add_endpoint(api, receiver.url(), "hook")
+    script = {"enabled": True, "code": "function handler(webhook) { throw new Error('broken'); }"}
+    api.patch("/app/ada/endpoint/hook/transformation", json=script).raise_for_status()
+    post(api, "one")
+    wait_for(api, 1, "attempt/msg/one")
+    (attempt,) = listed(api, "attempt/msg/one", with_content=False)
+    assert (attempt["statusText"], attempt["response"]) == ("fail", '{"error":"not sent"}')

@@ -9,6 +9,7 @@ import pytest
 
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
+from relay.domain.delivery.outcome import OutcomeClass
 from relay.store.endpoints.health import EndpointHealthReader
 from relay.store.history.export import ExportReader
 from relay.store.svix.attempts import AttemptFilter, AttemptStore
@@ -137,3 +138,27 @@ async def test_failure_stays_in_its_period_after_a_released_claim_and_an_explici
         assert [each.delivery_id for each in listed.items] == [claimed.id]
     counts = await EndpointHealthReader(harness.database).count_attempts(TENANT, endpoint, FIRST_ID, LAST_ID)
     assert (counts["success"], counts["fail"]) == (0, 1)
+
+
+@pytest.mark.parametrize("is_erased", [False, True])
+@pytest.mark.parametrize(("requests", "expected"), [(2, [500, 500]), (0, [None])])
+async def test_unsent_failure_is_an_attempt_only_if_there_is_no_other(harness, requests, expected, is_erased):
+    endpoint = await harness.add_endpoint()
+    receipts = await harness.enqueue(1, endpoint)
+    for _ in range(requests):
+        await harness.record(attempt(await harness.claim_one(), RETRY, reason="500")._replace(status_code=500))
+    unsent = attempt(await harness.claim_one(), DEAD, dead=DeadReason.EXHAUSTED, reason="not sent: the limit")
+    await harness.record(unsent._replace(outcome_class=OutcomeClass.PERMANENT, status_code=None, snippet=""))
+    if is_erased:
+        await harness.sql("select erase_events($1)", receipts)
+
+    wanted = AttemptFilter(endpoint=endpoint)
+    listed = (await AttemptStore(harness.database).list(TENANT, Selection(2), wanted)).items
+    assert [each.status_code for each in listed] == expected
+    assert requests or listed[0].response.startswith("not sent")
+    counts = await EndpointHealthReader(harness.database).count_attempts(TENANT, endpoint, FIRST_ID, LAST_ID)
+    assert counts["fail"] == len(expected)
+    event = "jsonb_build_object('endpoint_id', $1::uuid, 'delivery_id', $2::uuid)"
+    payload = f"svix_event_payload('relay.svix.message.attempt.exhausted', {event})"
+    reported = payload + " #>> '{data,lastAttempt,responseStatusCode}'"
+    assert int(await harness.value(f"select {reported}", endpoint, unsent.delivery_id)) == (expected[0] or 0)

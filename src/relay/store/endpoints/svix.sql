@@ -70,5 +70,6 @@ cross join lateral (
     from all_attempts a0
     where d.attempts > 0 and not d.succeeded_at_once and a0.delivery_id = d.id
       and a0.at >= d.journal_day::timestamp at time zone 'UTC' - interval '1 hour'
+      and is_svix_attempt(a0.delivery_id, a0.at, a0.generation, a0.outcome_class, a0.status_code, a0.error_class)
 ) a
 where d.tenant = $1;

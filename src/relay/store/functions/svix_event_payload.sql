@@ -25,7 +25,9 @@ begin
     end if;
 
     select d0.* into d from deliveries d0 where d0.id = (p_event ->> 'delivery_id')::uuid;
-    select a0.* into a from all_attempts a0 where a0.delivery_id = d.id and a0.outcome_class <> 'deferred'
+    select a0.* into a from all_attempts a0
+    where a0.delivery_id = d.id
+      and is_svix_attempt(a0.delivery_id, a0.at, a0.generation, a0.outcome_class, a0.status_code, a0.error_class)
     order by a0.at desc limit 1;
     if not found or name <> 'message.attempt.exhausted' and exists (
         select from all_attempts a0 where a0.delivery_id = d.id and a0.outcome_class = 'success' and a0.at < a.at

@@ -60,7 +60,8 @@ with candidates as (
     select attempt_id(c.id, a.at) as id, c.id as delivery_id from candidates c
     cross join lateral (
         select a0.at from all_attempts a0
-        where a0.delivery_id = c.id and a0.at between $since and $until and a0.outcome_class <> 'deferred'
+        where a0.delivery_id = c.id and a0.at between $since and $until
+          and is_svix_attempt(a0.delivery_id, a0.at, a0.generation, a0.outcome_class, a0.status_code, a0.error_class)
           and ($is_success::boolean is null or (a0.outcome_class = 'success') = $is_success)
           and ($status_class is null or coalesce(a0.status_code, 0) / 100 * 100 = $status_class)
         offset 0

@@ -195,6 +195,15 @@ def _attempted_message_out(message: Message) -> dict[str, Any]:
     return message_out(message) | _DELIVERY_STATUSES[message.status].fields() | next_attempt
 
 
+def _response(attempt: Attempt, *, with_content: bool) -> str:
+    """Return the response text. Even without content, an unsent attempt must differ from a timeout."""
+    text = attempt.response or ""
+    if with_content:
+        return mask_echoes(text, attempt.display_url or "")
+    is_unsent = attempt.status_code is None and not attempt.is_success and text.startswith("not sent")
+    return '{"error":"not sent"}' if is_unsent else "{}"
+
+
 def _attempt_out(attempt: Attempt, endpoint: Endpoint | None, *, with_content: bool) -> dict[str, Any]:
     # An attempt stores a masked URL. If the endpoint still has that URL, show as much of it as the caller may see.
     url = mask_tokens(attempt.display_url or "")
@@ -205,7 +214,7 @@ def _attempt_out(attempt: Attempt, endpoint: Endpoint | None, *, with_content: b
         "msgId": ids.encode(ids.MESSAGE, attempt.receipt_id),
         "endpointId": (endpoint and endpoint.config.svix_id) or ids.encode(ids.ENDPOINT, attempt.endpoint_id),
         "url": url,
-        "response": mask_echoes(attempt.response or "", attempt.display_url or "") if with_content else "{}",
+        "response": _response(attempt, with_content=with_content),
         "responseStatusCode": attempt.status_code or 0,
         "responseDurationMs": round(attempt.total_ms or 0),
         **_outcome(attempt.is_success),
