@@ -48,7 +48,7 @@ async def test_search_has_no_default_range(harness):
     until = (datetime.now(UTC) + timedelta(days=90)).date()
     page = (await harness.get(f"/v1/receipts?search=needle&until={until}")).json()
     (receipt,) = page.pop("data")
-    assert receipt["match"] == {"field": "payload", "before": "a ", "text": "Needle", "after": " here"}
+    assert receipt["match"] == {"field": "payload", "before": "a ", "text": "Needle", "after": " here", "whole": True}
     assert page == {"next_cursor": None, "searched_to": None, "incomplete": False}
     assert await found(harness, search="needle", since=until) == set()
     assert await found(harness, search="needle", until="0001-01-01") == set()
@@ -120,3 +120,23 @@ async def test_endpoints_of_all_customers_are_paged_by_state(harness, organizati
     assert [each["id"] for each in first["data"] + second["data"]] == created[1:]
     assert [each["id"] for each in (await harness.get("/v1/endpoints?tenant=*")).json()["data"]] == created
     assert (await harness.get("/v1/endpoints?tenant=*&state=disabled")).json()["data"] == []
+
+
+@pytest.mark.parametrize(
+    ("text", "payload", "whole", "after"),
+    [
+        ("1042", b"ord_1042!", True, "!"),
+        ("1042", b"10423", False, "3"),
+        ("1042", b"10423 1042!", True, "!"),
+        ("42", b"421 42!", True, "!"),
+        ("42", b"421", False, "1"),
+        ("ada@example.com", b"nada@example.com", False, ""),
+        ("ada@example.com", b"n.ada@example.com", False, ""),
+        ("ada@example.com", rb"to\nada@example.com", True, ""),
+        ("777", b"777!", True, "!"),  # The event ID has it as a part.
+    ],
+)
+async def test_match_says_whether_it_is_whole(harness, text, payload, whole, after):
+    await post(harness, "e7777x", payload)
+    (receipt,) = (await harness.get(f"/v1/receipts?search={text}")).json()["data"]
+    assert (receipt["match"]["whole"], receipt["match"]["after"]) == (whole, after)

@@ -319,3 +319,10 @@ async def test_preview_is_short_and_disappears_with_erasure(harness: ConsoleHarn
 async def test_event_id_resembling_relay_id_is_found(harness: ConsoleHarness, browser: Browser, name: str) -> None:
     accepted = await harness.relay.post_event(idempotency_key=name)
     assert (await get_page(browser, q=name)).location == f"/console/receipts/{accepted['receipt_id']}"
+
+
+async def test_partial_matches_are_labeled(harness: ConsoleHarness, browser: Browser) -> None:
+    await harness.relay.send("POST", "/v1/events/batch", [{"type": "a", "payload": "nada@example.com"}])
+    assert "data-partial" in (await get_page(browser, q="ada@example.com")).markup
+    whole = (await get_page(browser, q="nada@example.com")).markup
+    assert ("data-matched" in whole, "data-partial" in whole) == (True, False)

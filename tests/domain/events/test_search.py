@@ -27,8 +27,14 @@ def test_percent_encoding_matches_only_in_a_form():
     payload = b"\xff\0to=Ada%40b&" + b"x" * 50
     assert search.find("payload", payload, search.spellings("ada@b", in_form=False)) is None
     found = search.find("payload", payload, search.spellings("ada@b", in_form=True))
-    assert found == ("payload", " to=", "Ada%40b", "&" + "x" * 39)
+    assert found == ("payload", " to=", "Ada%40b", "&" + "x" * 39, True)
 
 
 def test_an_assigned_event_id_adds_no_word():
     assert search.readable("evt_" + "0a" * 16, "text/plain", b"paid") == b"paid"
+
+
+@pytest.mark.parametrize(("payload", "after", "whole"), [(b"421 42!", "!", True), (b"421 x42", "1 x42", False)])
+def test_an_occurrence_that_stands_alone_is_preferred(payload, after, whole):
+    found = search.find("payload", payload, [b"42"])
+    assert (found.after, found.whole) == (after, whole)

@@ -622,6 +622,7 @@ class SearchMatch(TypedDict):
     before: str
     text: str
     after: str
+    whole: bool
 
 
 DiagnosisCode: TypeAlias = Literal[

@@ -1,14 +1,15 @@
 """Decide whether an event contains a search's text, and split events into words.
 
 Text matches as it was typed or escaped for JSON, and in a form also percent-encoded. Only ASCII letters ignore case.
-Words never decide whether an event matches. They only decide how soon a search finds it.
+Words never decide whether an event matches. They decide how soon a search finds it, and whether the match is whole.
 """
 
 from __future__ import annotations
 
 import json
 import re
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Iterator
+from itertools import islice
 from typing import Literal, NamedTuple
 from urllib.parse import quote, quote_plus, unquote_to_bytes
 
@@ -19,6 +20,9 @@ MIN_WORD_BYTES = 3
 
 CONTEXT_BYTES = 40
 """Length of an excerpt on each side of a match."""
+
+_MAX_OCCURRENCES = 100
+"""Number of occurrences to examine for one that stands alone."""
 
 _ASSIGNED_ID = re.compile(r"evt_[0-9a-f]{32}")
 """Such an ID has no parts to search for, and the index of event IDs finds all of it."""
@@ -39,12 +43,13 @@ MatchField = Literal["event_id", "subject", "payload"]
 
 
 class Match(NamedTuple):
-    """The matching text as the event spells it, and what surrounds it."""
+    """The matching text as the event spells it, and what surrounds it. `whole` is false for a part of a word."""
 
     field: MatchField
     before: str
     text: str
     after: str
+    whole: bool = True
 
 
 def is_form(content_type: str) -> bool:
@@ -66,14 +71,25 @@ def spellings(text: str, *, in_form: bool) -> list[bytes]:
 
 
 def find(field: MatchField, data: bytes, wanted: Iterable[bytes], start: int = 0) -> Match | None:
-    """Find one of the spellings that begins in the `INDEXED_BYTES` from `start`."""
+    """Find one of the spellings that begins in the `INDEXED_BYTES` from `start`. Prefer one that stands alone."""
+    first = None
+    for at, end in islice(_occurrences(data, wanted, start), _MAX_OCCURRENCES):
+        if not (data[max(at - 1, 0) : at].isalnum() or data[end : end + 1].isalnum()):
+            return _excerpt(field, data, at, end)
+        first = first or _excerpt(field, data, at, end)._replace(whole=False)
+    return first
+
+
+def _occurrences(data: bytes, wanted: Iterable[bytes], start: int) -> Iterator[tuple[int, int]]:
     for spelling in wanted:
-        at = start + data[start : start + INDEXED_BYTES + len(spelling)].lower().find(spelling)
-        if at >= start:
-            end = at + len(spelling)
-            parts = data[max(at - CONTEXT_BYTES, 0) : at], data[at:end], data[end : end + CONTEXT_BYTES]
-            return Match(field, *map(_printable, parts))
-    return None
+        window, at = data[start : start + INDEXED_BYTES + len(spelling)].lower(), -1
+        while (at := window.find(spelling, at + 1)) >= 0:
+            yield start + at, start + at + len(spelling)
+
+
+def _excerpt(field: MatchField, data: bytes, at: int, end: int) -> Match:
+    before, after = data[max(at - CONTEXT_BYTES, 0) : at], data[end : end + CONTEXT_BYTES]
+    return Match(field, _printable(before), _printable(data[at:end]), _printable(after))
 
 
 def _printable(data: bytes) -> str:

@@ -125,6 +125,7 @@ class SearchMatch(ResponseModel):
     before: str = Field(examples=['{"invoice": '])
     text: str = Field(examples=["4711"])
     after: str = Field(examples=[', "status": "paid"}'])
+    whole: bool = Field(description="False if the text is only part of a longer word, such as `4711` in `47110`.")
 
 
 class ReceiptShown(ResponseModel):

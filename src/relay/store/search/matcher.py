@@ -156,10 +156,14 @@ class Matcher:
         found = search.find("event_id", event.event_id.encode(), self._spellings[False])
         for start in range(0, len(payload), search.INDEXED_BYTES):
             await self._pacer.pause()
-            found = found or search.find("payload", payload, self._spellings[search.is_form(event.content_type)], start)
+            if found is None or not (found.whole or start):
+                other = search.find("payload", payload, self._spellings[search.is_form(event.content_type)], start)
+                found = other if other and other.whole else found or other
         if found is None:
             return None
-        if is_late(event.receipt_id, event.committed_at):
-            return Pass.REST, found
         words = search.words(search.tokens(search.readable(event.event_id, event.content_type, payload)))
-        return Pass.WORDS if self.words and self.words <= words else Pass.REST, found
+        has_words = bool(self.words) and self.words <= words
+        if has_words or (self.words and len(payload) <= search.INDEXED_BYTES and b"\0" not in payload):
+            # Unlike an excerpt's neighbors, words allow for escapes and for punctuation within an identifier.
+            found = found._replace(whole=has_words)
+        return Pass.WORDS if has_words and not is_late(event.receipt_id, event.committed_at) else Pass.REST, found
