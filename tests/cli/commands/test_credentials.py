@@ -242,3 +242,26 @@ def test_terminal_shows_how_to_use_new_secret(words: tuple[str, ...], made: dict
         shown = run_on_terminal(Shell(RELAY_URL=api.url), *words)
     for each in says:
         assert each in shown
+
+
+def test_only_an_unknown_source_is_pointed_out(admin: Shell) -> None:
+    admin.run_json("sources", "create", "warehouse", "--auth", "hmac")
+    receipt = admin.run_json("send", "order.paid", stdin=b"{}")["receipt_id"]
+    known_by_its_events = admin.run_json("events", "show", receipt)["source"]
+    for source, is_noted in (("warehous", True), ("warehouse", False), (known_by_its_events, False)):
+        listed = admin.run("events", "list", "--source", source, "--type", "other")
+        assert (listed.returncode, json.loads(listed.stdout), bool(listed.stderr)) == (0, [], is_noted)
+
+
+def test_an_organizations_empty_dead_letter_list_names_its_scope(admin: Shell) -> None:
+    admin.run_json("admin", "tenants", "create", "SaaS", "--id", "acct_scoped", "--kind", "organization")
+    key = admin.run_json("keys", "create", "ops", "--scope", "admin", "--tenant", "acct_scoped")["secret"]
+    own = Shell(**admin.environment | {"RELAY_API_KEY": key})
+    for selection in ((), ("--tenant", "acct_scoped")):
+        listed = own.run("dlq", "list", "--text", *selection)
+        assert (b"organization" in listed.stdout, b"--tenant '*'" in listed.stderr) == (True, True)
+
+    customer = own.run_json("customers", "create", "Ada", "--uid", "ada")["id"]
+    endpoint = own.run_json("endpoints", "create", "--url", "https://example.com/hook", "--customer", customer)["id"]
+    by_id = own.run("dlq", "list", "--endpoint", endpoint)
+    assert (by_id.returncode, by_id.stderr) == (0, b"")

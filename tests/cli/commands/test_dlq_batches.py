@@ -60,7 +60,7 @@ def test_each_batch_has_its_own_idempotency_key(offline: Shell) -> None:
         assert offline.run_json("dlq", "redrive", "--reason", "exhausted") == {"dry_run": False, "count": 2_500}
     requests = write_calls(api.calls)
     assert [call.body["limit"] for call in requests] == [1_000, 1_000, 500]
-    assert {call.body["reason"] for call in api.calls} == {"exhausted"}
+    assert {call.body["reason"] for call in api.calls if call.method == "POST"} == {"exhausted"}
     assert len({call.key for call in requests}) == 3
 
 
@@ -96,14 +96,14 @@ def test_dry_run_count_is_capped_and_reports_more(offline: Shell) -> None:
         (10_000, False),
         (7, False),
     ]
-    assert len(api.calls) == 5
+    assert len([call for call in api.calls if call.method == "POST"]) == 5
 
 
 def test_large_redrive_skips_letters_that_fail_again(offline: Shell) -> None:
     with scripted(FakeDeadLetterApi(23_400, failing_again=100)) as api:
         offline.environment["RELAY_URL"] = api.url
         assert offline.run_json("dlq", "redrive")["count"] == 23_400
-    assert len([call for call in api.calls if call.method == "GET"]) == 1
+    assert len([call for call in api.calls if call.path.startswith("/v1/dead-letters?")]) == 1
 
 
 def test_redrive_stops_when_all_letters_fail_again(offline: Shell) -> None:

@@ -259,3 +259,19 @@ def test_status_is_filtered_for_a_gateway_of_0_4_0(status, state, outcomes):
 
     with scripted(respond) as api:
         assert Shell(RELAY_URL=api.url, RELAY_TENANT="*").run_json("events", "list", "--status", status) == [wanted]
+
+
+def test_whole_matches_are_listed_before_newer_partial_ones(organization):
+    whole, partial = (
+        organization.run_json("send", "order.paid", stdin=payload)["receipt_id"]
+        for payload in (b'{"order": 1042}', b'{"amount": 10423}')
+    )
+    search = ("events", "list", "--search", "1042", "--type", "order.paid")
+    assert [each["receipt_id"] for each in organization.run_json(*search)] == [partial, whole]
+    shown = run_on_terminal(organization, *search)
+    assert shown.index(whole) < shown.index("Partial") < shown.index(partial)
+
+
+def test_a_resend_without_an_endpoint_names_the_commands_that_cover_all(offline):
+    refused = offline.run("events", "resend", "--status", "listed")
+    assert (refused.returncode, b"relay recover" in refused.stderr) == (2, True)

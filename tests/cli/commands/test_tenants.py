@@ -47,7 +47,7 @@ def test_tenant_option_overrides_the_variable() -> None:
         shell.run_json("endpoints", "list", "--tenant", "*")
         for tenant in ("*", "", "a b"):
             assert shell.run("dlq", "discard", "--yes", "--tenant", tenant).returncode == 2
-    assert [call.tenant for call in api.calls] == ["ada", "bob", "cyd", None]
+    assert [call.tenant for call in api.calls if "/v1/tenants/" not in call.path] == ["ada", "bob", "cyd", None]
 
 
 @pytest.mark.parametrize("command", ["receipt", "keys list", "sources list", "schemas list"])

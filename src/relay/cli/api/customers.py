@@ -5,15 +5,20 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from http import HTTPStatus
 from typing import Any
+from urllib.parse import quote
 
 from relay.api_client import ApiClient, ApiError
 from relay.cli.input.settings import read_settings
 from relay.cli.input.tenant import select_tenant
 from relay.cli.output.streams import Streams
 from relay.command_errors import CommandFailed
+from relay.domain.auth.tenants import ALL_TENANTS
 
 MAX_NAMED = 200
 """Maximum number of customers to name. Each takes one request."""
+
+SELECT_CUSTOMER = "To select one, use --customer."
+"""The remedy for a command that covers only one tenant."""
 
 
 def with_customers(
@@ -61,16 +66,23 @@ def name_owner(relay: ApiClient, found: Mapping[str, Any]) -> None:
         narrow_to(relay, found)
 
 
-def note_omitted_customers(relay: ApiClient, streams: Streams) -> bool:
-    """Tell an organization that selected no tenant how to include its customers. Return whether this applies."""
-    if relay.spans_tenants or read_settings().tenant is not None:
+def note_omitted_customers(
+    relay: ApiClient, streams: Streams, remedy: str = "To include them, use --tenant '*'."
+) -> bool:
+    """Tell an organization how to include its customers if the command omits them. Return whether it does."""
+    tenant = relay.http.headers.get("relay-tenant") or read_settings().tenant
+    if relay.spans_tenants or tenant == ALL_TENANTS:
         return False
     try:
-        is_organization = relay.call("GET", "/v1/signals").get("customers") is not None
+        if tenant is None:
+            signals = relay.call("GET", "/v1/signals")
+            is_organization = signals.get("customers") is not None or bool(signals.get("customers_unmeasured"))
+        else:
+            is_organization = relay.call("GET", f"/v1/tenants/{quote(tenant, safe='')}").get("kind") == "organization"
     except CommandFailed:
         return False  # A hint must not fail its command. A portal token, for example, cannot read the signals.
     if is_organization:
-        streams.note("Your customers are not included. To include them, add --tenant '*'.")
+        streams.note(f"Your customers are not included. {remedy}")
     return is_organization
 
 

@@ -8,6 +8,7 @@ from typing import Any
 import click
 
 from relay.api_client import connect
+from relay.cli.api.customers import note_omitted_customers
 from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP, fetch_list, limit_options
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
@@ -40,6 +41,7 @@ def command(streams: Streams, /, limit: int | None, **filters: str | None) -> No
     filters["tenant"] = settings.tenant
     with connect(settings, tenant_header=False) as relay:
         entries = fetch_list(relay, PATH, filters, limit, streams)
+        note_omitted_customers(relay, streams)
     columns = {name: name for name in ("at", "tenant", "actor", "action", "subject", "name")}
     if not filters["tenant"]:
         del columns["tenant"]

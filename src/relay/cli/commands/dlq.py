@@ -15,7 +15,7 @@ import click
 
 from relay.api_client import ApiClient
 from relay.cli.api.command import api_command
-from relay.cli.api.customers import note_omitted_customers, tenant_columns, with_customers
+from relay.cli.api.customers import SELECT_CUSTOMER, note_omitted_customers, tenant_columns, with_customers
 from relay.cli.api.idempotency import post_idempotent
 from relay.cli.api.lookup import endpoint_name
 from relay.cli.groups import Group
@@ -113,14 +113,14 @@ def list_all(relay: ApiClient, streams: Streams, /, limit: int | None, **filters
     """
     filters["consumer"] = endpoint_name(relay, filters["consumer"])
     letters = with_customers(relay, streams, fetch_list(relay, PATH, {**filters, **relay.scope}, limit, streams))
-    if not streams.json:
-        note_omitted_customers(relay, streams)
+    kind = "matching dead letters" if any(filters.values()) else "dead letters"
+    is_own = note_omitted_customers(relay, streams)
     columns = {"dead at": "dead_at", "receipt": "receipt_id", "delivery": "delivery_id", "endpoint": "consumer"}
     columns |= {"type": "type", "reason": "reason", "attempts": "attempts", "last error": "last_error"}
     show_list(
         streams,
         letters,
-        "No matching dead letters." if any(filters.values()) else "No dead letters.",
+        f"Your organization has no {kind} of its own." if is_own else f"No {kind}.",
         {**tenant_columns(relay), **columns},
         wrappable=("last error",),
         optional=list(columns)[2:],
@@ -142,6 +142,7 @@ def redrive(
     events that still have no subscriber. If the command is interrupted, you can run it again.
     """
     filters["consumer"] = endpoint_name(relay, filters["consumer"])
+    note_omitted_customers(relay, streams, "To include them, run `relay events resend --status failed`.")
     change(relay, streams, "redrive", filters, limit, dry_run=dry_run, yes=yes or not is_interactive())
 
 
@@ -156,6 +157,7 @@ def discard(
     Asks for confirmation before discarding more than one, unless you pass --yes.
     """
     filters["consumer"] = endpoint_name(relay, filters["consumer"])
+    note_omitted_customers(relay, streams, SELECT_CUSTOMER)
     change(relay, streams, "discard", filters, limit, dry_run=dry_run, yes=yes)
 
 

@@ -62,8 +62,10 @@ def list_all(relay: ApiClient, streams: Streams, source: str | None) -> None:
     if_empty = (
         "No endpoints yet. Add one with: relay endpoints create https://example.com/hooks --event-type 'invoice.*'"
     )
-    if not streams.json and note_omitted_customers(relay, streams):
-        if_empty = "Your organization has no endpoints of its own."
+    if note_omitted_customers(relay, streams):
+        if_empty = f"Your organization has no {'matching ' if source else ''}endpoints of its own."
+    elif source:
+        if_empty = "No endpoint has this source. Run `relay sources list` to see the sources."
     show_list(
         streams,
         endpoints,

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import json
 from base64 import b64encode
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
+from http import HTTPStatus
 from itertools import chain
 from typing import Any
 
@@ -49,11 +50,16 @@ _REPLAYS = {
 
 _RETRIES_LEFT = (
     "This covers only dead letters. Deliveries shown as 'Failed, will retry' are left to their next retry. "
-    "To resend those too, use --status listed with --endpoint and --since."
+    "To resend those too, run `relay recover --since WHEN`, or use --status listed with --endpoint and --since."
 )
 _NOT_AS_LISTED = (
     "This includes discarded dead letters, and skips events outside the endpoint's current event types and filter. "
     "To resend the events that are listed as failed, use --status listed."
+)
+
+_ALL_ENDPOINTS = (
+    "To cover all endpoints, use --status failed for the dead letters, or run `relay recover --since WHEN`, which also "
+    "covers waiting retries and skipped events."
 )
 
 _FIELDS = {"since": "--since", "until": "--until", "types": "--type", "type": "--type", "consumer": "--endpoint"}
@@ -86,7 +92,8 @@ def list_all(
 ) -> None:
     """List and search events, newest first.
 
-    An organization's key includes its customers, unless --customer names one.
+    An organization's key includes its customers, unless --customer names one. A search lists partial matches in a
+    second table.
     """
     include_customers(relay)
     filters |= {"consumer": endpoint_name(relay, filters["consumer"]), "state": status}
@@ -94,10 +101,22 @@ def list_all(
     first = next(batches, []) if streams.is_live_terminal else list(chain.from_iterable(batches))
     if not first:
         _require_endpoint(relay, filters["consumer"])
-    _show_events(relay, streams, first, filters)
-    for rest in batches:
-        streams.line("\nMore matches")
-        _show_events(relay, streams, rest, filters)
+        _note_unknown_source(relay, streams, filters["source"])
+    if streams.json or not first:
+        _show_events(relay, streams, first, filters)
+        return
+    for number, (is_whole, events) in enumerate(_split_matches(chain([first], batches))):
+        if number or not is_whole:
+            streams.line(("\n" if number else "") + ("More matches" if is_whole else "Partial matches"))
+        _show_events(relay, streams, events, filters)
+
+
+def _split_matches(batches: Iterable[list[dict[str, Any]]]) -> Iterator[tuple[bool, list[dict[str, Any]]]]:
+    """Split each batch into its whole matches and then its partial ones. An event without a match counts as whole."""
+    for batch in batches:
+        for is_whole in (True, False):
+            if events := [each for each in batch if (each.get("match") or {}).get("whole", True) is is_whole]:
+                yield is_whole, events
 
 
 def _fetch_events(
@@ -156,6 +175,21 @@ def _require_endpoint(relay: ApiClient, name: str | None) -> None:
     """Raise `CommandFailed` if no endpoint has this name. The API checks that only within a single tenant."""
     if name and relay.spans_tenants and all(each["name"] != name for each in relay.pages(ENDPOINTS, relay.scope)):
         raise CommandFailed(f"No endpoint is named {name!r}. Run `relay endpoints list --tenant '*'` to see them.")
+
+
+def _note_unknown_source(relay: ApiClient, streams: Streams, name: str | None) -> None:
+    """Point out a likely typo. A deleted source, a customer's source and an API key are known by their events."""
+    if not name or next(relay.pages(receipt.PATH, {"source": name, "deliveries": "0", **relay.scope}, size=1), None):
+        return
+    try:
+        if any(each["name"] == name for each in relay.pages("/v1/sources")):
+            return
+    except ApiError as error:
+        if error.status != HTTPStatus.FORBIDDEN:
+            raise
+        streams.note(f"No stored event came from a source named {name!r}.")
+    else:
+        streams.note(f"You have no source named {name!r}, and no stored event came from one. See `relay sources list`.")
 
 
 @api_command(
@@ -313,7 +347,7 @@ def _resend_period(
 ) -> None:
     status = given["status"]
     if not (consumer and given["since"]):
-        raise click.UsageError(f"--status {status} needs --endpoint and --since.")
+        raise click.UsageError(f"--status {status} needs --endpoint and --since. {_ALL_ENDPOINTS}")
     include_customers(relay)
     body = {name: given[name] for name in ("since", "until", "types", "dry_run") if given[name]}
     endpoint, (mode, events) = only_endpoint(relay, consumer), _REPLAYS[status]

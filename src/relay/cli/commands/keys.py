@@ -11,6 +11,7 @@ import click
 
 from relay.api_client import ApiClient, connect
 from relay.cli.api.command import api_command, remove
+from relay.cli.api.customers import SELECT_CUSTOMER, note_omitted_customers
 from relay.cli.api.field_errors import CREDENTIAL_FIELD_OPTIONS, errors_as_options
 from relay.cli.api.lookup import find_id, find_resource
 from relay.cli.groups import Group
@@ -41,6 +42,8 @@ def command() -> None:
 @api_command(command, "list", "relay keys list --json")
 def list_all(relay: ApiClient, streams: Streams) -> None:
     """List the tenant's API keys, newest first."""
+    if not streams.json:
+        note_omitted_customers(relay, streams, SELECT_CUSTOMER)
     show_list(
         streams,
         list(relay.pages(PATH)),

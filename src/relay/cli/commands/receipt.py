@@ -128,13 +128,13 @@ def _list(relay: ApiClient, streams: Streams, limit: int | None, filters: dict[s
     filters["consumer"] = endpoint_name(relay, filters["consumer"])
     found = fetch_list(relay, PATH, {**filters, **relay.scope}, limit, streams)
     receipts = with_customers(relay, streams, newest_first(found))
-    if not streams.json:
-        note_omitted_customers(relay, streams)
+    is_own = note_omitted_customers(relay, streams)
     send = suggest("send", "invoice.paid")
+    empty = "No matching receipts." if any(filters.values()) else f"No receipts yet. Send an event with `{send}`."
     show_list(
         streams,
         receipts,
-        "No matching receipts." if any(filters.values()) else f"No receipts yet. Send an event with `{send}`.",
+        "Your organization has no matching receipts of its own." if is_own else empty,
         {**tenant_columns(relay), **RECEIPT_COLUMNS},
         optional=("not delivered",),
         shorten=("type", "state", "not delivered"),

@@ -8,6 +8,7 @@ import click
 
 from relay.api_client import ApiClient, connect
 from relay.cli.api.command import api_command, remove
+from relay.cli.api.customers import SELECT_CUSTOMER, note_omitted_customers
 from relay.cli.api.field_errors import errors_as_options
 from relay.cli.api.lookup import find_id, find_resource
 from relay.cli.api.rotation import check_overlap
@@ -56,6 +57,8 @@ def command() -> None:
 @api_command(command, "list", "relay sources list --json")
 def list_all(relay: ApiClient, streams: Streams) -> None:
     """List the tenant's sources, newest first."""
+    if not streams.json:
+        note_omitted_customers(relay, streams, SELECT_CUSTOMER)
     sources = list(relay.pages(PATH))
     if streams.json:
         streams.document(sources)
