@@ -63,7 +63,10 @@ def require_database(settings: Settings) -> None:
 def warn_of_new_database(settings: Settings, log: LogMessage) -> None:
     """Warn before creating an embedded database for a shell that has the key of an existing Relay."""
     if has_api_key() and not _has_database(settings):
-        log(f"Warning: this creates a new database, which Relay at RELAY_URL does not use. {SERVICE_SETTINGS_ADVICE}")
+        log(
+            f"Warning: this creates a new database in {settings.data_dir.expanduser().absolute()}. If Relay at "
+            "RELAY_URL keeps its data elsewhere, run the command there, with its DATABASE_URL or RELAY_DATA_DIR."
+        )
 
 
 def _has_database(settings: Settings) -> bool:
