@@ -8,8 +8,8 @@ from uuid import uuid4
 import pytest
 
 from relay.domain.auth.secret import Secret
-from relay.domain.emails.changes import Change, Item, WatchedEndpoint
-from relay.domain.emails.message import Email, compose
+from relay.domain.notices.changes import Change, Item, WatchedEndpoint
+from relay.domain.notices.message import Email, compose
 from relay.net.smtp import Mailer, MailServerUnavailable, SmtpServer
 from tests.net.certificate_authority import CertificateAuthority
 from tests.support.mail import LOGIN, PASSWORD, SENDER, Inbox

@@ -121,7 +121,7 @@ async def run_dispatcher(work: WorkerContext, on_created: Callable[[Dispatcher],
         await log_key_warnings(pools.records, installation.vault())
         await log_database_warnings(installation, pools.records)
         await _apply_settings(pools, installation, work.settings)
-        await publish_settings(pools.housekeeping, Process.DISPATCHER, work.settings)
+        await publish_settings(pools.housekeeping, Process.DISPATCHER, work)
         await warm_up_dispatcher(pools.claims, pools.records)
         with open_metrics(Process.DISPATCHER, work) as metrics:
             spans = create_spans(Process.DISPATCHER, work.settings.otlp_endpoint)

@@ -178,7 +178,7 @@ async def run_gateway(
             emit = create_emitter(metrics, work.log_writer, spans, stats)
             barrier = _barrier(work.settings, pools, runtime, emit)
             await check_quorum(barrier.check)
-            await publish_settings(pools.checks, Process.GATEWAY, work.settings)
+            await publish_settings(pools.checks, Process.GATEWAY, work)
             await _warn_of_unused_standbys(pools)
             await warm_up_gateway(pools.appends)
             clocks = monitor_clock_skew(

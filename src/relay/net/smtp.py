@@ -21,7 +21,7 @@ import aiosmtplib
 
 from relay.domain.auth.secret import Secret
 from relay.domain.egress.masking import MASK
-from relay.domain.emails.message import Email
+from relay.domain.notices.message import Email
 from relay.net import ca_bundle
 
 TIMEOUT_SECONDS = 30.0

@@ -23,7 +23,7 @@ from relay.domain.auth.tenants import ALL_TENANTS, check_reference
 from relay.domain.egress.aws_regions import is_aws_region
 from relay.domain.egress.rejection import EgressRejection
 from relay.domain.egress.url import parse_url
-from relay.domain.emails.addresses import check_address
+from relay.domain.notices.addresses import check_address
 from relay.domain.url_authority import parse_authority
 from relay.settings import conninfo
 

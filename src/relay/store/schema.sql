@@ -649,7 +649,11 @@ CREATE TABLE public.email_recipients (
     widespread_since timestamp with time zone,
     widespread_until timestamp with time zone,
     widespread_peak jsonb,
-    is_widespread_reported boolean DEFAULT false NOT NULL
+    is_widespread_reported boolean DEFAULT false NOT NULL,
+    reports jsonb DEFAULT '{}'::jsonb NOT NULL,
+    is_test_due boolean DEFAULT false NOT NULL,
+    last_sent_at timestamp with time zone,
+    last_receipt_id uuid
 );
 
 CREATE TABLE public.erasures (
@@ -1240,6 +1244,8 @@ CREATE TABLE public.sources (
     scheme_by_customer boolean DEFAULT false NOT NULL,
     taken_over_at timestamp with time zone,
     is_continued boolean DEFAULT false NOT NULL,
+    expect_every_seconds integer,
+    rejected jsonb,
     CONSTRAINT sources_auth_check CHECK ((auth <@ ARRAY['bearer'::text, 'hmac'::text, 'mtls'::text])),
     CONSTRAINT sources_name_check CHECK ((name <> ''::text)),
     CONSTRAINT sources_previous_secret_sha256_check CHECK ((octet_length(previous_secret_sha256) = 32)),
@@ -1652,6 +1658,8 @@ CREATE INDEX endpoints_expiring ON public.endpoints USING btree (id) WHERE ((rem
 
 CREATE UNIQUE INDEX endpoints_name ON public.endpoints USING btree (tenant, name) WHERE (removed_at IS NULL);
 
+CREATE INDEX endpoints_notified ON public.endpoints USING btree (tenant) WHERE (('relay.notice'::text = ANY (event_types)) AND (removed_at IS NULL));
+
 CREATE INDEX endpoints_ordered ON public.endpoints USING btree (id) WHERE ((ordering <> 'none'::text) AND (removed_at IS NULL));
 
 CREATE INDEX endpoints_page ON public.endpoints USING btree (tenant, id) WHERE (removed_at IS NULL);
@@ -1773,6 +1781,8 @@ CREATE UNIQUE INDEX sources_secret ON public.sources USING btree (secret_sha256)
 CREATE INDEX sources_secret_id ON public.sources USING btree (secret_id) WHERE (secret_id IS NOT NULL);
 
 CREATE UNIQUE INDEX sources_subject ON public.sources USING btree (certificate_subject) WHERE (removed_at IS NULL);
+
+CREATE INDEX tenants_emailed ON public.tenants USING btree (id) WHERE (notification_emails <> '{}'::text[]);
 
 CREATE INDEX tenants_expiring ON public.tenants USING btree (payload_retention_seconds) WHERE (payload_retention_seconds IS NOT NULL);
 

@@ -8,11 +8,11 @@ from relay.admin.doctor.emails import diagnose_emails
 from relay.app.wiring.runtime import system_runtime
 from relay.dispatcher.maintenance.emails import EmailSender
 from relay.domain.auth.secret import Secret
-from relay.domain.emails.changes import BURST, Change
+from relay.domain.notices.changes import BURST, Change
 from relay.domain.telemetry.events import EmailNotSent
 from relay.net.smtp import Mailer, SmtpServer
-from relay.store.emails.recipients import EmailStore
 from relay.store.erasure.customers import DeletionSteps
+from relay.store.notices.recipients import EmailStore
 from tests.api.v1.test_portal_rights import portal_headers
 from tests.support.credentials import bearer
 from tests.support.database import tables_containing

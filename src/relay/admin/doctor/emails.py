@@ -6,7 +6,7 @@ from relay.admin.doctor.findings import Findings, failure, warning
 from relay.app.installation import one_line
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
-from relay.store.emails.recipients import EmailStore
+from relay.store.notices.recipients import EmailStore
 
 _MAX_ERRORS = 5
 

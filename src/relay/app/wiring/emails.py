@@ -11,7 +11,7 @@ from relay.portability.imports import LazyModule
 from relay.process.supervisor import LoopBody
 from relay.settings import Settings
 from relay.store.db.database import Database
-from relay.store.emails.recipients import EmailStore
+from relay.store.notices.recipients import EmailStore
 
 if TYPE_CHECKING:
     from relay.dispatcher.maintenance import emails

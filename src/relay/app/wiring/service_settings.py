@@ -1,4 +1,7 @@
-"""Publish a service's settings in the database, so that `relay doctor` can check those instead of its shell's."""
+"""Publish a service's settings in the database, so that `relay doctor` can check those instead of its shell's.
+
+Notices also need two facts from another kind of process: where their links lead, and whether emails can be sent.
+"""
 
 from __future__ import annotations
 
@@ -6,6 +9,8 @@ import logging
 
 from relay.app.installation import one_line
 from relay.domain.telemetry.events import Process
+from relay.process.context import WorkerContext
+from relay.process.sockets import bound_address, local_url
 from relay.settings import Settings, effective_settings
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
@@ -41,10 +46,16 @@ def published_settings(settings: Settings) -> dict[str, str]:
     return {each.name: each.value for each in effective_settings(settings) if each.name in _PUBLISHED}
 
 
-async def publish_settings(database: Database, process: Process, settings: Settings) -> None:
-    """Publish the settings. A failure only affects diagnostics, so it is logged and does not stop the service."""
+async def publish_settings(database: Database, process: Process, work: WorkerContext) -> None:
+    """Publish the settings. A failure does not affect deliveries, so it is logged and does not stop the service."""
+    settings = work.settings
+    if process is Process.GATEWAY:
+        scheme = "http" if settings.tls_cert is None else "https"
+        for_notices = {"base_url": settings.public_url or local_url(bound_address(work.listener), scheme)}
+    else:
+        for_notices = {"base_url": settings.public_url or "", "sends_email": str(settings.smtp_url is not None)}
     try:
-        await save_service_settings(database, process.value, published_settings(settings))
+        await save_service_settings(database, process.value, published_settings(settings) | for_notices)
     except StoreUnavailable as error:
         detail = f"`relay doctor` cannot see this service's settings: {one_line(error)}"
         logger.warning("settings_not_published", extra={"fields": {"detail": detail}})

@@ -9,14 +9,14 @@ from typing import NamedTuple
 from uuid import UUID
 
 from relay.dispatcher.maintenance.runner import MaintenanceLoop, Round
-from relay.domain.emails.changes import after_sending, due_items, reported_dead_letters, retry_delay
-from relay.domain.emails.message import Email, compose, compose_widespread
-from relay.domain.emails.widespread import due_stage
+from relay.domain.notices.changes import after_sending, due_items, reported_dead_letters, retry_delay
+from relay.domain.notices.message import Email, compose, compose_widespread
+from relay.domain.notices.widespread import due_stage
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.customers import CustomerActivity
 from relay.domain.telemetry.events import EmailNotSent, EmailSent, Listener, Loop
 from relay.net.smtp import TIMEOUT_SECONDS, EmailFailed, EmailRejected, Mailer, MailServerUnavailable
-from relay.store.emails.recipients import EmailStore, Lease, Recipient
+from relay.store.notices.recipients import EmailStore, Lease, Recipient
 from relay.web.wording.signals import suggest_remedy
 
 INTERVAL_SECONDS, MAX_INTERVAL_SECONDS = 3.0, 20.0

@@ -14,7 +14,7 @@ from typing import Annotated, Any, Literal, NamedTuple
 
 from relay.domain.auth.portal import PortalSettings
 from relay.domain.auth.source_names import InvalidName, check_tenant_id
-from relay.domain.emails.changes import DEFAULT_NOTIFY_AFTER_SECONDS, MAX_NOTIFY_AFTER_SECONDS
+from relay.domain.notices.changes import DEFAULT_NOTIFY_AFTER_SECONDS, MAX_NOTIFY_AFTER_SECONDS
 from relay.domain.options import Declaration, declared_options
 
 ID_PREFIX = "acct_"

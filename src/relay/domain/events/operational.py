@@ -15,6 +15,9 @@ RESERVED_PREFIX = "relay."
 SVIX_PREFIX = "relay.svix."
 """The prefix of operational events in Svix's format. Only patterns with this prefix subscribe to them."""
 
+NOTICE_TYPE = "relay.notice"
+"""The type of a notice. Unlike an operational event, each is addressed to one endpoint. See relay.domain.notices."""
+
 
 class OperationalType(StrEnum):
     """The type of an operational event."""

@@ -22,7 +22,7 @@ from relay.domain.auth.tenants import (
     check_stored_uid,
     nest_limits,
 )
-from relay.domain.emails.addresses import ADDRESS, MAX_ADDRESS_LENGTH, MAX_ADDRESSES, check_address
+from relay.domain.notices.addresses import ADDRESS, MAX_ADDRESS_LENGTH, MAX_ADDRESSES, check_address
 from relay.services.credentials.models import Name, TenantId
 from relay.services.declared_fields import add_fields, validated_type
 from relay.services.fields import FilterText, M, PageQuery, Text, Timestamp, reject_null, request_config

@@ -76,6 +76,8 @@ language sql immutable as $$
             or lower(r #>> '{options,forward_headers}')::jsonb ? lower(r #>> '{options,hmac,header}'))),
         ('0.5.0', 'event_id_header', t = 'endpoints' and r ->> 'event_id_header' is not null),
         ('0.5.0', 'event_type_header', t = 'endpoints' and r ->> 'event_type_header' is not null),
+        -- A dispatcher would keep deleting the record of the notices that the endpoint has had.
+        ('0.5.0', 'notices to an endpoint', t = 'endpoints' and r -> 'event_types' ? 'relay.notice'),
         ('0.5.0', 'hmac', t = 'endpoints' and r ->> 'hmac' is not null),
         ('0.5.0', 'endpoint_defaults of a customer', t = 'tenants' and r ->> 'parent' is not null
             and r ->> 'endpoint_defaults' is not null),

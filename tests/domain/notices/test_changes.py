@@ -6,8 +6,8 @@ from uuid import UUID, uuid4
 
 import pytest
 
-from relay.domain.emails.addresses import check_address
-from relay.domain.emails.changes import (
+from relay.domain.notices.addresses import check_address
+from relay.domain.notices.changes import (
     Change,
     Item,
     WatchedEndpoint,
@@ -16,7 +16,7 @@ from relay.domain.emails.changes import (
     reported_dead_letters,
     retry_delay,
 )
-from relay.domain.emails.message import MAX_LISTED, compose
+from relay.domain.notices.message import MAX_LISTED, compose
 
 NOW = datetime(2026, 1, 1, tzinfo=UTC)
 

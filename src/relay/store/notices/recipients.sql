@@ -1,4 +1,4 @@
--- The state behind notification emails. relay.domain.emails has the rules.
+-- The state behind notification emails. relay.domain.notices has the rules.
 
 -- name: watched_tenants
 -- parameters:

@@ -9,9 +9,9 @@ from typing import NamedTuple
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.egress.masking import mask_endpoint_url
-from relay.domain.emails.changes import Change, Item, WatchedEndpoint
-from relay.domain.emails.widespread import Stage, WidespreadFailure
 from relay.domain.endpoints.error_labels import SIGNING_FAILED, error_label
+from relay.domain.notices.changes import Change, Item, WatchedEndpoint
+from relay.domain.notices.widespread import Stage, WidespreadFailure
 from relay.domain.telemetry.customers import CustomerActivity
 
 MAX_LISTED = 20

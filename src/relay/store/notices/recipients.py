@@ -10,8 +10,8 @@ from uuid import UUID
 
 import msgspec
 
-from relay.domain.emails.changes import BURST, DEFAULT_NOTIFY_AFTER_SECONDS, REFILL, Reported, WatchedEndpoint
-from relay.domain.emails.widespread import MIN_DURATION, QUIET_TIME, Stage, WidespreadFailure
+from relay.domain.notices.changes import BURST, DEFAULT_NOTIFY_AFTER_SECONDS, REFILL, Reported, WatchedEndpoint
+from relay.domain.notices.widespread import MIN_DURATION, QUIET_TIME, Stage, WidespreadFailure
 from relay.domain.telemetry.customers import CustomerActivity
 from relay.store.db.database import Database
 from relay.store.stats.activity import read_customer_activity

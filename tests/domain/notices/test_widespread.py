@@ -4,8 +4,8 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from relay.domain.emails.message import compose_widespread
-from relay.domain.emails.widespread import Stage, WidespreadFailure, due_stage
+from relay.domain.notices.message import compose_widespread
+from relay.domain.notices.widespread import Stage, WidespreadFailure, due_stage
 from relay.domain.telemetry.customers import CustomerActivity
 
 START = datetime(2026, 1, 1, 12, 30, 45, tzinfo=UTC)

@@ -1,1 +1,0 @@
-"""Notification emails: their addresses, when they are due, and their text."""

@@ -1,1 +1,0 @@
-"""Storage for failure emails."""

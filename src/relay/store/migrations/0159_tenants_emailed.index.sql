@@ -1,0 +1,2 @@
+-- The tenants that have email addresses for notices.
+create index concurrently tenants_emailed on tenants (id) where notification_emails <> '{}';

@@ -1,0 +1,1 @@
+"""The state behind notices: their recipients, and the problems that they report."""

@@ -1,0 +1,52 @@
+"""Show who gets a tenant's notices, and ask the dispatchers for a test notice."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from datetime import datetime
+from uuid import UUID
+
+from relay.store.db.database import Database
+
+
+@dataclass(frozen=True, slots=True)
+class RecipientStatus:
+    """An email address, or an endpoint whose ID is the `address`.
+
+    Relay forgets the last notice of an idle recipient. `last_error` is that of an email. An endpoint's notice is an
+    event, so its receipt shows whether it arrived.
+    """
+
+    address: str
+    endpoint_id: UUID | None
+    is_active: bool
+    is_test_due: bool
+    last_sent_at: datetime | None
+    last_receipt_id: UUID | None
+    last_error: str | None
+
+
+@dataclass(frozen=True, slots=True)
+class NoticeSettings:
+    """The installation's settings for notices, from the services that started last. Each is None until one starts."""
+
+    base_url: str | None
+    sends_email: bool | None
+
+
+class NoticeSetup:
+    """The recipients of notices. All methods can raise `StoreUnavailable`."""
+
+    def __init__(self, database: Database) -> None:
+        self._database = database
+
+    async def recipients(self, tenant: str, limit: int) -> list[RecipientStatus]:
+        return await self._database.fetch("list_notice_recipients", tenant, limit, into=RecipientStatus)
+
+    async def request_test(self, tenant: str, address: str | None = None) -> list[str]:
+        """Ask for a test notice to one active recipient or to all, and return their addresses."""
+        return [row["address"] for row in await self._database.fetch("request_test_notice", tenant, address)]
+
+    async def settings(self) -> NoticeSettings:
+        (settings,) = await self._database.fetch("read_notice_settings", into=NoticeSettings)
+        return settings

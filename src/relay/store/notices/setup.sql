@@ -1,0 +1,31 @@
+-- name: list_notice_recipients
+-- parameters: tenant, limit
+-- index: tenants_pkey, endpoints_notified, email_recipients_pkey
+select n.address, n.endpoint_id, n.is_active, coalesce(r.is_test_due, false) as is_test_due, r.last_sent_at,
+       r.last_receipt_id, r.last_error
+from tenants t cross join notice_recipients(t) n
+left join lateral (select * from email_recipients r0 where r0.tenant = t.id and r0.address = n.address offset 0) r on true
+where t.id = $1
+order by n.address limit $2;
+
+-- name: request_test_notice
+-- parameters: tenant, address or null
+-- index: tenants_pkey, endpoints_notified
+-- A test does not wait for the retry of a failed email, because its sender has probably fixed the cause.
+insert into email_recipients as r (tenant, address, lease_token, due_at, is_test_due)
+select t.id, n.address, gen_random_uuid(), now(), true from tenants t cross join notice_recipients(t) n
+where t.id = $1 and n.is_active and n.address = coalesce($2, n.address)
+order by n.address
+on conflict (tenant, address) do update
+set is_test_due = true, last_error = null, due_at = case when r.last_error is null then r.due_at else now() end
+returning r.address;
+
+-- name: read_notice_settings
+-- parameters:
+-- index:
+-- See app/wiring/service_settings.py.
+select coalesce(nullif(d.settings ->> 'base_url', ''), g.settings ->> 'base_url') as base_url,
+       (d.settings ->> 'sends_email')::boolean as sends_email
+from (select) one
+left join service_settings g on g.kind = 'gateway'
+left join service_settings d on d.kind = 'dispatcher';
