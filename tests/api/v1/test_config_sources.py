@@ -17,7 +17,7 @@ from tests.store import bulk
 HMAC = {"header": "X-Mac", "prefix": "v1="}
 ENTRIES = {
     "stripe": {"provider": "stripe", "secret": "whsec_hunter", "type_prefix": "eu", "max_payload_bytes": 9},
-    "waiting": {"provider": "github", "keep_rejected": False},
+    "waiting": {"provider": "github", "keep_rejected": False, "expect_every_seconds": 60},
     "custom": {"provider": "hmac", "secret": "hunter", "hmac": HMAC, "forward_headers": ["X-Shop"]},
     "token": {"provider": "token"},
     "signed": {"auth": ["hmac", "bearer"], "type_from": "header:X-Type"},
@@ -83,6 +83,17 @@ async def test_null_keep_rejected_means_true(harness):
     await create_source(harness, "a", provider="github", keep_rejected=False)
     config = {"sources": {"a": {"keep_rejected": None}}}
     assert [await apply(harness, config) for _ in range(2)] == [["change sources a"], []]
+
+
+async def test_expect_every_is_changed_kept_and_cleared(harness):
+    await create_source(harness, "a", provider="github")
+    for entry, expected in [
+        ({"expect_every_seconds": 9}, 9),
+        ({"id_from": "body:a"}, 9),
+        ({"expect_every_seconds": None}, None),
+    ]:
+        assert [await apply(harness, {"sources": {"a": entry}}) for _ in range(2)] == [["change sources a"], []]
+        assert (await export(harness))["sources"]["a"]["expect_every_seconds"] == expected
 
 
 async def test_only_a_sources_section_prunes_sources(harness):

@@ -212,3 +212,24 @@ async def test_a_forwarded_signature_is_gated(harness, name, is_gated):
     await create_source(harness, provider="hmac", hmac={"header": "x-proof"}, forward_headers=[name])
     used = "select from sources s, gated_features('sources', to_jsonb(s)) where is_used and feature ~ 'forward_headers'"
     assert bool(await harness.sql(used)) == is_gated
+
+
+async def test_expect_every_is_set_kept_and_cleared_without_outdating_requests(harness):
+    source = await create_source(harness, **STRIPE, expect_every_seconds=60)
+    revision = (await loaded(harness, source)).revision
+    assert source["expect_every_seconds"] == 60
+    for change, expected in [({"expect_every_seconds": 90 * 86_400}, 90 * 86_400), ({"id_from": None}, 90 * 86_400)]:
+        assert (await patch(harness, source, **change))["expect_every_seconds"] == expected
+    await patch(harness, source, expect_every_seconds=None)
+    assert (await get(harness, source))["expect_every_seconds"] is None
+    assert (await loaded(harness, source)).revision == revision
+    audited = "select count(*) from audit a where a::text like '%expect_every_seconds%'"
+    assert await sql(harness, audited) == 3
+
+
+async def test_expect_every_needs_a_vendor_and_a_value_in_range(harness):
+    vendor, application = await create_source(harness, **STRIPE), await create_source(harness, "app", auth=["hmac"])
+    replies = [await try_patch(harness, vendor, expect_every_seconds=each) for each in (0, 90 * 86_400 + 1, 1.5, "6h")]
+    replies.append(await try_patch(harness, application, expect_every_seconds=60))
+    replies.append(await harness.send("POST", SOURCES, {"name": "b", "auth": ["hmac"], "expect_every_seconds": 60}))
+    assert [error_summary(each) for each in replies] == [(422, "invalid", ["/expect_every_seconds"])] * 6

@@ -286,3 +286,10 @@ async def test_show_lists_each_endpoints_health_with_the_failing_ones_first(shel
 
     failing, sound = ["unwell", "failing", "HTTP", "503", "1", "0"], ["a-sound-one", "active", "-", "1", "0"]
     assert [each for each in lines if each in (failing, sound)] == [failing, sound], lines
+
+
+def test_expect_every_takes_a_duration_and_an_empty_value_clears_it(shell):
+    assert sources(shell, "create quiet --provider token --expect-every 6h")["expect_every_seconds"] == 21_600
+    assert "21600" in run_on_terminal(shell, "sources", "show", "quiet")
+    assert [shell.run("sources", "update", "quiet", "--expect-every", each).returncode for each in ("0", "x")] == [2, 2]
+    assert shell.run_json("sources", "update", "quiet", "--expect-every", "")["expect_every_seconds"] is None

@@ -108,6 +108,18 @@ async def test_a_number_and_a_switch_are_saved_with_their_types(harness, browser
     assert "max_payload_bytes-error" in (await browser.post(f"{path}/options", {"max_payload_bytes": "x"})).values("id")
 
 
+async def test_expect_every_is_a_duration_with_a_unit(harness, browser):
+    path = await create(browser, "github", expect_every_seconds="6h")
+    stored = "select expect_every_seconds from sources where provider = 'github'"
+    assert (await harness.relay.sql(stored))[0][0] == 21_600
+    assert "6 hours" in (await browser.get(path)).values("value")
+    for text in ("6", "91 days", "1.5s"):
+        rejected = await browser.post(f"{path}/options", {"expect_every_seconds": text})
+        assert "expect_every_seconds-error" in rejected.values("id")
+    await browser.post(f"{path}/options", {"expect_every_seconds": ""})
+    assert (await harness.relay.sql(stored))[0][0] is None
+
+
 async def test_saving_unedited_options_changes_none(harness, browser):
     path = await create(browser, "github")
     options = json.dumps({"forward_headers": PROVIDERS["github"].forward_headers})

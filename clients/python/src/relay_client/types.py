@@ -768,6 +768,7 @@ class SourceNew(TypedDict):
     ordering_key_from: NotRequired[str | None]
     max_payload_bytes: NotRequired[int | None]
     keep_rejected: NotRequired[bool | None]
+    expect_every_seconds: NotRequired[int | None]
     name: str
     auth: NotRequired[list[Proof]]
     provider: NotRequired[
@@ -882,6 +883,7 @@ class SourceCreated(TypedDict):
     max_payload_bytes: int | None
     size_limit_bytes: int | None
     keep_rejected: bool | None
+    expect_every_seconds: int | None
     by_customer: bool | None
     takeover_requires: str | None
     last_event: SourceLastEvent | None
@@ -918,6 +920,7 @@ class SourceShown(TypedDict):
     max_payload_bytes: int | None
     size_limit_bytes: int | None
     keep_rejected: bool | None
+    expect_every_seconds: int | None
     by_customer: bool | None
     takeover_requires: str | None
     last_event: SourceLastEvent | None
@@ -943,6 +946,7 @@ class SourceChange(TypedDict):
     ordering_key_from: NotRequired[str | None]
     max_payload_bytes: NotRequired[int | None]
     keep_rejected: NotRequired[bool | None]
+    expect_every_seconds: NotRequired[int | None]
     auth: NotRequired[list[Proof]]
     certificate_subject: NotRequired[str | None]
     type_from: NotRequired[str | None]
@@ -976,6 +980,7 @@ class SourceChanged(TypedDict):
     max_payload_bytes: int | None
     size_limit_bytes: int | None
     keep_rejected: bool | None
+    expect_every_seconds: int | None
     by_customer: bool | None
     takeover_requires: str | None
     last_event: SourceLastEvent | None

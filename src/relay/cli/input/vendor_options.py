@@ -8,10 +8,12 @@ from typing import Any, TypeVar
 import click
 
 from relay.cli.api.field_errors import CREDENTIAL_FIELD_OPTIONS
+from relay.cli.input.durations import WholeSeconds
 from relay.cli.input.files import read_file
 from relay.cli.output.streams import Streams
+from relay.domain.auth.vendor_sources import MAX_EXPECT_EVERY_SECONDS
 from relay.domain.files.text import InvalidFile, decode_lossy, decode_pem, decode_secret
-from relay.domain.vendors.option_fields import ENDPOINT_HMAC_FIELDS, FIELDS, HMAC_FIELDS, OptionField
+from relay.domain.vendors.option_fields import ENDPOINT_HMAC_FIELDS, EXPECT_EVERY, FIELDS, HMAC_FIELDS, OptionField
 
 F = TypeVar("F", bound=Callable[..., Any])
 
@@ -51,6 +53,7 @@ SOURCE_FIELD_OPTIONS = {
     **CREDENTIAL_FIELD_OPTIONS,
     "secret": "--secret-file",
     "forward_headers": "--forward-header",
+    EXPECT_EVERY.name: "--expect-every",
     **{each.name: _flag(each.name) for each in _FIELDS},
     **HMAC_FIELD_OPTIONS,
 }
@@ -59,9 +62,15 @@ secret_file_option = click.option(
     "--secret-file", metavar="FILE", help="File with the vendor's secret or public key, or - for stdin."
 )
 
+
+def _read_expect_every(ctx: click.Context, param: click.Parameter, text: str | None) -> int | str | None:
+    return text and WholeSeconds(1, MAX_EXPECT_EVERY_SECONDS).convert(text, param, ctx)
+
+
 _FLAGS = (
     secret_file_option,
     *map(_option, _FIELDS),
+    click.option("--expect-every", metavar=EXPECT_EVERY.metavar, callback=_read_expect_every, help=EXPECT_EVERY.help),
     click.option(
         "--forward-header",
         multiple=True,
@@ -86,6 +95,8 @@ def vendor_fields(given: Mapping[str, Any], streams: Streams) -> dict[str, Any]:
         for each in _FIELDS
         if (value := given[each.name]) is not None
     }
+    if given["expect_every"] is not None:
+        fields[EXPECT_EVERY.name] = given["expect_every"] or None
     if given["forward_header"] and given["no_forward_headers"]:
         raise click.UsageError("--forward-header and --no-forward-headers cannot be used together.")
     if given["forward_header"]:

@@ -79,6 +79,14 @@ FIELDS = (
     ),
 )
 
+EXPECT_EVERY = OptionField(
+    "expect_every_seconds",
+    "Expect an event every",
+    "Send a notice if no event arrives for this long, such as 6h or 3d. Default: off.",
+    "DURATION",
+)
+"""This is not among `FIELDS`, because it is stored apart from the options that a request is verified against."""
+
 HMAC_FIELDS = (
     OptionField("header", "Signature header", "The header that holds the HMAC signature.", "NAME"),
     OptionField("algorithm", "Algorithm", "The hash function, or ed25519. Default: sha256.", choices=ALGORITHMS),

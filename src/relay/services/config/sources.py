@@ -12,6 +12,7 @@ from relay.domain.auth.vendor_sources import MAX_VENDOR_SOURCES, stored_options
 from relay.domain.egress.masking import MASK
 from relay.domain.endpoints.flow import MAX_CHECKED, Producer
 from relay.domain.endpoints.source_link import VendorSecret
+from relay.domain.vendors.option_fields import EXPECT_EVERY
 from relay.domain.vendors.options import (
     OPTION_NAMES,
     InvalidOption,
@@ -28,7 +29,7 @@ from relay.services.context import Client, Context
 from relay.services.credentials import sources, vendors
 from relay.services.credentials.changes import FIRST_KEY
 from relay.services.credentials.models import SourceChange, SourceChanged, SourceNew, SourceRotated
-from relay.services.credentials.vendor_models import SourceRotation
+from relay.services.credentials.vendor_models import SETTING_NAMES, SourceRotation
 from relay.services.endpoints.flow import producer
 from relay.services.parsing import invalid_field, parse_body
 from relay.store.auth.source_rows import SourceRow, VendorRow
@@ -38,7 +39,7 @@ from relay.web.problems import ErrorCode, ProblemError, reject
 _PAGE_SIZE = 100
 _MASKED_SECRET = {"secret": MASK}
 # `hmac` has no default, because its provider requires it.
-_VENDOR_DEFAULTS: Fields = {name: None for name in OPTION_NAMES if name != "hmac"} | {"keep_rejected": True}
+_VENDOR_DEFAULTS: Fields = {name: None for name in SETTING_NAMES if name != "hmac"} | {"keep_rejected": True}
 
 
 async def load_sources(ctx: Context, needed: AbstractSet[str] | None = None) -> dict[str, SourceRow]:
@@ -80,7 +81,8 @@ def _export_source(source: SourceRow) -> Fields:
         return {"auth": list(source.auth), **subject, "type_from": source.type_from}
     # Without a `url_token`, the secret is the URL, which Relay generates.
     secret = {} if vendor.url_token is None else _MASKED_SECRET
-    return {"provider": vendor.provider, **secret, **{name: vendor.overrides.get(name) for name in OPTION_NAMES}}
+    options = {name: vendor.overrides.get(name) for name in OPTION_NAMES}
+    return {"provider": vendor.provider, **secret, **options, EXPECT_EVERY.name: vendor.expect_every_seconds}
 
 
 async def plan_sources(
@@ -169,6 +171,7 @@ async def _plan_change(ctx: Context, plan: Plan, source: SourceRow, fields: Fiel
         secret = vendors.read_secret(vendor.provider, requested)
         overrides = changed_overrides(vendor.provider, vendor.overrides, requested.overrides())
         new = _keep_equivalent(vendor, vendor.overrides, overrides)
+        new[EXPECT_EVERY.name] = requested.settings().get(EXPECT_EVERY.name, vendor.expect_every_seconds)
         if differing(old, new) or secret not in (None, vendor.secret):
             options = parse_options(vendor.provider, overrides)
             check_key(options, secret or vendor.secret)

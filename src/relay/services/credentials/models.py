@@ -21,8 +21,8 @@ from relay.domain.auth.source_names import (
 from relay.domain.auth.tenants import UID, check_reference
 from relay.domain.auth.vendor_sources import PayloadLimit
 from relay.domain.events.type_from import MAX_TYPE_FROM_LENGTH, check_type_from
-from relay.domain.vendors.options import OPTION_NAMES
 from relay.services.credentials.vendor_models import (
+    SETTING_NAMES,
     ProviderName,
     SourceEndpoint,
     SourceLastDuplicate,
@@ -169,7 +169,7 @@ class KeyPage(ResponseModel):
 class SourceNew(VendorSettings):
     """The parameters for creating a source. Set either `auth` or `provider`."""
 
-    model_config = request_config({"name": "billing", "auth": ["hmac"]}, nullable=OPTION_NAMES)
+    model_config = request_config({"name": "billing", "auth": ["hmac"]}, nullable=SETTING_NAMES)
 
     name: SourceName = Field(description="Unique within the tenant.")
     auth: Auth | None = Field(None, description="The authentication methods. Every request must satisfy all of them.")
@@ -198,7 +198,7 @@ class SourceChange(VendorSettings):
 
     model_config = request_config(
         {"auth": ["mtls", "hmac"], "certificate_subject": "billing.example.com"},
-        nullable=("certificate_subject", *OPTION_NAMES),
+        nullable=("certificate_subject", *SETTING_NAMES),
     )
 
     auth: Auth | None = Field(
@@ -262,6 +262,7 @@ class SourceShown(ResponseModel):
     max_payload_bytes: int | None
     size_limit_bytes: int | None = Field(description="The largest body that the source accepts now.")
     keep_rejected: bool | None
+    expect_every_seconds: int | None = Field(description="How long the source can be silent before a notice.")
     by_customer: bool | None = Field(
         description="Whether a customer's own key has created, changed or rotated the source. Under "
         "`restrict_customer_keys`, the tenant's rate limit and `RELAY_MAX_PAYLOAD_BYTES` then apply to it."

@@ -7,8 +7,9 @@ from typing import Annotated, Any
 from pydantic import Field, SecretStr, field_validator
 
 from relay.domain import ids
-from relay.domain.auth.vendor_sources import INGEST_PATH, LastDuplicate, stored_options
+from relay.domain.auth.vendor_sources import INGEST_PATH, MAX_EXPECT_EVERY_SECONDS, LastDuplicate, stored_options
 from relay.domain.endpoints.config import SignatureProfile
+from relay.domain.vendors.option_fields import EXPECT_EVERY
 from relay.domain.vendors.options import MAX_FORWARD_HEADERS, MAX_SOURCE_PAYLOAD_BYTES, OPTION_NAMES
 from relay.domain.vendors.providers import PROVIDERS
 from relay.services.fields import EndpointText, ReceiptText, Text, Timestamp, reject_null, request_config
@@ -19,6 +20,8 @@ from relay.store.auth.source_rows import VendorRow
 from relay.web import timestamps
 
 ProviderName = Annotated[Text, Field(json_schema_extra={"enum": [*PROVIDERS]})]
+
+SETTING_NAMES = (*OPTION_NAMES, EXPECT_EVERY.name)
 
 
 class SourceRotation(RequestModel):
@@ -68,6 +71,13 @@ class VendorSettings(SourceRotation):
         None,
         description="Whether to keep requests that fail verification, so that you can retry them. Defaults to true.",
     )
+    expect_every_seconds: Annotated[int, Field(ge=1, le=MAX_EXPECT_EVERY_SECONDS)] | None = Field(
+        None, description="Send a notice if the source accepts no event for this long. Null, the default, means never."
+    )
+
+    def settings(self) -> dict[str, Any]:
+        """Return the options and the other settings that the request sets or resets."""
+        return self.overrides() | self.model_dump(include={EXPECT_EVERY.name}, exclude_unset=True)
 
     def overrides(self) -> dict[str, Any]:
         """Return the options that the request sets or resets."""
@@ -124,6 +134,7 @@ def vendor_fields(vendor: VendorRow, base_url: str, *, is_admin: bool) -> dict[s
     fields: dict[str, Any] = {
         "provider": vendor.provider,
         "by_customer": vendor.by_customer,
+        "expect_every_seconds": vendor.expect_every_seconds,
         "ingest_url": None if token is None else f"{base_url}{INGEST_PATH}{token}",
         "verify_token": vendor.verify_token if is_admin else None,
     }

@@ -34,7 +34,13 @@ async def create(ctx: Context, tenant: str, provider: str, new: SourceNew) -> So
     return await apply_change(
         ctx,
         lambda seen: VendorStore(ctx.credentials, tenant, seen).create(
-            ctx.new_id(), new.name, options, url_token=_new_token(ctx), secret=secret, verify_token=verify_token
+            ctx.new_id(),
+            new.name,
+            options,
+            url_token=_new_token(ctx),
+            secret=secret,
+            verify_token=verify_token,
+            expect_every_seconds=new.expect_every_seconds,
         ),
     )
 
@@ -49,7 +55,7 @@ async def change(
         source_id,
         secret_version,
         lambda seen: VendorStore(ctx.credentials, ctx.tenant, seen).change(
-            source_id, body.overrides(), secret, is_restricted=ctx.is_restricted
+            source_id, body.settings(), secret, is_restricted=ctx.is_restricted
         ),
     )
 

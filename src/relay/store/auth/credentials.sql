@@ -147,7 +147,7 @@ returning s.id, s.tenant, source_name(s.name) as name, s.auth, s.certificate_sub
 -- index: sources_page
 -- The anonymous source has no credential and is not listed.
 select s.id, s.tenant, source_name(s.name) as name, s.auth, s.certificate_subject, s.type_from,
-       s.previous_secret_expires_at, s.created_at, s.created_since_0_5, s.scheme_by_customer,
+       s.previous_secret_expires_at, s.created_at, s.created_since_0_5, s.scheme_by_customer, s.expect_every_seconds,
        s.by_customer and (select o.restrict_customer_keys from tenants o
                           where o.id = (select t.parent from tenants t where t.id = s.tenant)) is true as is_restricted,
        s.provider, s.options::text, s.url_token, s.verify_token, s.last_event::text, s.last_rejection::text,
@@ -177,7 +177,7 @@ where s.tenant = $1 and s.name in ($2, $2 || ':' || $1) and s.removed_at is null
 -- parameters: tenant, id
 -- index: sources_page
 select s.id, s.tenant, source_name(s.name) as name, s.auth, s.certificate_subject, s.type_from,
-       s.previous_secret_expires_at, s.created_at, s.created_since_0_5, s.scheme_by_customer,
+       s.previous_secret_expires_at, s.created_at, s.created_since_0_5, s.scheme_by_customer, s.expect_every_seconds,
        s.by_customer and (select o.restrict_customer_keys from tenants o
                           where o.id = (select t.parent from tenants t where t.id = s.tenant)) is true as is_restricted,
        s.provider, s.options::text, s.url_token, s.verify_token, s.last_event::text, s.last_rejection::text,

@@ -41,6 +41,7 @@ class VendorRow:
     created_since_0_5: bool
     is_restricted: bool
     scheme_by_customer: bool
+    expect_every_seconds: int | None
 
     @property
     def takeover_requires(self) -> str | None:
@@ -124,4 +125,5 @@ def _read_vendor(row: asyncpg.Record, vault: Vault) -> VendorRow:
         row["created_since_0_5"],
         row["is_restricted"],
         row["scheme_by_customer"],
+        row["expect_every_seconds"],
     )

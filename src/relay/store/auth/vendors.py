@@ -18,6 +18,7 @@ from relay.domain.auth.secret import Secret
 from relay.domain.auth.vendor_sources import MAX_VENDOR_SOURCES
 from relay.domain.endpoints.source_link import VendorSecret
 from relay.domain.vendors.keys import ED25519_PREFIX, stripe_secrets
+from relay.domain.vendors.option_fields import EXPECT_EVERY
 from relay.domain.vendors.options import SCHEME_OPTIONS, VendorOptions, changed_overrides, check_key, parse_options
 from relay.store.auth.credentials import AdminKeyRequired, CredentialStore, NoSuchSource
 from relay.store.auth.source_rows import SourceRow, VendorRow, readable_secret
@@ -52,6 +53,7 @@ class VendorStore:
         url_token: Secret,
         secret: Secret | None,
         verify_token: str | None,
+        expect_every_seconds: int | None = None,
     ) -> SourceRow:
         """Create a source. Raise `AdminKeyRequired`, `OlderProcessRunning`, `TooManySources` or `NameTaken`."""
         check_key(options, secret)
@@ -71,6 +73,7 @@ class VendorStore:
                 options=json.dumps(options.to_json()),
                 url_token=None if url_is_secret else url_token.expose(),
                 verify_token=verify_token,
+                expect_every_seconds=expect_every_seconds,
                 sha256=hash_secret(url_token.expose()) if url_is_secret else None,
                 secret_id=await self._encrypt(
                     connection, options.provider.name, url_token if url_is_secret else secret
@@ -79,22 +82,27 @@ class VendorStore:
             if inserted is None:
                 raise NameTaken("sources_name")
             details = {"provider": options.provider.name, **options.to_json()}
+            if expect_every_seconds is not None:
+                details[EXPECT_EVERY.name] = expect_every_seconds
             return await self._audited(connection, source_id, AuditAction.SOURCE_CREATE, details)
 
     async def change(
-        self, source_id: UUID, overrides: Mapping[str, Any], secret: Secret | None, *, is_restricted: bool = False
+        self, source_id: UUID, settings: Mapping[str, Any], secret: Secret | None, *, is_restricted: bool = False
     ) -> SourceRow:
-        """Change the given options. A `secret` replaces all earlier ones.
+        """Change the given options and `expect_every_seconds`. A `secret` replaces all earlier ones.
 
         Raise `NoSuchSource`, `NotOwnSecret` or `InvalidOption`.
         """
         async with self._credentials.change_transaction(self._tenant, self._version) as connection:
             source, vendor = await self._get(connection, source_id)
-            old = vendor.overrides
-            new = changed_overrides(vendor.provider, old, overrides)
+            overrides = dict(settings)
+            expect_every = overrides.pop(EXPECT_EVERY.name, vendor.expect_every_seconds)
+            options = changed_overrides(vendor.provider, vendor.overrides, overrides)
+            old = vendor.overrides | {EXPECT_EVERY.name: vendor.expect_every_seconds}
+            new = options | {EXPECT_EVERY.name: expect_every}
             if new == old and secret is None:
                 return source
-            check_key(parse_options(vendor.provider, new), secret or vendor.secret)
+            check_key(parse_options(vendor.provider, options), secret or vendor.secret)
             if is_restricted and secret is None and any(old.get(name) != new.get(name) for name in SCHEME_OPTIONS):
                 stored = await on(connection).fetch("list_vendor_secrets", self._tenant)
                 if not any(each["is_customers"] for each in stored if each["name"] == source.name):
@@ -103,9 +111,15 @@ class VendorStore:
             sets_scheme = vendor.provider in map(SCHEME_OPTIONS.get, overrides)
             takes_over = sets_scheme and secret is not None and not is_restricted
             await on(connection).execute(
-                "change_vendor_source", self._tenant, source_id, json.dumps(new), secret_id, takes_over
+                "change_vendor_source",
+                self._tenant,
+                source_id,
+                json.dumps(options),
+                secret_id,
+                takes_over,
+                expect_every,
             )
-            changed = [name for name in overrides if old.get(name) != new.get(name)]
+            changed = [name for name in settings if old.get(name) != new.get(name)]
             changes = [FieldChange(name, hidden=False, old=old.get(name), new=new.get(name)) for name in changed]
             details = {"new_secret": secret is not None}
             return await self._audited(connection, source_id, AuditAction.SOURCE_CHANGE, details, *changes)

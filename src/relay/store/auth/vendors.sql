@@ -6,24 +6,25 @@
 select count(*) from sources s where s.tenant = $1 and s.removed_at is null and s.provider is not null;
 
 -- name: insert_vendor_source
--- parameters: id, tenant, name, provider, options, url_token, verify_token, sha256, secret_id
+-- parameters: id, tenant, name, provider, options, url_token, verify_token, sha256, secret_id, expect_every_seconds
 -- index: sources_name
 -- A source without `url_token` verifies no signature: its URL is its secret.
 insert into sources (id, tenant, name, provider, options, keep_rejected, url_token, verify_token, secret_sha256, secret_id,
-                     created_since_0_5)
+                     expect_every_seconds, created_since_0_5)
 values ($id, $tenant, stored_source_name($tenant, $name), $provider, $options::text::jsonb - 'keep_rejected',
         coalesce(($options::text::jsonb -> 'keep_rejected')::boolean, true), $url_token, $verify_token, $sha256, $secret_id,
-        true)
+        $expect_every_seconds, true)
 on conflict (name) where removed_at is null do nothing
 returning id;
 
 -- name: change_vendor_source
--- parameters: tenant, id, options, secret id, whether the organization takes over the scheme
+-- parameters: tenant, id, options, secret id, whether the organization takes over the scheme, expect every seconds
 -- index: sources_page
 -- A new secret replaces all earlier ones.
 update sources s
 set options = $3::text::jsonb - 'keep_rejected', keep_rejected = ($3::text::jsonb -> 'keep_rejected')::boolean,
     secret_id = coalesce($4::uuid, s.secret_id), scheme_by_customer = s.scheme_by_customer and not $5::boolean,
+    expect_every_seconds = $6,
     previous_secret_id = case when $4 is null then s.previous_secret_id end,
     previous_secret_expires_at = case when $4 is null then s.previous_secret_expires_at end
 where s.tenant = $1 and s.id = $2 and s.removed_at is null;

@@ -17,12 +17,18 @@ from relay.console.pages.endpoints import fields as endpoint_fields
 from relay.console.pages.endpoints.destinations import errors_by_field
 from relay.console.pages.endpoints.view import short_address
 from relay.console.pages.start.result import Result, load_result, watch_result
-from relay.console.pages.vendors.fields import OPTION_FIELDS, saved_values, submitted_options, submitted_values
+from relay.console.pages.vendors.fields import (
+    FORM_FIELDS,
+    OPTION_FIELDS,
+    saved_values,
+    submitted_options,
+    submitted_values,
+)
 from relay.console.pages.vendors.routes import NEW, SOURCES, current_vendor, show_new_application
 from relay.console.requests import PageVisit, page_endpoint
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
-from relay.domain.vendors.option_fields import FIELDS, HMAC_FIELDS
+from relay.domain.vendors.option_fields import HMAC_FIELDS
 from relay.domain.vendors.providers import PROVIDERS, Provider
 from relay.services.credentials import sources
 from relay.services.credentials.forwarding import suggest_name, unused_name
@@ -62,13 +68,14 @@ async def show_name(visit: PageVisit, errors: Mapping[str, str] | None = None) -
         return await show_vendors(visit, errors)
     name = unused_name(provider.name, {each.name for each in await all_sources(visit)})
     values = submitted_values(visit.form) if errors else saved_values({"provider": provider.name, "name": name})
-    return _page(visit, errors, provider=provider, values=values, hmac_options=HMAC_FIELDS, source_options=FIELDS)
+    return _page(visit, errors, provider=provider, values=values, hmac_options=HMAC_FIELDS, source_options=FORM_FIELDS)
 
 
 async def create_source(visit: PageVisit) -> Response:
     provider = _chosen_provider(visit)
-    body = {"provider": provider.name, **visit.form.filled("name", "secret"), **submitted_options(visit.form, provider)}
+    body: dict[str, object] = {"provider": provider.name, **visit.form.filled("name", "secret")}
     try:
+        body |= submitted_options(visit.form, provider)
         created = await sources.create_source(visit.client, parse_body(SourceNew, body), base_url(visit.request.scope))
     except ProblemError as rejection:
         return await show_name(visit, form_errors(rejection, ("name", *OPTION_FIELDS)))

@@ -7,12 +7,18 @@ from starlette.routing import Route
 
 from relay.console.lists import FROM, ListRequest, form_errors
 from relay.console.pages.events.rows import EventRow, event_rows
-from relay.console.pages.vendors.fields import OPTION_FIELDS, edited_options, saved_values, submitted_values
+from relay.console.pages.vendors.fields import (
+    FORM_FIELDS,
+    OPTION_FIELDS,
+    edited_options,
+    saved_values,
+    submitted_values,
+)
 from relay.console.pages.vendors.flow import load_flows
 from relay.console.requests import PageVisit, page_endpoint
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
-from relay.domain.vendors.option_fields import FIELDS, HMAC_FIELDS
+from relay.domain.vendors.option_fields import HMAC_FIELDS
 from relay.domain.vendors.providers import PROVIDERS, Provider
 from relay.services.credentials import rejections, sources
 from relay.services.credentials.models import SourceChange, SourceShown
@@ -87,7 +93,8 @@ async def show_source(
         retried=retried,
         values=values or saved_values(source.model_dump()),
         hmac_options=HMAC_FIELDS,
-        source_options=FIELDS,
+        source_options=FORM_FIELDS,
+        expect_every=source.expect_every_seconds and wording.duration(source.expect_every_seconds),
         **common,
     )
 
