@@ -19,6 +19,11 @@ NOTICE_TYPE = "relay.notice"
 """The type of a notice. Unlike an operational event, each is addressed to one endpoint. See relay.domain.notices."""
 
 
+def is_notice(event_type: str, source: str) -> bool:
+    """Return whether an event is a notice. In a standard tenant, a sender can also post the type."""
+    return event_type == NOTICE_TYPE and source == OPERATIONAL_SOURCE
+
+
 class OperationalType(StrEnum):
     """The type of an operational event."""
 

@@ -31,6 +31,7 @@ from relay.domain.egress.url import ParsedUrl, parse_url
 from relay.domain.endpoints.config import Destination, SignatureProfile
 from relay.domain.endpoints.signing import InvalidSecret
 from relay.transports.chat.authorship import Authorship
+from relay.transports.chat.notice import ChatNotice, read_notice
 from relay.transports.chat.written import MessageFields
 from relay.transports.interface import (
     CustomerUse,
@@ -116,6 +117,10 @@ class ChatDriver(TransportDriver):
     @abstractmethod
     def message(self, claimed: ClaimedDelivery) -> Mapping[str, object]:
         """Return the message that shows an event's type and payload."""
+
+    @abstractmethod
+    def notice_message(self, notice: ChatNotice) -> Mapping[str, object]:
+        """Return the message that shows a notice's text as it is written, and then its link."""
 
     @abstractmethod
     def finish_message(self, message: dict[str, Any], authorship: Authorship) -> dict[str, Any]:
@@ -254,10 +259,14 @@ class ChatDestination:
             url=self.url + query,
             display_url=self.display_url + query,
             headers=self.headers,
-            body=msgspec.json.encode(self.driver.address(self.chat, self.written or self.driver.message(claimed))),
+            body=msgspec.json.encode(self.driver.address(self.chat, self.written or self._message(claimed))),
             timeout_seconds=self.timeout_seconds,
             silence_seconds=self.silence_seconds,
         )
+
+    def _message(self, claimed: ClaimedDelivery) -> Mapping[str, object]:
+        notice = read_notice(claimed)
+        return self.driver.message(claimed) if notice is None else self.driver.notice_message(notice)
 
     def read(self, result: SendResult) -> SendResult:
         if result.status_code is None:

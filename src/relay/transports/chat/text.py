@@ -72,16 +72,16 @@ def render_payload(payload: bytes, content_type: str) -> PayloadText:
     except UnicodeDecodeError as error:
         if len(head) == len(payload) or error.reason != "unexpected end of data":
             return PayloadText(
-                f"({len(payload)} bytes, not UTF-8, {_show_controls(media_type) or 'of no type'})", is_note=True
+                f"({len(payload)} bytes, not UTF-8, {show_controls(media_type) or 'of no type'})", is_note=True
             )
         text = head[: error.start].decode("utf-8-sig")
     is_whole = len(head) == len(payload)
     if media_type.endswith(("/json", "+json")) and _is_json(payload.removeprefix(BOM_UTF8)):
         return PayloadText("".join(_indented_tokens(text)), is_whole, is_json=True)
-    return PayloadText(_show_controls(text), is_whole)
+    return PayloadText(show_controls(text), is_whole)
 
 
-def _show_controls(text: str) -> str:
+def show_controls(text: str) -> str:
     return text.replace("\r\n", "\n").translate(_CONTROL_PICTURES)
 
 

@@ -8,7 +8,9 @@ from urllib.parse import parse_qsl
 
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.request import PlatformStatus, SendResult
+from relay.transports.chat.authorship import WORD_JOINER
 from relay.transports.chat.driver import CHAT_DEFAULTS, Chat, ChatDriver
+from relay.transports.chat.notice import ChatNotice
 from relay.transports.chat.responses import MAX_RETRY_AFTER_SECONDS, json_body, with_detail, with_retry_after
 from relay.transports.chat.text import LengthUnit, render_payload, truncate
 from relay.transports.discord.components import can_enable_components
@@ -29,6 +31,10 @@ _SNOWFLAKE = re.compile(r"[1-9][0-9]{0,19}")
 _TOKEN_PATH = re.compile(r"/+(?:v[0-9]+/+)?webhooks/+(?P<id>[^/]+)/+[^/]+", re.IGNORECASE)
 _FENCE = "```"
 _FENCES = re.compile("`{3,}")
+# An underscore at the edge of a word would start italics or underlining.
+_UNDERSCORE = re.compile(r"(?<![A-Za-z0-9])_|_(?![A-Za-z0-9])")
+# The colon would start an emoji or continue a URL. The last two cases would start a heading, a quote or a list.
+_MARKUP = re.compile(rf"[\\*~|`<\[]|{_UNDERSCORE.pattern}|:(?=[/a-z])|^[#>-]|(?<=\d)\.(?= )", re.MULTILINE)
 
 _DROPPED_COMPONENTS = (
     "Discord drops these `components` unless an application owns the webhook. Use up to five rows of up to five link "
@@ -169,23 +175,44 @@ class DiscordDriver(ChatDriver):
         return [_DROPPED_COMPONENTS] if message.get("components") and not can_enable_components(message) else []
 
     def message(self, claimed: ClaimedDelivery) -> Mapping[str, object]:
-        # An empty `allowed_mentions` prevents an event's text from pinging anyone.
-        return {"content": _content(claimed), "allowed_mentions": {"parse": []}, "flags": _SUPPRESS_EMBEDS}
+        return _quiet_message(_content(claimed))
+
+    def notice_message(self, notice: ChatNotice) -> Mapping[str, object]:
+        notice = notice.shortened_until(lambda each: len(_notice_content(each)) <= MAX_CONTENT_LENGTH)
+        return _quiet_message(_notice_content(notice))
 
     def address(self, chat: Chat, message: Mapping[str, object]) -> Mapping[str, object]:
         # `thread_name` would start another thread than the endpoint's.
         return {name: value for name, value in message.items() if name != "thread_name" or chat.thread_id is None}
 
 
+def _quiet_message(content: str) -> Mapping[str, object]:
+    # An empty `allowed_mentions` prevents an event's text from pinging anyone.
+    return {"content": content, "allowed_mentions": {"parse": []}, "flags": _SUPPRESS_EMBEDS}
+
+
+def _notice_content(notice: ChatNotice) -> str:
+    pieces = [
+        f"{_FENCE}\n{_without_fences(each.text)}\n{_FENCE}"
+        if each.is_code
+        else _MARKUP.sub(r"\\\g<0>", each.text).replace("@", f"@{WORD_JOINER}")
+        for each in notice.parts
+    ]
+    return "\n".join([*pieces, f"<{notice.url}>"] if notice.url else pieces)
+
+
+def _without_fences(text: str) -> str:
+    """Separate a fence's backticks with zero-width spaces, because it would end the code block."""
+    return _FENCES.sub(lambda match: "\N{ZERO WIDTH SPACE}".join(match[0]), text)
+
+
 def _content(claimed: ClaimedDelivery) -> str:
     """Return the event type, followed by the payload in a code block so that Discord does not format it."""
     payload = render_payload(claimed.payload, claimed.content_type)
-    # An underscore at the edge of a word would start italics or underlining.
-    heading = re.sub(r"(?<![A-Za-z0-9])_|_(?![A-Za-z0-9])", r"\\_", claimed.type)
+    heading = _UNDERSCORE.sub(r"\\_", claimed.type)
     if payload.is_note:
         return truncate(f"{heading}\n{payload.text}", MAX_CONTENT_LENGTH, LengthUnit.CODE_POINTS)
     before, after = f"{heading}\n{_FENCE}{'json' if payload.is_json else ''}\n", f"\n{_FENCE}"
-    # A fence in the payload would end the block, so separate its backticks with zero-width spaces.
-    text = _FENCES.sub(lambda match: "\N{ZERO WIDTH SPACE}".join(match[0]), payload.text)
+    text = _without_fences(payload.text)
     limit = MAX_CONTENT_LENGTH - len(before) - len(after)
     return before + truncate(text, limit, LengthUnit.CODE_POINTS, is_whole=payload.is_whole) + after

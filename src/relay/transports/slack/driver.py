@@ -13,9 +13,11 @@ from collections.abc import Mapping
 
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.request import PlatformStatus, SendResult
+from relay.transports.chat.authorship import WORD_JOINER
 from relay.transports.chat.driver import CHAT_DEFAULTS, Chat, ChatDriver
+from relay.transports.chat.notice import ChatNotice
 from relay.transports.chat.responses import with_detail
-from relay.transports.chat.text import ELLIPSIS, LengthUnit, render_payload, truncate
+from relay.transports.chat.text import ELLIPSIS, LengthUnit, render_payload, text_length, truncate
 from relay.transports.slack.message import FIELDS, finish_message
 
 _DEFAULTS: Mapping[str, object] = {**CHAT_DEFAULTS, "rate_per_second": 1.0}
@@ -24,6 +26,9 @@ _DEFAULTS: Mapping[str, object] = {**CHAT_DEFAULTS, "rate_per_second": 1.0}
 _MAX_TEXT_LENGTH = 4000
 """The longest message that Slack recommends."""
 
+_PLAIN = {"mrkdwn": False, "unfurl_links": False, "unfurl_media": False}
+
+_MENTION_START = re.compile("<(?=[!@#])")
 _WEBHOOK = re.compile(r"[TE][A-Z0-9]{1,31}/B[A-Z0-9]{1,31}")
 _TIMESTAMP = re.compile(r"[0-9]{1,12}\.[0-9]{6}")
 _ERROR_NAME = re.compile(rb"[a-z_]{1,64}")
@@ -91,7 +96,12 @@ class SlackDriver(ChatDriver):
         return f"/services/{chat.id}/{token}"
 
     def message(self, claimed: ClaimedDelivery) -> Mapping[str, object]:
-        return {"text": _text(claimed), "mrkdwn": False, "unfurl_links": False, "unfurl_media": False}
+        return {"text": _text(claimed), **_PLAIN}
+
+    def notice_message(self, notice: ChatNotice) -> Mapping[str, object]:
+        # Slack shows the block. It uses `text` for notifications.
+        notice = notice.shortened_until(lambda each: text_length(_fallback(each), LengthUnit.UTF16) <= _MAX_TEXT_LENGTH)
+        return {"text": _fallback(notice), "blocks": [_rich_text(notice)], **_PLAIN}
 
     def address(self, chat: Chat, message: Mapping[str, object]) -> Mapping[str, object]:
         return message if chat.thread_id is None else {**message, "thread_ts": chat.thread_id}
@@ -114,3 +124,21 @@ def _text(claimed: ClaimedDelivery) -> str:
     escaped = html.escape(f"{claimed.type}\n\n{payload.text}", quote=False)
     text = truncate(escaped, _MAX_TEXT_LENGTH, LengthUnit.UTF16, is_whole=payload.is_whole)
     return _TRUNCATED_ENTITY.sub("", text)
+
+
+def _fallback(notice: ChatNotice) -> str:
+    return html.escape(notice.plain_text, quote=False)
+
+
+def _rich_text(notice: ChatNotice) -> dict[str, object]:
+    """Return a rich text block. Its text has no markup, and its link does not depend on Slack's detection of URLs."""
+    elements = [
+        {
+            "type": "rich_text_preformatted" if each.is_code else "rich_text_section",
+            "elements": [{"type": "text", "text": _MENTION_START.sub(f"<{WORD_JOINER}", each.text)}],
+        }
+        for each in notice.parts
+    ]
+    if notice.url:
+        elements.append({"type": "rich_text_section", "elements": [{"type": "link", "url": notice.url}]})
+    return {"type": "rich_text", "elements": elements}

@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.request import PlatformStatus, SendResult
 from relay.transports.chat.driver import CHAT_DEFAULTS, Chat, ChatDriver
+from relay.transports.chat.notice import ChatNotice
 from relay.transports.chat.responses import json_body, with_detail, with_retry_after
 from relay.transports.chat.text import LengthUnit, render_payload, text_length, truncate
 from relay.transports.telegram.message import FIELDS, MAX_TEXT_LENGTH, finish_message
@@ -25,6 +26,12 @@ _TOPIC = re.compile(r"[1-9][0-9]{0,9}")
 _CHANNEL = re.compile(r"@[A-Za-z][A-Za-z0-9_]{3,31}")
 _TOKEN_PATH = re.compile(r"/+(?:file/+)?bot[^/]+")
 _USE_CHAT_URL = "use telegram:// followed by the chat ID or a channel's @name"
+
+_MAX_ENTITIES = 100
+"""Telegram ignores any further ones."""
+
+_DETECTED = re.compile(r"@|://|\w\.[^\W\d]{2}|(?<!\w)[/#$]\w")
+"""A sign that Telegram could make a word a mention, a link, a bot command or a tag."""
 
 _OK = re.compile(rb'\s*\{\s*"ok"\s*:\s*true\b')
 _ERROR_STATUSES = range(300, 600)
@@ -155,8 +162,33 @@ class TelegramDriver(ChatDriver):
             message["entities"] = [{"type": "pre", "offset": text_length(heading, LengthUnit.UTF16), "length": length}]
         return message
 
+    def notice_message(self, notice: ChatNotice) -> Mapping[str, object]:
+        # Telegram detects the link. A `text_link` entity could make it reject the message for an internal hostname.
+        notice = notice.shortened_until(_fits)
+        entities = _code_entities(notice)
+        return {"text": notice.plain_text, "entities": entities, "link_preview_options": {"is_disabled": True}}
+
     def address(self, chat: Chat, message: Mapping[str, object]) -> Mapping[str, object]:
         body = {"chat_id": chat.id if chat.id[0] == "@" else int(chat.id), **message}
         if chat.thread_id is not None and chat.thread_id != _GENERAL_TOPIC:
             body["message_thread_id"] = int(chat.thread_id)
         return body
+
+
+def _fits(notice: ChatNotice) -> bool:
+    is_short = text_length(notice.plain_text, LengthUnit.UTF16) <= MAX_TEXT_LENGTH
+    return is_short and len(_code_entities(notice)) < _MAX_ENTITIES
+
+
+def _code_entities(notice: ChatNotice) -> list[dict[str, object]]:
+    """Mark the commands as code, and also each word in which Telegram would detect something."""
+    entities: list[dict[str, object]] = []
+    offset = 0
+    for part in notice.parts:
+        for piece in [part.text] if part.is_code else re.split(r"(\s+)", part.text):
+            length = text_length(piece, LengthUnit.UTF16)
+            if part.is_code or _DETECTED.search(piece):
+                entities.append({"type": "pre" if part.is_code else "code", "offset": offset, "length": length})
+            offset += length
+        offset += len("\n\n")
+    return entities
