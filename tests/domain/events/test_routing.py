@@ -225,3 +225,9 @@ def test_wildcard_selects_ordinary_events_but_not_operational_ones() -> None:
     assert not subscribes(["invoice.*"], "order.paid", "shop")
     assert not subscribes(["*"], "relay.endpoint.disabled", OPERATIONAL_SOURCE)
     assert subscribes(["relay.*"], "relay.endpoint.disabled", OPERATIONAL_SOURCE)
+
+
+@pytest.mark.parametrize("pattern", ["*", "relay.*", "*.notice", "relay.notice"])
+def test_only_the_exact_type_selects_a_notice(pattern):
+    assert subscribes([pattern], "relay.notice", OPERATIONAL_SOURCE) is (pattern == "relay.notice")
+    assert subscribes([pattern], "relay.notice", "shop")

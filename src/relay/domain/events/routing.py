@@ -19,7 +19,7 @@ from itertools import chain
 from typing import NamedTuple
 from uuid import UUID
 
-from relay.domain.events.operational import OPERATIONAL_SOURCE, RESERVED_PREFIX, SVIX_PREFIX
+from relay.domain.events.operational import OPERATIONAL_SOURCE, RESERVED_PREFIX, SVIX_PREFIX, is_notice
 from relay.domain.filters.event import FilterInput
 from relay.domain.filters.pattern import Filter
 from relay.domain.shared_map import SharedMap
@@ -207,7 +207,12 @@ class _TenantRules:
 
 
 def subscribes(patterns: Iterable[str], event_type: str, source: str) -> bool:
-    """Return whether any pattern selects an event. Only a pattern with its prefix selects an operational event."""
+    """Return whether any pattern selects an event.
+
+    Only a pattern with its prefix selects an operational event, and only its exact type selects a notice.
+    """
+    if is_notice(event_type, source):
+        return event_type in patterns
     matching = set(patterns).intersection(matching_patterns(event_type))
     if source != OPERATIONAL_SOURCE:
         return bool(matching)

@@ -17,6 +17,7 @@ import asyncpg
 from relay.domain import ids
 from relay.domain.auth.audit import AuditAction, AuditActor
 from relay.domain.endpoints.source_link import OTHER_SOURCE
+from relay.domain.events.operational import is_notice
 from relay.domain.events.routing import RuleSet
 from relay.store.auth import audit
 from relay.store.auth.versions import exclude_applies
@@ -33,6 +34,7 @@ from relay.store.jobs.steps import Entropy
 from relay.store.queue.probes import request_probes
 
 _TEST = "a test goes only to the endpoints that it was first sent to; send a new test"
+_NOTICE = "a notice goes only to the endpoint that it was addressed to"
 _ERASED = "the event's payload has expired or was erased"
 
 
@@ -166,6 +168,8 @@ class RedriveTransaction:
             await self._redrive([delivery], "any")
         elif event["is_source_test"]:
             raise NotRedrivable(_TEST)
+        elif is_notice(event["type"], event["source"]):
+            raise NotRedrivable(_NOTICE)
         else:
             (delivery,) = await self._requeuer.add_deliveries([receipt], endpoint)
         await request_probes(connection, tenant, {endpoint: delivery})

@@ -10,7 +10,7 @@ select lock_events(array[r.id]) from receipts r where r.tenant = $1 and r.id = $
 -- name: find_receipt
 -- parameters: tenant, receipt
 -- index: receipts_pkey or receipts_page, journal_pkey
-select r.id, r.expected, j.source, j.erased_at is not null as erased, is_source_test(j.forwarded) from receipts r
+select r.id, r.expected, r.type, j.source, j.erased_at is not null as erased, is_source_test(j.forwarded) from receipts r
 cross join lateral (
     select j0.source, j0.forwarded, j0.erased_at
     from journal j0 where j0.day = r.journal_day and j0.receipt_id = r.id offset 0

@@ -11,6 +11,7 @@ from uuid import UUID
 
 import asyncpg
 
+from relay.domain.events.operational import is_notice
 from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX, Rule, matching_patterns
 from relay.domain.events.source_test import TEST_MARK
 from relay.domain.filters.event import FilterInput
@@ -109,7 +110,7 @@ async def read_skipped(
 ) -> tuple[SkippedEndpoint, ...]:
     """Return the endpoints that a receipt's event skipped, and to which no replay has sent it since.
 
-    An erased event has none, because it can no longer be matched or replayed. Neither has a test event.
+    An erased event has none, because it can no longer be matched or replayed. Neither has a test or a notice.
     """
     patterns = list(matching_patterns(event_type))
     rows = await on(connection).fetch("skipped_subscriptions", tenant, rules_version, patterns, routed_to)
@@ -128,6 +129,8 @@ async def _match_skipped(
     rows: Collection[asyncpg.Record], tenant: str, patterns: list[str], event: FilterInput | None
 ) -> tuple[SkippedEndpoint, ...]:
     if event is None or event.source.startswith(EXAMPLE_SOURCE_PREFIX) or TEST_MARK in event.forwarded:
+        return ()
+    if is_notice(event.type, event.source):
         return ()
 
     rules: dict[tuple[int, str], Rule] = {}

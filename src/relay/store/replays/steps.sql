@@ -84,7 +84,7 @@ order by d.id for no key update;
 -- parameters: tenant, endpoint, receipts uuid[], journal days date[], source prefix of examples
 -- index: receipts_pkey, journal_pkey, deliveries_pkey
 -- Return the state of each event's delivery to the endpoint. Void and pruned events are omitted, and so are
--- tests that were not sent to this endpoint, and events from outside the endpoint's source.
+-- tests and notices that were not sent to this endpoint, and events from outside the endpoint's source.
 select w.receipt as receipt_id, d.id, j.erased_at is not null as is_erased, d.lease_token is not null as is_leased,
        case when d.id is null then 'missing'
             when d.status = 'delivered' then 'delivered'
@@ -97,7 +97,8 @@ cross join lateral (
     select from receipts r where r.id = w.receipt and r.tenant is not distinct from $1 and r.void_at is null offset 0
 ) r
 cross join lateral (
-    select j.source, j.forwarded, j.erased_at from journal j where j.day = w.day and j.receipt_id = w.receipt offset 0
+    select j.source, j.type, j.forwarded, j.erased_at from journal j
+    where j.day = w.day and j.receipt_id = w.receipt offset 0
 ) j
 left join lateral (
     select d0.id, d0.status, d0.generation_attempts, d0.discarded_at, d0.last_error, d0.received_at, d0.lease_token
@@ -107,7 +108,8 @@ left join lateral (
       and d0.receipt_id = w.receipt and d0.endpoint_id is not distinct from $2::uuid
     limit 1
 ) d on true
-where (d.id is not null or not (starts_with(j.source, $5) or is_source_test(j.forwarded)))
+where (d.id is not null or not (starts_with(j.source, $5) or is_source_test(j.forwarded)
+                                or j.source = 'relay:operations' and j.type = 'relay.notice'))
   and ((select e.source is null from endpoints e where e.id = $2) or may_receive($2, w.receipt));
 
 -- name: expect_replayed

@@ -36,6 +36,7 @@ select array((select * from troubled where $is_ascending::boolean order by 1 off
 --             is_success, status_class, claimed_since, first_delivery, last_delivery, with_regular
 -- index: deliveries_pkey, deliveries_leased, deliveries_to_delivered, deliveries_troubled, deliveries_late, deliveries_acked_unsent, journal_pkey
 -- List the attempts of some events, optionally to one endpoint, or else those of one endpoint. The times enclose the ids.
+-- Notices are omitted.
 with candidates as (
     select d.id from unnest($receipts::uuid[]) as r (id)
     cross join lateral (
@@ -73,11 +74,12 @@ with candidates as (
         where id > $low_id::uuid and id < $high_id::uuid order by ascending_id, id desc offset 0
     ) a
     cross join lateral (select d0.* from deliveries d0 where d0.id = a.delivery_id offset 0) d
-    where d.tenant = $tenant and ($types::text[] is null and $channel::text is null and $tag::text is null or exists (
-        select from journal j
-        where j.day = d.journal_day and j.receipt_id = d.receipt_id and ($types is null or j.type = any ($types))
-          and ($channel is null or $channel = any (j.channels)) and ($tag is null or has_tag(j.forwarded, $tag))
-        offset 0))
+    where d.tenant = $tenant and coalesce((
+        select j.type <> 'relay.notice' and ($types::text[] is null or j.type = any ($types))
+               and ($channel::text is null or $channel = any (j.channels))
+               and ($tag::text is null or has_tag(j.forwarded, $tag))
+        from journal j where j.day = d.journal_day and j.receipt_id = d.receipt_id
+    ), $types is null and $channel is null and $tag is null)
     order by a.ascending_id, a.id desc limit $limit
 )
 select a.*, c.delivery_id, c.receipt_id, c.endpoint_id from chosen c

@@ -1,4 +1,4 @@
--- Lists of messages.
+-- Lists of messages. They omit notices, which the application did not send.
 --
 -- Each walk_* statement scans up to `window` index entries between two receipt ids, which are both excluded, and
 -- returns one row. `found` holds the first `limit` matching receipts. `reached` is the last receipt that it scanned, or
@@ -32,7 +32,7 @@ select (select s.id from seen s where s.scan_order = $window::bigint) as reached
                  select j0.channels, j0.forwarded from journal j0
                  where j0.day = s.journal_day and j0.receipt_id = s.id offset 0
              ) j
-             where s.void_at is null and ($types::text[] is null or s.type = any ($types))
+             where s.void_at is null and s.type <> 'relay.notice' and ($types::text[] is null or s.type = any ($types))
                and ($channel::text is null or $channel = any (j.channels))
                and ($tag::text is null or has_tag(j.forwarded, $tag))
              order by s.scan_order limit $limit) as found;
@@ -68,7 +68,7 @@ select (select s.receipt_id from seen s where s.scan_order = $window::bigint) as
                  select from all_attempts a
                  where a.delivery_id = s.id and a.at >= s.journal_day - 2 and a.outcome_class <> 'deferred' limit 1
              ) a
-             where j.tenant = $tenant and ($types::text[] is null or j.type = any ($types))
+             where j.tenant = $tenant and j.type <> 'relay.notice' and ($types::text[] is null or j.type = any ($types))
                and ($channel::text is null or $channel = any (j.channels))
                and ($tag::text is null or has_tag(j.forwarded, $tag))
              order by s.scan_order limit $limit) as found;
