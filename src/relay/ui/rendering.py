@@ -10,6 +10,7 @@ from typing import Any
 from jinja2 import BaseLoader, ChoiceLoader, Environment, PackageLoader, StrictUndefined
 from pydantic import BaseModel
 
+from relay.domain.events.operational import NOTICE_TYPE
 from relay.domain.events.routing import SEPARATORS
 from relay.store.endpoints.health import MAX_COUNTED
 from relay.ui import payloads, wording
@@ -104,7 +105,7 @@ def by_prefix(catalog: Iterable[tuple[str, str]], shared: str = "") -> list[tupl
     """
     groups: dict[str, list[tuple[str, str]]] = {}
     for name, description in catalog:
-        prefix = _TYPE_PREFIX.match(name, len(shared))
+        prefix = None if name == NOTICE_TYPE else _TYPE_PREFIX.match(name, len(shared))  # No wildcard matches it.
         groups.setdefault(name[: prefix.end()] if prefix else "", []).append((name, description))
     return sorted(groups.items())
 

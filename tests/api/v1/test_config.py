@@ -354,6 +354,7 @@ async def test_true_is_not_one(harness):
 
 
 async def test_event_type_outside_the_catalog_gets_a_warning(harness):
+    await harness.sql("update tenants set operational_events = true")
     endpoints = {"a": {"url": URL, "secret": SECRET, "event_types": ["invoice.*", "invoce.paid", "relay.*"]}}
     for catalog, count in (({}, 0), ({"event_types": {"invoice.paid": {}}}, 1), ({}, 1)):
         reply = await harness.send("POST", "/v1/config/apply", {"config": {"endpoints": endpoints, **catalog}})

@@ -23,7 +23,7 @@ async def diagnose(harness):
     ) as http:
         api = ApiReader(http, None, 60)
         remote = await doctor.diagnose_flows_through_api(api, [{"id": None}])
-        remote += doctor.missing_source_findings((await api.endpoints()).items)
+        remote += doctor.subscription_findings((await api.endpoints()).items)
     assert await doctor.diagnose_flows(harness.database) == remote
     return remote
 

@@ -52,6 +52,11 @@ async def test_receiving_starts_with_a_key_that_signs_the_browser_in(harness, br
     assert (await harness.browser().sign_in(key)).status == 303
 
 
+async def test_an_endpoint_for_notices_is_not_the_first_endpoint(harness, browser):
+    await harness.relay.create(event_types=["relay.notice"])
+    assert (await steps(browser), await steps(browser, SEND)) == ([], ["endpoint"])
+
+
 async def test_first_run_can_be_skipped_and_is_not_for_readers(harness, admin):
     assert (await steps(admin), await steps(admin, f"{HOME}?range=1h")) == ([], None)
     await admin.sign_in((await harness.relay.credentials.key("read")).secret)

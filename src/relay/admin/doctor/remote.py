@@ -159,7 +159,7 @@ async def _diagnose_endpoints(api: ApiReader, signals: Mapping[str, Json]) -> Fi
         advice = "The console's Customers page lists every failing customer."
         findings.append(skipped("endpoints", f"Only {len(endpoints):,} endpoints were read. {advice}"))
     findings = findings or [ok("endpoints", f"None of {len(endpoints):,} is failing")]
-    return (*findings, *sources.missing_source_findings(endpoints))
+    return (*findings, *sources.subscription_findings(endpoints))
 
 
 async def _read_blocked(api: ApiReader, signals: Sequence[Json], known: set[str]) -> list[Json]:

@@ -1,4 +1,4 @@
-"""Warn about sources that probably have a wrong or missing secret, or that do not reach an endpoint."""
+"""Warn about sources that probably have a wrong or missing secret, and about subscriptions that get nothing."""
 
 from __future__ import annotations
 
@@ -10,7 +10,8 @@ from relay.admin.doctor.backlog import MAX_LISTED
 from relay.admin.doctor.findings import Finding, Findings, failure, skipped, warning
 from relay.app.installation import one_line
 from relay.domain import ids
-from relay.domain.endpoints.flow import Flow, link_warnings
+from relay.domain.endpoints.flow import Flow, Subscriber, link_warnings
+from relay.domain.endpoints.operational import OperationalEvents, subscription_warnings
 from relay.domain.vendors.setup import read_subscriber
 from relay.store.auth.wrong_secrets import SuspectSource, find_wrong_secrets
 from relay.store.db.database import Database
@@ -40,8 +41,10 @@ async def diagnose_flows(database: Database) -> Findings:
     findings: list[Finding] = []
     try:
         tenants = await reader.top_level_tenants(_MAX_TENANTS + 1)
+        events = await reader.operational_events([tenant for tenant, _ in tenants])
         for tenant, is_organization in tenants[:_MAX_TENANTS]:
-            findings += _flow_findings(tenant, await reader.flow(tenant, is_organization=is_organization))
+            flow = await reader.flow(tenant, is_organization=is_organization)
+            findings += _flow_findings(tenant, flow, events.get(tenant, OperationalEvents.ON))
     except StoreUnavailable as error:
         return (failure(_CHECK, one_line(error)),)
     unchecked = [skipped(_CHECK, f"Only {_MAX_TENANTS} tenants were checked.")] if len(tenants) > _MAX_TENANTS else []
@@ -76,20 +79,27 @@ async def diagnose_flows_through_api(api: ApiReader, tenants: Sequence[Json]) ->
     return _shortened(findings)
 
 
-def missing_source_findings(endpoints: Sequence[Json]) -> Findings:
-    """Report the API's endpoints whose source was deleted. No source's warnings cover them."""
+def subscription_findings(endpoints: Sequence[Json]) -> Findings:
+    """Report the warnings of the API's endpoints that no source's warnings cover, such as a deleted source."""
     return _shortened(
         [
             _finding(each["tenant"], f"{each['name']}: {text}")
             for each in endpoints
-            for text in link_warnings(read_subscriber(each), None)
+            for text in _possible_warnings(read_subscriber(each))
             if text in each["warnings"]
         ]
     )
 
 
-def _flow_findings(tenant: str, flow: Flow) -> Iterator[Finding]:
+def _possible_warnings(endpoint: Subscriber) -> list[str]:
+    in_any_tenant = (text for events in OperationalEvents for text in subscription_warnings(endpoint, events))
+    return [*link_warnings(endpoint, None), *dict.fromkeys(in_any_tenant)]
+
+
+def _flow_findings(tenant: str, flow: Flow, events: OperationalEvents) -> Iterator[Finding]:
     yield from (_finding(tenant, text) for text in flow.warnings())
+    for name, endpoint in flow.endpoints.items():
+        yield from (_finding(tenant, f"{name}: {text}") for text in subscription_warnings(endpoint, events))
     if flow.sources and not flow.is_complete:
         yield skipped(_CHECK, f"{tenant} has too many sources or endpoints to check that each source is received.")
 

@@ -13,6 +13,7 @@ from itertools import product
 from typing import Any, NamedTuple
 
 from relay.domain.endpoints.config import EndpointConfig, EndpointState, WhenDisabled
+from relay.domain.events.operational import NOTICE_TYPE
 from relay.domain.events.routing import ALL
 from relay.domain.filters.satisfiability import Solver
 from relay.domain.filters.warnings import MAX_STEPS, can_match_source, filter_warnings, named_types
@@ -69,7 +70,7 @@ class Subscriber:
             self.source in (None, source.name)
             and (self.state, self.when_disabled) != (EndpointState.DISABLED, WhenDisabled.SKIP)
             and not (self.channels and source.type_prefix)
-            and any(map(source.can_send, self.event_types))
+            and any(source.can_send(each) for each in self.event_types if self.source or each != NOTICE_TYPE)
             and can_match_source(self.filter, self.event_types, source.name, source.start, solver)
         )
 

@@ -9,7 +9,7 @@ from functools import partial
 from pydantic_core import to_jsonable_python
 
 from relay.domain.auth.secret import Secret
-from relay.domain.auth.tenants import TenantConfig
+from relay.domain.auth.tenants import TenantConfig, TenantKind
 from relay.domain.delivery.headers import PUBLIC_HEADERS, mask_headers
 from relay.domain.delivery.vendor_retries import endpoint_policy
 from relay.domain.egress.export_masking import mask_for_export
@@ -29,6 +29,7 @@ from relay.domain.endpoints.flow import MAX_CHECKED, Subscriber
 from relay.domain.endpoints.handlers import FIELDS as RULE_FIELDS
 from relay.domain.endpoints.handlers import HandlerDefaults, retry_warnings
 from relay.domain.endpoints.implied_links import named_sources
+from relay.domain.endpoints.operational import OperationalEvents, for_own_endpoint
 from relay.domain.endpoints.own_format import is_same_format, rotation_warning
 from relay.domain.endpoints.source_link import follows_secret
 from relay.domain.events.operational import RESERVED_PREFIX, SVIX_PREFIX
@@ -53,7 +54,7 @@ from relay.services.endpoints.handlers import handler_defaults
 from relay.services.endpoints.models import EndpointChange, EndpointNew, SecretGiven, Transport, config_fields
 from relay.services.endpoints.rotation import generate_secret, is_rotation, planned_overlap, rotation_for_change
 from relay.services.endpoints.verification import verify_credentials
-from relay.services.endpoints.warnings import endpoint_warnings, unsigned_warnings
+from relay.services.endpoints.warnings import endpoint_warnings, operational_warnings, unsigned_warnings
 from relay.services.parsing import invalid_field, parse_body
 from relay.store.endpoints.config import Rotation
 from relay.transports.registry import CREDENTIALS, DRIVERS, option_errors
@@ -130,6 +131,8 @@ async def plan_endpoints(
     # A very large plan can fail between transactions. A tenant over its limit must not keep growing that way.
     replacing = len(pruned) if len(existing) <= (tenant.max_endpoints or 0) else 0
     patterns = {pattern for each in types for pattern in matching_patterns(each)}
+    has_events = tenant.operational_events or tenant.kind is TenantKind.ORGANIZATION
+    events = OperationalEvents.ON if has_events else OperationalEvents.OFF
     uids = {each.config.uid: name for name, each in existing.items()}
     for name, entry in given.items():
         async with plan.checking("endpoints", name):
@@ -149,7 +152,9 @@ async def plan_endpoints(
             plan.subscribers[name] = Subscriber.of(
                 config, existing[name].state if name in existing else EndpointState.ACTIVE
             )
-            plan.warnings += (f"{name}: {each}" for each in endpoint_warnings(config))
+            plan.warnings += (
+                f"{name}: {each}" for each in endpoint_warnings(config) + operational_warnings(config, events)
+            )
             if config.source in plan.vendors and (name not in existing or config.retry != existing[name].config.retry):
                 policy = endpoint_policy(ctx.deps.limits.retry, config)
                 plan.warnings += (f"{name}: {each}" for each in retry_warnings(policy.for_vendors or policy))
@@ -231,7 +236,8 @@ async def _plan_creation(
 
 
 def _read_new(ctx: Context, tenant: TenantConfig, fields: Fields) -> tuple[EndpointNew, EndpointConfig]:
-    new = with_defaults(defaults_of(ctx.deps, tenant), parse_body(EndpointNew, fields))
+    new = parse_body(EndpointNew, fields)
+    new = with_defaults(for_own_endpoint(defaults_of(ctx.deps, tenant), new.event_types), new)
     return new, validation.read_new(ctx.deps, new)
 
 
@@ -349,7 +355,9 @@ def _default_fields(
     driver = DRIVERS[old.transport]
     given: Fields = {"transport": Transport(old.transport)}
     chosen = {"sign_as_vendor": old.sign_as_vendor, **fields, "metadata": old.metadata}
-    inherited = usable_defaults(defaults_of(ctx.deps, tenant), chosen, is_webhook=driver.is_webhook)
+    types = fields.get("event_types")
+    defaults = for_own_endpoint(defaults_of(ctx.deps, tenant), types if isinstance(types, list) else old.event_types)
+    inherited = usable_defaults(defaults, chosen, is_webhook=driver.is_webhook)
     blank = with_defaults(inherited, EndpointNew.model_construct(**given))
     url = fields.get("url")
     values = {**driver.defaults_for(url if isinstance(url, str) else old.url), **validation.given_fields(blank)}

@@ -13,8 +13,10 @@ from uuid import UUID
 from relay.domain.auth.tenants import TenantKind
 from relay.domain.endpoints.config import Endpoint
 from relay.domain.endpoints.flow import Flow, Producer, Subscriber, link_warnings
+from relay.domain.endpoints.operational import OperationalEvents, operational_patterns
 from relay.services.context import Context, query
 from relay.services.endpoints import source_rules, vendor_conflicts
+from relay.services.endpoints.warnings import operational_warnings
 from relay.services.parsing import not_found
 from relay.store.auth.credentials import NoSuchSource
 from relay.store.auth.source_rows import SourceRow
@@ -47,11 +49,18 @@ async def source_removal_warnings(ctx: Context, source_id: UUID) -> list[str]:
 
 
 async def check_endpoints(ctx: Context, endpoints: Sequence[Endpoint]) -> list[list[str]]:
-    """Check each endpoint against its source."""
+    """Check each endpoint against its source and its tenant."""
     links = [(each.tenant, each.config.source or "") for each in endpoints]
     sources = await ctx.deps.endpoints.flows.find_sources({each for each in links if each[1]})
+    subscribing = {each.tenant for each in endpoints if operational_patterns(each.config.event_types)}
+    events = await ctx.deps.endpoints.flows.operational_events(subscribing)
     checked = zip(endpoints, links, await vendor_conflicts.check_endpoints(ctx, endpoints), strict=True)
-    return [link_warnings(subscriber(each), sources.get(link)) + conflicts for each, link, conflicts in checked]
+    return [
+        link_warnings(subscriber(each), sources.get(link))
+        + conflicts
+        + operational_warnings(each.config, events.get(each.tenant, OperationalEvents.ON))
+        for each, link, conflicts in checked
+    ]
 
 
 async def check_endpoint(ctx: Context, endpoint: Endpoint, before: Endpoint | None = None) -> list[str]:

@@ -20,6 +20,7 @@ from relay.domain.auth.secret import Secret
 from relay.domain.auth.tenants import AllTenants
 from relay.domain.egress.masking import MASK
 from relay.domain.endpoints.config import Destination, Endpoint, EndpointState, SignatureProfile
+from relay.domain.endpoints.operational import for_own_endpoint
 from relay.domain.endpoints.portal import DEFAULT_MAX_ENDPOINTS, shown_to
 from relay.services.context import Context, command, query
 from relay.services.deps import ServiceDeps
@@ -137,7 +138,9 @@ async def store_endpoint(
     replacing: int = 0,
 ) -> tuple[Endpoint, Secret]:
     """Validate and store a new endpoint, and return it with its secret. A copy of a source's secret is masked."""
-    new = with_defaults(await inherited_defaults(ctx), await handlers.complete_new(ctx, new))
+    inherited = await inherited_defaults(ctx)
+    defaults = for_own_endpoint(inherited, new.event_types) if ctx.is_organization else inherited
+    new = with_defaults(defaults, await handlers.complete_new(ctx, new))
     access.require_transport(await access.allowed_transports(ctx), validation.requested_transport(new), "transport")
     limit = DEFAULT_MAX_ENDPOINTS if ctx.is_restricted else None
     supplied = validation.read_secret(new)

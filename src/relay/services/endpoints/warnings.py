@@ -5,10 +5,12 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from relay.domain.endpoints.config import Endpoint, EndpointConfig, Ordering, SignatureProfile
+from relay.domain.endpoints.flow import Subscriber
+from relay.domain.endpoints.operational import OperationalEvents, chat_warnings, subscription_warnings
 from relay.domain.endpoints.own_format import rotation_warning
 from relay.domain.filters.warnings import filter_warnings
 from relay.domain.transformations.mistakes import code_warnings
-from relay.transports.registry import DRIVERS
+from relay.transports.registry import CHAT_TRANSPORTS, DRIVERS
 
 if TYPE_CHECKING:
     from relay.services.deps import ServiceDeps
@@ -25,6 +27,13 @@ def endpoint_warnings(config: EndpointConfig) -> list[str]:
         warnings.append(UNORDERED)
     if config.transformation and config.transformation.enabled:
         warnings += code_warnings(config.transformation.script.code)
+    return warnings
+
+
+def operational_warnings(config: EndpointConfig, events: OperationalEvents) -> list[str]:
+    warnings = subscription_warnings(Subscriber.of(config), events)
+    if config.transport in CHAT_TRANSPORTS and not (config.transformation and config.transformation.enabled):
+        warnings += chat_warnings(config.event_types, events)
     return warnings
 
 

@@ -10,6 +10,7 @@ from uuid import UUID
 import asyncpg
 
 from relay.domain.endpoints.flow import MAX_CHECKED, Flow, Producer, Subscriber
+from relay.domain.endpoints.operational import OperationalEvents
 from relay.store.db.calls import read_row
 from relay.store.db.database import Database
 
@@ -50,6 +51,10 @@ class FlowReader:
 
     async def flow(self, tenant: str, *, is_organization: bool) -> Flow:
         return Flow(await self.sources(tenant), await self.endpoints(tenant), is_organization)
+
+    async def operational_events(self, tenants: Collection[str]) -> dict[str, OperationalEvents]:
+        rows = await self._database.fetch("find_operational_events", list(tenants)) if tenants else ()
+        return {row["id"]: OperationalEvents(row["events"]) for row in rows}
 
     async def top_level_tenants(self, limit: int) -> list[tuple[str, bool]]:
         """List the tenants other than customers, each with whether it is an organization."""

@@ -55,3 +55,10 @@ order by unhealthy_since(s) is null, e.status = 'active', e.source is null, e.na
 -- index: tenants_top_level
 select t.id, t.kind = 'organization' as is_organization
 from tenants t where t.parent is null and t.removed_at is null order by t.id limit $1;
+
+-- name: find_operational_events
+-- parameters: tenants text[]
+-- index: tenants_pkey
+select t.id, case when t.parent is not null then 'customer'
+                  when t.kind = 'organization' or t.operational_events then 'on' else 'off' end as events
+from tenants t where t.id = any ($1::text[]);

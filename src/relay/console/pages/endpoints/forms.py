@@ -33,6 +33,7 @@ from relay.console.pages.endpoints.view import PATH, endpoint_url
 from relay.console.requests import Form, PageVisit, page_endpoint
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
+from relay.domain.events.operational import NOTICE_TYPE
 from relay.domain.events.routing import InvalidPattern, check_pattern
 from relay.domain.vendors.option_fields import ENDPOINT_HMAC_FIELDS
 from relay.services.credentials.models import SourceShown
@@ -142,6 +143,8 @@ async def _type_picker(visit: PageVisit, source: SourceShown | None) -> dict[str
     start = producer_of(source).start if source else ""
     sent = await list_sent_types(visit.client, source) if source else []
     catalog = {name: text for name, text in await event_type_choices(visit) if name.startswith(start)}
+    if catalog and source is None:  # Without a catalog, the form has no picker, and its hint names the type.
+        catalog.setdefault(NOTICE_TYPE, "Relay's notices about problems, such as a failing endpoint")
     return {"catalog": list((dict.fromkeys(sent, "") | catalog).items()), "type_start": start, "sent_types": sent}
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from relay.console.requests import PageVisit
+from relay.domain.endpoints.operational import wants_only_notices
 from relay.domain.vendors.providers import PROVIDERS
 from relay.services.context import Client
 from relay.services.credentials.models import SourceShown
@@ -19,6 +20,8 @@ from relay.services.receipts.service import ReceiptQuery, list_receipts
 from relay.web.public_url import base_url
 
 _TWO = {"limit": 2}
+_SOME = {"limit": 10}
+"""Enough to see past the endpoints for notices."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,11 +36,17 @@ async def load_progress(visit: PageVisit) -> Progress | None:
     """Return None if the tenant has more than a first run creates, or is a customer."""
     if visit.caller.customer or (visit.caller.is_organization and await _sees_others(visit.organization_client)):
         return None
-    endpoints = await list_endpoints(visit.client, parse_body(EndpointListQuery, _TWO))
+    page = await list_endpoints(visit.client, parse_body(EndpointListQuery, _SOME))
+    endpoints = [each for each in page.data if not wants_only_notices(each.event_types)]
     sources = (await list_sources(visit.client, parse_body(PageQuery, _TWO), base_url(visit.request.scope))).data
-    if len(endpoints.data) > 1 or len(sources) > 1 or any(each.provider not in PROVIDERS for each in sources):
+    if (
+        page.next_cursor
+        or len(endpoints) > 1
+        or len(sources) > 1
+        or any(each.provider not in PROVIDERS for each in sources)
+    ):
         return None
-    endpoint, source = next(iter(endpoints.data), None), next(iter(sources), None)
+    endpoint, source = next(iter(endpoints), None), next(iter(sources), None)
     return None if endpoint and source and endpoint.source != source.name else Progress(endpoint, source)
 
 
