@@ -61,6 +61,7 @@ from relay.store.journal.feed import JournalFeed
 from relay.store.journal.matching import StoredEvents
 from relay.store.maintenance.health import HealthStore
 from relay.store.maintenance.retention import DEFAULT_RETENTION
+from relay.store.notices.setup import NoticeSetup
 from relay.store.queue.acks import AckStore
 from relay.store.queue.deliveries import Queue
 from relay.store.queue.pull import PullQueue
@@ -314,6 +315,7 @@ class Harness:
                 receipts=receipts,
                 history=History(database),
                 backups=BackupStore(database),
+                notices=NoticeSetup(database),
                 search=EventSearch(database),
                 search_cursors=SearchCursors(vault),
                 endpoints_health=EndpointHealthReader(database),

@@ -92,6 +92,7 @@ from relay.store.journal.append import Journal
 from relay.store.journal.feed import JournalFeed
 from relay.store.journal.matching import StoredEvents
 from relay.store.maintenance.health import DeliveryDeadlines, HealthStore
+from relay.store.notices.setup import NoticeSetup
 from relay.store.queue.acks import AckStore
 from relay.store.queue.deliveries import Queue
 from relay.store.queue.pull import PullQueue
@@ -362,6 +363,7 @@ def _deps(work: WorkerContext, pools: _Pools, vault: Vault, parts: _Parts) -> Se
         receipts=ReceiptReader(pools.api),
         history=History(pools.api),
         backups=BackupStore(pools.api),
+        notices=NoticeSetup(pools.api),
         search=EventSearch(pools.api),
         search_cursors=SearchCursors(vault),
         event_types=EventTypeStore(pools.api),

@@ -31,7 +31,7 @@ from relay.command_errors import DONE, FAILED, INTERRUPTED, WRONG_USAGE, Command
 @click.version_option(__version__, message="%(prog)s %(version)s")
 @click.pass_context
 def relay(ctx: click.Context) -> None:
-    """Send and receive webhooks, with a receipt for every event. To try it, run `relay up --dev`."""
+    """Send and receive webhooks, with receipts. To try it, run `relay up --dev`."""
     warn_of_unknown_variables(ctx)
 
 

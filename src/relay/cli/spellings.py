@@ -40,6 +40,7 @@ SECTIONS: Sections = {
     },
     "When something fails": {
         "doctor": Entry("admin.doctor", "Check for common problems and suggest fixes."),
+        "notices": Entry("notices", "Get a message in a chat or by email when something fails."),
         "top": Entry("top", "Show a live overview of health and throughput."),
         "recover": Entry("recover", "Send everything that was missed during an outage."),
         "deliveries": Entry("deliveries", "List an endpoint's deliveries, and show their attempts."),
@@ -137,6 +138,7 @@ _COMMANDS = {
     "up": "start run serve server dev",
     "top": "status stats metrics tail",
     "doctor": "health check diagnose",
+    "notices": "notice notify notifications alert alerts",
     "recover": "catch-up catchup recovery",
     "admin completion": "completions",
     "admin config": "settings",

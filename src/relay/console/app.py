@@ -28,7 +28,7 @@ from relay.console.pages.receipts import routes as receipts
 from relay.console.pages.recoveries import routes as recoveries
 from relay.console.pages.replays import routes as replays
 from relay.console.pages.search import routes as search
-from relay.console.pages.settings import audit, credentials, durability, event_types, schemas, tenants
+from relay.console.pages.settings import audit, credentials, durability, event_types, notices, schemas, tenants
 from relay.console.pages.sign_in import routes as signing_in
 from relay.console.pages.start import receive
 from relay.console.pages.start import routes as start
@@ -70,6 +70,7 @@ PAGE_MODULES = (
     event_types,
     schemas,
     tenants,
+    notices,
     customers,
     audit,
     endpoints,

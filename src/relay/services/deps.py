@@ -46,6 +46,7 @@ from relay.store.history.signals import SignalStore
 from relay.store.journal.feed import JournalFeed
 from relay.store.journal.matching import StoredEvents
 from relay.store.maintenance.health import HealthStore
+from relay.store.notices.setup import NoticeSetup
 from relay.store.queue.acks import AckStore
 from relay.store.queue.deliveries import Queue
 from relay.store.queue.pull import PullQueue
@@ -101,6 +102,7 @@ class ServiceDeps:
     receipts: ReceiptReader
     history: History
     backups: BackupStore
+    notices: NoticeSetup
     search: EventSearch
     search_cursors: SearchCursors
     dead_letters: DeadLetters

@@ -168,7 +168,7 @@ async def test_only_expected_schemas_have_secret_field(harness: Harness) -> None
     assert with_a_secret == {
         *("EndpointNew", "EndpointCreated", "SecretGiven", "SecretRotated", "SecretShown"),
         *("KeyCreated", "SourceChanged", "SourceCreated", "SourceRotated"),
-        *("SourceNew", "SourceChange", "SourceRotation", "SourceEndpoint"),
+        *("SourceNew", "SourceChange", "SourceRotation", "SourceEndpoint", "RecipientNew", "RecipientAdded"),
     }
 
 

@@ -56,6 +56,7 @@ async def sweep_fields(site, who, route):
     name = re.sub(r"\W+", "-", route).strip("-").lower()
     needed = {
         r"POST /v1/listen/sign": {"receipt_id": site.ids["receipts"], "url": URL},
+        r"POST .*/notices(/recipients)?(/remove)?": {"target": f"{URL}/{route.split('/')[1]}"},
         r".*/filter/test": {"filter": {}},
         r"POST /v1/(listen|.*/transformation/test)": {"receipt_id": site.ids["receipts"]},
         r"POST .*/receipts/.*/acks?": {"delivery_id": str(site.ids["deliveries"])},

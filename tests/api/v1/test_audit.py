@@ -149,6 +149,12 @@ def portal_sessions_case(action: str) -> Case:
     return prepare
 
 
+async def recipient_removal_case(harness):
+    await harness.send("POST", "/v1/notices/recipients", RECIPIENT)
+    return Change("/v1/notices/recipients/remove", "tenant.change", TENANT, RECIPIENT)
+
+
+RECIPIENT = {"target": "ops@example.com"}
 REPLAY = {"since": "2026-01-01", "mode": "all"}
 KEY = {"name": "spare", "scopes": ["read"]}
 SOURCE = {"name": "billing", "auth": ["hmac"]}
@@ -162,6 +168,9 @@ CASES: dict[tuple[str, str], Case] = {
     ("POST", "/v1/endpoints/{id}/resume"): endpoint_case("endpoint.resume", "/resume"),
     ("POST", "/v1/endpoints/{id}/rotate-secret"): endpoint_case("endpoint.rotate_secret", "/rotate-secret"),
     ("POST", "/v1/endpoints/{id}/test"): endpoint_case("endpoint.test", "/test"),
+    ("POST", "/v1/notices/recipients"): plain_case("/v1/notices/recipients", "tenant.change", TENANT, RECIPIENT),
+    ("POST", "/v1/notices/recipients/remove"): recipient_removal_case,
+    ("POST", "/v1/notices/test"): plain_case("/v1/notices/test", "notice.test", TENANT, None),
     ("POST", "/v1/keys"): plain_case("/v1/keys", "key.create", None, KEY),
     ("DELETE", "/v1/keys/{id}"): credential_case("keys", "key.revoke", KEY),
     ("POST", "/v1/sources"): plain_case("/v1/sources", "source.create", None, SOURCE),

@@ -118,6 +118,10 @@ OWN_TENANT_ONLY = {
     "export_attempts",
     "export_config",
     "get_aws_identity",
+    "read_notices",
+    "add_notice_recipient",
+    "remove_notice_recipient",
+    "send_test_notice",
 }
 ORGANIZATIONS_ONLY = {"create_portal_session", "revoke_portal_sessions", "get_secret"}
 """Operations that a standard tenant cannot use. test_customer_isolation.py covers them."""

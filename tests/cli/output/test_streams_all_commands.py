@@ -154,7 +154,18 @@ RECOVERY = {
 }
 SCHEMA = {"name": "invoice.paid/v3", "type": "invoice.paid", "version": "v3", "created_at": AT, "digest": UNUSUAL_TEXT}
 
+RECIPIENT = {
+    **dict.fromkeys(("name", "url", "detail"), UNUSUAL_TEXT),
+    **dict.fromkeys(("id", "endpoint_id"), ENDPOINT_ID),
+    "state": "active",
+    "last_result": "delivered",
+}
+
 RESPONSES = {
+    "GET /v1/notices": {"data": [RECIPIENT], "notify_after_seconds": 120, "warnings": []},
+    "POST /v1/notices/recipients": {**RECIPIENT, "secret": UNUSUAL_TEXT, "warnings": []},
+    "POST /v1/notices/recipients/remove": {**RECIPIENT, "endpoint_deleted": True},
+    "POST /v1/notices/test": {"data": [RECIPIENT]},
     "POST /v1/events": {"receipt_id": RECEIPT_ID, "deliveries": [{"consumer": UNUSUAL_TEXT}]},
     "POST /v1/events/batch": {"data": [{"receipt_id": RECEIPT_ID, "deliveries": [{"consumer": UNUSUAL_TEXT}]}]},
     "POST /v1/endpoints": {**ENDPOINT, "secret": UNUSUAL_TEXT},
@@ -230,6 +241,7 @@ RESPONSES = {
 }
 
 READ_COMMANDS = [
+    "notices list",
     f"receipt {RECEIPT_ID}",
     f"receipt {RECEIPT_ID} --watch",
     "receipt --state closed",
@@ -249,6 +261,9 @@ WRITE_COMMANDS = [
     "send invoice.paid {folder}/schema.json",
     "send --batch {folder}/events.jsonl",
     "endpoints create https://example.com/hooks",
+    "notices add https://example.com/hooks",
+    "notices test",
+    "notices remove ops@example.com",
     f"endpoints update {ENDPOINT_ID} --rate 50",
     f"endpoints disable {ENDPOINT_ID}",
     f"endpoints pause {ENDPOINT_ID}",
@@ -303,7 +318,7 @@ OUTBOX_COMMAND = "admin outbox"
 
 READ_ONLY = {
     *("events list", "events show", "deliveries list", "deliveries show", "customers list", "customers show"),
-    *("keys show", "admin completion"),
+    *("keys show", "admin completion", "notices list"),
     *("admin audit", "admin config", "doctor", "endpoints list", "endpoints show", "keys list", "admin verify"),
     *("schemas list", "schemas show", "sources list", "admin tenants list", "top", "dlq list", "admin aws-identity"),
     *(

@@ -34,6 +34,7 @@ from relay.admin.doctor.findings import (
 )
 from relay.admin.doctor.gateway import GatewayDiagnosis, diagnose_gateway
 from relay.admin.doctor.limits import diagnose_limits
+from relay.admin.doctor.notices import diagnose_notices
 from relay.admin.doctor.receivers import diagnose_receivers
 from relay.admin.doctor.running import RunningSettings, read_running_settings
 from relay.admin.doctor.size import diagnose_size
@@ -214,6 +215,7 @@ class _InstallationChecks:
             *await diagnose_flows(database),
             *await diagnose_secret_copies(database, vault),
             *await diagnose_emails(database),
+            *await diagnose_notices(database),
             *size,
             *await diagnose_backups(database, is_embedded=self._shell.database_url is None),
             *await diagnose_backlog(database, retention_windows(effective)),

@@ -1,6 +1,6 @@
 """Read the state of deliveries through the API, for a shell that has a key but no database access.
 
-The number of requests is bounded, however many customers there are. Every route used here exists in release 0.3.0.
+The number of requests is bounded, however many customers there are. Every required route exists in release 0.3.0.
 """
 
 from __future__ import annotations
@@ -90,6 +90,13 @@ class ApiReader:
     async def sources(self, tenant: str | None) -> Listing:
         page = await self._get("/v1/sources", {"limit": _PAGE_SIZE}, tenant)
         return Listing(page["data"], is_complete=not page["next_cursor"])
+
+    async def notices(self, tenant: str | None) -> Json | None:
+        """Return the recipients of notices, or None if the server is too old to have any."""
+        return await self._get_if_allowed("/v1/notices", {}, tenant)
+
+    async def has_endpoints(self, tenant: str | None) -> bool:
+        return bool((await self._get("/v1/endpoints", {"limit": 1}, tenant))["data"])
 
     async def _is_organization(self, tenant: str) -> bool:
         return bool((await self._get(f"/v1/tenants/{tenant}", {}))["kind"] == TenantKind.ORGANIZATION)

@@ -8,7 +8,7 @@ from dataclasses import replace
 
 import httpx
 
-from relay.admin.doctor import backlog, customers, failing, sources
+from relay.admin.doctor import backlog, customers, failing, notices, sources
 from relay.admin.doctor.api import MAX_TENANTS, ApiFailed, ApiReader, Json
 from relay.admin.doctor.backlog import MAX_LISTED
 from relay.admin.doctor.findings import Finding, Findings, failure, ok, skipped, warning, with_timeout
@@ -18,7 +18,7 @@ from relay.domain.telemetry.customers import CustomerActivity
 from relay.store.db.inspection import FailingEndpoint
 from relay.web.wording import signals as wording
 
-CHECKS = ("customers", "endpoints", "backlog", "dead letters")
+CHECKS = ("customers", "endpoints", "backlog", "dead letters", notices.CHECK)
 """The checks to list as skipped if the API cannot be read."""
 
 API = "api"
@@ -62,6 +62,7 @@ async def _diagnose_all(api: ApiReader) -> Findings:
         *await _run_check(_diagnose_endpoints(api, signals), _ENDPOINTS_SECONDS),
         *await _run_check(_diagnose_breakers(api, [*signals.values()]), _BREAKERS_SECONDS),
         *await _run_check(sources.diagnose_flows_through_api(api, tenants.items), _SOURCES_SECONDS),
+        *await notices.diagnose_notices_through_api(api, tenants.items),
         *_backlog_findings([*signals.values()]),
         *_signal_findings(signals),
     ]

@@ -75,7 +75,7 @@ _OPTIONS = {
         "notification_emails",
         multiple=True,
         metavar="ADDRESS",
-        help="An address to email about failing endpoints, or 'none'. Can be repeated. Replaces earlier ones.",
+        help="An address that gets notices, or 'none'. Can be repeated. Replaces earlier ones.",
     ),
     **{name: _declared_option(setting) for name, setting in SETTINGS.items()},
 }

@@ -43,6 +43,7 @@ class AuditAction(StrEnum):
     TENANT_CREATE = "tenant.create"
     TENANT_CHANGE = "tenant.change"
     TENANT_REMOVE = "tenant.remove"
+    NOTICE_TEST = "notice.test"
     PORTAL_SESSION_CREATE = "portal_session.create"
     PORTAL_SESSION_REVOKE = "portal_session.revoke"
     SCHEMA_PUT = "schema.put"

@@ -14,7 +14,11 @@ from typing import Annotated, Any, Literal, NamedTuple
 
 from relay.domain.auth.portal import PortalSettings
 from relay.domain.auth.source_names import InvalidName, check_tenant_id
-from relay.domain.notices.changes import DEFAULT_NOTIFY_AFTER_SECONDS, MAX_NOTIFY_AFTER_SECONDS
+from relay.domain.notices.changes import (
+    DEFAULT_NOTIFY_AFTER_SECONDS,
+    MAX_NOTIFY_AFTER_SECONDS,
+    TEAM_NOTIFY_AFTER_SECONDS,
+)
 from relay.domain.options import Declaration, declared_options
 
 ID_PREFIX = "acct_"
@@ -151,14 +155,17 @@ class TenantConfig:
         int | None,
         Setting(
             flag="--notify-after",
-            label="Send after failing for",
-            description="How long an endpoint fails before an email is sent.",
-            api_note=f"Null means the organization's value, or else {DEFAULT_NOTIFY_AFTER_SECONDS:,}.",
+            label="Send a notice after",
+            description="How long a problem lasts before a notice is sent.",
+            api_note=(
+                f"Null means {TEAM_NOTIFY_AFTER_SECONDS}. For a customer, it means the organization's value, or else "
+                f"{DEFAULT_NOTIFY_AFTER_SECONDS:,}."
+            ),
             minimum=1,
             maximum=MAX_NOTIFY_AFTER_SECONDS,
             section="emails",
-            hint="Such as 15 minutes.",
-            fallback="1 hour",
+            hint="How long a problem must last, such as 15 minutes.",
+            fallback="2 minutes, and 1 hour for customers",
         ),
     ] = None
     payload_retention_seconds: Annotated[

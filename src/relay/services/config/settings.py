@@ -10,7 +10,7 @@ from relay.services.config.models import Fields
 from relay.services.config.plan import Plan, diff, differing, with_floats, without_defaults
 from relay.services.context import Context
 from relay.services.credentials.tenant_models import TenantChange, TenantShown
-from relay.services.credentials.tenants import change_tenant, require_manager, with_fields
+from relay.services.credentials.tenants import change_tenant, require_changeable, with_fields
 from relay.services.endpoints import defaults
 from relay.services.parsing import invalid_field, parse_body
 from relay.store.auth.tenants import TenantRow
@@ -57,7 +57,7 @@ def plan_settings(ctx: Context, plan: Plan, tenant: TenantRow, given: Fields) ->
     config = with_fields(ctx, tenant.config, parse_body(TenantChange, given))
     old, new = _settings(tenant), _settings(replace(tenant, config=config))
     if names := [name for name in differing(old, new) if name in given]:
-        require_manager(ctx)
+        require_changeable(ctx, names)
         if "limits" in names:
             require_scope(ctx.caller, Scope.OPERATOR)
         change = parse_body(TenantChange, {name: given[name] for name in names})

@@ -130,8 +130,8 @@ class _TenantFields(RequestModel):
     notification_emails: Annotated[list[Address], Field(max_length=MAX_ADDRESSES)] | None = Field(
         None,
         description=(
-            "The addresses to email when this tenant's endpoints fail, are disabled or recover. An organization's "
-            "addresses also hear when a widespread failure of its customers starts and ends."
+            "The addresses that get this tenant's notices, such as when an endpoint fails or recovers. A standard "
+            "tenant's admin key can set this field and `notify_after_seconds`."
         ),
     )
 

@@ -1,12 +1,12 @@
 """Manage tenants.
 
 An operator manages every tenant. An organization manages its customers, and its own settings other than `kind` and
-`limits`. Everyone else can only read their own tenant.
+`limits`. A standard tenant's admin can change only its notices. Everyone else can only read their own tenant.
 """
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from typing import Any
@@ -48,6 +48,7 @@ _BY_ID = paging.CursorCodec(str.encode, lambda raw: check_tenant_id(raw.decode()
 _MAX_PUT_RACES = 5
 
 _PORTAL_SCOPE_FIELDS = frozenset({"name", "uid", "metadata", "notification_emails"})
+_NOTICE_FIELDS = frozenset({"notification_emails", "notify_after_seconds"})
 
 _NEEDS_ORGANIZATION = "To create a customer, use an organization's key or name the organization in Relay-Tenant."
 _TAKEN = {
@@ -132,17 +133,20 @@ async def load_tenant_page(ctx: Context, params: TenantQuery) -> tuple[Sequence[
 
 @command(Scope.ADMIN, Scope.PORTAL)
 async def change_tenant(ctx: Context, reference: str, change: TenantChange) -> TenantShown:
-    require_manager(ctx)
+    require_changeable(ctx, change.model_fields_set)
     tenant = await find_tenant(ctx, reference)
     if change.kind is not None or ("limits" in change.model_fields_set and tenant.id == ctx.tenant):
         require_scope(ctx.caller, Scope.OPERATOR)
     inherited = await _parent_defaults(ctx, tenant.config, change)
+    return await update_tenant(ctx, tenant, lambda old: with_fields(ctx, old, change, inherited))
+
+
+async def update_tenant(ctx: Context, tenant: TenantRow, update: Callable[[TenantConfig], TenantConfig]) -> TenantShown:
+    """Apply `update` to the tenant's latest settings. First check the permission with `require_changeable`."""
 
     async def apply(seen: int | None) -> TenantRow:
         try:
-            return await ctx.tenants.change(
-                tenant.id, lambda old: with_fields(ctx, old, change, inherited), credentials_version=seen
-            )
+            return await ctx.tenants.change(tenant.id, update, credentials_version=seen)
         except NoSuchTenant:
             raise not_found("tenant") from None
         except HasCustomers:
@@ -180,6 +184,13 @@ def require_manager(ctx: Context) -> None:
         raise reject(ErrorCode.SCOPE_MISSING, detail)
     if not ctx.is_organization:
         require_scope(ctx.caller, Scope.OPERATOR)
+
+
+def require_changeable(ctx: Context, fields: Collection[str]) -> None:
+    """Like `require_manager`, but let a standard tenant's admin change the settings of its notices."""
+    is_standard_admin = ctx.caller.organization is None and Scope.ADMIN in ctx.caller.scopes
+    if not (is_standard_admin and fields and _NOTICE_FIELDS.issuperset(fields)):
+        require_manager(ctx)
 
 
 def require_settable(ctx: Context, config: TenantConfig, fields: Iterable[str]) -> None:

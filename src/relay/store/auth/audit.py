@@ -77,7 +77,11 @@ _STORED_AS = {
 Store them under their own names when support for upgrades from 0.3.0 ends.
 """
 
-_UNKNOWN_TO_0_4 = dict.fromkeys((AuditAction.SOURCE_TEST, AuditAction.SOURCE_READ_SECRET), AuditAction.SOURCE_CHANGE)
+_UNKNOWN_TO_0_4 = {
+    AuditAction.SOURCE_TEST: AuditAction.SOURCE_CHANGE,
+    AuditAction.SOURCE_READ_SECRET: AuditAction.SOURCE_CHANGE,
+    AuditAction.NOTICE_TEST: AuditAction.TENANT_CHANGE,
+}
 """Likewise, but with the real action in `details.operation`, because 0.4.0 fails on an unknown `details.action`."""
 
 _SECRET_CHANGES_WINDOW = 20_000
@@ -137,6 +141,10 @@ class AuditLog:
         await append(
             self._database, author, endpoint.tenant, AuditAction.ENDPOINT_TEST, subject, name=name, details=details
         )
+
+    async def record_notice_test(self, author: AuditActor, tenant: str) -> None:
+        """Record a request for test notices. This commits on its own."""
+        await append(self._database, author, tenant, AuditAction.NOTICE_TEST, tenant)
 
     async def record_source_use(
         self, author: AuditActor, tenant: str, action: AuditAction, source: UUID, name: str, **details: str

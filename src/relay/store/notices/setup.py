@@ -24,6 +24,8 @@ class RecipientStatus:
     last_sent_at: datetime | None
     last_receipt_id: UUID | None
     last_error: str | None
+    limited_until: datetime | None
+    """When the rate limit allows the next notice. A wait as short as a lease is left out."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,6 +34,10 @@ class NoticeSettings:
 
     base_url: str | None
     sends_email: bool | None
+
+    @property
+    def may_send_email(self) -> bool:
+        return self.sends_email is not False
 
 
 class NoticeSetup:
@@ -46,6 +52,10 @@ class NoticeSetup:
     async def request_test(self, tenant: str, address: str | None = None) -> list[str]:
         """Ask for a test notice to one active recipient or to all, and return their addresses."""
         return [row["address"] for row in await self._database.fetch("request_test_notice", tenant, address)]
+
+    async def unnotified_tenants(self, limit: int, *, sends_email: bool) -> list[str]:
+        """List the organizations, and the standard tenants with endpoints, whose notices nobody can get."""
+        return [row["id"] for row in await self._database.fetch("list_unnotified_tenants", sends_email, limit)]
 
     async def settings(self) -> NoticeSettings:
         (settings,) = await self._database.fetch("read_notice_settings", into=NoticeSettings)

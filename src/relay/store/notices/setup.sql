@@ -2,7 +2,7 @@
 -- parameters: tenant, limit
 -- index: tenants_pkey, endpoints_notified, email_recipients_pkey
 select n.address, n.endpoint_id, n.is_active, coalesce(r.is_test_due, false) as is_test_due, r.last_sent_at,
-       r.last_receipt_id, r.last_error
+       r.last_receipt_id, r.last_error, case when r.due_at > now() + interval '2 minutes' then r.due_at end as limited_until
 from tenants t cross join notice_recipients(t) n
 left join lateral (select * from email_recipients r0 where r0.tenant = t.id and r0.address = n.address offset 0) r on true
 where t.id = $1
@@ -19,6 +19,15 @@ order by n.address
 on conflict (tenant, address) do update
 set is_test_due = true, last_error = null, due_at = case when r.last_error is null then r.due_at else now() end
 returning r.address;
+
+-- name: list_unnotified_tenants
+-- parameters: whether emails can be sent, limit
+-- index: tenants_top_level
+select t.id from tenants t
+where t.parent is null and t.removed_at is null
+  and (t.kind = 'organization' or exists (select from endpoints e where e.tenant = t.id and e.removed_at is null offset 0))
+  and not exists (select from notice_recipients(t) n where n.is_active and ($1 or n.endpoint_id is not null) offset 0)
+order by t.id limit $2;
 
 -- name: read_notice_settings
 -- parameters:

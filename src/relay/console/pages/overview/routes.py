@@ -14,6 +14,7 @@ from relay.console.pages.start.progress import is_first_run
 from relay.console.pages.start.routes import show_start
 from relay.console.rendering import render
 from relay.console.requests import PageVisit, page_endpoint
+from relay.services.notices.service import has_recipient
 from relay.services.signals.service import (
     SignalsQuery,
     find_troubled_endpoints,
@@ -48,7 +49,8 @@ async def show_overview(visit: PageVisit) -> Response:
     is_idle = not (charts.total.succeeded or charts.total.failed or now.needs_action)
     if is_idle and visit.may_change and not visit.query(RANGE) and await is_first_run(visit):
         return await show_start(visit)
-    return visit.page("overview/page.html", title="Overview", now=now, charts=charts)
+    lacks_notices = visit.caller.customer is None and not await has_recipient(visit.client)
+    return visit.page("overview/page.html", title="Overview", now=now, charts=charts, lacks_notices=lacks_notices)
 
 
 async def watch_overview(visit: PageVisit) -> Response:

@@ -71,7 +71,7 @@ async def save_tenant(visit: PageVisit) -> Response:
     stored = _form_values(tenant)
     edited = [name for name, text in stored.items() if visit.form.has(name) and visit.form.text(name) != text]
     try:
-        body = nest_limits({name: _parse_field(name, visit.form.text(name)) for name in edited})
+        body = nest_limits({name: parse_field(name, visit.form.text(name)) for name in edited})
         await tenants.change_tenant(visit.own_client, tenant.id, parse_body(TenantChange, body))
     except ProblemError as rejection:
         return await show_tenant(visit, form_errors(rejection, stored, nested=("/limits/",)))
@@ -126,17 +126,17 @@ def _is_text(name: str) -> bool:
 
 def _form_values(tenant: TenantShown) -> dict[str, str]:
     fields = {**tenant.model_dump(), **tenant.limits.model_dump()}
-    values = {name: _field_text(name, fields[name]) for name in (*_TEXT_FIELDS, *_JSON_FIELDS, *SETTINGS)}
+    values = {name: field_text(name, fields[name]) for name in (*_TEXT_FIELDS, *_JSON_FIELDS, *SETTINGS)}
     return values | {"notification_emails": ", ".join(tenant.notification_emails)}
 
 
-def _field_text(name: str, value: object) -> str:
+def field_text(name: str, value: object) -> str:
     if value is None or _is_text(name) or is_duration(name):
         return input_text(name, value)
     return json.dumps(value, ensure_ascii=False)
 
 
-def _parse_field(name: str, text: str) -> object:
+def parse_field(name: str, text: str) -> object:
     if name == "notification_emails":
         return text.replace(",", " ").split()
     if _is_text(name):

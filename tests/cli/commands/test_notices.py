@@ -1,0 +1,38 @@
+"""Tests for how `relay notices add` reports its test."""
+
+import json
+
+import pytest
+
+from tests.cli.conftest import Shell
+from tests.cli.scripted_api import scripted
+
+RECIPIENT = {
+    "id": "ep_1",
+    "name": "ops",
+    "endpoint_id": "ep_1",
+    "state": "active",
+    "last_result": None,
+    "detail": "WHY",
+}
+
+
+@pytest.mark.parametrize(
+    ("latest", "code"),
+    [
+        ({"last_result": "delivered"}, 0),
+        ({"last_result": "failed"}, 1),
+        ({"last_result": "pending"}, 1),
+        ({"last_result": "delivered", "state": "paused"}, 1),
+    ],
+)
+def test_add_prints_the_secret_and_succeeds_only_if_the_test_arrives(latest, code):
+    def respond(call):
+        if call.path.endswith("/recipients"):
+            return 200, RECIPIENT | {"secret": "whsec_new", "warnings": []}
+        return 200, {"data": [RECIPIENT | latest], "warnings": []}
+
+    with scripted(respond) as api:
+        done = Shell(RELAY_URL=api.url).run("notices", "add", "https://example.com", "--timeout", "0")
+    assert (done.returncode, b"WHY" in done.stderr) == (code, bool(code))
+    assert json.loads(done.stdout).items() >= (latest | {"secret": "whsec_new"}).items()
