@@ -9,7 +9,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 from functools import cached_property
-from typing import Any
+from typing import Any, Self
 from uuid import UUID
 
 from relay.domain.auth.secret import Secret
@@ -53,18 +53,28 @@ class LastRejection:
 
 
 @dataclass(frozen=True, slots=True)
-class NotKept:
-    """The rejections that a source could not keep, with the times of the first and the latest."""
+class RequestCount:
+    """A number of requests, with the times of the first and the latest."""
 
     count: int
     since: datetime
     until: datetime
 
-    def plus(self, other: NotKept) -> NotKept:
-        return NotKept(self.count + other.count, min(self.since, other.since), max(self.until, other.until))
+    def plus(self, other: RequestCount) -> Self:
+        return type(self)(self.count + other.count, min(self.since, other.since), max(self.until, other.until))
 
 
-Activity = LastEvent | LastDuplicate | LastRejection | NotKept
+@dataclass(frozen=True, slots=True)
+class NotKept(RequestCount):
+    """The rejections that a source could not keep."""
+
+
+@dataclass(frozen=True, slots=True)
+class Rejected(RequestCount):
+    """The requests that a source has rejected in a row."""
+
+
+Activity = LastEvent | LastDuplicate | LastRejection | NotKept | Rejected
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,4 +1,4 @@
-"""Store each vendor source's last event, duplicate and rejection, and count the rejections that it did not keep.
+"""Store each vendor source's last event, duplicate and rejection, and count its rejections.
 
 A request only replaces a value in memory. A background task writes the values of all sources in one statement, at most
 once per interval, and keeps each until it has been written.
@@ -11,7 +11,7 @@ import logging
 from dataclasses import replace
 from uuid import UUID
 
-from relay.domain.auth.vendor_sources import Activity, NotKept
+from relay.domain.auth.vendor_sources import Activity, RequestCount
 from relay.domain.runtime import Runtime
 from relay.store.auth.credentials import CredentialStore
 from relay.store.db.errors import StoreUnavailable
@@ -34,7 +34,7 @@ class ActivityRecorder:
 
     def record(self, source_id: UUID, activity: Activity) -> None:
         earlier = self._unwritten.get((source_id, type(activity)))
-        if isinstance(activity, NotKept) and isinstance(earlier, NotKept):
+        if isinstance(activity, RequestCount) and isinstance(earlier, RequestCount):
             activity = earlier.plus(activity)
         self._unwritten[source_id, type(activity)] = activity
         if self._writing is None or self._writing.done():
@@ -74,6 +74,6 @@ class ActivityRecorder:
             latest = self._unwritten[key]
             if latest is written:
                 del self._unwritten[key]
-            elif isinstance(latest, NotKept) and isinstance(written, NotKept):
+            elif isinstance(latest, RequestCount) and isinstance(written, RequestCount):
                 self._unwritten[key] = replace(latest, count=latest.count - written.count)
         return True

@@ -20,7 +20,7 @@ from starlette.types import Scope
 
 from relay.domain import ids
 from relay.domain.auth.credentials import CredentialSet
-from relay.domain.auth.vendor_sources import INGEST_PATH, VendorSource
+from relay.domain.auth.vendor_sources import INGEST_PATH, Rejected, VendorSource
 from relay.domain.fair_share import Owner
 from relay.domain.telemetry.events import VendorRequestRejected
 from relay.domain.vendors.outcomes import Outcome, Rejection, Reply, VendorEvent
@@ -144,10 +144,16 @@ class VendorHandler(IngestHandler):
         if request.source is not None and request.is_shown:
             rejection = responses.last_rejection(problem, request.source, self._runtime.now())
             self._activity.record(request.source.id, rejection)
-            if request.is_counted and request.source.provider in PROVIDERS:
-                self._emit(VendorRequestRejected(request.source.provider))
+            if request.is_counted:
+                self._count(request.source)
             if problem.code in (ErrorCode.OVERLOADED, ErrorCode.BODY_TIMEOUT):
                 self._log_dropped(request.source.id, problem)
+
+    def _count(self, source: VendorSource) -> None:
+        now = self._runtime.now()
+        self._activity.record(source.id, Rejected(1, now, now))
+        if source.provider in PROVIDERS:
+            self._emit(VendorRequestRejected(source.provider))
 
     def _log_dropped(self, source_id: UUID, problem: Problem) -> None:
         now = self._runtime.monotonic()
@@ -197,7 +203,7 @@ class VendorHandler(IngestHandler):
 
     def _hold(self, scope: Scope, request: _Request, source: VendorSource, body: bytes) -> bool:
         async def reject() -> None:
-            self._emit(VendorRequestRejected(source.provider))
+            self._count(source)
             await self._keep(scope, request, source, body, Rejection.SIGNATURE_MISSING)
 
         return self._challenges.hold(source, body, KeptRequest("", _target(scope), scope["headers"], body).size, reject)

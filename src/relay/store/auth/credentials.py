@@ -22,7 +22,7 @@ from relay.domain import ids
 from relay.domain.auth.audit import AuditAction, AuditActor, FieldChange, source_changes
 from relay.domain.auth.credentials import ADMIN_SCOPES, Proof, Scope, SourceConfig, hash_secret
 from relay.domain.auth.secret import Secret
-from relay.domain.auth.vendor_sources import Activity, LastDuplicate, LastEvent, LastRejection, NotKept
+from relay.domain.auth.vendor_sources import Activity, LastDuplicate, LastEvent, LastRejection, NotKept, Rejected
 from relay.domain.endpoints.source_link import VendorSecret
 from relay.domain.vendors.rejections import MAX_DAYS
 from relay.store.auth import audit
@@ -265,7 +265,7 @@ class CredentialStore:
         """Store up to one record of each kind per vendor source, and return the sources skipped as locked."""
         source_ids = list({source_id for source_id, _ in activity})
         encoded = {(source_id, type(record)): msgspec.json.encode(record).decode() for source_id, record in activity}
-        kinds = (LastEvent, LastDuplicate, LastRejection, NotKept)
+        kinds = (LastEvent, LastDuplicate, LastRejection, NotKept, Rejected)
         columns = [[encoded.get((each, kind)) for each in source_ids] for kind in kinds]
         rows = await self._database.fetch("record_source_activity", source_ids, *columns, MAX_DAYS)
         return {row["id"] for row in rows}

@@ -47,11 +47,12 @@ select source_replaced_at($1, $2);
 update sources s set is_continued = true where s.id = any ($1::uuid[]) and not s.is_continued;
 
 -- name: record_source_activity
--- parameters: id[], event[], duplicate[], rejection[], not kept[], days double precision
+-- parameters: id[], event[], duplicate[], rejection[], not kept[], rejected[], days double precision
 -- index: sources_pkey
 -- Keep the later of two records, because gateways write independently. Return the sources that are locked,
 -- because waiting for one tenant's apply would hold the other tenants' rows.
--- The count of rejections that were not kept starts again after a pause of `days`.
+-- The count of rejections that were not kept starts again after a pause of `days`. The count of `rejected` starts again
+-- after an accepted request.
 with locked as materialized (
     select s.id from sources s where s.id = any ($1::uuid[]) for no key update skip locked
 ), updated as (
@@ -62,13 +63,19 @@ with locked as materialized (
                               then s.last_rejection else coalesce(n.rejection, s.last_rejection) end,
         last_duplicate = case when (s.last_duplicate ->> 'at')::timestamptz > (n.duplicate ->> 'at')::timestamptz
                               then s.last_duplicate else coalesce(n.duplicate, s.last_duplicate) end,
-        not_kept = case when (s.not_kept ->> 'until')::timestamptz > (n.not_kept ->> 'since')::timestamptz - $6 * interval '1 day'
+        not_kept = case when (s.not_kept ->> 'until')::timestamptz > (n.not_kept ->> 'since')::timestamptz - $7 * interval '1 day'
                         then s.not_kept || jsonb_build_object(
                             'count', (s.not_kept -> 'count')::bigint + (n.not_kept -> 'count')::bigint,
                             'until', n.not_kept -> 'until')
-                        else coalesce(n.not_kept, s.not_kept) end
-    from unnest($1::uuid[], $2::text[]::jsonb[], $3::text[]::jsonb[], $4::text[]::jsonb[], $5::text[]::jsonb[])
-        as n (id, event, duplicate, rejection, not_kept)
+                        else coalesce(n.not_kept, s.not_kept) end,
+        rejected = case when n.rejected is not null
+                             and (s.rejected ->> 'since')::timestamptz > coalesce(last_accepted_at(s), '-infinity')
+                        then s.rejected || jsonb_build_object(
+                            'count', (s.rejected -> 'count')::bigint + (n.rejected -> 'count')::bigint,
+                            'until', n.rejected -> 'until')
+                        else coalesce(n.rejected, s.rejected) end
+    from unnest($1::uuid[], $2::text[]::jsonb[], $3::text[]::jsonb[], $4::text[]::jsonb[], $5::text[]::jsonb[],
+                $6::text[]::jsonb[]) as n (id, event, duplicate, rejection, not_kept, rejected)
     where s.id = n.id and s.id = any (array(select l.id from locked l))
 )
 select s.id from sources s where s.id = any ($1) and s.id <> all (array(select l.id from locked l));
