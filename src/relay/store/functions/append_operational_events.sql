@@ -9,26 +9,18 @@
 -- An event about a customer is stored a second time, in Svix's format, if an endpoint subscribes to it with a pattern that
 -- starts with `relay.svix.`. An object whose `type` has that prefix is stored only in that format.
 --
--- An event that reports a disabled endpoint goes ahead of its subscribers' backlogs, up to ten times a minute per tenant.
+-- An event that reports a disabled endpoint goes ahead of its subscribers' backlogs.
 -- A full disk omits no event. count_pending_for_disk keeps the space for those that a backlog can cause.
 --
 -- This locks partition heads, in order, as append_events does. Call it once per transaction, after all other locks.
 create or replace function append_operational_events(p_events jsonb) returns void language plpgsql as $$
 declare
-    -- IDs have millisecond precision, and the journal day must be the ID's day.
     occurred timestamptz := date_trunc('milliseconds', clock_timestamp());
-    event_day date := (occurred at time zone 'UTC')::date;
-    id_prefix text := lpad(to_hex((extract(epoch from occurred) * 1000)::bigint), 12, '0') || '7';
     event record;
     fields jsonb;
-    body bytea;
-    receipt text;
-    assigned bigint;
-    is_urgent boolean;
 begin
     for event in
-        select n.fields, k.type, e.id as endpoint_id, e.name, e.tenant, t.uid,
-               o.id as owner, o.partition, s.subscribers,
+        select n.fields, k.type, e.id as endpoint_id, e.name, e.tenant, t.uid, o.id as owner, s.subscribers,
                -- A recovery finds skipped events by the version that routed them, and waits for readers of `versions`.
                (select v.rules from versions v) as rules_version
         from jsonb_array_elements(p_events) with ordinality as n (fields, ordinal)
@@ -63,39 +55,7 @@ begin
                 'endpoint_id', 'ep_' || replace(event.endpoint_id::text, '-', ''), 'occurred_at', api_timestamp(occurred));
         end if;
         continue when fields is null or is_operational(fields ->> 'event_type');
-        body := convert_to(fields::text, 'UTF8');
-        -- A version 7 UUID, with the variant and random bits of a version 4 UUID.
-        receipt := id_prefix || right(replace(gen_random_uuid()::text, '-', ''), 19);
-
-        update journal_heads h set next_number = h.next_number + 1 where h.partition = event.partition
-        returning h.next_number - 1 into assigned;
-
-        is_urgent := event.type like '%.endpoint.disabled';
-        if is_urgent then
-            -- The lock on the partition head also serializes this write.
-            insert into urgent_events as u (tenant, since, count) values (event.tenant, now(), 1)
-            on conflict (tenant) do update
-            set since = case when u.since > now() - interval '1 minute' then u.since else now() end,
-                count = case when u.since > now() - interval '1 minute' then u.count + 1 else 1 end
-            returning u.count <= 10 into is_urgent;
-        end if;
-
-        insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at)
-        select (left(receipt, 24) || lpad(to_hex(s.ordinal), 8, '0'))::uuid, receipt::uuid, s.id, event.owner, event_day,
-               case when is_urgent then front_of_queue(s.id) else now() end
-        from unnest(event.subscribers) with ordinality as s (id, ordinal);
-
-        insert into receipts (id, tenant, journal_day, event_id, type, rules_version, expected)
-        values (receipt::uuid, event.owner, event_day, 'evt_' || receipt, event.type, event.rules_version,
-                cardinality(event.subscribers));
-
-        insert into journal (day, receipt_id, partition, number, tenant, source, event_id, type, received_at,
-                             content_type, payload, payload_sha256, hops, checked_us, assigned_us)
-        values (event_day, receipt::uuid, event.partition, assigned, event.owner, 'relay:operations', 'evt_' || receipt,
-                event.type, occurred, 'application/json', body, sha256(body), 0, 0, 0);
-        perform order_deliveries(deliveries_of(array[receipt::uuid]));
+        perform append_own_event(event.owner, event.type, fields, event.subscribers, event.rules_version, occurred,
+                                 case when event.type like '%.endpoint.disabled' then event.tenant end);
     end loop;
-    if assigned is not null then
-        perform pg_notify('relay_wakeups', '');
-    end if;
 end $$;
