@@ -9,16 +9,16 @@ import re
 from collections.abc import Mapping
 from datetime import datetime
 from itertools import pairwise
-from typing import NamedTuple, Protocol
+from typing import NamedTuple
 
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.delivery.results import SERVICE_ERRORS
-from relay.domain.egress.masking import mask_endpoint_url
 from relay.domain.endpoints import error_labels
 from relay.domain.transformations.runs import RunResult
 from relay.services.endpoints.models import EndpointShown
 from relay.services.receipts.models import AttemptShown, DeliveryDetail, DeliveryShown
+from relay.web.wording import endpoints
 from relay.web.wording.stages import is_failed
 
 
@@ -30,16 +30,9 @@ class Status(NamedTuple):
     explanation: str = ""
 
 
-class Named(Protocol):
-    """An endpoint, or any row with the fields that identify one."""
-
-    @property
-    def name(self) -> str: ...
-    @property
-    def url(self) -> str: ...
-    @property
-    def description(self) -> str | None: ...
-
+Named = endpoints.Named
+endpoint_caption, endpoint_label = endpoints.endpoint_caption, endpoints.endpoint_label
+is_generated_name = endpoints.is_generated_name
 
 ERASED = Status("Erased", "wait")
 """The status of an event whose payload was erased before it reached every endpoint."""
@@ -53,13 +46,10 @@ _ENDPOINT_STATES = {
 }
 
 
-_GENERATED_NAME = re.compile(r".+-[0-9a-f]{6}")
-
 _INTERNAL_HEADERS = frozenset(
     {"Relay-Receipt-Id", "Relay-Received-At", "Relay-Journal-Position", "Relay-Generation", "Relay-Hops", "User-Agent"}
 )
 
-_WEB_SCHEME = re.compile(r"^https?://", re.IGNORECASE)
 _UNITS = ((86_400, "day"), (3600, "hour"), (60, "minute"), (1, "second"))
 
 _DEAD_REASONS: Mapping[object, str] = {
@@ -117,11 +107,6 @@ def duration(seconds: float) -> str:
 
 def _amount(number: float, unit: str) -> str:
     return f"{number:,g} {unit}{'' if number == 1 else 's'}"
-
-
-def endpoint_label(endpoint: Named) -> str:
-    """Return an endpoint's description, else a name that a user gave it, else its masked URL without `https://`."""
-    return endpoint_caption(endpoint) or _WEB_SCHEME.sub("", mask_endpoint_url(endpoint.url)) or endpoint.name
 
 
 def source_label(source: str) -> str:
@@ -229,15 +214,6 @@ def attempt_status(attempt: AttemptShown) -> Status:
     if attempt.error_class is None:  # This is a queue's confirmation, or a pull consumer's ack or nack.
         return Status("Acknowledged" if tone == "good" else "Rejected", tone)
     return Status(error_label(attempt.error_class, "Interrupted on our side"), tone)
-
-
-def is_generated_name(name: str) -> bool:
-    return _GENERATED_NAME.fullmatch(name) is not None
-
-
-def endpoint_caption(endpoint: Named) -> str:
-    """Return an endpoint's description, or else its name unless Relay generated that from the host."""
-    return endpoint.description or ("" if is_generated_name(endpoint.name) else endpoint.name)
 
 
 def main_headers(headers: Mapping[str, str]) -> dict[str, str]:

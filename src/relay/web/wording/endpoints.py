@@ -1,0 +1,36 @@
+"""Name an endpoint for a person, in pages and in notices."""
+
+from __future__ import annotations
+
+import re
+from typing import Protocol
+
+from relay.domain.egress.masking import mask_endpoint_url
+
+_GENERATED_NAME = re.compile(r".+-[0-9a-f]{6}")
+_WEB_SCHEME = re.compile(r"^https?://", re.IGNORECASE)
+
+
+class Named(Protocol):
+    """An endpoint, or any row with the fields that identify one."""
+
+    @property
+    def name(self) -> str: ...
+    @property
+    def url(self) -> str: ...
+    @property
+    def description(self) -> str | None: ...
+
+
+def is_generated_name(name: str) -> bool:
+    return _GENERATED_NAME.fullmatch(name) is not None
+
+
+def endpoint_caption(endpoint: Named) -> str:
+    """Return an endpoint's description, or else its name unless Relay generated that from the host."""
+    return endpoint.description or ("" if is_generated_name(endpoint.name) else endpoint.name)
+
+
+def endpoint_label(endpoint: Named) -> str:
+    """Return an endpoint's description, else a name that a user gave it, else its masked URL without `https://`."""
+    return endpoint_caption(endpoint) or _WEB_SCHEME.sub("", mask_endpoint_url(endpoint.url)) or endpoint.name
