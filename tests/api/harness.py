@@ -28,6 +28,7 @@ from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.delivery.request import PhaseTimings
 from relay.domain.egress.policy import EgressPolicy
 from relay.gateway import IngestAuth, IngestLimits, IngestRules, create_gateway
+from relay.gateway.vendors.activity import ActivityRecorder
 from relay.sandbox.pool import ValidatorPool, validator_pool
 from relay.sandbox.scripts import ScriptPool, script_pool
 from relay.sandbox.workers import WorkerLimits
@@ -253,6 +254,7 @@ class Harness:
     barrier: Barrier
     credentials: CredentialFactory
     authenticator: Authenticator
+    activity: ActivityRecorder
     default_headers: list[tuple[str, str]] = field(default_factory=list)
     """Headers added to every request that the helper methods send."""
 
@@ -392,6 +394,7 @@ class Harness:
                     barrier,
                     CredentialFactory(database, vault),
                     authenticator,
+                    gateway.activity,
                 )
         finally:
             await gateway.drain(DEADLINE)

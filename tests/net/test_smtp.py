@@ -3,14 +3,15 @@
 import socket
 from base64 import b64encode
 from dataclasses import replace
-from uuid import uuid4
+from datetime import timedelta
 
 import pytest
 
 from relay.domain.auth.secret import Secret
-from relay.domain.notices.changes import Change, Item, WatchedEndpoint
-from relay.domain.notices.message import Email, compose
+from relay.domain.notices.notice import Email
 from relay.net.smtp import Mailer, MailServerUnavailable, SmtpServer
+from relay.web.wording.notices.others import write_test
+from relay.web.wording.notices.reader import Reader
 from tests.net.certificate_authority import CertificateAuthority
 from tests.support.mail import LOGIN, PASSWORD, SENDER, Inbox
 
@@ -97,7 +98,8 @@ async def test_name_adds_no_header_or_address():
     names = ("A", "A\r\nBcc: x@example.org", "Zoë\u2028Bcc: x", "=?utf-8?q?=0ABcc:_x?=", '", <x@example.org>' * 5)
     with Inbox().serving() as inbox:
         for name in names:
-            await send(inbox.url(), compose(name, name, [Item(Change.FAILING, WatchedEndpoint(uuid4(), name))]))
+            reader = Reader("acct_a", name, name, is_customer=True, is_email=True)
+            await send(inbox.url(), reader.email(write_test(reader, timedelta(hours=1))))
     assert [message.keys() for message in inbox.messages] == [inbox.messages[0].keys()] * len(names)
     for message in inbox.messages:
         assert [each.addr_spec for each in message["From"].addresses] == [SENDER]

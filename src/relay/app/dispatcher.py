@@ -23,9 +23,9 @@ from relay.app.wiring.database_warnings import log_database_warnings
 from relay.app.wiring.disk import track_backlog
 from relay.app.wiring.dispatcher_http import dispatcher_http
 from relay.app.wiring.egress import egress_policy, platform_settings
-from relay.app.wiring.emails import email_loop
 from relay.app.wiring.key_warnings import log_key_warnings
 from relay.app.wiring.metrics import open_metrics
+from relay.app.wiring.notices import create_notifier, notice_stores
 from relay.app.wiring.retention import retention_windows
 from relay.app.wiring.runtime import system_runtime
 from relay.app.wiring.sender import egress_proxy, log_sender_bug, private_cas
@@ -45,7 +45,7 @@ from relay.domain import ids
 from relay.domain.endpoints.handlers import HandlerDefaults
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.broadcast import Broadcast
-from relay.domain.telemetry.events import Loop, Process
+from relay.domain.telemetry.events import Process
 from relay.net import CaBundleNotFound, HttpSender, ResolverLimits, SendLimits
 from relay.net.dialer import Dialer
 from relay.process.context import WorkerContext
@@ -128,10 +128,11 @@ async def run_dispatcher(work: WorkerContext, on_created: Callable[[Dispatcher],
             stats = StatsBuffer(SignalStore(pools.housekeeping), runtime)
             emit = create_emitter(metrics, work.log_writer, spans, stats)
             dispatcher = _dispatcher(installation, work, pools, runtime, emit)
-            if emails := email_loop(work.settings, pools.housekeeping, runtime, emit):
-                dispatcher.add_loop(Loop.NOTIFIER, emails)
-            on_created(dispatcher)
             disk = DiskForecast(pools.housekeeping, retention_windows(work.settings), runtime)
+            dispatcher.add_loop(
+                create_notifier(work.settings, notice_stores(pools.housekeeping, disk), runtime, emit).loop()
+            )
+            on_created(dispatcher)
             try:
                 async with telemetry_tasks(work.log_writer, spans, stats, runtime, emit), track_backlog(disk, runtime):
                     broker_error = None if work.settings.broker_url is None else dispatcher.broker_error

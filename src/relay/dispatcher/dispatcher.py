@@ -18,6 +18,7 @@ from relay.dispatcher.broker.mode import BrokerMode
 from relay.dispatcher.broker.publisher import BrokerPublisher, PublisherConfig
 from relay.dispatcher.config import BrokerDependencies, DispatcherConfig, DispatcherStores
 from relay.dispatcher.maintenance.loops import Maintenance
+from relay.dispatcher.maintenance.runner import MaintenanceLoop
 from relay.dispatcher.pipeline.admission import Admission
 from relay.dispatcher.pipeline.claimer import Claimer
 from relay.dispatcher.pipeline.delivery_sender import CompletedSend, DeliverySender, SenderFactory
@@ -121,9 +122,9 @@ class Dispatcher:
         self._background = self._background_loops(process)
         self._idle = asyncio.Event()
 
-    def add_loop(self, loop: Loop, body: LoopBody) -> None:
-        """Add an optional background loop. Call this before `run`."""
-        self._background[loop] = body
+    def add_loop(self, loop: MaintenanceLoop) -> None:
+        """Add a maintenance loop that needs more than the dispatcher's stores. Call this before `run`."""
+        self._background[loop.label] = self._maintenance.body(loop)
 
     def wake(self, endpoints: Sequence[UUID]) -> bool:
         """Announce deliveries that this process has committed. Without any endpoints, request a scan.

@@ -21,7 +21,7 @@ import aiosmtplib
 
 from relay.domain.auth.secret import Secret
 from relay.domain.egress.masking import MASK
-from relay.domain.notices.message import Email
+from relay.domain.notices.notice import Email, EmailFailed, EmailRejected, MailServerUnavailable
 from relay.net import ca_bundle
 
 TIMEOUT_SECONDS = 30.0
@@ -29,18 +29,6 @@ TIMEOUT_SECONDS = 30.0
 _PORTS = {"smtp": 25, "smtps": 465}
 _MAX_ERROR_LENGTH = 500
 _LONG_WORD = re.compile(r"[\w+/=]{8,}")
-
-
-class EmailFailed(Exception):
-    """The server did not accept an email. The message contains no password."""
-
-
-class EmailRejected(EmailFailed):
-    """The server rejected the recipient or the message with a permanent error."""
-
-
-class MailServerUnavailable(EmailFailed):
-    """Connecting or logging in failed, so other emails would fail too."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,7 +66,7 @@ class Mailer:
         self._server = server
         self._name, self._address = parseaddr(sender)
         self._domain = self._address.partition("@")[2]
-        self._timeout = timeout
+        self.timeout = timeout
         self._tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         self._tls.load_verify_locations(ca_bundle.find(None), cadata=private_cas or None)
 
@@ -87,7 +75,7 @@ class Mailer:
         failure: type[EmailFailed] = MailServerUnavailable
         with closing(aiosmtplib.SMTP(local_hostname=self._domain, tls_context=self._tls)) as client:
             try:
-                async with asyncio.timeout(self._timeout):
+                async with asyncio.timeout(self.timeout):
                     await self._connect(client)
                     failure = EmailFailed
                     await client.sendmail(self._address, [recipient], self._encode(recipient, email))

@@ -316,6 +316,26 @@ CREATE TABLE public.tenants (
     CONSTRAINT tenants_unrouted_check CHECK ((unrouted = ANY (ARRAY['dead_letter'::text, 'close'::text])))
 );
 
+CREATE TABLE public.email_recipients (
+    tenant text NOT NULL,
+    address text NOT NULL,
+    reported jsonb DEFAULT '{}'::jsonb NOT NULL,
+    lease_token uuid NOT NULL,
+    due_at timestamp with time zone NOT NULL,
+    refilled_at timestamp with time zone DEFAULT now() NOT NULL,
+    failures integer DEFAULT 0 NOT NULL,
+    last_error text,
+    reported_dead_letters jsonb DEFAULT '{}'::jsonb NOT NULL,
+    widespread_since timestamp with time zone,
+    widespread_until timestamp with time zone,
+    widespread_peak jsonb,
+    is_widespread_reported boolean DEFAULT false NOT NULL,
+    memory jsonb DEFAULT '{}'::jsonb NOT NULL,
+    is_test_due boolean DEFAULT false NOT NULL,
+    last_sent_at timestamp with time zone,
+    last_receipt_id uuid
+);
+
 CREATE TABLE public.audit (
     id uuid NOT NULL,
     at timestamp with time zone DEFAULT now() NOT NULL,
@@ -328,6 +348,43 @@ CREATE TABLE public.audit (
     changes jsonb DEFAULT '[]'::jsonb NOT NULL,
     details jsonb DEFAULT '{}'::jsonb NOT NULL,
     CONSTRAINT audit_actor_check CHECK ((actor <> ''::text))
+);
+
+CREATE TABLE public.sources (
+    id uuid NOT NULL,
+    name text NOT NULL,
+    tenant text NOT NULL,
+    auth text[] DEFAULT '{}'::text[] NOT NULL,
+    certificate_subject text,
+    created_at timestamp with time zone DEFAULT now() NOT NULL,
+    secret_sha256 bytea,
+    secret_id uuid,
+    previous_secret_sha256 bytea,
+    previous_secret_id uuid,
+    previous_secret_expires_at timestamp with time zone,
+    removed_at timestamp with time zone,
+    type_from text,
+    provider text,
+    options jsonb,
+    url_token text,
+    verify_token text,
+    last_event jsonb,
+    last_rejection jsonb,
+    keep_rejected boolean DEFAULT false NOT NULL,
+    not_kept jsonb,
+    last_duplicate jsonb,
+    by_customer boolean DEFAULT false NOT NULL,
+    created_since_0_5 boolean DEFAULT false NOT NULL,
+    customer_owns_from timestamp with time zone,
+    scheme_by_customer boolean DEFAULT false NOT NULL,
+    taken_over_at timestamp with time zone,
+    is_continued boolean DEFAULT false NOT NULL,
+    expect_every_seconds integer,
+    rejected jsonb,
+    CONSTRAINT sources_auth_check CHECK ((auth <@ ARRAY['bearer'::text, 'hmac'::text, 'mtls'::text])),
+    CONSTRAINT sources_name_check CHECK ((name <> ''::text)),
+    CONSTRAINT sources_previous_secret_sha256_check CHECK ((octet_length(previous_secret_sha256) = 32)),
+    CONSTRAINT sources_secret_sha256_check CHECK ((octet_length(secret_sha256) = 32))
 );
 
 CREATE TABLE public.disabled_periods (
@@ -634,26 +691,6 @@ CREATE TABLE public.delivery_attempts_default (
 CREATE TABLE public.email_holds (
     tenant text NOT NULL,
     held_at timestamp with time zone NOT NULL
-);
-
-CREATE TABLE public.email_recipients (
-    tenant text NOT NULL,
-    address text NOT NULL,
-    reported jsonb DEFAULT '{}'::jsonb NOT NULL,
-    lease_token uuid NOT NULL,
-    due_at timestamp with time zone NOT NULL,
-    refilled_at timestamp with time zone DEFAULT now() NOT NULL,
-    failures integer DEFAULT 0 NOT NULL,
-    last_error text,
-    reported_dead_letters jsonb DEFAULT '{}'::jsonb NOT NULL,
-    widespread_since timestamp with time zone,
-    widespread_until timestamp with time zone,
-    widespread_peak jsonb,
-    is_widespread_reported boolean DEFAULT false NOT NULL,
-    reports jsonb DEFAULT '{}'::jsonb NOT NULL,
-    is_test_due boolean DEFAULT false NOT NULL,
-    last_sent_at timestamp with time zone,
-    last_receipt_id uuid
 );
 
 CREATE TABLE public.erasures (
@@ -1213,43 +1250,6 @@ CREATE TABLE public.skipped_subscriptions (
     filter jsonb,
     channels text[] NOT NULL,
     reason text
-);
-
-CREATE TABLE public.sources (
-    id uuid NOT NULL,
-    name text NOT NULL,
-    tenant text NOT NULL,
-    auth text[] DEFAULT '{}'::text[] NOT NULL,
-    certificate_subject text,
-    created_at timestamp with time zone DEFAULT now() NOT NULL,
-    secret_sha256 bytea,
-    secret_id uuid,
-    previous_secret_sha256 bytea,
-    previous_secret_id uuid,
-    previous_secret_expires_at timestamp with time zone,
-    removed_at timestamp with time zone,
-    type_from text,
-    provider text,
-    options jsonb,
-    url_token text,
-    verify_token text,
-    last_event jsonb,
-    last_rejection jsonb,
-    keep_rejected boolean DEFAULT false NOT NULL,
-    not_kept jsonb,
-    last_duplicate jsonb,
-    by_customer boolean DEFAULT false NOT NULL,
-    created_since_0_5 boolean DEFAULT false NOT NULL,
-    customer_owns_from timestamp with time zone,
-    scheme_by_customer boolean DEFAULT false NOT NULL,
-    taken_over_at timestamp with time zone,
-    is_continued boolean DEFAULT false NOT NULL,
-    expect_every_seconds integer,
-    rejected jsonb,
-    CONSTRAINT sources_auth_check CHECK ((auth <@ ARRAY['bearer'::text, 'hmac'::text, 'mtls'::text])),
-    CONSTRAINT sources_name_check CHECK ((name <> ''::text)),
-    CONSTRAINT sources_previous_secret_sha256_check CHECK ((octet_length(previous_secret_sha256) = 32)),
-    CONSTRAINT sources_secret_sha256_check CHECK ((octet_length(secret_sha256) = 32))
 );
 
 CREATE TABLE public.subject_key (

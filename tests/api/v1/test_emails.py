@@ -1,28 +1,27 @@
 """Tests for notification emails, with a real database and SMTP server."""
 
 import asyncio
+from datetime import timedelta
 
 import pytest
 
 from relay.admin.doctor.emails import diagnose_emails
-from relay.app.wiring.runtime import system_runtime
-from relay.dispatcher.maintenance.emails import EmailSender
 from relay.domain.auth.secret import Secret
-from relay.domain.notices.changes import BURST, Change
+from relay.domain.notices.changes import CUSTOMER_LIMIT, TEAM_LIMIT
 from relay.domain.telemetry.events import EmailNotSent
 from relay.net.smtp import Mailer, SmtpServer
 from relay.store.erasure.customers import DeletionSteps
-from relay.store.notices.recipients import EmailStore
 from tests.api.v1.test_portal_rights import portal_headers
 from tests.support.credentials import bearer
 from tests.support.database import tables_containing
 from tests.support.failing import exhaust, fail_for, fail_script, gone, stay_silent, succeed
 from tests.support.harness_vendor import create_vendor
 from tests.support.mail import AGE_WIDESPREAD_FAILURES, SENDER, Inbox
+from tests.support.notices import create_notifier, pass_time
 from tests.support.organizations import UIDS, create_organization
 
 HOUR = 3_600
-KINDS = (*Change, "started", "ended")
+KINDS = ("failing", "disabled", "recovered", "no more", "dead letters", "started", "ended")
 
 
 class Scene:
@@ -31,8 +30,7 @@ class Scene:
     def __init__(self, harness, organization):
         self.harness, self.organization, self.inbox, self.events = harness, organization, Inbox(), []
         mailer = Mailer(SmtpServer.from_url(Secret(self.inbox.url())), SENDER, "")
-        store = EmailStore(harness.database)
-        self.sender = EmailSender(store=store, mailer=mailer, runtime=system_runtime(), emit=self.events.append)
+        self.sender = create_notifier(harness, mailer, self.events.append)
 
     async def configure(self, tenant, **fields):
         self.organization.act_in()
@@ -136,7 +134,7 @@ async def test_time_with_a_broken_script_does_not_disable_the_endpoint(harness, 
         assert (await harness.get(path)).json()["state"] == state
 
 
-async def test_vendor_dead_letters_are_reported_once_per_episode(harness, scene):
+async def test_dead_letters_are_reported_after_the_hour_and_once_per_episode(harness, scene):
     await scene.configure("ada", notification_emails=["ada@example.org"])
     scene.organization.act_in("ada")
     await harness.create()
@@ -147,16 +145,15 @@ async def test_vendor_dead_letters_are_reported_once_per_episode(harness, scene)
         await exhaust(harness)
         await harness.post_event()
         await succeed(harness)
-        return await scene.emails(0)
+        at_once = await scene.emails(0)
+        await pass_time(harness, timedelta(hours=1))
+        return at_once, await scene.emails(0)
 
-    await scene.attempt("ada", exhaust)
-    assert await scene.emails(0) == []
-    assert await emails_after_dead_letter() == ["ada undelivered"]
-    await harness.sql("update email_recipients set due_at = now() - interval '1 day', refilled_at = 'epoch'")
-    assert await emails_after_dead_letter() == []
+    assert await emails_after_dead_letter() == ([], ["ada dead letters"])
+    assert await emails_after_dead_letter() == ([], [])
     await harness.send("POST", "/v1/dead-letters/discard", {})
-    assert await scene.emails(0) == []
-    assert await emails_after_dead_letter() == ["ada undelivered"]
+    assert await scene.emails(0) == ["ada no more"]
+    assert await emails_after_dead_letter() == ([], ["ada dead letters"])
 
 
 async def test_delay_is_inherited_unless_set(scene):
@@ -173,15 +170,33 @@ async def test_endpoint_that_a_user_stopped_is_not_reported(harness, scene):
     assert await scene.emails() == []
 
 
-async def test_flapping_is_bounded_and_ends_with_the_truth(scene):
-    await scene.add_failing("ada")
-    sent = await scene.emails()
-    for result in (succeed, exhaust) * (BURST - 1):
-        await scene.attempt("ada", result)
-        sent += await scene.emails()
-    assert sent == ["ada failing", "ada recovered"] * (BURST // 2)
+async def test_rate_limit_delays_emails_and_ends_with_the_truth(harness, scene):
+    for number in range(CUSTOMER_LIMIT.burst + 1):
+        await scene.add_failing("ada", f"type{number}")
+        assert await scene.emails() == (["ada failing"] if number < CUSTOMER_LIMIT.burst else [])
+    await scene.attempt("ada", succeed, f"type{number}")
+    await scene.add_failing("ada", "last")
+    assert await scene.emails() == []
     await scene.skip_delays()
     assert await scene.emails() == ["ada failing"]
+    assert scene.inbox.messages[0].get_content().count("ep_") == 1
+
+
+async def test_email_of_the_previous_release_is_not_repeated_and_gets_its_recovery(harness, scene):
+    await scene.add_failing("ada")
+    assert await scene.emails() == ["ada failing"]
+    await harness.sql("update email_recipients set memory = '{}'")
+    assert await scene.emails() == []
+    await scene.attempt("ada", succeed)
+    assert await scene.emails() == ["ada recovered"]
+
+
+async def test_recovery_that_the_previous_release_sent_is_not_repeated(harness, scene):
+    await scene.add_failing("ada")
+    assert await scene.emails() == ["ada failing"]
+    await scene.attempt("ada", succeed)
+    await harness.sql("update email_recipients set reported = '{}'")
+    assert await scene.emails() == []
 
 
 async def test_widespread_failure_leaves_no_stale_email(scene):
@@ -242,9 +257,12 @@ async def test_outage_that_the_mail_server_missed_is_reported_afterward(harness,
 async def test_outage_is_reported_despite_the_rate_limit(harness, scene):
     await scene.configure("acct_org", notification_emails=["org@example.org"])
     await harness.create()
-    for result in (exhaust, succeed) * (BURST // 2):
-        await scene.attempt(None, result)
-        assert len(await scene.emails()) == 1
+    await scene.attempt(None, exhaust)
+    assert await scene.emails() == ["org failing"]
+    await harness.sql(
+        "update email_recipients set due_at = due_at + $1::interval, refilled_at = refilled_at + $1",
+        TEAM_LIMIT.burst * TEAM_LIMIT.refill * 10,
+    )
     await scene.attempt(None, gone)
     await scene.start_outage()
     assert await scene.emails_after(3) == ["org started"]

@@ -1,67 +1,250 @@
-"""Tests for the rules and text of notification emails."""
+"""Tests for the rules that find problems and decide which notice is due."""
 
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
-from uuid import UUID, uuid4
+from uuid import UUID
 
 import pytest
 
-from relay.domain.notices.addresses import check_address
-from relay.domain.notices.changes import (
-    Change,
-    Item,
+from relay.domain.auth.vendor_sources import Rejected
+from relay.domain.backups import BackupStatus
+from relay.domain.disk import MIB, DiskSpace, DiskStatus
+from relay.domain.notices.changes import Memory, RateLimit, retry_delay, review
+from relay.domain.notices.problems import Observer, has_operator_problem, needs_operator, remembered_subjects
+from relay.domain.notices.subjects import (
+    Backlog,
+    DeadLetters,
+    FailingEvent,
+    Installation,
     WatchedEndpoint,
-    after_sending,
-    due_items,
-    reported_dead_letters,
-    retry_delay,
+    WatchedSource,
+    WatchedTenant,
 )
-from relay.domain.notices.message import MAX_LISTED, compose
 
-NOW = datetime(2026, 1, 1, tzinfo=UTC)
-
-
-def ago(minutes):
-    return NOW - timedelta(minutes=minutes)
+START = datetime(2026, 1, 1, tzinfo=UTC)
+HOUR, DAY = 60, 24 * 60
+ID = UUID(int=1)
+HEALTHY = WatchedEndpoint(ID, "ledger", is_ok=True)
 
 
-def failing(minutes):
-    return WatchedEndpoint(uuid4(), "ledger", failing_since=ago(minutes), last_failed_at=ago(5), last_error="http_500")
+def at(minute):
+    return START + timedelta(minutes=minute)
 
 
-def due(endpoints, reported=None, held=10_000):
-    return due_items(endpoints, reported or {}, after=timedelta(hours=1), held_at=ago(held), now=NOW)
+class Listener:
+    """A recipient that is shown states at given minutes."""
+
+    def __init__(self, delay=2, held=-100 * DAY, **options):
+        self.memory, self.delay, self.held_at, self.options = Memory(), timedelta(minutes=delay), at(held), options
+        self.items = []
+
+    def hear(self, minute, *subjects, may_end=True):
+        """Return the kinds of all notices that are due."""
+        kinds = []
+        while True:
+            observer = Observer(self.memory, self.delay, self.held_at, at(minute), **self.options)
+            endpoints, sources, letters, installations = (
+                tuple(each for each in subjects if isinstance(each, kind))
+                for kind in (WatchedEndpoint, WatchedSource, DeadLetters, Installation)
+            )
+            findings = [*observer.check_tenant(WatchedTenant("acct_a", endpoints, sources, *letters))]
+            findings += [finding for each in installations for finding in observer.check_installation(each)]
+            items, self.memory = review(findings, self.memory, at(minute), may_end=may_end)
+            if not items:
+                return kinds
+            self.items = items
+            kinds.append(items[0].kind)
 
 
-def test_each_change_is_reported_once():
-    endpoint, reported = failing(60), {}
-    for state, change in (
-        (endpoint, Change.FAILING),
-        (replace(endpoint, disabled_at=ago(2)), Change.DISABLED),
-        (replace(endpoint, disabled_at=ago(1)), Change.DISABLED),
-        (WatchedEndpoint(endpoint.id, "ledger", is_ok=True), Change.RECOVERED),
-    ):
-        items = due([state], reported)
-        assert items == [(change, state)]
-        reported = after_sending(reported, items)
-        assert due([state], reported) == []
+def failing(since, last=None, **fields):
+    return WatchedEndpoint(ID, "ledger", failing_since=at(since), last_failed_at=at(last or since), **fields)
 
 
-def test_nearly_due_endpoints_join_an_email():
-    assert due([failing(59)]) == []
-    assert len(due([failing(60), failing(30), failing(29)])) == 2
+def letters(first, last=None):
+    return DeadLetters(at(first), at(last or first))
 
 
-def test_widespread_failure_is_not_reported_afterward():
-    assert [len(due([failing(60)], held=held)) for held in (4, 6)] == [0, 1]
-    assert [len(due([replace(failing(60), disabled_at=ago(20))], held=held)) for held in (9, 10)] == [0, 1]
+def test_each_change_of_an_endpoint_is_reported_once():
+    listener = Listener()
+    assert listener.hear(1, failing(0)) == []
+    assert [listener.hear(minute, failing(0)) for minute in (2, 3)] == [["endpoint_failing"], []]
+    for minute in (10, 20):
+        disabled = failing(0, disabled_at=at(minute), is_active=False)
+        assert [listener.hear(minute, disabled), listener.hear(minute + 1, disabled)] == [["endpoint_disabled"], []]
+    assert remembered_subjects(listener.memory) == {ID}
+    assert listener.hear(30, replace(HEALTHY, is_ok=False)) == []
+    assert listener.hear(31, HEALTHY, may_end=False) == []
+    assert [listener.hear(minute, HEALTHY) for minute in (32, 33)] == [["endpoint_recovered"], []]
+    assert (listener.items[0].report.since, listener.items[0].report.over_since) == (at(0), at(31))
+    assert remembered_subjects(listener.memory) == set()
+    assert (listener.hear(8 * DAY), listener.memory) == ([], Memory())
 
 
-def test_dead_letter_is_reported_at_once_and_awaits_no_recovery():
-    endpoint, now = replace(failing(1), dead_letter_at=ago(1)), ago(0)
-    items = due_items([endpoint], {}, after=timedelta(hours=1), held_at=ago(600), now=now)
-    assert items == [Item(Change.UNDELIVERED, endpoint)]
-    assert (after_sending({}, items), reported_dead_letters(items)) == ({}, {endpoint.id: ago(1)})
+def test_unreported_failure_has_no_recovery_and_a_deleted_endpoint_is_forgotten():
+    listener = Listener()
+    assert listener.hear(1, failing(0)) + listener.hear(2, HEALTHY) == []
+    assert listener.hear(10, failing(5)) == ["endpoint_failing"]
+    assert (listener.hear(11), listener.memory) == ([], Memory())
+
+
+def test_nearly_due_endpoints_join_a_notice():
+    listener = Listener(delay=HOUR)
+    endpoints = [replace(failing(since), id=UUID(int=since)) for since in (0, 30, 31)]
+    assert listener.hear(59, *endpoints) == []
+    assert (listener.hear(60, *endpoints), len(listener.items)) == (["endpoint_failing"], 2)
+
+
+@pytest.mark.parametrize("down", [1, 3, 10, HOUR, 3 * HOUR])
+@pytest.mark.parametrize("up", [1, 5, 20, HOUR, 5 * HOUR])
+def test_a_day_of_flapping_gives_a_handful_of_notices_and_ends_with_the_truth(down, up):
+    listener, kinds, dead = Listener(), [], None
+    for minute in range(DAY):
+        phase = minute % (down + up)
+        dead = letters(0, minute) if phase < down else dead
+        state = failing(minute - phase, minute) if phase < down else HEALTHY
+        kinds += listener.hear(minute, replace(state, dead_letters=dead))
+    for minute in range(DAY, 2 * DAY, 10):
+        kinds += listener.hear(minute, HEALTHY)
+    assert 2 <= len(kinds) <= 6
+    assert kinds[-1] in ("endpoint_recovered", "dead_letters_cleared")
+
+
+def test_brief_errors_do_not_keep_a_returned_failure_open():
+    listener = Listener()
+    kinds = [kind for minute in (2, 12) for kind in listener.hear(minute, failing(minute - 2))]
+    kinds += listener.hear(13, HEALTHY) + listener.hear(22, failing(20))
+    for minute in range(23, 40):
+        kinds += listener.hear(minute, HEALTHY if minute % 2 else failing(minute))
+    assert kinds == ["endpoint_failing", "endpoint_recovered"] * 2
+
+
+def test_failure_is_not_reported_if_it_is_another_tenants_or_was_widespread():
+    assert Listener().hear(10, failing(0, can_fix=False)) == []
+    assert [len(Listener(held=held).hear(10, failing(0, 5))) for held in (4, 6)] == [1, 0]
+    disabled = WatchedEndpoint(ID, "ledger", disabled_at=at(0))
+    assert [len(Listener(held=held).hear(20, disabled)) for held in (10, 11)] == [1, 0]
+    dead = replace(HEALTHY, customer="Ada", dead_letters=letters(0, 5))
+    assert [len(Listener(held=held).hear(10, dead)) for held in (4, 6)] == [1, 0]
+
+
+def test_endpoint_is_not_told_about_itself():
+    assert Listener(own_endpoint=ID).hear(10, failing(0)) == []
+
+
+def test_failure_covers_its_dead_letters_retries_and_backlog():
+    listener = Listener()
+    trouble = {
+        "dead_letters": letters(0, 3 * HOUR),
+        "failing_event": FailingEvent(ID, at(0), at(3 * HOUR)),
+        "backlog": Backlog(at(0), is_growing=True),
+    }
+    kinds = [kind for minute in range(2, 3 * HOUR) for kind in listener.hear(minute, failing(0, **trouble))]
+    recovered = replace(HEALTHY, **trouble | {"backlog": Backlog(at(0), is_growing=False)})
+    kinds += [kind for minute in (3 * HOUR, 4 * HOUR, 2 * DAY) for kind in listener.hear(minute, recovered)]
+    assert kinds + listener.hear(3 * DAY, HEALTHY) == ["endpoint_failing", "endpoint_recovered"]
+    assert listener.hear(3 * DAY + 2, replace(HEALTHY, dead_letters=letters(3 * DAY))) == ["dead_letters"]
+
+
+def test_further_dead_letters_are_reported_daily_and_old_ones_are_forgotten():
+    listener = Listener()
+
+    def hear(minute, last):
+        return listener.hear(minute, replace(HEALTHY, dead_letters=letters(0, last)))
+
+    assert [hear(1, 0), hear(2, 0), hear(DAY, 100), hear(DAY + 2, 100)] == [[], ["dead_letters"], [], ["dead_letters"]]
+    assert hear(3 * DAY, 100) + hear(8 * DAY, 100) + listener.hear(30 * DAY, HEALTHY) == []
+
+
+def test_unrouted_events_are_reported_and_cleared():
+    listener = Listener()
+    assert listener.hear(2, letters(0)) + listener.hear(3) == ["unrouted_events", "unrouted_events_cleared"]
+
+
+@pytest.mark.parametrize(
+    ("dead_letters", "last"), [(None, "event_failing_ended"), (letters(4 * HOUR), "dead_letters")], ids=["sent", "dead"]
+)
+def test_event_that_fails_among_good_ones_is_not_the_endpoints_failure(dead_letters, last):
+    listener = Listener()
+
+    def retried(minute):
+        return failing(minute - 10, fails_one_event=True, failing_event=FailingEvent(ID, at(0), at(minute - 10)))
+
+    kinds = [listener.hear(minute, retried(minute)) for minute in (HOUR, 2 * HOUR, 3 * HOUR)]
+    kinds.append(listener.hear(5 * HOUR, replace(HEALTHY, dead_letters=dead_letters)))
+    assert kinds == [[], ["event_failing"], [], [last]]
+
+
+def test_backlog_is_reported_only_if_it_keeps_growing():
+    listener = Listener()
+
+    def hear(minute, is_growing):
+        return listener.hear(minute, replace(HEALTHY, backlog=Backlog(at(0), is_growing)))
+
+    assert hear(10, True) + hear(15, True) + hear(16, False) + hear(17, True) + hear(22, True) == []
+    assert [hear(23, True), hear(40, False), listener.hear(50, HEALTHY)] == [
+        ["backlog_growing"],
+        [],
+        ["backlog_cleared"],
+    ]
+
+
+def source(accepted=None, rejected=None, **fields):
+    rejected = rejected and Rejected(rejected[0], at(rejected[1]), at(rejected[2]))
+    accepted_at = None if accepted is None else at(accepted)
+    fields = {"rejection": "The signature does not match."} | fields
+    return WatchedSource(ID, "stripe", at(-10), accepted_at=accepted_at, rejected=rejected, **fields)
+
+
+@pytest.mark.parametrize(
+    ("state", "first_minute"),
+    [
+        (source(0, (2, 1, 2)), 2),
+        (source(None, (1, 1, 1)), 2),
+        (source(0, (1, 1, 1)), HOUR),
+        (source(1, (5, 0, 2)), HOUR + 1),
+        (source(3, (2, 1, 2)), None),
+        (source(None, (2, 1, 2), rejection=None), None),
+    ],
+    ids=["series", "first request", "stray", "accepted within the series", "accepted since", "fixed"],
+)
+def test_source_is_reported_once_it_only_rejects(state, first_minute):
+    listener = Listener(delay=HOUR)
+    assert [minute for minute in range(2 * HOUR) if listener.hear(minute, state)] == [first_minute] * bool(first_minute)
+
+
+def test_customer_keeps_its_delay_for_a_rejecting_source():
+    listener = Listener(delay=HOUR, is_customer=True)
+    assert [listener.hear(minute, source(0, (2, 1, 2))) for minute in (HOUR, HOUR + 1)] == [[], ["source_rejecting"]]
+
+
+def test_silence_is_reported_unless_rejections_explain_it():
+    listener, hourly = Listener(), {"expect_every_seconds": 3600}
+    assert [listener.hear(minute, source(0, **hourly)) for minute in (59, 60, 61)] == [[], ["source_silent"], []]
+    assert listener.hear(62, source(0, expect_every_seconds=7200)) == []
+    assert listener.hear(70, source(69, **hourly)) == ["source_resumed"]
+    rejecting = source(69, (9, 70, 71), **hourly)
+    assert listener.hear(72, rejecting) + listener.hear(DAY, rejecting) == ["source_rejecting"]
+    assert listener.hear(DAY + 1, source(DAY, (9, 70, 71), **hourly)) == ["source_accepting"]
+
+
+def disk(available, days_left=None):
+    space = DiskSpace(6000 * MIB, (512 + available) * MIB)
+    return Installation(DiskStatus(space, days_left), BackupStatus())
+
+
+def test_disk_is_reported_as_low_then_full_and_ends_with_a_margin():
+    listener, unseen = Listener(), Installation(None, BackupStatus())
+    states = [disk(3000), disk(1000), disk(0), disk(1000), unseen, disk(1300), disk(3000, 8), disk(3000, 9)]
+    kinds = [listener.hear(minute, state) for minute, state in enumerate(states)]
+    assert kinds == [[], ["disk_low"], ["disk_full"], [], [], [], [], ["disk_recovered"]]
+    assert [needs_operator(each) for each in (disk(3000), disk(1000), unseen)] == [False, True, False]
+
+
+def test_failing_backups_are_reported_and_recover():
+    listener, broken = Listener(), Installation(None, BackupStatus(error="Full", failing_since=at(0)))
+    assert needs_operator(broken)
+    assert (listener.hear(0, broken), has_operator_problem(listener.memory)) == (["backup_failing"], True)
+    assert listener.hear(1, Installation(None, BackupStatus())) == ["backup_recovered"]
 
 
 def test_retries_back_off():
@@ -69,47 +252,5 @@ def test_retries_back_off():
     assert retry_delay(0, is_rejected=True) == timedelta(hours=1)
 
 
-def test_email_is_bounded_and_leads_with_the_worst_news():
-    items = [Item(Change.RECOVERED, WatchedEndpoint(uuid4(), "crm")), *due([failing(60)] * 50)]
-    email = compose("Acme", "Ada", items)
-    assert "50" in email.subject
-    assert (email.text.count("ledger"), email.text.count("crm")) == (MAX_LISTED, 1)
-
-
-@pytest.mark.parametrize(
-    ("url", "description", "shown"),
-    [
-        ("https://a.example/in/9f8a7b6c5d4e?t=hunter2", None, ["https://a.example/in/***?t=***"]),
-        ("https://a.example/in", "Orders\nand refunds", ["https://a.example/in", "Orders and refunds"]),
-        ("https://a.example" + "/in" * 600, "x" * 2000, ["https://a.example/in/in"]),
-        ("", "Orders", ["Orders"]),
-        ("", None, ["a-9ca10f"]),
-    ],
-)
-def test_endpoint_is_named_as_its_owner_knows_it(url, description, shown):
-    text = compose("Acme", "Ada", [Item(Change.FAILING, WatchedEndpoint(uuid4(), "a-9ca10f", url, description))]).text
-    assert all(text.count(each) == 1 for each in shown)
-    assert ("a-9ca10f" in text) == ("a-9ca10f" in shown)
-    assert max(map(len, text.splitlines())) < 998
-
-
-def test_domain_is_lowercased():
-    assert check_address("O'Neil+x@Example.COM") == "O'Neil+x@example.com"
-
-
-@pytest.mark.parametrize("text", ["", "a", "a@b\n", "a@b, c@d", "A <a@b>", "é@b", "a..b@c", "a@" + "b" * 253])
-def test_invalid_address_is_rejected(text):
-    with pytest.raises(ValueError, match="address"):
-        check_address(text)
-
-
-@pytest.mark.parametrize("change", [Change.DISABLED, Change.RECOVERED])
-def test_email_names_the_button_that_sends_missed_events(change):
-    assert "choose Recover" in compose("Acme", "Ada", [Item(change, replace(failing(60), disabled_at=ago(1)))]).text
-
-
-@pytest.mark.parametrize("error", ["transformation_failed", "signing_failed"])
-def test_unsent_request_names_its_customer_and_does_not_blame_the_server(error):
-    broken = WatchedEndpoint(UUID(int=1), "shop", last_error=error, customer="Globex")
-    text = compose("Acme", "Acme", [Item(Change.FAILING, broken)]).text
-    assert ("Globex" in text, "2xx" in text) == (True, False)
+def test_rate_limit_waits_for_all_but_one_of_its_burst():
+    assert RateLimit(6, timedelta(hours=1)).burst_interval == timedelta(hours=5)

@@ -1,10 +1,9 @@
-"""Tests for the rules and text of the emails about a widespread failure."""
+"""Tests for the rules of the notices about a widespread failure."""
 
 from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from relay.domain.notices.message import compose_widespread
 from relay.domain.notices.widespread import Stage, WidespreadFailure, due_stage
 from relay.domain.telemetry.customers import CustomerActivity
 
@@ -30,15 +29,3 @@ def failure(minutes, is_reported=False):
 )
 def test_due_stage(known, current, minute, expected):
     assert due_stage(known, current, START + timedelta(minutes=minute)) is expected
-
-
-def test_start_has_the_cause_the_counts_and_the_next_step():
-    text = compose_widespread("Acme", Stage.STARTED, failure(3), FAILING, "Check DNS").text
-    for fact in ("35 of 36", "tls_certificate", "Check DNS", "relay recover --since 2026-01-01T11:30:00Z"):
-        assert fact in text
-
-
-@pytest.mark.parametrize("stage", Stage)
-def test_email_after_the_failure_has_the_current_counts(stage):
-    text = compose_widespread("Acme", stage, failure(20), WORKING, "Check DNS").text
-    assert all(fact in text for fact in ("35 of 36", "0 of 36", "12:50"))

@@ -35,7 +35,7 @@ async def test_two_dispatchers_send_each_email_once(installation, receiver, tmp_
     for message, kind in zip(inbox.messages, ("failing", "disabled", "recovered"), strict=True):
         assert kind in message["Subject"]
         assert message["From"] == f"Acme <{SENDER}>"
-        assert "?token=***" in message.get_content()
+        assert f"{gateway.url}/console/endpoints/" in message.get_content()
         assert "hunter2" not in message.get_content()
     assert not any("hunter2" in each.log.read_text() for each in dispatchers)
 
@@ -74,7 +74,8 @@ async def test_outage_sends_two_emails_across_a_restart(installation, tmp_path):
             dispatcher.configure(ca_file=str(receiver.ca_file))
             dispatcher.start()
         installation.environment |= {"RELAY_URL": gateway.url, "RELAY_API_KEY": key}
-        assert installation.run(*text.splitlines()[-1].split()[1:]).returncode == 0
+        (command,) = (line.split() for line in text.splitlines() if line.startswith("  relay "))
+        assert installation.run(*command[1:]).returncode == 0
         await receiver.wait_for_async(len(uids), 120)
         await pass_time_until(2)
         assert [each.stop() for each in dispatchers] == [0, 0]

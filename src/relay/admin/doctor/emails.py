@@ -6,14 +6,14 @@ from relay.admin.doctor.findings import Findings, failure, warning
 from relay.app.installation import one_line
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
-from relay.store.notices.recipients import EmailStore
+from relay.store.notices.recipients import RecipientStore
 
 _MAX_ERRORS = 5
 
 
 async def diagnose_emails(database: Database) -> Findings:
     try:
-        failing = await EmailStore(database).failing(_MAX_ERRORS)
+        failing = await RecipientStore(database).failing(_MAX_ERRORS)
     except StoreUnavailable as error:
         return (failure("email", one_line(error)),)
     return tuple(

@@ -81,8 +81,12 @@ class Maintenance:
     ) -> dict[Loop, LoopBody]:
         bodies: dict[Loop, LoopBody] = {Loop.POLLER: self._poller.run, Loop.SEQUENCER: self.sequencer.run}
         for loop in self._declare(process, is_recorder_stalled, on_dispatcher_count):
-            bodies[loop.label] = partial(loop.run, self._runtime, self._emit, self._poller.wait_for_work)
+            bodies[loop.label] = self.body(loop)
         return {label: body for label, body in bodies.items() if label in self._config.maintenance}
+
+    def body(self, loop: MaintenanceLoop) -> LoopBody:
+        """Return the task of a loop, which the poller suspends while it has nothing to do."""
+        return partial(loop.run, self._runtime, self._emit, self._poller.wait_for_work)
 
     def _declare(
         self, process: UUID, is_recorder_stalled: Callable[[], bool], on_dispatcher_count: Callable[[int], None] | None

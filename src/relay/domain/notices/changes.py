@@ -1,110 +1,161 @@
-"""Decide what to tell a recipient about a tenant's endpoints.
+"""Decide which notice a recipient gets next.
 
-Emails are not queued. Each reports the difference between the endpoints' present state and its recipient's last
-email. A delayed email is therefore never out of date, and only a reported failure is followed by a recovery.
+Notices are not queued. Each reports a difference between the present problems and the recipient's memory of its earlier
+notices. A delayed notice is therefore never out of date, and only a reported problem is followed by its end.
+
+A problem that keeps returning must stay away for longer before it counts as ended, so flapping causes few notices.
 """
 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
-from enum import StrEnum
 from typing import NamedTuple
-from uuid import UUID
+
+from relay.domain.notices.notice import Kind
+from relay.domain.notices.subjects import Subject
 
 DEFAULT_NOTIFY_AFTER_SECONDS = 3_600
 TEAM_NOTIFY_AFTER_SECONDS = 120
+"""The default delay for a tenant that is not a customer."""
 MAX_NOTIFY_AFTER_SECONDS = 30 * 86_400
 
-BURST = 6
-REFILL = timedelta(hours=1)
-"""A recipient gets up to `BURST` emails at once, and then one per `REFILL`."""
+RETURN_TIME = timedelta(days=1)
+"""A problem has returned if it starts again within this time of its end."""
 
-RECOVERY_TIME = timedelta(minutes=10)
-"""The time after a widespread failure that an organization has to re-enable endpoints before they are reported."""
+SETTLE_TIMES = (timedelta(), timedelta(minutes=15), timedelta(hours=6))
+"""How long a problem must be over before that is reported, by the number of times that it has returned."""
 
-Reported = Mapping[UUID, datetime | None]
-"""The endpoints that a recipient knows to be failing, each with the last `disabled_at` that was reported."""
+MEMORY_TIME = timedelta(days=7)
+"""How long an ended problem is remembered. Older evidence starts no problem."""
 
 
-class Change(StrEnum):
-    """The kinds of news about an endpoint, most urgent first."""
+class RateLimit(NamedTuple):
+    """A recipient gets up to `burst` notices at once, and then one per `refill`."""
 
-    DISABLED = "disabled"
-    UNDELIVERED = "undelivered"
-    FAILING = "failing"
-    RECOVERED = "recovered"
+    burst: int
+    refill: timedelta
+
+    @property
+    def burst_interval(self) -> timedelta:
+        """How long the limit takes to become full again after it allows one notice."""
+        return (self.burst - 1) * self.refill
+
+
+CUSTOMER_LIMIT = RateLimit(6, timedelta(hours=1))
+TEAM_LIMIT = RateLimit(20, timedelta(minutes=10))
 
 
 @dataclass(frozen=True, slots=True)
-class WatchedEndpoint:
-    """An endpoint's present state.
+class Problem:
+    """A problem that exists now. It is due once it has lasted for `delay`.
 
-    `disabled_at` is set only if Relay disabled it. `last_failed_at` is set only if it is active, and has failed since
-    it last succeeded or was resumed. `customer` names its tenant in an email to the organization. `dead_letter_at` is
-    the time of its latest dead letter of a vendor's event, unless the recipient already knows of one that remains.
+    With `needs_confirmation`, the delay counts only the time for which every check has found it. `latest` is the time
+    of its newest evidence. If it `is_worse` than its last notice said, it is reported again.
     """
 
-    id: UUID
-    name: str
-    url: str = ""
-    description: str | None = None
-    is_ok: bool = False
-    failing_since: datetime | None = None
-    last_failed_at: datetime | None = None
-    last_error: str | None = None
-    disabled_at: datetime | None = None
-    customer: str | None = None
-    dead_letter_at: datetime | None = None
+    kind: Kind
+    since: datetime
+    delay: timedelta = timedelta()
+    needs_confirmation: bool = False
+    latest: datetime | None = None
+    is_worse: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class Finding:
+    """The result of checking one subject for one problem, whose end has the kind `end`.
+
+    If there is no `problem` and it is not `is_over`, the evidence is unclear, and nothing changes.
+    """
+
+    key: str
+    subject: Subject
+    end: Kind
+    problem: Problem | None = None
+    is_over: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class Report:
+    """The last notice about a problem's start, and its end. `since` is None if release 0.4.0 sent the notice."""
+
+    kind: Kind
+    since: datetime | None
+    sent_at: datetime
+    latest: datetime | None = None
+    returns: int = 0
+    over_since: datetime | None = None
+    ended_at: datetime | None = None
+
+    @property
+    def settle_time(self) -> timedelta:
+        return SETTLE_TIMES[min(self.returns, len(SETTLE_TIMES) - 1)]
+
+
+@dataclass(frozen=True, slots=True)
+class Memory:
+    """A recipient's reports, and when each unconfirmed problem was first found. The keys are those of findings."""
+
+    reports: Mapping[str, Report] = field(default_factory=dict)
+    suspected: Mapping[str, datetime] = field(default_factory=dict)
+
+    def open_report(self, key: str) -> Report | None:
+        report = self.reports.get(key)
+        return report if report is not None and report.ended_at is None else None
 
 
 class Item(NamedTuple):
-    """One item of an email."""
+    """One problem in a notice. `previous` is the report that it follows up, if the problem had not ended."""
 
-    change: Change
-    endpoint: WatchedEndpoint
-
-
-def due_items(
-    endpoints: Sequence[WatchedEndpoint], reported: Reported, *, after: timedelta, held_at: datetime, now: datetime
-) -> list[Item]:
-    """Return the items of the email that is due, if any. `held_at` is the last time of a widespread failure."""
-
-    def items(failing_before: datetime) -> list[Item]:
-        changes = ((_change(each, reported, failing_before, held_at, now), each) for each in endpoints)
-        undelivered = [Item(Change.UNDELIVERED, each) for each in endpoints if each.dead_letter_at is not None]
-        return [Item(change, each) for change, each in changes if change is not None] + undelivered
-
-    # Endpoints that are halfway to an email of their own join one that is due anyway.
-    return items(now - after) and items(now - after / 2)
+    kind: Kind
+    finding: Finding
+    report: Report
+    previous: Report | None
 
 
-def _change(
-    endpoint: WatchedEndpoint, reported: Reported, failing_before: datetime, held_at: datetime, now: datetime
-) -> Change | None:
-    if endpoint.disabled_at is not None:
-        awaits_recovery = endpoint.disabled_at <= held_at and now < held_at + RECOVERY_TIME
-        return None if awaits_recovery or reported.get(endpoint.id) == endpoint.disabled_at else Change.DISABLED
-    if endpoint.id in reported:
-        return Change.RECOVERED if endpoint.is_ok else None
-    if endpoint.failing_since is None or endpoint.last_failed_at is None:
-        return None
-    # After a widespread failure, a working endpoint still counts as failing until its next attempt.
-    return Change.FAILING if endpoint.failing_since <= failing_before and endpoint.last_failed_at > held_at else None
+class Review(NamedTuple):
+    """The items of the next notice, which all have one kind, and the memory to store once any notice is sent."""
+
+    items: Sequence[Item]
+    memory: Memory
 
 
-def after_sending(reported: Reported, items: Sequence[Item]) -> Reported:
-    """Return what a recipient knows after an email."""
-    news = {endpoint.id: endpoint.disabled_at for change, endpoint in items if change is not Change.UNDELIVERED}
-    known = {**reported, **news}
-    recovered = {endpoint.id for change, endpoint in items if change is Change.RECOVERED}
-    return {endpoint: disabled_at for endpoint, disabled_at in known.items() if endpoint not in recovered}
+def review(findings: Sequence[Finding], memory: Memory, now: datetime, *, may_end: bool = True) -> Review:
+    """Choose the most urgent news. A report without a finding is forgotten, as when its subject is deleted."""
+    suspected = {
+        each.key: memory.suspected.get(each.key, now)
+        for each in findings
+        if each.problem is not None and each.problem.needs_confirmation
+    }
+    reports = {key: each for key, each in memory.reports.items() if each.ended_at and now < each.ended_at + MEMORY_TIME}
+    due, joining = [], []
+    for finding in findings:
+        problem, previous = finding.problem, memory.open_report(finding.key)
+        age = timedelta() if problem is None else now - suspected.get(finding.key, problem.since)
+        is_due = problem is not None and age >= problem.delay
+        if previous is not None:
+            over_since = None if is_due else previous.over_since or (now if finding.is_over else None)
+            reports[finding.key] = previous = replace(previous, over_since=over_since)
+            if may_end and finding.is_over and over_since and now >= over_since + previous.settle_time:
+                due.append(Item(finding.end, finding, replace(previous, ended_at=now), previous))
+        if problem is not None and (previous is None or problem.is_worse):
+            item = Item(problem.kind, finding, _start(problem, reports.get(finding.key), now), previous)
+            if is_due:
+                due.append(item)
+            elif age >= problem.delay / 2:  # It is halfway to a notice of its own, so it joins one that is due anyway.
+                joining.append(item)
+    kind = min((each.kind for each in due), key=list(Kind).index, default=None)
+    items = [each for each in (*due, *joining) if each.kind is kind]
+    return Review(items, Memory(reports | {each.finding.key: each.report for each in items}, suspected))
 
 
-def reported_dead_letters(items: Sequence[Item]) -> dict[UUID, datetime]:
-    """Return the time of the latest dead letter that an email reports, by endpoint."""
-    return {endpoint.id: endpoint.dead_letter_at for _, endpoint in items if endpoint.dead_letter_at is not None}
+def _start(problem: Problem, last: Report | None, now: datetime) -> Report:
+    if last is not None and last.ended_at is None:
+        return replace(last, kind=problem.kind, sent_at=now, latest=problem.latest)
+    returns = last.returns + 1 if last and last.ended_at and now < last.ended_at + RETURN_TIME else 0
+    return Report(problem.kind, problem.since, now, problem.latest, returns)
 
 
 def retry_delay(earlier_failures: int, *, is_rejected: bool) -> timedelta:

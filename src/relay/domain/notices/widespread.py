@@ -1,6 +1,6 @@
 """Decide when to tell an organization that a widespread failure has started or ended.
 
-Each address gets both emails, in that order, even if the mail server was down for the whole failure. A failure that
+Each recipient gets both notices, in that order, even if the mail server was down for the whole failure. A failure that
 returns before its end was reported counts as the same failure.
 """
 
@@ -20,7 +20,7 @@ QUIET_TIME = timedelta(minutes=10)
 
 
 class Stage(Enum):
-    """The two emails about a widespread failure."""
+    """The two notices about a widespread failure."""
 
     STARTED = auto()
     ENDED = auto()
@@ -37,7 +37,7 @@ class WidespreadFailure:
 
 
 def due_stage(failure: WidespreadFailure, current: CustomerActivity, now: datetime) -> Stage | None:
-    """Return the email that is due, if any."""
+    """Return the notice that is due, if any."""
     if not failure.is_reported:
         return Stage.STARTED if failure.until - failure.since >= MIN_DURATION else None
     return Stage.ENDED if not current.is_widespread and now - failure.until >= QUIET_TIME else None

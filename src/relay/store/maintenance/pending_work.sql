@@ -2,7 +2,7 @@
 
 -- name: find_pending_work
 -- parameters:
--- index: deliveries_pending, deliveries_leased, deliveries_received, endpoints_removed, endpoints_expiring, endpoints_ordered, replays_unfinished, recoveries_running, dead_letter_jobs_running, erasures_running, customer_deletions_due
+-- index: deliveries_pending, deliveries_leased, deliveries_received, endpoints_removed, endpoints_expiring, endpoints_ordered, replays_unfinished, recoveries_running, dead_letter_jobs_running, erasures_running, customer_deletions_due, endpoints_notified, tenants_emailed
 -- Each column is named after a loop. It must be true whenever that loop has work, and may be true when it has none.
 -- Each `order by` selects an index, so that a check stops at its first entry.
 with backlog as (
@@ -31,6 +31,11 @@ select
     (select true from endpoints e where e.ordering <> 'none' and e.removed_at is null order by e.id limit 1)
     or (select true from order_marks m order by m.id limit 1)
     as sequencer,
+
+    (select true from endpoints e where 'relay.notice' = any (e.event_types) and e.removed_at is null order by e.tenant limit 1)
+    or (select true from tenants t where t.notification_emails <> '{}' order by t.id limit 1)
+    or exists (select from email_recipients)
+    as notifier,
 
     false
     -- for each job of the replayer

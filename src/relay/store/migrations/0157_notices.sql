@@ -4,8 +4,8 @@ select lock_alone(array['email_recipients'::regclass, 'sources'::regclass]);
 
 -- An endpoint that subscribes to notices is a recipient too. Its `address` is its ID, such as `ep_0198...`.
 alter table email_recipients
-    -- The problems that were reported to this recipient.
-    add column reports jsonb not null default '{}',
+    -- The problems that were reported to this recipient: see relay.domain.notices.changes.Memory.
+    add column memory jsonb not null default '{}',
     add column is_test_due boolean not null default false,
     add column last_sent_at timestamptz,
     -- The event of an endpoint's last notice.

@@ -1,46 +1,72 @@
-"""Read the state that decides notification emails, and record the failures reported to each recipient."""
+"""Read the recipients of notices, and record what each has been told."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
+from functools import cached_property
 from typing import NamedTuple
 from uuid import UUID
 
 import msgspec
 
-from relay.domain.notices.changes import BURST, DEFAULT_NOTIFY_AFTER_SECONDS, REFILL, Reported, WatchedEndpoint
-from relay.domain.notices.widespread import MIN_DURATION, QUIET_TIME, Stage, WidespreadFailure
+from relay.domain.notices.changes import (
+    CUSTOMER_LIMIT,
+    DEFAULT_NOTIFY_AFTER_SECONDS,
+    MEMORY_TIME,
+    TEAM_LIMIT,
+    TEAM_NOTIFY_AFTER_SECONDS,
+    Memory,
+)
+from relay.domain.notices.notice import Kind, Notice
+from relay.domain.notices.widespread import MIN_DURATION, QUIET_TIME, WidespreadFailure
 from relay.domain.telemetry.customers import CustomerActivity
-from relay.store.db.database import Database
+from relay.store.db.calls import on
+from relay.store.db.database import Connection, Database
+from relay.store.notices import older_releases
+from relay.store.notices.older_releases import Reported
 from relay.store.stats.activity import read_customer_activity
 
 _PRUNE_BATCH = 1_000
-_BURST_INTERVAL = (BURST - 1) * REFILL
+_WIDESPREAD = (Kind.WIDESPREAD_FAILURE, Kind.WIDESPREAD_FAILURE_ENDED)
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class Recipient:
-    """One of a tenant's addresses, with everything that decides its next email."""
+    """One of a tenant's email addresses or subscribed endpoints, with its own state."""
 
     tenant: str
     tenant_name: str
     organization_name: str
+    is_customer: bool
     address: str
+    endpoint_id: UUID | None
     read_at: datetime
-    notify_after_seconds: int
+    notify_after_seconds: int | None
     held_at: datetime
+    stored_memory: Memory
     reported: Reported
+    reported_dead_letters: Reported
     failures: int
     lease_token: UUID | None
+    is_test_due: bool
     is_rate_limited: bool
+    awaits_last_notice: bool
     widespread: WidespreadFailure | None
-    endpoints: list[WatchedEndpoint]
+
+    @cached_property
+    def memory(self) -> Memory:
+        return older_releases.read_memory(self.stored_memory, self.reported, self.reported_dead_letters, self.read_at)
+
+    @property
+    def delay(self) -> timedelta:
+        default = DEFAULT_NOTIFY_AFTER_SECONDS if self.is_customer else TEAM_NOTIFY_AFTER_SECONDS
+        return timedelta(seconds=self.notify_after_seconds or default)
 
 
 class Lease(NamedTuple):
-    """The right to email a recipient."""
+    """The right to tell a recipient something, and to change its memory."""
 
     tenant: str
     address: str
@@ -55,52 +81,87 @@ class FailingEmails(NamedTuple):
     tenant: str
 
 
-class EmailStore:
-    """Storage for notification emails."""
+class RecipientStore:
+    """The recipients of the whole installation. A dispatcher without a mailer sees only the endpoints."""
 
     def __init__(self, database: Database) -> None:
         self._database = database
 
-    async def watched_tenants(self) -> dict[str, list[str]]:
-        """Return the tenants that may be due an email, by top-level tenant."""
-        return {row["owner"]: row["tenants"] for row in await self._database.fetch("watched_tenants")}
-
-    async def observe_customers(self, organization: str) -> CustomerActivity:
+    async def observe_customers(self, organization: str, *, has_mailer: bool) -> CustomerActivity:
         """Count the organization's failing customers, and record any outage or widespread failure."""
         async with self._database.connection() as connection:
             activity = await read_customer_activity(connection, organization)
         if activity.is_outage:
             await self._database.execute("hold_emails", organization)
         if activity.is_widespread:
-            await self._database.execute(
-                "record_widespread_failure", organization, msgspec.json.encode(activity).decode()
-            )
+            await self._database.execute("record_widespread_failure", organization, _json(activity), has_mailer)
         return activity
 
-    async def available_recipients(self, tenants: Sequence[str]) -> list[Recipient]:
-        rows = await self._database.fetch(
-            "available_recipients", tenants, DEFAULT_NOTIFY_AFTER_SECONDS, _BURST_INTERVAL
-        )
+    async def available(self, tenants: Sequence[str], *, has_mailer: bool) -> list[Recipient]:
+        intervals = [each.burst_interval for each in (CUSTOMER_LIMIT, TEAM_LIMIT)]
+        rows = await self._database.fetch("available_recipients", tenants, has_mailer, intervals)
         return [msgspec.json.decode(row[0], type=Recipient) for row in rows]
 
+    async def remember(self, recipient: Recipient, token: UUID, memory: Memory) -> None:
+        """Change a recipient's memory without a notice, unless another dispatcher has changed it since it was read."""
+        async with self._database.transaction() as connection:
+            if lease := await _lease(connection, recipient, token, timedelta()):
+                await _record_memory(connection, lease, memory)
+
+    async def publish(self, recipient: Recipient, token: UUID, notice: Notice, memory: Memory) -> bool:
+        """Store a notice for an endpoint together with its memory, so that a crash cannot lose or repeat it.
+
+        Return False if another dispatcher has changed the recipient since it was read.
+        """
+        async with self._database.transaction() as connection:
+            if lease := await _lease(connection, recipient, token, timedelta()):
+                payload = _json(notice._asdict())
+                receipt = await on(connection).fetch_value(
+                    "append_notice", lease.tenant, recipient.endpoint_id, payload
+                )
+                await _record_sent(connection, recipient, lease, notice.kind, memory, receipt)
+        return lease is not None
+
     async def lease(self, recipient: Recipient, token: UUID, duration: timedelta) -> Lease | None:
-        """Lease a recipient, unless another dispatcher has done so since it was read."""
-        lease = Lease(recipient.tenant, recipient.address, token)
-        return lease if await self._database.fetch("lease_recipient", *lease, recipient.lease_token, duration) else None
+        """Lease a recipient for an email, unless another dispatcher has changed it since it was read."""
+        async with self._database.connection() as connection:
+            return await _lease(connection, recipient, token, duration)
 
-    async def record_sent(self, lease: Lease, reported: Reported, dead_letters: Mapping[UUID, datetime]) -> None:
-        failures, letters = (msgspec.json.encode(each).decode() for each in (reported, dead_letters))
-        await self._database.execute("record_email_sent", *lease, failures, REFILL, _BURST_INTERVAL, letters)
-
-    async def record_widespread_sent(self, lease: Lease, stage: Stage) -> None:
-        await self._database.execute("record_widespread_email_sent", *lease, stage is Stage.STARTED, _BURST_INTERVAL)
+    async def record_sent(self, recipient: Recipient, lease: Lease, kind: Kind, memory: Memory) -> None:
+        async with self._database.transaction() as connection:
+            await _record_sent(connection, recipient, lease, kind, memory, None)
 
     async def record_failed(self, lease: Lease, error: str, delay: timedelta) -> None:
         await self._database.execute("record_email_failed", *lease, error, delay)
 
     async def prune(self) -> None:
         await self._database.execute("forget_brief_failures", MIN_DURATION, QUIET_TIME)
-        await self._database.execute("prune_recipients", _PRUNE_BATCH)
+        await self._database.execute("prune_recipients", _PRUNE_BATCH, MEMORY_TIME)
 
     async def failing(self, limit: int) -> list[FailingEmails]:
         return await self._database.fetch("failing_emails", limit, into=FailingEmails)
+
+
+async def _lease(connection: Connection, recipient: Recipient, token: UUID, duration: timedelta) -> Lease | None:
+    lease = Lease(recipient.tenant, recipient.address, token)
+    return lease if await on(connection).fetch("lease_recipient", *lease, recipient.lease_token, duration) else None
+
+
+async def _record_memory(connection: Connection, lease: Lease, memory: Memory) -> None:
+    await on(connection).execute("record_memory", *lease, *map(_json, (memory, *older_releases.write_memory(memory))))
+
+
+async def _record_sent(
+    connection: Connection, recipient: Recipient, lease: Lease, kind: Kind, memory: Memory, receipt: UUID | None
+) -> None:
+    limit = CUSTOMER_LIMIT if recipient.is_customer else TEAM_LIMIT
+    cost = limit.refill
+    await _record_memory(connection, lease, memory)
+    if kind in _WIDESPREAD:
+        await on(connection).execute("record_widespread_notice", *lease, kind is Kind.WIDESPREAD_FAILURE)
+        cost = timedelta()
+    await on(connection).execute("record_notice_sent", *lease, cost, limit.burst_interval, kind is Kind.TEST, receipt)
+
+
+def _json(value: object) -> str:
+    return msgspec.json.encode(value).decode()

@@ -1,32 +1,7 @@
--- The state behind notification emails. relay.domain.notices has the rules.
-
--- name: watched_tenants
--- parameters:
--- index: endpoint_state_failing or endpoint_state_failing_since, disabled_periods_open, endpoints_pkey, tenants_pkey
--- Return the tenants that may be due an email, by top-level tenant. An organization is included while any of its
--- customers is failing. The cost depends only on the unhealthy endpoints and the sources.
--- A vendor's dead letter counts for seven days, as in last_vendor_dead_letter.
-select coalesce(t.parent, t.id) as owner, array_agg(t.id order by t.id) as tenants
-from (
-    select unnest(array[responsible_tenant(unhealthy.endpoint_id, e.tenant, unhealthy.last_error),
-                        (select c.parent from tenants c where c.id = e.tenant)]) as tenant
-    from (
-        select s.endpoint_id, s.last_error from endpoint_state s where s.failing_since is not null
-        union all
-        select p.endpoint_id, null from disabled_periods p where p.enabled_at is null and p.cause <> 'manual'
-    ) unhealthy
-    cross join lateral (select e0.tenant, e0.removed_at from endpoints e0 where e0.id = unhealthy.endpoint_id offset 0) e
-    where e.removed_at is null
-    union
-    select r.tenant from email_recipients r where r.reported <> '{}' or r.widespread_since is not null
-    union
-    select v.tenant from (select distinct s.tenant from sources s where s.provider is not null) v
-    where (select max(d.dead_at) from deliveries d where d.tenant = v.tenant and d.status = 'dead' and d.discarded_at is null)
-          > now() - interval '7 days'
-) w
-cross join lateral (select t0.* from tenants t0 where t0.id = w.tenant offset 0) t
-where t.notification_emails <> '{}' and t.removed_at is null
-group by 1;
+-- The recipients of notices, and what each has been told. relay.domain.notices has the rules.
+--
+-- No notice is sent before `due_at`, because of a lease, a failed email or the rate limit. Every write of a recipient's
+-- memory compares `lease_token` with the one that was read, and the first write changes it.
 
 -- name: hold_emails
 -- parameters: organization
@@ -34,13 +9,13 @@ group by 1;
 insert into email_holds (tenant, held_at) values ($1, now()) on conflict (tenant) do update set held_at = now();
 
 -- name: record_widespread_failure
--- parameters: organization, activity
--- index: tenants_pkey
+-- parameters: organization, activity, whether to include email addresses
+-- index: tenants_pkey, endpoints_notified
 -- Advancing `refilled_at` to now does not affect the rate limit. It stops 0.3.0 from pruning the row as idle.
 insert into email_recipients as r (tenant, address, lease_token, due_at, widespread_since, widespread_until, widespread_peak)
 select t.id, a.address, gen_random_uuid(), now(), now(), now(), $2::text::jsonb
-from tenants t cross join unnest(t.notification_emails) as a (address)
-where t.id = $1 and t.removed_at is null
+from tenants t cross join notice_recipients(t) a
+where t.id = $1 and a.is_active and (a.endpoint_id is not null or $3)
 order by a.address
 on conflict (tenant, address) do update
 set widespread_since = coalesce(r.widespread_since, now()), widespread_until = greatest(r.widespread_until, now()),
@@ -61,60 +36,34 @@ where ctid = any (array(
 ));
 
 -- name: available_recipients
--- parameters: tenants text[], default notify_after_seconds, burst interval
--- index: tenants_pkey, email_recipients_pkey, endpoints_page or endpoints_name or endpoints_every_name, endpoint_state_pkey
--- Return the addresses that can be emailed now, each with its reported endpoints and the unhealthy ones that its tenant
--- can fix. An unsent request counts as failing right now, so that no hold delays its report. Dead letters of vendors' events
--- are reported again only when none of the reported ones remains. An address that waits only for its rate limit, and not
--- for a lease or a retry, can still be emailed about a widespread failure.
-with unsent as materialized (
-    select s.endpoint_id from endpoint_state s where s.failing_since is not null and is_unsent_error(s.last_error)
-)
+-- parameters: tenants text[], whether to include email addresses, burst intervals interval[]
+-- index: tenants_pkey, email_recipients_pkey, endpoints_notified
+-- Return the recipients that can get a notice now, in the tenants' order. Endpoints come first, because an email can
+-- take long. A recipient that waits only for its rate limit can still be told about a widespread failure.
 select jsonb_build_object(
-    'tenant', t.id, 'tenant_name', t.name, 'organization_name', o.name, 'address', a.address, 'read_at', now(),
-    'notify_after_seconds', coalesce(t.notify_after_seconds, o.notify_after_seconds, $2),
+    'tenant', t.id, 'tenant_name', t.name, 'organization_name', o.name, 'is_customer', t.parent is not null,
+    'address', a.address, 'endpoint_id', a.endpoint_id, 'read_at', now(),
+    'notify_after_seconds', coalesce(t.notify_after_seconds, o.notify_after_seconds),
     'held_at', coalesce((select h.held_at from email_holds h where h.tenant = o.id), 'epoch'),
-    'reported', coalesce(r.reported, '{}'), 'failures', coalesce(r.failures, 0), 'lease_token', r.lease_token,
+    'stored_memory', coalesce(r.memory, '{}'), 'reported', coalesce(r.reported, '{}'),
+    'reported_dead_letters', coalesce(r.reported_dead_letters, '{}'),
+    'failures', coalesce(r.failures, 0), 'lease_token', r.lease_token, 'is_test_due', coalesce(r.is_test_due, false),
     'is_rate_limited', coalesce(r.due_at > now(), false),
+    'awaits_last_notice', exists (
+        select from unnest(deliveries_of(array[r.last_receipt_id])) as v (id)
+        where (select d.status in ('pending', 'in_flight') from deliveries d where d.id = v.id)),
     'widespread', case when r.widespread_since is not null then jsonb_build_object(
         'since', r.widespread_since, 'until', r.widespread_until, 'peak', r.widespread_peak,
-        'is_reported', r.is_widespread_reported) end,
-    'endpoints', array(
-        select jsonb_build_object(
-            'id', e.id, 'name', e.name, 'url', e.url, 'description', e.description,
-            'is_ok', health(e) ->> 'status' = 'ok',
-            'customer', (select c.name from tenants c where c.id = e.tenant and c.id <> t.id),
-            'failing_since', unhealthy_since(s), 'last_error', s.last_error,
-            'last_failed_at', case when e.status = 'active' and s.failing_since is not null
-                                   then greatest(s.failing_since, s.last_failed_at,
-                                                 case when is_unsent_error(s.last_error) then now() end) end,
-            'dead_letter_at', unreported.dead_at,
-            'disabled_at', (select p.disabled_at from disabled_periods p
-                            where p.endpoint_id = e.id and p.enabled_at is null and p.cause <> 'manual'))
-        from (
-            select e0.id from endpoints e0 where e0.tenant = t.id and e0.removed_at is null
-            union select jsonb_object_keys(r.reported)::uuid
-            union select b.endpoint_id from unsent b where t.kind = 'organization'
-        ) candidate
-        cross join lateral (select * from endpoints e0 where e0.id = candidate.id offset 0) e
-        cross join lateral state_of(e.id) s
-        cross join lateral (
-            select case when e.tenant = t.id and t.id in (select v.tenant from sources v where v.provider is not null)
-                             and last_vendor_dead_letter(e.id, (r.reported_dead_letters ->> e.id::text)::timestamptz) is null
-                        then last_vendor_dead_letter(e.id, 'infinity') end as dead_at
-            offset 0
-        ) unreported
-        where e.removed_at is null
-          and (r.reported ? e.id::text or unreported.dead_at is not null or e.status = 'disabled' and e.tenant = t.id
-               or s.failing_since is not null and responsible_tenant(e.id, e.tenant, s.last_error) = t.id)
-        order by e.name))::text
-from unnest($1::text[]) as w (id)
-cross join lateral (select t0.* from tenants t0 where t0.id = w.id offset 0) t
+        'is_reported', r.is_widespread_reported) end)::text
+from unnest($1::text[]) with ordinality as w (id, ordinal)
+cross join lateral (select t0 as whole, t0.* from tenants t0 where t0.id = w.id offset 0) t
 cross join lateral (select o0.* from tenants o0 where o0.id = coalesce(t.parent, t.id) offset 0) o
-cross join unnest(t.notification_emails) as a (address)
+cross join notice_recipients(t.whole) a
 left join lateral (select r0.* from email_recipients r0 where r0.tenant = t.id and r0.address = a.address offset 0) r on true
-where t.removed_at is null
-  and (coalesce(r.due_at <= now(), true) or r.widespread_since is not null and r.due_at = r.refilled_at - $3::interval);
+where a.is_active and (a.endpoint_id is not null or $2)
+  and (coalesce(r.due_at <= now(), true)
+       or r.widespread_since is not null and r.refilled_at - r.due_at = any ($3::interval[]))
+order by a.endpoint_id is null, w.ordinal;
 
 -- name: lease_recipient
 -- parameters: tenant, address, new token, token that was read, lease interval
@@ -125,26 +74,39 @@ on conflict (tenant, address) do update set lease_token = excluded.lease_token, 
 where r.lease_token = $4
 returning true;
 
--- name: record_email_sent
--- parameters: tenant, address, token, reported, refill interval, burst interval, newly reported dead letters
+-- name: record_memory
+-- parameters: tenant, address, token, memory, reported, reported dead letters
 -- index: email_recipients_pkey
--- The next email is due once the rate limit is within the burst interval of being full.
+-- Release 0.4.0 reads the last two instead of the memory.
 update email_recipients r
-set reported = $4::text::jsonb, reported_dead_letters = r.reported_dead_letters || $7::text::jsonb,
-    failures = 0, last_error = null,
-    refilled_at = greatest(r.refilled_at, now()) + $5::interval,
-    due_at = greatest(r.refilled_at, now()) + $5 - $6::interval
+set memory = $4::text::jsonb, reported = $5::text::jsonb, reported_dead_letters = $6::text::jsonb
 where r.tenant = $1 and r.address = $2 and r.lease_token = $3;
 
--- name: record_widespread_email_sent
--- parameters: tenant, address, token, whether it reported the start, burst interval
+-- name: record_widespread_notice
+-- parameters: tenant, address, token, whether it reported the start
 -- index: email_recipients_pkey
--- These emails do not count toward the rate limit.
 update email_recipients r
 set is_widespread_reported = $4, widespread_since = case when $4 then r.widespread_since end,
-    widespread_until = case when $4 then r.widespread_until end, widespread_peak = case when $4 then r.widespread_peak end,
-    failures = 0, last_error = null, due_at = r.refilled_at - $5::interval
+    widespread_until = case when $4 then r.widespread_until end, widespread_peak = case when $4 then r.widespread_peak end
 where r.tenant = $1 and r.address = $2 and r.lease_token = $3;
+
+-- name: record_notice_sent
+-- parameters: tenant, address, token, cost interval, burst interval, whether it was a test, receipt or null
+-- index: email_recipients_pkey
+-- The next notice is due once the rate limit is within the burst interval of being full.
+update email_recipients r
+set failures = 0, last_error = null, last_sent_at = now(), last_receipt_id = $7, is_test_due = r.is_test_due and not $6,
+    refilled_at = greatest(r.refilled_at, now()) + $4::interval,
+    due_at = greatest(r.refilled_at, now()) + $4 - $5::interval
+where r.tenant = $1 and r.address = $2 and r.lease_token = $3;
+
+-- name: append_notice
+-- parameters: tenant, endpoint, payload json text
+-- index: endpoints_pkey
+-- Return the receipt's ID, or no row if the endpoint has been removed.
+select append_own_event($1, 'relay.notice', $3::text::jsonb, array[e.id], (select v.rules from versions v),
+                        date_trunc('milliseconds', clock_timestamp()), $1)
+from endpoints e where e.id = $2 and e.removed_at is null;
 
 -- name: record_email_failed
 -- parameters: tenant, address, token, error, delay interval
@@ -153,19 +115,13 @@ update email_recipients r set failures = r.failures + 1, last_error = $4, due_at
 where r.tenant = $1 and r.address = $2 and r.lease_token = $3;
 
 -- name: prune_recipients
--- parameters: limit
--- index: tenants_pkey, endpoints_pkey
--- Forget the addresses that were removed, and the idle ones that await no recovery and whose reported
--- dead letters are too old to be reported again.
+-- parameters: limit, memory time interval
+-- index: tenants_pkey, endpoints_notified
+-- Forget the recipients that were removed, and those that have been idle for as long as any problem is remembered.
 delete from email_recipients where ctid = any (array(
     select r.ctid from email_recipients r
-    where (select t.removed_at is not null or r.address <> all (t.notification_emails) from tenants t where t.id = r.tenant)
-       or greatest(r.due_at, r.refilled_at) < now() - interval '1 hour' and r.widespread_since is null and not exists (
-           select from jsonb_object_keys(r.reported) as k (id)
-           where (select e.removed_at is null from endpoints e where e.id = k.id::uuid))
-          and not exists (
-           select from jsonb_each_text(r.reported_dead_letters) as l (id, dead_at)
-           where l.dead_at::timestamptz > now() - interval '7 days')
+    where not exists (select from tenants t cross join notice_recipients(t) n where t.id = r.tenant and n.address = r.address offset 0)
+       or greatest(r.due_at, r.refilled_at) < now() - $2::interval and not has_open_problems(r)
     limit $1 for update skip locked
 ));
 

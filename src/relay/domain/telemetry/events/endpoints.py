@@ -42,7 +42,7 @@ class EndpointDisabled(TelemetryEvent):
 
 @telemetry_event(INFO)
 class EmailSent(TelemetryEvent):
-    """The mail server accepted a notification email about `count` endpoints, or 0 for a widespread failure."""
+    """The mail server accepted a notification email about `count` problems, or 0 for a widespread failure or a test."""
 
     tenant: str
     count: int

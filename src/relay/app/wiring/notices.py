@@ -1,0 +1,37 @@
+"""Build the loop that sends notices."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from relay.app.wiring.sender import private_cas
+from relay.dispatcher.maintenance.notifier import NoticeStores, Notifier
+from relay.domain.runtime import Runtime
+from relay.domain.telemetry.events import Listener
+from relay.portability.imports import LazyModule
+from relay.settings import Settings
+from relay.store.backup.status import BackupStore
+from relay.store.db.database import Database
+from relay.store.disk.forecast import DiskForecast
+from relay.store.notices.problems import ProblemStore
+from relay.store.notices.recipients import RecipientStore
+from relay.store.notices.setup import NoticeSetup
+
+if TYPE_CHECKING:
+    from relay.net import smtp
+else:
+    smtp = LazyModule("relay.net.smtp")
+
+
+def notice_stores(database: Database, disk: DiskForecast) -> NoticeStores:
+    return NoticeStores(
+        RecipientStore(database), ProblemStore(database), NoticeSetup(database), BackupStore(database), disk
+    )
+
+
+def create_notifier(settings: Settings, stores: NoticeStores, runtime: Runtime, emit: Listener) -> Notifier:
+    """Raise `CannotRun` if email is configured and RELAY_CA_FILE is unusable."""
+    mailer = None
+    if settings.smtp_url is not None and settings.email_from is not None:
+        mailer = smtp.Mailer(smtp.SmtpServer.from_url(settings.smtp_url), settings.email_from, private_cas(settings))
+    return Notifier(stores, mailer, runtime, emit)

@@ -1,0 +1,63 @@
+"""A notice, its kinds, and its form as an email."""
+
+from __future__ import annotations
+
+from enum import StrEnum
+from typing import NamedTuple
+
+
+class Kind(StrEnum):
+    """What a notice reports. The values are public. If several notices are due, they are sent in this order."""
+
+    TEST = "test"
+    DISK_FULL = "disk_full"
+    WIDESPREAD_FAILURE = "widespread_failure"
+    SOURCE_REJECTING = "source_rejecting"
+    ENDPOINT_DISABLED = "endpoint_disabled"
+    ENDPOINT_FAILING = "endpoint_failing"
+    DEAD_LETTERS = "dead_letters"
+    UNROUTED_EVENTS = "unrouted_events"
+    SOURCE_SILENT = "source_silent"
+    BACKLOG_GROWING = "backlog_growing"
+    EVENT_FAILING = "event_failing"
+    DISK_LOW = "disk_low"
+    BACKUP_FAILING = "backup_failing"
+
+    WIDESPREAD_FAILURE_ENDED = "widespread_failure_ended"
+    SOURCE_ACCEPTING = "source_accepting"
+    ENDPOINT_RECOVERED = "endpoint_recovered"
+    DEAD_LETTERS_CLEARED = "dead_letters_cleared"
+    UNROUTED_EVENTS_CLEARED = "unrouted_events_cleared"
+    SOURCE_RESUMED = "source_resumed"
+    BACKLOG_CLEARED = "backlog_cleared"
+    EVENT_FAILING_ENDED = "event_failing_ended"
+    DISK_RECOVERED = "disk_recovered"
+    BACKUP_RECOVERED = "backup_recovered"
+
+
+class Notice(NamedTuple):
+    """A message for a person. The first line of `text` is its headline. A customer has no `url`."""
+
+    kind: Kind
+    text: str
+    url: str | None
+
+
+class Email(NamedTuple):
+    """A plain-text email. `sender_name` and `subject` are safe to put in a header."""
+
+    sender_name: str
+    subject: str
+    text: str
+
+
+class EmailFailed(Exception):
+    """The server did not accept an email. The message contains no password."""
+
+
+class EmailRejected(EmailFailed):
+    """The server rejected the recipient or the message with a permanent error."""
+
+
+class MailServerUnavailable(EmailFailed):
+    """Connecting or logging in failed, so other emails would fail too."""

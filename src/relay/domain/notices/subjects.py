@@ -1,0 +1,115 @@
+"""The present state of everything that a notice can be about."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from datetime import datetime
+from uuid import UUID
+
+from relay.domain.auth.vendor_sources import Rejected
+from relay.domain.backups import BackupStatus
+from relay.domain.disk import DiskStatus
+
+MAX_COUNTED = 100_000
+"""A notice's counts stop here."""
+
+
+@dataclass(frozen=True, slots=True)
+class Affected:
+    """The numbers of events that wait to be delivered, and of dead letters."""
+
+    waiting: int = 0
+    dead: int = 0
+
+
+@dataclass(frozen=True, slots=True)
+class DeadLetters:
+    """The times of the oldest and the newest of some dead letters."""
+
+    first_at: datetime
+    last_at: datetime
+
+
+@dataclass(frozen=True, slots=True)
+class FailingEvent:
+    """An endpoint's oldest delivery that is being retried."""
+
+    receipt_id: UUID
+    since: datetime
+    last_tried_at: datetime
+
+
+@dataclass(frozen=True, slots=True)
+class Backlog:
+    """Deliveries that wait for their turn. It `is_growing` if more arrive than leave, or if none leave."""
+
+    since: datetime
+    is_growing: bool
+
+
+@dataclass(frozen=True, slots=True)
+class WatchedEndpoint:
+    """An endpoint as one tenant sees it. `customer` names its tenant if that is a customer.
+
+    `can_fix` is false if its failure is for another tenant to fix. `disabled_at` is set only if Relay disabled it.
+    `last_failed_at` is set only if it is active, and has failed since it last succeeded or was resumed. With
+    `fails_one_event`, those failures are all retries of an event that had failed before.
+    """
+
+    id: UUID
+    name: str
+    tenant: str = ""
+    customer: str | None = None
+    url: str = ""
+    description: str | None = None
+    can_fix: bool = True
+    is_active: bool = True
+    is_ok: bool = False
+    failing_since: datetime | None = None
+    last_failed_at: datetime | None = None
+    last_error: str | None = None
+    fails_one_event: bool = False
+    disabled_at: datetime | None = None
+    dead_letters: DeadLetters | None = None
+    failing_event: FailingEvent | None = None
+    backlog: Backlog | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class WatchedSource:
+    """A vendor source. `accepted_at` is the time of its last event or duplicate.
+
+    `rejection` explains the last of the `rejected` requests, and is None if its cause is known to be fixed.
+    """
+
+    id: UUID
+    name: str
+    created_at: datetime
+    tenant: str = ""
+    customer: str | None = None
+    accepted_at: datetime | None = None
+    expect_every_seconds: int | None = None
+    rejected: Rejected | None = None
+    rejection: str | None = None
+    has_kept_requests: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class WatchedTenant:
+    """A tenant, with the endpoints and sources that may have a problem or had one reported."""
+
+    id: str
+    endpoints: tuple[WatchedEndpoint, ...] = ()
+    sources: tuple[WatchedSource, ...] = ()
+    unrouted: DeadLetters | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Installation:
+    """The disk and the backups. `disk` is None in a process that cannot see the embedded database's volume."""
+
+    disk: DiskStatus | None
+    backups: BackupStatus
+
+
+Subject = WatchedEndpoint | WatchedSource | WatchedTenant | Installation

@@ -1,0 +1,31 @@
+-- Return an endpoint as a tenant sees it, with the fields of relay.domain.notices.subjects.WatchedEndpoint.
+--
+-- The tenant is the endpoint's own or its organization. Each sees only the problems that it can fix. An unsent request
+-- counts as failing right now, so that no hold delays its report.
+create or replace function watch_endpoint(e endpoints, p_viewer tenants, p_backlog_age interval, p_window interval)
+returns jsonb language plpgsql stable as $$
+declare
+    -- Longer than a first attempt and its record take, unless a receiver has an unusual timeout.
+    attempt_time constant interval := interval '2 minutes';
+    is_own boolean := e.tenant = p_viewer.id;
+    s endpoint_state;
+begin
+    select * into s from state_of(e.id);
+    return jsonb_build_object(
+        'id', e.id, 'name', e.name, 'tenant', e.tenant, 'url', e.url, 'description', e.description,
+        'customer', (select t.name from tenants t where t.id = e.tenant and t.kind = 'customer'),
+        'can_fix', responsible_tenant(e.id, e.tenant, s.last_error) = p_viewer.id,
+        'is_active', e.status = 'active', 'is_ok', health(e) ->> 'status' = 'ok',
+        'failing_since', unhealthy_since(s), 'last_error', s.last_error,
+        'last_failed_at', case when e.status = 'active' and s.failing_since is not null
+                               then greatest(s.failing_since, s.last_failed_at,
+                                             case when is_unsent_error(s.last_error) then now() end) end,
+        'fails_one_event', s.outage_since is null and not is_unsent_error(s.last_error) and exists (
+            select from deliveries d
+            where d.id = s.failed_delivery and d.generation_started_at < unhealthy_since(s) - attempt_time),
+        'disabled_at', (select p.disabled_at from disabled_periods p
+                        where is_own and p.endpoint_id = e.id and p.enabled_at is null and p.cause <> 'manual'),
+        'dead_letters', dead_letter_times(e, p_viewer.id),
+        'failing_event', case when is_own then oldest_failing_event(e.id) end,
+        'backlog', case when p_viewer.kind <> 'customer' then endpoint_backlog(e.id, p_backlog_age, p_window) end);
+end $$;

@@ -1,0 +1,49 @@
+"""Share a recipient's memory with release 0.4.0, which emails about endpoints and dead letters from its own columns.
+
+Those columns decide whether an endpoint's failure has been reported, so neither release repeats the other's email.
+Remove this module when support for upgrades from 0.4.0 ends.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+from datetime import datetime
+from uuid import UUID
+
+from relay.domain.notices.changes import MEMORY_TIME, Memory, Report
+from relay.domain.notices.notice import Kind
+from relay.domain.notices.problems import Topic
+
+Reported = Mapping[UUID, datetime | None]
+"""For each endpoint, the last `disabled_at` or the time of the latest dead letter that was reported."""
+
+
+def read_memory(memory: Memory, failures: Reported, dead_letters: Reported, now: datetime) -> Memory:
+    reports = dict(memory.reports)
+    for endpoint, report in _open_reports(memory, Topic.ENDPOINT):
+        if endpoint not in failures:
+            reports[Topic.ENDPOINT.key(endpoint)] = replace(report, ended_at=now)
+    for endpoint, disabled_at in failures.items():
+        key, kind = Topic.ENDPOINT.key(endpoint), Kind.ENDPOINT_DISABLED if disabled_at else Kind.ENDPOINT_FAILING
+        reports[key] = replace(memory.open_report(key) or Report(kind, None, now), latest=disabled_at)
+    for endpoint, dead_at in dead_letters.items():
+        key = Topic.DEAD_LETTERS.key(endpoint)
+        if dead_at is not None and dead_at > now - MEMORY_TIME and memory.open_report(key) is None:
+            reports[key] = Report(Kind.DEAD_LETTERS, None, dead_at, dead_at)
+    return replace(memory, reports=reports)
+
+
+def write_memory(memory: Memory) -> tuple[Reported, Reported]:
+    """Return the reported failures and dead letters."""
+    return (
+        {endpoint: report.latest for endpoint, report in _open_reports(memory, Topic.ENDPOINT)},
+        {endpoint: report.latest for endpoint, report in _open_reports(memory, Topic.DEAD_LETTERS)},
+    )
+
+
+def _open_reports(memory: Memory, topic: Topic) -> Iterator[tuple[UUID, Report]]:
+    for key, report in memory.reports.items():
+        start, _, subject = key.partition(":")
+        if start == topic and report.ended_at is None:
+            yield UUID(subject), report

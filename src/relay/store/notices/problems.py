@@ -1,0 +1,55 @@
+"""Read the present state of everything that a notice can be about."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+from datetime import datetime
+from typing import NamedTuple
+from uuid import UUID
+
+import msgspec
+
+from relay.domain.notices.changes import MEMORY_TIME
+from relay.domain.notices.problems import BACKLOG_AGE, BACKLOG_WINDOW
+from relay.domain.notices.subjects import MAX_COUNTED, Affected, WatchedTenant
+from relay.store.db.database import Database
+
+
+class Suspect(NamedTuple):
+    """A tenant that may be due a notice about these endpoints and sources. `owner` is its top-level tenant."""
+
+    owner: str
+    tenant: str
+    subjects: list[UUID]
+
+
+class ProblemStore:
+    """The state of the whole installation. All methods can raise `StoreUnavailable`."""
+
+    def __init__(self, database: Database) -> None:
+        self._database = database
+
+    async def suspects(self, operators: Collection[str]) -> list[Suspect]:
+        """Return the suspects by owner. They include `operators`, unless those have no recipients."""
+        return await self._database.fetch("find_suspects", MEMORY_TIME, BACKLOG_AGE, list(operators), into=Suspect)
+
+    async def watch(self, subjects: Mapping[str, Collection[UUID]]) -> dict[str, WatchedTenant]:
+        """Return each tenant with those of its subjects that still exist."""
+        viewers = [tenant for tenant, own in subjects.items() for _ in own]
+        flat = [each for own in subjects.values() for each in own]
+        rows = await self._database.fetch("watch_tenants", list(subjects), viewers, flat, BACKLOG_AGE, BACKLOG_WINDOW)
+        return {each.id: each for each in (msgspec.json.decode(row[0], type=WatchedTenant) for row in rows)}
+
+    async def operators(self) -> list[str]:
+        """Return the tenants that hear about the disk and the backups."""
+        return list(await self._database.fetch_value("operators_tenants"))
+
+    async def count_deliveries(self, endpoints: Sequence[UUID]) -> dict[UUID, Affected]:
+        rows = await self._database.fetch("count_affected_deliveries", list(endpoints), MAX_COUNTED)
+        return {row["id"]: Affected(row["waiting"], row["dead"]) for row in rows}
+
+    async def count_unrouted(self, tenant: str) -> int:
+        return int(await self._database.fetch_value("count_unrouted_events", tenant, MAX_COUNTED))
+
+    async def count_customers_failures(self, organization: str, since: datetime) -> int:
+        return int(await self._database.fetch_value("count_customers_failures", organization, since, MAX_COUNTED))

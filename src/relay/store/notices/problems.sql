@@ -1,0 +1,116 @@
+-- The present state of everything that a notice can be about. relay.domain.notices.problems has the rules.
+
+-- name: find_suspects
+-- parameters: dead letters' maximum age interval, backlog's minimum age interval, operators' tenants text[]
+-- index: endpoint_state_failing or endpoint_state_failing_since, disabled_periods_open, endpoints_pkey, tenants_pkey, endpoints_notified
+-- Return the tenants that have recipients and may be due a notice, with the endpoints and sources to check. An
+-- organization is included while any of its customers is failing, and comes before them.
+with recursive unrouted (tenant, at) as (
+    (select r.tenant, r.unrouted_at from receipts r where r.unrouted_at is not null
+     order by r.tenant desc, r.unrouted_at desc limit 1)
+    union all
+    select n.* from unrouted p cross join lateral (
+        select r.tenant, r.unrouted_at from receipts r where r.unrouted_at is not null and r.tenant < p.tenant
+        order by r.tenant desc, r.unrouted_at desc limit 1
+    ) n
+), suspects (tenant, subject) as (
+    select x.tenant, x.endpoint_id from suspect_endpoints(now() - $1::interval, now() - $2::interval) x
+    union
+    select (select t.parent from tenants t where t.id = e.tenant), null from (
+        select s.endpoint_id from endpoint_state s where s.failing_since is not null
+        union all select p.endpoint_id from disabled_periods p where p.enabled_at is null and p.cause <> 'manual'
+    ) f
+    cross join lateral (select e0.tenant from endpoints e0 where e0.id = f.endpoint_id offset 0) e
+    union
+    select source_owner(s), s.id from sources s
+    where s.removed_at is null and s.provider is not null and (
+        (s.rejected ->> 'until')::timestamptz > greatest(last_accepted_at(s), now() - $1::interval)
+        or coalesce(last_accepted_at(s), s.created_at) + s.expect_every_seconds * interval '1 second' <= now())
+    union
+    select u.tenant, null from unrouted u where u.at > now() - $1::interval
+    union
+    select r.tenant, null from email_recipients r where r.is_test_due or has_open_problems(r)
+    union
+    select unnest($3::text[]), null
+)
+select coalesce(t.parent, t.id) as owner, t.id as tenant, w.subjects
+from (select x.tenant, array_remove(array_agg(x.subject), null) as subjects from suspects x group by x.tenant) w
+cross join lateral (select t0 as whole, t0.id, t0.parent from tenants t0 where t0.id = w.tenant offset 0) t
+where exists (select from notice_recipients(t.whole))
+order by 1, t.parent is not null, t.id;
+
+-- name: watch_tenants
+-- parameters: tenants text[], subjects' tenants text[], subjects uuid[], backlog's minimum age interval, its window interval
+-- index: tenants_pkey, endpoints_pkey, sources_pkey
+-- Return each tenant as relay.domain.notices.subjects.WatchedTenant. A subject is an endpoint or a source.
+with subjects as materialized (
+    select x.viewer, array_agg(x.id) as ids from unnest($2::text[], $3::uuid[]) as x (viewer, id) group by x.viewer
+)
+select jsonb_build_object(
+    'id', t.id,
+    'endpoints', array(
+        select watch_endpoint(e.whole, t.whole, $4, $5) from unnest(x.ids) as v (id)
+        cross join lateral (select e0 as whole, e0.name, e0.removed_at from endpoints e0 where e0.id = v.id offset 0) e
+        where e.removed_at is null order by e.name),
+    'sources', array(
+        select jsonb_build_object(
+            'id', s.id, 'name', source_name(s.name), 'created_at', s.created_at, 'tenant', s.tenant,
+            'customer', (select c.name from tenants c where c.id = s.tenant and c.kind = 'customer'),
+            'accepted_at', last_accepted_at(s.whole), 'expect_every_seconds', s.expect_every_seconds,
+            'rejected', s.rejected,
+            'rejection', case when s.last_rejection ->> 'cause' <> 'secret_missing' or s.secret_id is null
+                              then s.last_rejection ->> 'detail' end,
+            'has_kept_requests', exists (select from rejections j where j.source_id = s.id and j.retried_at is null))
+        from unnest(x.ids) as v (id)
+        cross join lateral (select s0 as whole, s0.* from sources s0 where s0.id = v.id offset 0) s
+        where s.removed_at is null and source_owner(s.whole) = t.id order by s.name),
+    'unrouted', (
+        select jsonb_build_object('first_at', min(r.unrouted_at), 'last_at', max(r.unrouted_at)) from receipts r
+        where r.tenant = t.id and r.unrouted_at is not null and t.parent is null having min(r.unrouted_at) is not null)
+)::text
+from unnest($1::text[]) as w (id)
+cross join lateral (select t0 as whole, t0.id, t0.parent from tenants t0 where t0.id = w.id offset 0) t
+left join subjects x on x.viewer = t.id;
+
+-- name: operators_tenants
+-- parameters:
+-- index: keys_page or keys_name
+-- Without an operator's key, the operator uses anonymous access, single sign-on or the database itself.
+select coalesce(array_agg(distinct k.tenant), '{acct_default}') from keys k
+where k.revoked_at is null and (k.expires_at is null or k.expires_at > now()) and 'operator' = any (k.scopes);
+
+-- name: count_affected_deliveries
+-- parameters: endpoints uuid[], limit
+-- index: deliveries_leased
+-- Count each endpoint's waiting deliveries and dead letters, up to the limit.
+select v.id, (
+    select count(*) from (
+        select from deliveries d where d.endpoint_id = v.id and d.status = 'in_flight'
+        union all select from deliveries d where d.endpoint_id = v.id and d.status = 'pending'
+        limit $2
+    ) w
+) as waiting, (
+    select count(*) from (
+        select from deliveries d where d.endpoint_id = v.id and d.status = 'dead' and d.discarded_at is null limit $2
+    ) l
+) as dead
+from unnest($1::uuid[]) as v (id);
+
+-- name: count_unrouted_events
+-- parameters: tenant, limit
+-- index: receipts_unrouted or receipts_unrouted_page
+select count(*) from (select from receipts r where r.tenant = $1 and r.unrouted_at is not null limit $2) u;
+
+-- name: count_customers_failures
+-- parameters: organization, since timestamptz, limit
+-- index: tenants_of_parent, deliveries_owed
+-- Count the customers' deliveries of events since the given time that wait or are dead letters, up to the limit.
+select count(*) from (
+    select from tenants t cross join lateral (
+        select from deliveries d
+        where d.tenant = t.id and d.id >= first_id_at($2) and d.status in ('pending', 'in_flight', 'dead')
+          and d.discarded_at is null and d.lease_token is null
+        offset 0
+    ) d
+    where t.parent = $1 and t.parent <> '' and t.removed_at is null limit $3
+) c;

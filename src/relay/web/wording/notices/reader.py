@@ -1,0 +1,84 @@
+"""The reader of a notice, who decides its names, commands and links."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+from datetime import UTC, datetime
+from urllib.parse import urlencode
+
+from relay.domain.notices.notice import Email, Kind, Notice
+from relay.domain.notices.subjects import MAX_COUNTED
+
+DEFAULT_TENANT = "acct_default"
+
+_MAX_NAME_LENGTH = 80
+
+# Chats and mail programs find mentions, commands and links in plain text.
+_ACTIVE = re.compile(r"@|:(?=/|\S+:)|[.\u3002\uff0e\uff61](?=\w)|(?<!\S)/(?=\w)")
+_BRACKETS = str.maketrans("<>[]", "()()")
+
+
+@dataclass(frozen=True, slots=True)
+class Reader:
+    """A tenant's recipient. `base_url` is the gateway's, and is None until one has started."""
+
+    tenant: str
+    tenant_name: str
+    organization_name: str
+    base_url: str | None = None
+    is_customer: bool = False
+    is_email: bool = False
+
+    @property
+    def sender(self) -> str:
+        return "Relay" if self.organization_name == "default" else one_line(self.organization_name)
+
+    def name(self, text: str, *, by_customer: bool) -> str:
+        """Return a name that fits on a line. A customer's text cannot mention or link, except in an email to itself."""
+        text = one_line(text if len(text) <= _MAX_NAME_LENGTH else f"{text[:_MAX_NAME_LENGTH]}...")
+        if by_customer and not (self.is_customer and self.is_email):
+            return _ACTIVE.sub(lambda found: f"[{found[0]}]", text.translate(_BRACKETS))
+        return text
+
+    def link(self, path: str, tenant: str | None = None, **query: str) -> str | None:
+        """Return the URL of a console page in a tenant, by default the reader's. A customer has only the portal."""
+        if self.is_customer or self.base_url is None:
+            return None
+        if (tenant := tenant or self.tenant) != DEFAULT_TENANT:
+            query["tenant"] = tenant
+        return f"{self.base_url}/console/{path}{'?' if query else ''}{urlencode(query)}"
+
+    def command(self, arguments: str, tenant: str | None = None) -> str:
+        """Return a command line that acts in a tenant, by default the reader's."""
+        tenant = tenant or self.tenant
+        return f"  relay {arguments}" + ("" if tenant == DEFAULT_TENANT else f" --tenant {tenant}")
+
+    def notice(self, kind: Kind, headline: str, *paragraphs: str, url: str | None) -> Notice:
+        if self.is_customer:
+            headline += f" for {self.name(self.tenant_name, by_customer=True)}"
+        return Notice(kind, "\n\n".join((f"[{self.sender}] {headline}", *filter(None, paragraphs))), url)
+
+    def email(self, notice: Notice) -> Email:
+        reason = f"{self.sender} sent you this email about the webhooks of {one_line(self.tenant_name)}."
+        ending = reason if self.is_customer else notice.url
+        return Email(
+            self.sender, notice.text.partition("\n")[0], "\n\n".join(filter(None, (notice.text, ending))) + "\n"
+        )
+
+
+def one_line(name: str) -> str:
+    """Replace control characters, and break up `=?`, which starts an encoded word that could hide them (RFC 2047)."""
+    return "".join(each if each.isprintable() else " " for each in name).replace("=?", "= ?")
+
+
+def minute(time: datetime) -> str:
+    return f"{time.astimezone(UTC):%Y-%m-%d %H:%M} UTC"
+
+
+def since_option(time: datetime) -> str:
+    return f"--since {time.astimezone(UTC):%Y-%m-%dT%H:%M}:00Z"
+
+
+def count(number: int, noun: str) -> str:
+    return f"{'at least ' if number >= MAX_COUNTED else ''}{number:,} {noun}{'' if number == 1 else 's'}"
