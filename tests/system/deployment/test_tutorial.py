@@ -24,6 +24,7 @@ from tests.support.browser import TIMEOUT_MS, find_browser, running_browser
 from tests.support.certificates import issue
 from tests.support.doc_blocks import RUN, SHELL, block, blocks
 from tests.support.installation import START_SECONDS, Service, eventually, free_port
+from tests.support.mail import Inbox
 from tests.support.nginx import running_nginx, wait_for_port
 from tests.support.packaging import create_repository, run_offline
 from tests.support.prometheus import alerts
@@ -207,6 +208,7 @@ async def check_public_paths(url, ca_file):
     outsider = httpx.AsyncHTTPTransport(verify=ssl.create_default_context(cafile=ca_file), local_address="127.0.0.2")
     async with httpx.AsyncClient(base_url=url, transport=outsider, timeout=START_SECONDS) as client:
         responses = [await client.get(path) for path in ("portal/acct_acme", "metrics", "console/", "v1/tenants")]
+        assert (await client.get("readyz")).json()["ready"]
         from_vendor = await client.post("in/unknown")
     assert [each.status_code for each in responses] == [200, 403, 403, 403]
     assert from_vendor.json()["code"] == "not_found"
@@ -231,9 +233,11 @@ async def test_tutorial_ends_with_a_verified_delivery_and_a_working_portal(machi
         await machine.run(values)
         await machine.run(f"HOST={host} PREFIX={prefix} APP_ORIGIN={origin} TEAM_NETWORK=127.0.0.1")
         await machine.run(f"CERTIFICATE={tls.certificate} CERTIFICATE_KEY={tls.key}")
-        await machine.run(f"SMTP_URL=smtp://127.0.0.1:{free_port()}")
-        for step in steps:
-            await machine.run(step)
+        with Inbox().serving() as inbox:
+            await machine.run(f"SMTP_URL={inbox.url()}")
+            for step in steps:
+                await machine.run(step)
+        assert [each["To"] for each in inbox.messages] == ["oncall@example.com"]
         assert json.loads(await machine.run("relay receipt $RECEIPT --tenant cus_42"))["outcome"] == "delivered"
         tenants = json.loads(await machine.run("relay admin tenants list"))
         assert [len(each["notification_emails"]) for each in tenants] == [1, 1]

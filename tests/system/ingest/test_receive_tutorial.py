@@ -45,6 +45,8 @@ class Application:
             expected = "sha256=" + hmac.digest(SECRETS["github"].encode(), request.body, "sha256").hex()
             assert request.values("x-hub-signature-256") == [expected]
             (name,) = request.values("x-github-event")
+        elif path == "/chat":
+            name = json.loads(request.body)["kind"]
         else:
             (header,) = request.values("stripe-signature")
             stripe.WebhookSignature.verify_header(request.body.decode(), header, SECRETS["stripe"], 300)
@@ -73,6 +75,7 @@ class Reader:
             "PATH": f"{programs}{os.pathsep}{os.environ['PATH']}",
             **{name: installation.environment[name] for name in ("HOME", "TMPDIR", "RELAY_DATA_DIR")},
             **{f"{name.upper()}_WEBHOOK_SECRET": secret for name, secret in SECRETS.items()},
+            "CHAT_WEBHOOK_URL": f"http://127.0.0.1:{self._port}/chat",
             "RELAY_URL": self.url,
             "RELAY_BIND": urlsplit(self.url).netloc,
             "RELAY_METRICS_BIND": "127.0.0.1:0",
@@ -173,4 +176,6 @@ def test_whole_tutorial_from_a_wheel(embedded_installation, application, tmp_pat
     assert reader.start().started
     assert reader.send("stripe", payments, "evt_2") == 200
     application.expect("/stripe evt_2")
+    reader.run()
+    application.expect("/chat test")
     assert reader.blocks == []
