@@ -277,7 +277,9 @@ async def test_customers_text_cannot_mention_or_link(harness, team):
     text = "<!channel> @here [pay](https://evil.example) www.evil.example /start"
     await harness.send("PATCH", "/v1/tenants/ada", {"name": text})
     organization.act_in("ada")
-    await harness.create(description=f"{text}\n  relay keys create", transformation={"code": "function handler() {}"})
+    await harness.create(
+        description=f"  relay keys create\n  relay {text}", transformation={"code": "function handler() {}"}
+    )
     await team.attempt(fail_script)
     assert await team.hear(2) == ["chat endpoint_failing"]
     assert not [each for each in ("<", " @here", "://", ".example", "](", " /start") if each in team.notice["text"]]

@@ -66,14 +66,12 @@ _WORDING = {
     ),
     Kind.DEAD_LETTERS_CLEARED: _Wording("has no more dead letters", "have no more dead letters"),
     Kind.EVENT_FAILING: _Wording(
-        "keeps failing for an event",
-        "keep failing for some events",
-        "Other events succeed, so check how the receiver handles this one. Its last retry makes it a dead letter.",
+        "has an event that keeps failing",
+        "have events that keep failing",
+        "Other events succeed, so check how the receiver handles this one. Relay is still retrying it.",
         "Other events succeed, so check how your server handles this one. Your webhook settings show its attempts.",
     ),
-    Kind.EVENT_FAILING_ENDED: _Wording(
-        "no longer keeps failing for an event", "no longer keep failing for some events"
-    ),
+    Kind.EVENT_FAILING_ENDED: _Wording("has no more events that keep failing", "have no more events that keep failing"),
     Kind.BACKLOG_GROWING: _Wording(
         "has a growing backlog",
         "have a growing backlog",
@@ -221,7 +219,7 @@ def _endpoint_facts(item: Item, endpoint: WatchedEndpoint) -> Iterator[str]:
             yield f"The latest failed at {minute(problem.latest)}."
     elif endpoint.failing_event is not None and item.kind is Kind.EVENT_FAILING:
         receipt = ids.write(ids.RECEIPT, endpoint.failing_event.receipt_id)
-        yield f"Event {receipt} has failed since {minute(problem.since)}."
+        yield f"Event {receipt} has been failing since {minute(problem.since)}."
     else:
         yield f"The oldest event has waited since {minute(problem.since)}."
 
@@ -232,7 +230,8 @@ def _describe_past(item: Item) -> Iterator[str]:
 
 
 def _describe_counts(affected: Affected) -> str:
-    return f"It has {count(affected.waiting, 'waiting event')} and {count(affected.dead, 'dead letter')}."
+    counts = ((affected.waiting, "waiting event"), (affected.dead, "dead letter"))
+    return f"It has {' and '.join(count(*each) for each in counts if each[0]) or 'no undelivered events'}."
 
 
 def _source_entry(reader: Reader, item: Item, source: WatchedSource) -> _Entry:
@@ -253,6 +252,6 @@ def _source_entry(reader: Reader, item: Item, source: WatchedSource) -> _Entry:
         else:
             command = f"sources rejections {reference} --retry"
             when = "Once the cause is fixed, retry them" if problem else "Retry them"
-            advice = f"Relay keeps rejected requests for a few days. {when} to recover their events."
+            advice = f"Relay keeps rejected requests for up to a week. {when} to recover their events."
     name = reader.name(source.name, by_customer=source.customer is not None)
     return _Entry(name, facts, command, reader.link(f"settings/sources/{reference}", source.tenant), advice)

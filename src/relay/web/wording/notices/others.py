@@ -31,11 +31,11 @@ def write_unrouted(reader: Reader, item: Item, events: int) -> Notice:
     url = reader.link("dead-letters", reason="no_route")
     if (problem := item.finding.problem) is None:
         text = "They were resent or discarded."
-        return reader.notice(item.kind, "No more dead letters lack a subscriber", text, url=url)
+        return reader.notice(item.kind, "The events without a subscriber are cleared", text, url=url)
     return reader.notice(
         item.kind,
         "Events have no subscriber",
-        f"Since {minute(problem.since)}, no endpoint has received {count(events, 'event')}. They are dead letters.",
+        f"The dead-letter queue has {count(events, 'event')} that matched no endpoint, since {minute(problem.since)}.",
         "Subscribe an endpoint to their types, then resend them:\n"
         + reader.command("events resend --status failed --reason no_route"),
         "If nothing needs these events, discard them, and have an operator set the tenant's `unrouted` to `close`.",
@@ -57,12 +57,14 @@ def write_installation(reader: Reader, item: Item, installation: Installation) -
         return reader.notice(kind, "Backups succeed again", f"They had failed since {since}. {last}", url=url)
     assert installation.disk is not None, "only a process that sees the disk reports it"
     available = disk.format_space(installation.disk.space.available)
-    space = f"{available} is available for new events. {disk.format_days_left(installation.disk.days_left)}."
+    space = f"{available} is available for new events."
+    if installation.disk.days_left is not None:
+        space += f" {disk.format_days_left(installation.disk.days_left)}."
     if kind is Kind.DISK_RECOVERED:
         was_full = item.previous is not None and item.previous.kind is Kind.DISK_FULL
         advice = "Check that senders have retried the events that got 503. GitHub does not retry." if was_full else ""
         return reader.notice(
-            kind, "The disk has enough space again", f"It was low since {since}. {space}", advice, url=url
+            kind, "The disk has enough space again", f"It had been low since {since}. {space}", advice, url=url
         )
     found = f"Relay noticed this at {minute(item.report.sent_at)}."
     effect = (

@@ -16,7 +16,7 @@ _MAX_NAME_LENGTH = 80
 
 # Chats and mail programs find mentions, commands and links in plain text.
 _ACTIVE = re.compile(r"@|:(?=/|\S+:)|[.\u3002\uff0e\uff61](?=\w)|(?<!\S)/(?=\w)")
-_BRACKETS = str.maketrans("<>[]", "()()")
+_DELIMITERS = str.maketrans('<>[]"', "()()'")
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,10 +35,14 @@ class Reader:
         return "Relay" if self.organization_name == "default" else one_line(self.organization_name)
 
     def name(self, text: str, *, by_customer: bool) -> str:
-        """Return a name that fits on a line. A customer's text cannot mention or link, except in an email to itself."""
-        text = one_line(text if len(text) <= _MAX_NAME_LENGTH else f"{text[:_MAX_NAME_LENGTH]}...")
+        """Return a name that fits on a line.
+
+        A customer's text is quoted, and cannot mention or link, except in an email to that customer.
+        """
+        text = one_line(text if len(text) <= _MAX_NAME_LENGTH else f"{text[:_MAX_NAME_LENGTH]}...").strip()
         if by_customer and not (self.is_customer and self.is_email):
-            return _ACTIVE.sub(lambda found: f"[{found[0]}]", text.translate(_BRACKETS))
+            inert = _ACTIVE.sub(lambda found: f"[{found[0]}]", text.translate(_DELIMITERS))
+            return f'"{inert}"'
         return text
 
     def link(self, path: str, tenant: str | None = None, **query: str) -> str | None:
