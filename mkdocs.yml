@@ -49,6 +49,7 @@ nav:
       - guides/recovery.md
       - guides/failing-endpoints.md
       - guides/operational-events.md
+      - guides/notices.md
       - guides/email.md
   - Serving customers:
       - guides/customers.md
