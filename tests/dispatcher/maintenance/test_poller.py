@@ -9,7 +9,7 @@ from relay.domain.telemetry.events import Loop
 from relay.store.maintenance.pending_work import PendingWork
 from tests.support.runtime import EventRecorder, fast_runtime
 
-POLLED = {Loop.REAPER, Loop.RECONCILER, Loop.EXPIRER, Loop.SEQUENCER, Loop.REPLAYER, Loop.ERASER}
+POLLED = {Loop.NOTIFIER, Loop.REAPER, Loop.RECONCILER, Loop.EXPIRER, Loop.SEQUENCER, Loop.REPLAYER, Loop.ERASER}
 DEADLINE = MAX_SUSPENDED_SECONDS / 2
 LEASE = "update deliveries set status = 'in_flight', lease_token = id, lease_until = now()"
 
@@ -28,6 +28,8 @@ LEASE = "update deliveries set status = 'in_flight', lease_token = id, lease_unt
         ("insert into order_marks (endpoint_id, order_key) select id, 1 from endpoints", {Loop.SEQUENCER}),
         ("insert into order_changes (endpoint_id) select id from endpoints", {Loop.REPLAYER}),
         ("update tenants set payload_retention_seconds = 3600", {Loop.ERASER}),
+        ("update endpoints set event_types = '{relay.notice}'", {Loop.NOTIFIER}),
+        ("update tenants set notification_emails = '{ops@example.org}'", {Loop.NOTIFIER}),
         ("insert into customer_deletions (tenant) select id from tenants", {Loop.ERASER}),
         ("insert into customer_deletions (tenant, due_at) select id, now() + interval '1 hour' from tenants", set()),
     ],

@@ -15,8 +15,3 @@ alter table sources
     add column expect_every_seconds integer,
     -- The latest series of rejected requests: its `count`, `since` and `until`.
     add column rejected jsonb;
-
--- Customers now hear about all dead letters. A hold keeps them from being told about those of the past week at once.
-insert into email_holds (tenant, held_at)
-select t.id, now() from tenants t where t.parent is null and t.kind = 'organization' and t.removed_at is null
-on conflict (tenant) do update set held_at = excluded.held_at;
