@@ -2,16 +2,20 @@
 
 import asyncio
 import json
+from dataclasses import replace
 from datetime import timedelta
 from urllib.parse import urlsplit
 
 import pytest
 
+from relay.dispatcher.maintenance.notifier import TURN_SECONDS
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.disk import MIB, DiskSpace, DiskStatus
+from relay.domain.notices.changes import TEAM_LIMIT
 from relay.store.backup.status import BackupStore
 from relay.store.maintenance.service_settings import save_service_settings
+from relay.store.notices.problems import ProblemStore
 from relay.store.notices.setup import NoticeSetup
 from tests.api.harness import JSON
 from tests.store.timeouts import DEADLINE
@@ -20,6 +24,7 @@ from tests.support.credentials import bearer
 from tests.support.failing import exhaust, fail_script, succeed
 from tests.support.notices import create_notifier, pass_time
 from tests.support.organizations import UIDS, create_organization
+from tests.support.pull import Consumer
 from tests.support.vendor_requests import signed_request, vendor_secret
 
 BASE_URL = "https://relay.example.com"
@@ -198,6 +203,33 @@ async def test_backlog_that_grows(harness, team, attempts, expected):
     assert await team.hear() == ["chat backlog_cleared"] * expected
 
 
+@pytest.mark.parametrize(
+    ("acks", "arrivals", "is_recovery", "expected"),
+    [(0, 0, False, True), (4, 5, False, True), (5, 5, False, False), (1, 0, False, False), (5, 5, True, False)],
+)
+async def test_backlog_of_a_pull_consumer_grows_only_if_it_falls_behind(
+    harness, team, acks, arrivals, is_recovery, expected
+):
+    await team.subscribe()
+    consumer = await Consumer.create(harness, event_types=["invoice.*"])
+    await harness.post_batch(20)
+    await age_ids(harness, 15)
+    await harness.sql(
+        "update deliveries set status = 'delivered', acked_at = now() - interval '6 minutes'"
+        " where id in (select id from deliveries order by id offset $1 limit 5)",
+        15 if is_recovery else 0,
+    )
+    await harness.sql(
+        "update deliveries set due_at = due_at + n * interval '1 second'"
+        " from (select id as own, row_number() over (order by id) as n from deliveries) o where id = own"
+    )
+    for _ in range(acks):
+        await consumer.settle("ack", *await consumer.receive(max=1))
+    for _ in range(arrivals):
+        await harness.post_event()
+    assert [await team.hear(), await team.hear(6)] == [[], ["chat backlog_growing"] * expected]
+
+
 async def create_stripe(harness, **fields):
     harness.default_headers[:] = [bearer((await harness.credentials.key("admin")).secret)]
     new = {"name": "payments", "provider": "stripe", "secret": vendor_secret("stripe"), **fields}
@@ -310,3 +342,43 @@ async def test_requested_test_is_sent_once(harness, team):
     assert [await team.hear(), await team.hear()] == [["chat test"], []]
     (status,) = await setup.recipients("acct_default", 10)
     assert (status.is_test_due, status.last_receipt_id is None) == (False, False)
+
+
+async def test_tests_do_not_delay_a_real_notice(harness, team):
+    await team.subscribe()
+    setup, heard = NoticeSetup(harness.database), []
+    for _ in range(TEAM_LIMIT.burst):
+        await setup.request_test("acct_default")
+        heard += await team.hear()
+    assert heard == ["chat test"] * (TEAM_LIMIT.burst // 2)
+    assert (await setup.recipients("acct_default", 10))[0].limited_until is not None
+    await harness.create(event_types=["invoice.*"])
+    await team.attempt(exhaust)
+    assert [await team.hear(2), await team.hear(20)] == [["chat endpoint_failing"], ["chat test"]]
+
+
+async def test_long_search_does_not_use_up_a_turn(harness, team):
+    class SlowStore(ProblemStore):
+        seconds = 0
+
+        async def watch(self, subjects):
+            self.seconds += 2 * TURN_SECONDS
+            return await super().watch(subjects)
+
+    for name in "abc":
+        await team.subscribe(name)
+    await NoticeSetup(harness.database).request_test("acct_default")
+    notifier, store = team.notifiers[0], SlowStore(harness.database)
+    runtime = replace(notifier.runtime, monotonic=lambda: store.seconds)
+    assert (
+        await replace(notifier, stores=notifier.stores._replace(problems=store), runtime=runtime).step()
+    ).handled == 3
+
+
+async def test_subjects_are_read_in_batches(harness):
+    await create_stripe(harness)
+    for _ in range(3):
+        await harness.create()
+    subjects = [row["id"] for row in await harness.sql("select id from sources union all select id from endpoints")]
+    (tenant,) = (await ProblemStore(harness.database).watch({"acct_default": subjects}, batch=2)).values()
+    assert sorted(each.id for each in (*tenant.endpoints, *tenant.sources)) == sorted(subjects)

@@ -120,11 +120,24 @@ def test_brief_errors_do_not_keep_a_returned_failure_open():
 
 def test_failure_is_not_reported_if_it_is_another_tenants_or_was_widespread():
     assert Listener().hear(10, failing(0, can_fix=False)) == []
-    assert [len(Listener(held=held).hear(10, failing(0, 5))) for held in (4, 6)] == [1, 0]
-    disabled = WatchedEndpoint(ID, "ledger", disabled_at=at(0))
+    assert [len(Listener(held=held).hear(10, failing(0, 5, customer="Ada"))) for held in (4, 6)] == [1, 0]
+    disabled = WatchedEndpoint(ID, "ledger", customer="Ada", disabled_at=at(0))
     assert [len(Listener(held=held).hear(20, disabled)) for held in (10, 11)] == [1, 0]
     dead = replace(HEALTHY, customer="Ada", dead_letters=letters(0, 5))
     assert [len(Listener(held=held).hear(10, dead)) for held in (4, 6)] == [1, 0]
+
+
+def test_widespread_failure_does_not_hide_the_organizations_own_endpoint():
+    assert Listener(held=10).hear(10, failing(0, 5)) == ["endpoint_failing"]
+    assert Listener(held=10).hear(10, failing(0, disabled_at=at(5))) == ["endpoint_disabled"]
+
+
+def test_failure_from_before_a_resume_covers_other_trouble_only_if_it_was_reported():
+    resumed = replace(failing(0), last_failed_at=None, dead_letters=letters(0), backlog=Backlog(at(0), is_growing=True))
+    unaware, aware = Listener(), Listener()
+    assert unaware.hear(10, resumed) + unaware.hear(20, resumed) == ["dead_letters", "backlog_growing"]
+    assert aware.hear(2, failing(0)) == ["endpoint_failing"]
+    assert aware.hear(2 * DAY, resumed) + aware.hear(3 * DAY, resumed) == []
 
 
 def test_endpoint_is_not_told_about_itself():
@@ -254,3 +267,4 @@ def test_retries_back_off():
 
 def test_rate_limit_waits_for_all_but_one_of_its_burst():
     assert RateLimit(6, timedelta(hours=1)).burst_interval == timedelta(hours=5)
+    assert RateLimit(6, timedelta(hours=1)).test_interval == timedelta(hours=2)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
 from datetime import timedelta
@@ -34,7 +35,10 @@ INTERVAL_SECONDS, MAX_INTERVAL_SECONDS = 5.0, 20.0
 BATCH = 100
 
 TURN_SECONDS = 5.0
-"""How long one organization's notices are sent before the others get a turn and its state is read again."""
+"""How long one organization's notices are sent before the others get a turn and its state is read again.
+
+A turn starts with its first notice. Otherwise, a long search would leave time for only one.
+"""
 
 
 class NoticeStores(NamedTuple):
@@ -109,7 +113,7 @@ class _Check:
     async def take_turn(self, suspects: Sequence[Suspect], activity: CustomerActivity) -> int:
         """Serve one top-level tenant and its customers, and return the number of notices that were tried."""
         stores, runtime = self.notifier.stores, self.notifier.runtime
-        tried, ends_at = 0, runtime.monotonic() + TURN_SECONDS
+        tried, ends_at = 0, math.inf
         for start in range(0, len(suspects), BATCH):
             subjects = {each.tenant: set(each.subjects) for each in suspects[start : start + BATCH]}
             recipients = await stores.recipients.available(list(subjects), has_mailer=self.has_mailer)
@@ -120,8 +124,9 @@ class _Check:
             for recipient in recipients:
                 reader = self._reader(recipient)
                 due = await self._find_due(recipient, reader, tenants[recipient.tenant], activity)
-                tried += await self._send(recipient, reader, due)
-                if tried and runtime.monotonic() > ends_at:
+                if await self._send(recipient, reader, due):
+                    tried, ends_at = tried + 1, min(ends_at, runtime.monotonic() + TURN_SECONDS)
+                if runtime.monotonic() > ends_at:
                     return tried
         return tried
 

@@ -42,6 +42,11 @@ class RateLimit(NamedTuple):
         """How long the limit takes to become full again after it allows one notice."""
         return (self.burst - 1) * self.refill
 
+    @property
+    def test_interval(self) -> timedelta:
+        """The same for a test. Tests can use only half of the burst, so that they cannot delay a real notice."""
+        return (self.burst // 2 - 1) * self.refill
+
 
 CUSTOMER_LIMIT = RateLimit(6, timedelta(hours=1))
 TEAM_LIMIT = RateLimit(20, timedelta(minutes=10))

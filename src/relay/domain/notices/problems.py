@@ -117,7 +117,7 @@ class Observer:
         finding = Finding(Topic.ENDPOINT.key(endpoint.id), endpoint, Kind.ENDPOINT_RECOVERED)
         failing_since, disabled_at = endpoint.failing_since, endpoint.disabled_at
         if disabled_at is not None:
-            if disabled_at <= self.held_at and self.now < self.held_at + RECOVERY_TIME:
+            if self._is_held(endpoint, disabled_at) and self.now < self.held_at + RECOVERY_TIME:
                 return finding
             report = self.memory.open_report(finding.key)
             since, is_worse = (
@@ -130,10 +130,14 @@ class Observer:
         if failing_since is None:
             return replace(finding, is_over=endpoint.is_ok)
         # After a widespread failure, a working endpoint still counts as failing until its next attempt.
-        has_failed_again = endpoint.last_failed_at is not None and endpoint.last_failed_at > self.held_at
+        has_failed_again = endpoint.last_failed_at is not None and not self._is_held(endpoint, endpoint.last_failed_at)
         if endpoint.can_fix and has_failed_again and not endpoint.fails_one_event:
             return replace(finding, problem=Problem(Kind.ENDPOINT_FAILING, failing_since, self.delay))
         return finding
+
+    def _is_held(self, endpoint: WatchedEndpoint, failed_at: datetime) -> bool:
+        """Return whether a widespread failure covers this one. Its notice is only about customers."""
+        return endpoint.customer is not None and failed_at <= self.held_at
 
     def _check_deliveries(self, endpoint: WatchedEndpoint) -> Iterator[Finding]:
         """Find the problems of an endpoint that works for most events."""
@@ -162,12 +166,15 @@ class Observer:
 
     def _explained_until(self, endpoint: WatchedEndpoint) -> datetime:
         """Return the time up to which an endpoint's trouble is part of a failure, or follows from a user's action."""
-        if not endpoint.is_active or (endpoint.failing_since is not None and not endpoint.fails_one_event):
+        key = Topic.ENDPOINT.key(endpoint.id)
+        # A resumed endpoint is not reported as failing until its next attempt, which may never come.
+        is_known = endpoint.last_failed_at is not None or self.memory.open_report(key) is not None
+        if not endpoint.is_active or (endpoint.failing_since is not None and is_known and not endpoint.fails_one_event):
             return self.now + MEMORY_TIME
         times = [self.now - MEMORY_TIME]
         if endpoint.customer is not None:
             times.append(self.held_at)
-        if report := self.memory.reports.get(Topic.ENDPOINT.key(endpoint.id)):
+        if report := self.memory.reports.get(key):
             times.append(report.ended_at or report.sent_at + REMINDER_TIME)
         return max(times)
 

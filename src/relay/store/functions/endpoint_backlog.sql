@@ -3,6 +3,9 @@
 --
 -- It grows if the deliveries that arrived within `p_window` and still wait outnumber that window's attempts, or if there
 -- were no attempts. For a busy endpoint, only a part of the window is counted.
+--
+-- `recent_attempts` omits pull consumers, so their acks are counted instead. A consumer takes the oldest deliveries first.
+-- Its latest acks therefore have the highest IDs, or in a recovery the highest below those that still wait.
 create or replace function endpoint_backlog(p_endpoint uuid, p_min_age interval, p_window interval) returns jsonb
 language plpgsql stable as $$
 declare
@@ -10,6 +13,7 @@ declare
     since timestamptz;
     departed bigint;
     arrived bigint;
+    counted_from timestamptz;
 begin
     since := least(
         (select min(d.due_at) from deliveries d where d.status = 'pending' and d.endpoint_id = p_endpoint),
@@ -20,6 +24,24 @@ begin
         return null;
     elsif since > now() - p_min_age then
         return jsonb_build_object('since', since, 'is_growing', false);
+    elsif (select is_pulled(e.transport) from endpoints e where e.id = p_endpoint) then
+        select greatest(count(*), 1), case when count(*) = max_counted then min(a.at) else now() - p_window end
+        into arrived, counted_from from (
+            select to_timestamp(('x' || left(replace(d.id::text, '-', ''), 12))::bit(48)::bigint / 1000.0) as at
+            from deliveries_to(p_endpoint, 'pending') d where d.id >= first_id_at(now() - p_window)
+            order by d.endpoint_id desc, d.id desc limit max_counted
+        ) a;
+        select max(c.acks) into departed from unnest(array[
+            'ffffffff-ffff-ffff-ffff-ffffffffffff',
+            (select d.id from deliveries_to(p_endpoint, 'pending') d order by d.endpoint_id, d.id limit 1)
+        ]) as v (below) cross join lateral (
+            select count(*) as acks from (
+                select d.acked_at from deliveries d
+                where d.endpoint_id = any (array[p_endpoint]) and d.status = 'delivered' and d.id < v.below
+                order by d.endpoint_id desc, d.id desc limit arrived
+            ) l where l.acked_at >= counted_from
+        ) c;
+        return jsonb_build_object('since', since, 'is_growing', departed < arrived);
     end if;
     select coalesce(sum(r.attempts), 0) into departed from recent_attempts_of(p_endpoint, now() - p_window) r;
     select count(*) into arrived from (

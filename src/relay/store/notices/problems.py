@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
+from dataclasses import replace
 from datetime import datetime
 from typing import NamedTuple
 from uuid import UUID
@@ -13,6 +14,9 @@ from relay.domain.notices.changes import MEMORY_TIME
 from relay.domain.notices.problems import BACKLOG_AGE, BACKLOG_WINDOW
 from relay.domain.notices.subjects import MAX_COUNTED, Affected, WatchedTenant
 from relay.store.db.database import Database
+
+_WATCH_BATCH = 500
+"""The most subjects in one statement. An organization can have one for each of its customers."""
 
 
 class Suspect(NamedTuple):
@@ -33,12 +37,22 @@ class ProblemStore:
         """Return the suspects by owner. They include `operators`, unless those have no recipients."""
         return await self._database.fetch("find_suspects", MEMORY_TIME, BACKLOG_AGE, list(operators), into=Suspect)
 
-    async def watch(self, subjects: Mapping[str, Collection[UUID]]) -> dict[str, WatchedTenant]:
+    async def watch(
+        self, subjects: Mapping[str, Collection[UUID]], batch: int = _WATCH_BATCH
+    ) -> dict[str, WatchedTenant]:
         """Return each tenant with those of its subjects that still exist."""
         viewers = [tenant for tenant, own in subjects.items() for _ in own]
         flat = [each for own in subjects.values() for each in own]
-        rows = await self._database.fetch("watch_tenants", list(subjects), viewers, flat, BACKLOG_AGE, BACKLOG_WINDOW)
-        return {each.id: each for each in (msgspec.json.decode(row[0], type=WatchedTenant) for row in rows)}
+        tenants: dict[str, WatchedTenant] = {}
+        for start in range(0, max(len(flat), 1), batch):
+            part = viewers[start : start + batch], flat[start : start + batch]
+            for row in await self._database.fetch("watch_tenants", list(subjects), *part, BACKLOG_AGE, BACKLOG_WINDOW):
+                new = msgspec.json.decode(row[0], type=WatchedTenant)
+                old = tenants.get(new.id, WatchedTenant(new.id))
+                tenants[new.id] = replace(
+                    new, endpoints=old.endpoints + new.endpoints, sources=old.sources + new.sources
+                )
+        return tenants
 
     async def operators(self) -> list[str]:
         """Return the tenants that hear about the disk and the backups."""

@@ -99,7 +99,8 @@ class RecipientStore:
 
     async def available(self, tenants: Sequence[str], *, has_mailer: bool) -> list[Recipient]:
         intervals = [each.burst_interval for each in (CUSTOMER_LIMIT, TEAM_LIMIT)]
-        rows = await self._database.fetch("available_recipients", tenants, has_mailer, intervals)
+        for_tests = CUSTOMER_LIMIT.test_interval, TEAM_LIMIT.test_interval
+        rows = await self._database.fetch("available_recipients", tenants, has_mailer, intervals, *for_tests)
         return [msgspec.json.decode(row[0], type=Recipient) for row in rows]
 
     async def remember(self, recipient: Recipient, token: UUID, memory: Memory) -> None:

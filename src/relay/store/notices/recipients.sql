@@ -36,7 +36,7 @@ where ctid = any (array(
 ));
 
 -- name: available_recipients
--- parameters: tenants text[], whether to include email addresses, burst intervals interval[]
+-- parameters: tenants text[], whether to include email addresses, burst intervals interval[], a customer's test interval, a team's
 -- index: tenants_pkey, email_recipients_pkey, endpoints_notified
 -- Return the recipients that can get a notice now, in the tenants' order. Endpoints come first, because an email can
 -- take long. A recipient that waits only for its rate limit can still be told about a widespread failure.
@@ -47,7 +47,9 @@ select jsonb_build_object(
     'held_at', coalesce((select h.held_at from email_holds h where h.tenant = o.id), 'epoch'),
     'stored_memory', coalesce(r.memory, '{}'), 'reported', coalesce(r.reported, '{}'),
     'reported_dead_letters', coalesce(r.reported_dead_letters, '{}'),
-    'failures', coalesce(r.failures, 0), 'lease_token', r.lease_token, 'is_test_due', coalesce(r.is_test_due, false),
+    'failures', coalesce(r.failures, 0), 'lease_token', r.lease_token,
+    'is_test_due', coalesce(
+        r.is_test_due and r.refilled_at <= now() + case when t.parent is null then $5::interval else $4::interval end, false),
     'is_rate_limited', coalesce(r.due_at > now(), false),
     'awaits_last_notice', exists (
         select from unnest(deliveries_of(array[r.last_receipt_id])) as v (id)

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from datetime import datetime
 from uuid import UUID
 
+from relay.domain.notices.changes import CUSTOMER_LIMIT, TEAM_LIMIT
 from relay.store.db.database import Database
 
 
@@ -25,7 +26,7 @@ class RecipientStatus:
     last_receipt_id: UUID | None
     last_error: str | None
     limited_until: datetime | None
-    """When the rate limit allows the next notice. A wait as short as a lease is left out."""
+    """When the rate limit allows the next test, unless it does now."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,7 +48,8 @@ class NoticeSetup:
         self._database = database
 
     async def recipients(self, tenant: str, limit: int) -> list[RecipientStatus]:
-        return await self._database.fetch("list_notice_recipients", tenant, limit, into=RecipientStatus)
+        for_tests = CUSTOMER_LIMIT.test_interval, TEAM_LIMIT.test_interval
+        return await self._database.fetch("list_notice_recipients", tenant, limit, *for_tests, into=RecipientStatus)
 
     async def request_test(self, tenant: str, address: str | None = None) -> list[str]:
         """Ask for a test notice to one active recipient or to all, and return their addresses."""

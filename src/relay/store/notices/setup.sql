@@ -1,8 +1,10 @@
 -- name: list_notice_recipients
--- parameters: tenant, limit
+-- parameters: tenant, limit, a customer's test interval, a team's
 -- index: tenants_pkey, endpoints_notified, email_recipients_pkey
 select n.address, n.endpoint_id, n.is_active, coalesce(r.is_test_due, false) as is_test_due, r.last_sent_at,
-       r.last_receipt_id, r.last_error, case when r.due_at > now() + interval '2 minutes' then r.due_at end as limited_until
+       r.last_receipt_id, r.last_error,
+       nullif(greatest(r.refilled_at - case when t.parent is null then $4::interval else $3::interval end, now()), now())
+           as limited_until
 from tenants t cross join notice_recipients(t) n
 left join lateral (select * from email_recipients r0 where r0.tenant = t.id and r0.address = n.address offset 0) r on true
 where t.id = $1
