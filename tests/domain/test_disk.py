@@ -86,3 +86,7 @@ def test_full_disk_omits_responses(body, stored):
     fields = {"snippet": body, "response_headers": "a: b"}
     record = for_full_disk(AttemptRecord(**dict.fromkeys(AttemptRecord._fields) | fields))
     assert (record.snippet, record.response_headers) == (stored, None)
+
+
+def test_volume_is_nearly_full_once_no_more_than_its_reserve_is_available():
+    assert [DiskSpace(600 * MIB, free * MIB).is_nearly_full for free in (200, 201)] == [True, False]

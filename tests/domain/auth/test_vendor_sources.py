@@ -61,3 +61,9 @@ def test_a_new_source_accepts_25_mib_unless_a_limit_is_set():
     assert new.size_limit(PayloadLimit(10)) == new.restricted.size_limit(unset) == SOURCE.size_limit(unset) == 10
     assert replace(new, revision=replace(REVISION, overrides={"max_payload_bytes": 5})).size_limit(unset) == 5
     assert replace(new, provider="token").size_limit(unset) == 10
+
+
+def test_a_customers_source_uses_its_organizations_share():
+    in_organization = CREDENTIALS.with_changes(2, CredentialChanges(parents={"acct_a": "acct_org"}))
+    assert CREDENTIALS.owner_of(SOURCE) == ("acct_a", "acct_a", "code")
+    assert in_organization.owner_of(SOURCE) == ("acct_org", "acct_a", "code")
