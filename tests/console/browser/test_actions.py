@@ -462,6 +462,7 @@ TESTED_ELSEWHERE = {
     f"{SETTINGS}/sources/{{id}}/options": "../pages/test_vendors.py",
     f"{SETTINGS}/sources/{{id}}/rejections/retry": "../pages/test_vendors.py",
     f"{SETTINGS}/sources/{{id}}/rejections/discard": "../pages/test_vendors.py",
+    **{f"{SETTINGS}/notices{each}": "../pages/test_notices.py" for each in ("", "/test", "/remove", "/delay")},
     "/console/start": "test_start.py",
     "/console/sign-in": "test_frame.py",
     "/console/sign-out": "test_frame.py",

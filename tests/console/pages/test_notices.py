@@ -8,13 +8,16 @@ OVERVIEW = "/console/?range=1h"
 HINT = "data-lacks-notices"
 
 
-async def test_form_adds_and_tests_a_recipient_and_ends_the_overviews_hint(admin):
+async def test_form_adds_and_tests_a_recipient_and_ends_the_overviews_hint(harness, admin):
     assert HINT in (await admin.get(OVERVIEW)).markup
     added = await admin.post(PAGE, {"target": URL})
     assert added.values("data-result") == ["pending"]
     assert "whsec_" in added.markup
     assert "whsec_" not in (await admin.get(PAGE)).markup
     assert HINT not in (await admin.get(OVERVIEW)).markup
+    await harness.relay.sql("update email_recipients set is_test_due = false")
+    await admin.post(f"{PAGE}/test", {"target": added.values("data-recipient")[0]})
+    assert [row[0] for row in await harness.relay.sql("select is_test_due from email_recipients")] == [True]
     await admin.post(f"{PAGE}/remove", {"target": added.values("data-recipient")[0]})
     assert (await admin.get(PAGE)).values("data-recipient") == []
 

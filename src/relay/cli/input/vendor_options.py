@@ -63,14 +63,22 @@ secret_file_option = click.option(
 )
 
 
-def _read_expect_every(ctx: click.Context, param: click.Parameter, text: str | None) -> int | str | None:
-    return text and WholeSeconds(1, MAX_EXPECT_EVERY_SECONDS).convert(text, param, ctx)
+class _ExpectedInterval(WholeSeconds):
+    """A duration, or empty text, which becomes 0 and clears the setting."""
+
+    def convert(self, value: object, param: click.Parameter | None, ctx: click.Context | None) -> int:
+        return 0 if value == "" else super().convert(value, param, ctx)
 
 
 _FLAGS = (
     secret_file_option,
     *map(_option, _FIELDS),
-    click.option("--expect-every", metavar=EXPECT_EVERY.metavar, callback=_read_expect_every, help=EXPECT_EVERY.help),
+    click.option(
+        "--expect-every",
+        metavar=EXPECT_EVERY.metavar,
+        type=_ExpectedInterval(1, MAX_EXPECT_EVERY_SECONDS),
+        help=EXPECT_EVERY.help,
+    ),
     click.option(
         "--forward-header",
         multiple=True,
