@@ -1,5 +1,7 @@
 """Test which vendor sources need attention."""
 
+from datetime import UTC, datetime
+
 import pytest
 
 from relay.domain.vendors.setup import Status, review_setup
@@ -63,3 +65,13 @@ def test_an_endpoint_for_another_source_does_not_subscribe():
         True,
         False,
     ]
+
+
+@pytest.mark.parametrize(
+    ("seconds", "duplicate", "is_silent"),
+    [(3600, None, True), (7200, None, False), (None, None, False), (3600, {"at": "2026-01-01T00:30:00Z"}, False)],
+)
+def test_source_is_silent_after_its_expected_interval(seconds, duplicate, is_silent):
+    fields = {"created_at": "2026-01-01T00:00:00Z", "last_duplicate": duplicate, "expect_every_seconds": seconds}
+    status = review_setup(SOURCE | fields, page("*"), datetime(2026, 1, 1, 1, tzinfo=UTC)).status
+    assert (status is Status.SILENT) == is_silent

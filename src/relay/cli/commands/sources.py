@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from datetime import UTC, datetime
 
 import click
 
@@ -108,7 +109,7 @@ def _has_rejections(relay: ApiClient, source: Document) -> bool:
 def _review(relay: ApiClient, sources: Sequence[Document]) -> dict[str, Setup]:
     vendors = [each for each in sources if each.get("provider") in PROVIDERS]
     endpoints = relay.call("GET", f"/v1/endpoints?limit={ENDPOINTS_CHECKED}") if vendors else {}
-    return {each["id"]: review_setup(each, endpoints) for each in vendors}
+    return {each["id"]: review_setup(each, endpoints, datetime.now(UTC)) for each in vendors}
 
 
 def _print(streams: Streams, relay: ApiClient, source: Document) -> None:

@@ -26,6 +26,7 @@ class Status(StrEnum):
 
     INCOMPLETE = "needs its secret"
     REJECTING = "last request rejected"
+    SILENT = "silent for longer than expected"
     UNSUBSCRIBED = "no endpoint subscribes"
     WAITING = "no events yet"
     RECEIVING = "receiving"
@@ -42,25 +43,35 @@ class Setup:
     is_partial: bool
 
 
-def review_setup(source: Document, endpoints: Document) -> Setup:
+def review_setup(source: Document, endpoints: Document, now: datetime | None = None) -> Setup:
     """Review a vendor source, given the first page of its tenant's endpoints."""
     provider = PROVIDERS[source["provider"]]
     producer = Producer(source["name"], source["type_prefix"] or provider.name, provider.name)
     solver = Solver(MAX_STEPS)
     subscribers = [each for each in endpoints["data"] if read_subscriber(each).receives(producer, solver)]
     is_partial = endpoints["next_cursor"] is not None
-    status = source_status(source, is_unreceived=not subscribers and not is_partial)
+    status = source_status(source, now, is_unreceived=not subscribers and not is_partial)
     return Setup(provider, status, producer.start + ALL, subscribers, is_partial)
 
 
-def source_status(source: Document, *, is_unreceived: bool = False) -> Status:
+def source_status(source: Document, now: datetime | None = None, *, is_unreceived: bool = False) -> Status:
+    """Return the most urgent state. Without `now`, silence is not checked."""
     if PROVIDERS[source["provider"]].needs_secret and not source["has_secret"]:
         return Status.INCOMPLETE
     if _is_rejecting(source["last_rejection"], source["last_event"], source.get("last_duplicate")):
         return Status.REJECTING
+    if now is not None and _is_silent(source, now):
+        return Status.SILENT
     if is_unreceived:
         return Status.UNSUBSCRIBED
     return Status.RECEIVING if source["last_event"] else Status.WAITING
+
+
+def _is_silent(source: Document, now: datetime) -> bool:
+    if (seconds := source.get("expect_every_seconds")) is None:
+        return False
+    times = [source["created_at"], *(each["at"] for each in (source["last_event"], source["last_duplicate"]) if each)]
+    return bool((now - max(map(datetime.fromisoformat, times))).total_seconds() >= seconds)
 
 
 def _is_rejecting(rejection: Document | None, *accepted: Document | None) -> bool:

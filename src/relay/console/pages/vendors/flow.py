@@ -45,17 +45,17 @@ class FlowView:
     def tone(self) -> str:
         if self.status is Status.REJECTING:
             return "bad"
-        return "warn" if self.flow.is_unreceived or self.status is Status.INCOMPLETE else "good"
+        return "warn" if self.flow.is_unreceived or self.status in (Status.INCOMPLETE, Status.SILENT) else "good"
 
 
 async def load_flows(visit: PageVisit, sources: Sequence[SourceShown], *, limit: int) -> list[FlowView]:
     """Describe the sources with up to `limit` endpoints each. Those that need attention come first."""
     flows = await read_fan_outs(visit.client, sources, limit=limit)
     backlogs = await summarize_endpoints(visit.client, list({each.id for flow in flows for each in flow.endpoints}))
-    views = []
+    views, now = [], visit.deps.runtime.now()
     for source, flow in zip(sources, flows, strict=True):
         provider = PROVIDERS.get(source.provider or "")
-        status = source_status(source.model_dump(), is_unreceived=flow.is_unreceived) if provider else None
+        status = source_status(source.model_dump(), now, is_unreceived=flow.is_unreceived) if provider else None
         rows = [
             FlowRow(each, short_address(each), _types(each, source), _status(each, flow), backlog.pending, backlog.dead)
             for each in flow.endpoints
