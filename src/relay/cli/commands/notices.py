@@ -66,6 +66,8 @@ def add(
     streams.warn(*added["warnings"])
     if not streams.json:
         _show_added(added, streams)
+        if after is not None:
+            streams.note(f"Every recipient is now told after {after:,} s.")
     tested: Sequence[Json] = [added]
     try:
         tested = _test(relay, streams, added["id"], timeout)

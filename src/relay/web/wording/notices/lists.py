@@ -191,7 +191,7 @@ def _endpoint_entry(reader: Reader, item: Item, endpoint: WatchedEndpoint, affec
         start = item.report.sent_at - MEMORY_TIME if since is None else since - _ATTEMPT_MARGIN
         command = f"recover {since_option(start)} --endpoint {reference}"
         if kind is Kind.ENDPOINT_RECOVERED and not reader.is_customer:
-            advice = "Deliveries succeed again. Run the command to resend the events that failed or were skipped."
+            advice = "Deliveries succeed again. The command resends any events that failed or were skipped."
         elif kind is Kind.ENDPOINT_FAILING:
             advice = _UNSENT_ADVICE.get(endpoint.last_error, "")
     elif kind is Kind.DEAD_LETTERS:
@@ -201,7 +201,7 @@ def _endpoint_entry(reader: Reader, item: Item, endpoint: WatchedEndpoint, affec
         receipt = ids.write(ids.RECEIPT, endpoint.failing_event.receipt_id)
         command, url = f"events show {receipt}", reader.link(f"receipts/{receipt}", endpoint.tenant)
     elif kind is Kind.BACKLOG_GROWING:
-        command = f"endpoints show {reference}"
+        command = f"deliveries {reference} --status pending"
     return _Entry(_endpoint_name(reader, endpoint), facts, command, url, advice)
 
 
@@ -253,5 +253,7 @@ def _source_entry(reader: Reader, item: Item, source: WatchedSource) -> _Entry:
             command = f"sources rejections {reference} --retry"
             when = "Once the cause is fixed, retry them" if problem else "Retry them"
             advice = f"Relay keeps rejected requests for up to a week. {when} to recover their events."
+    if item.kind is Kind.SOURCE_REJECTING and not reader.is_customer:
+        advice = f"You can change a source's secret and options on its page. {advice}"
     name = reader.name(source.name, by_customer=source.customer is not None)
     return _Entry(name, facts, command, reader.link(f"settings/sources/{reference}", source.tenant), advice)

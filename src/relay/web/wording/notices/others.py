@@ -11,8 +11,10 @@ from relay.domain.notices.subjects import Installation
 from relay.domain.notices.widespread import Stage, WidespreadFailure
 from relay.domain.telemetry.customers import CustomerActivity
 from relay.web.wording import disk
-from relay.web.wording.notices.reader import Reader, count, minute, since_option
+from relay.web.wording.notices.reader import Reader, count, minute, one_line, since_option
 from relay.web.wording.signals import format_seconds, suggest_remedy
+
+_MAX_ERROR_LENGTH = 400
 
 _DETECTION_MARGIN = timedelta(hours=1)
 """How far a suggested recovery reaches back, because the first failures come before the failure is widespread."""
@@ -36,7 +38,7 @@ def write_unrouted(reader: Reader, item: Item, events: int) -> Notice:
         item.kind,
         "Events have no subscriber",
         f"The dead-letter queue has {count(events, 'event')} that matched no endpoint, since {minute(problem.since)}.",
-        "Subscribe an endpoint to their types, then resend them:\n"
+        "The link shows their types. Subscribe an endpoint to those, then resend them:\n"
         + reader.command("events resend --status failed --reason no_route"),
         "If nothing needs these events, discard them, and have an operator set the tenant's `unrouted` to `close`.",
         url=url,
@@ -49,12 +51,13 @@ def write_installation(reader: Reader, item: Item, installation: Installation) -
     last = "There is no backup." if age is None else f"The last backup is {format_seconds(age.total_seconds())} old."
     if kind is Kind.BACKUP_FAILING:
         facts = f"They have failed since {since}. {last} Events are still delivered, but newer ones are in no backup."
-        advice = (
-            "Check that RELAY_BACKUP_DIR is writable and has space. The overview shows the error. Relay keeps retrying."
-        )
-        return reader.notice(kind, "Backups are failing", facts, advice, url=url)
+        error = one_line(installation.backups.error or "")[:_MAX_ERROR_LENGTH]
+        advice = "Check that RELAY_BACKUP_DIR is writable and has space. Relay keeps retrying."
+        return reader.notice(kind, "Backups are failing", facts, error, advice, url=url)
     if kind is Kind.BACKUP_RECOVERED:
-        return reader.notice(kind, "Backups succeed again", f"They had failed since {since}. {last}", url=url)
+        return reader.notice(
+            kind, "Backups work again", f"They had failed since {since}. {last} Daily backups continue.", url=url
+        )
     assert installation.disk is not None, "only a process that sees the disk reports it"
     available = disk.format_space(installation.disk.space.available)
     space = f"{available} is available for new events."
