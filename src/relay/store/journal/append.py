@@ -205,16 +205,7 @@ class Journal:
             number, lsn_before, timeline = single[0][:3]
             position = JournalPosition(group[0].partition, number)
             return [Appended(AppendResult.APPENDED, position, None, None, lsn_before or 0, timeline or 0)]
-        if rows and rows[0]["ordinal"] == 0:
-            if rows[0]["result"] == "stale":
-                raise StaleSnapshot
-            raise CustomersChanged({customers[row["number"] - 1] for row in rows})
-        assert len(rows) == len(group), "an existing idempotency key stays locked until its row is read"
-        results = [_CONFLICT] * len(group)
-        for row in rows:
-            index = row["ordinal"] - 1
-            results[index] = _appended(row, group[index].partition)
-        return results
+        return _batch_results(rows, group, customers)
 
     async def review_duplicate(
         self, key: tuple[str, str, str], first: UUID, *, has_subject: bool
@@ -300,6 +291,21 @@ def _key_columns(group: Sequence[NewEvent]) -> tuple[list[str], list[str], list[
 
 def _stored_bytes(group: Sequence[NewEvent]) -> int:
     return sum(len(event.envelope.payload) + ROW_BYTES * (2 + len(event.fan_out)) for event in group)
+
+
+def _batch_results(
+    rows: Sequence[asyncpg.Record], group: Sequence[NewEvent], customers: Sequence[Customer]
+) -> list[Appended]:
+    if rows and rows[0]["ordinal"] == 0:
+        if rows[0]["result"] == "stale":
+            raise StaleSnapshot
+        raise CustomersChanged({customers[row["number"] - 1] for row in rows})
+    assert len(rows) == len(group), "an existing idempotency key stays locked until its row is read"
+    results = [_CONFLICT] * len(group)
+    for row in rows:
+        index = row["ordinal"] - 1
+        results[index] = _appended(row, group[index].partition)
+    return results
 
 
 def _appended(row: asyncpg.Record, partition: int) -> Appended:
