@@ -1,4 +1,4 @@
-"""Warn if nobody would be told about a failure. This check never fails, because Relay still delivers events."""
+"""Warn about tenants that have no recipient of notices. This check never fails, because events are still delivered."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ def _findings(tenants: Sequence[str | None]) -> Findings:
     )
     option = f" --tenant {tenants[0]}" if tenants[0] else ""
     text = (
-        f"Nobody would be told about a failure in {names}. Run `relay notices add TARGET{option}` with a Slack or "
+        f"Nobody would be notified of a failure in {names}. Run `relay notices add TARGET{option}` with a Slack or "
         "Discord webhook URL, or with an email address if RELAY_SMTP_URL is set."
     )
     return (warning(CHECK, text),)

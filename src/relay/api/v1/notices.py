@@ -26,7 +26,7 @@ _TO_EVERYONE = NoticeTest.model_construct()
 
 @router.operation("read_notices", "GET /notices", service.read_notices.permission)
 async def read_notices(client: ApiClient, request: Request) -> NoticesShown:
-    """List who is told when something fails. The response has up to 100 recipients, each with its latest result."""
+    """List the recipients of notices. The response has up to 100, each with its latest result."""
     return await service.read_notices(client, base_url(request.scope))
 
 

@@ -1,4 +1,4 @@
-"""`relay notices`: choose who is told when something fails."""
+"""`relay notices`: choose who is notified when something fails."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ def command() -> None:
 )
 @click.argument("target")
 @secret_option("File with a chat's token, or your own signing secret. A webhook URL from Slack or Discord needs none.")
-@click.option("--after", type=WholeSeconds(min=1), help="How long a problem lasts before any recipient is told.")
+@click.option("--after", type=WholeSeconds(min=1), help="How long a problem lasts before any recipient is notified.")
 @_timeout_option
 def add(
     relay: ApiClient, streams: Streams, *, target: str, secret_file: str | None, after: int | None, timeout: float
@@ -67,7 +67,7 @@ def add(
     if not streams.json:
         _show_added(added, streams)
         if after is not None:
-            streams.note(f"Every recipient is now told after {after:,} s.")
+            streams.note(f"Every recipient is now notified after {after:,} s.")
     tested: Sequence[Json] = [added]
     try:
         tested = _test(relay, streams, added["id"], timeout)

@@ -88,8 +88,8 @@ class Notifier:
         tried = 0
         for owner, group in groups.items():
             # Only the organization hears about an outage, and about its broken scripts, which may be the cause.
-            told = [each for each in group if each.tenant == owner or not activity[owner].is_outage]
-            tried += await check.take_turn(told, activity[owner])
+            served = [each for each in group if each.tenant == owner or not activity[owner].is_outage]
+            tried += await check.take_turn(served, activity[owner])
         return Round(tried, has_more=tried > 0)
 
 

@@ -1,4 +1,4 @@
-"""Read the recipients of notices, and record what each has been told."""
+"""Read the recipients of notices, and record the notices that each has had."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
--- The recipients of notices, and what each has been told. relay.domain.notices has the rules.
+-- The recipients of notices, and the problems reported to each. relay.domain.notices has the rules.
 --
 -- No notice is sent before `due_at`, because of a lease, a failed email or the rate limit. Every write of a recipient's
 -- memory compares `lease_token` with the one that was read, and the first write changes it.
@@ -39,7 +39,7 @@ where ctid = any (array(
 -- parameters: tenants text[], whether to include email addresses, burst intervals interval[], a customer's test interval, a team's
 -- index: tenants_pkey, email_recipients_pkey, endpoints_notified
 -- Return the recipients that can get a notice now, in the tenants' order. Endpoints come first, because an email can
--- take long. A recipient that waits only for its rate limit can still be told about a widespread failure.
+-- take long. A recipient that waits only for its rate limit can still be notified of a widespread failure.
 select jsonb_build_object(
     'tenant', t.id, 'tenant_name', t.name, 'organization_name', o.name, 'is_customer', t.parent is not null,
     'address', a.address, 'endpoint_id', a.endpoint_id, 'read_at', now(),
