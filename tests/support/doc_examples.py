@@ -138,6 +138,12 @@ class ExampleEnvironment:
     def _replacements(self) -> Iterator[tuple[str, str]]:
         yield r"0\.0\.0\.0:8080", f"{LOOPBACK}:{free_port()}"
         yield rf"(?:(?<=endpoints create )|(?<=\"url\": \")){FOREIGN_URL}", f"{self.receiver}/ok"
+        yield (
+            r"https://hooks\.slack\.com/services/T0123/B0456/TOKEN",
+            "slack://T0123/B0456 --secret-file webhook-token.txt",
+        )
+        # This Relay has no mail server.
+        yield r"(?:(?<=notices add )|(?<=notices remove ))oncall@example\.com", f"{self.receiver}/ok?oncall"
         yield rf"(?<=--forward-to ){FOREIGN_URL}", f"{self.receiver}/ok"
         yield rf"(?<=--frame-ancestor ){FOREIGN_URL}", self.receiver
         yield r"http://127\.0\.0\.1:8080", self.api
