@@ -1,4 +1,4 @@
-"""The files in `store/functions/` are the only source of the SQL functions."""
+"""The store's `functions/` directories are the only source of the SQL functions."""
 
 import re
 from importlib.resources import files
@@ -8,18 +8,18 @@ from relay.store.db.migrate.functions import function_sources
 
 RETIRED = [
     line
-    for line in files("relay.store").joinpath("functions/retired.txt").read_text(encoding="utf-8").splitlines()
+    for line in files("relay.store").joinpath("older_releases/retired.txt").read_text(encoding="utf-8").splitlines()
     if line and not line.startswith("#")
 ]
 
 
-async def test_every_function_has_one_file_or_is_retired(harness):
+async def test_every_function_has_one_source_or_is_retired(harness):
     rows = await harness.sql("select proname from pg_proc where pronamespace = 'public'::regnamespace")
     # A new database lacks the retired functions that no migration defines.
     assert sorted(name for (name,) in rows if name not in RETIRED) == sorted(function_sources())
 
 
-async def test_each_file_defines_its_function_with_a_valid_body(database):
+async def test_each_source_defines_its_function_with_a_valid_body(database):
     """The runner installs functions without checking their bodies."""
     replaced = "select array_agg(proname::text) from pg_proc where xmin = pg_current_xact_id()::xid"
     for name, source in function_sources().items():

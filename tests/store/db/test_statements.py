@@ -11,6 +11,7 @@ import pytest
 from msgspec.inspect import type_info
 
 from relay.store.db import statements
+from relay.store.db.migrate.functions import function_sources
 from relay.store.db.statements import Statement
 from relay.store.jobs.kinds import KINDS, repeat_for_jobs
 from tests.docs.tree import SOURCE, modules
@@ -18,6 +19,7 @@ from tests.store.harness import Harness
 
 STORE = SOURCE / "store"
 STATEMENTS = list(statements.load().values())
+SOURCES = function_sources()
 FUNCTIONS = {name: name for name in ("record_outcomes", "void_events", "ack_deliveries")} | {
     name: name for name in ("expire_dead_letters", "record_successes")
 }
@@ -60,7 +62,7 @@ def body(statement: Statement) -> str:
     """Return the statement's SQL, or the function that it calls."""
     if statement.name not in FUNCTIONS:
         return statement.text
-    return (STORE / "functions" / f"{FUNCTIONS[statement.name]}.sql").read_text()
+    return SOURCES[FUNCTIONS[statement.name]]
 
 
 def writes_deliveries(statement: Statement) -> bool:

@@ -1,6 +1,6 @@
 """Operational events, which Relay publishes about endpoints and their deliveries.
 
-The database writes and routes them: see store/functions/append_operational_events.sql.
+The database writes and routes them: see append_operational_events.sql.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
--- Load the credentials of all tenants into a gateway. See functions/describe_credentials.sql.
+-- Load the credentials of all tenants into a gateway. See describe_credentials.sql.
 
 -- name: changed_credentials
 -- parameters: known version, its mark

@@ -1,4 +1,4 @@
--- Turn on one of the features in functions/gated_features.sql that no row shows.
+-- Turn on one of the features in gated_features.sql that no row shows.
 
 -- name: require_feature
 -- parameters: feature

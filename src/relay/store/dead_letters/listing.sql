@@ -336,7 +336,7 @@ select f.at, f.id, f.delivery from found f order by f.at, f.id;
 -- name: group_dead_letters
 -- parameters: tenant, after endpoint, after reason, groups, max counted, max counted per group
 -- index: deliveries_dead_group, endpoints_pkey
--- See functions/group_dead_letters.sql.
+-- See group_dead_letters.sql.
 select g.endpoint_id, g.consumer, g.is_removed, shown_reason(g.reason, g.endpoint_id) as reason, g.count, g.more,
        g.oldest_at, g.newest_at
 from group_dead_letters($1, $2, stored_reason($3::text), $4, $5, $6) g;
@@ -344,5 +344,5 @@ from group_dead_letters($1, $2, stored_reason($3::text), $4, $5, $6) g;
 -- name: group_unrouted
 -- parameters: tenant, max counted
 -- index: receipts_unrouted
--- See functions/group_unrouted.sql.
+-- See group_unrouted.sql.
 select * from group_unrouted($1, $2);

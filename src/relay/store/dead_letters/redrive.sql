@@ -97,7 +97,7 @@ order by s.endpoint_id for no key update;
 -- name: queue_behind_live
 -- parameters: tenant, endpoints uuid[], deliveries uuid[]
 -- index: endpoint_state_pkey, deliveries_pending, deliveries_pkey
--- Put deliveries that this transaction queued into their endpoint's re-drive range: see functions/claim_order.sql.
+-- Put deliveries that this transaction queued into their endpoint's re-drive range: see claim_order.sql.
 -- Requires lock_endpoint_states. Ordered deliveries keep their due times.
 --
 -- If an earlier re-drive is still pending, its range grows by one microsecond and the deliveries become due in that

@@ -3,7 +3,7 @@
 -- name: oldest_open
 -- parameters: tenants text[], retry window seconds, window seconds of the preset, ack seconds
 -- index: endpoints_page or endpoints_name or endpoints_every_name, deliveries_to_pending, deliveries_leased, journal_pkey
--- Return the oldest open receipt among the active endpoints. See functions/oldest_open_delivery.sql.
+-- Return the oldest open receipt among the active endpoints. See oldest_open_delivery.sql.
 select extract(epoch from now() - d.committed_at)::double precision as age, d.receipt_id, e.tenant
 from endpoints_of($1) e
 cross join unnest('{pending,in_flight}'::delivery_status[]) as s (status)

@@ -7,7 +7,7 @@
 --             retentions integer[] or null, longer_key_seconds double precision[] or null, lock_timeout or null,
 --             rules_mark or null
 -- index: versions_pkey, idempotency_keys_pkey, deliveries_pkey, receipts_pkey, journal_heads_pkey, journal_pkey
--- See functions/append_events_v2.sql. The subqueries run once, after the function has finished. `lsn_before` is a WAL
+-- See append_events_v2.sql. The subqueries run once, after the function has finished. `lsn_before` is a WAL
 -- position before the commit. A quorum confirmation covers this append only if it has the same `timeline`.
 select a.ordinal, a.result, a.number, a.answer_head as response_head, a.answer_tail as response_tail, a.receipt,
        a.is_closed, (select wal_position() where $quorum) as lsn_before,

@@ -1,4 +1,4 @@
--- Operational events. See functions/append_operational_events.sql.
+-- Operational events. See append_operational_events.sql.
 
 -- name: append_endpoint_event
 -- parameters: type, endpoint id, other payload fields as JSON

@@ -115,7 +115,7 @@ select (select count(*) from deliveries where status = 'pending')
 -- 'in_flight')` would match no partial index.
 --
 -- A tenant's oldest open receipt considers only active endpoints, because a paused endpoint would keep the alert firing
--- forever. See functions/oldest_open_delivery.sql for the deliveries that count.
+-- forever. See oldest_open_delivery.sql for the deliveries that count.
 --
 -- Idle endpoints are skipped. Those with pending deliveries are found by a skip scan at about 25 µs each. Those with
 -- in-flight deliveries are found while counting these deliveries.

@@ -158,7 +158,7 @@ class Retention:
     async def prune_step(self, day: date, days: float, *, rows: int = STEP_ROWS, size: int = STEP_BYTES) -> PrunedDay:
         """Take the next step in deleting the events of `day` whose receipts closed at least `days` days ago.
 
-        Repeat this while the result is `UNFINISHED`. functions/advance_pruning.sql describes the steps.
+        Repeat this while the result is `UNFINISHED`. advance_pruning.sql describes the steps.
         """
         async with self._database.transaction(self._step_seconds) as connection:
             await set_lock_timeout(connection)

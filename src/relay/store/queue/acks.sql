@@ -3,7 +3,7 @@
 -- name: ack_deliveries
 -- parameters: tenants text[], receipts uuid[], deliveries uuid[], consumers text[]
 -- index: deliveries_pkey, deliveries_to_delivered, endpoints_every_name, receipts_pkey
--- See functions/ack_deliveries.sql.
+-- See ack_deliveries.sql.
 select * from ack_deliveries($1, $2, $3, $4);
 
 -- name: reconcile

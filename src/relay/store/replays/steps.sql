@@ -3,7 +3,7 @@
 -- name: read_replay_step
 -- parameters: max page size, id
 -- index: replays_pkey, endpoints_pkey, endpoint_state_pkey, deliveries_pending
--- `backlog` counts the pending deliveries in the endpoint's re-drive range (see functions/claim_order.sql), up to a page.
+-- `backlog` counts the pending deliveries in the endpoint's re-drive range (see claim_order.sql), up to a page.
 -- Up to two pages are pending at once, and the rate limit must let them through in half of the maximum age.
 select p.*, e.name, e.event_types, e.filter::text, e.channels, e.source, e.status::text as endpoint_status,
        e.removed_at is not null as is_removed,

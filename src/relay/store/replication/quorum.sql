@@ -75,7 +75,7 @@ where a.application_name = $1 and a.usename = current_user and a.datname = curre
 -- name: void_events
 -- parameters: receipts uuid[], log_from pg_lsn, timeline bigint, standbys needed, names text[], standby setting text
 -- index: deliveries_pkey, receipts_pkey
--- See functions/void_events.sql. A dispatcher whose lease is revoked here finds out when it next compares its token.
+-- See void_events.sql. A dispatcher whose lease is revoked here finds out when it next compares its token.
 select * from void_events($1, $2, $3, $4, $5, $6);
 
 -- name: lock_not_voided

@@ -2,7 +2,7 @@
 
 Attempts have no index by endpoint, because every delivery would pay for it. An endpoint's list therefore goes through
 time in batches. A batch reads the deliveries of its period's events, and the irregular ones that may also have an
-attempt in it. See functions/irregular_deliveries.sql.
+attempt in it. See irregular_deliveries.sql.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
--- Lists of attempts, in the order of their times. See functions/attempts_of.sql.
+-- Lists of attempts, in the order of their times. See attempts_of.sql.
 
 -- name: end_of_attempt_batch
 -- parameters: endpoint, low_id, high_id, since, until, is_ascending, window, with_regular

@@ -1,16 +1,22 @@
-"""Install SQL functions from their source files in `functions/`.
+"""Install SQL functions from the `functions/` directory of each of the store's features.
 
+A file holds one function, or a few small related ones. A blank line precedes each further function's comment.
 Functions are replaced in place, because a process of an earlier release may be calling them.
-`schema_functions` holds the hash of each installed file.
+`schema_functions` holds the hash of each installed function.
 """
 
 from __future__ import annotations
 
 import hashlib
+import re
 from collections.abc import Mapping
 
 from relay.store.db.database import Connection
-from relay.store.db.migrate.files import Migration, read_sql_files
+from relay.store.db.migrate.files import Migration
+from relay.store.db.statements import STORE_DIRECTORY
+
+_NAME = re.compile(r"^create or replace function (\w+)", re.MULTILINE)
+_BETWEEN_FUNCTIONS = re.compile(r"(?<=\n)\n(?=(?:--.*\n)*create or replace function )")
 
 _RECORD = """
 insert into schema_functions (name, sha256) select * from unnest($1::text[], $2::bytea[])
@@ -29,7 +35,18 @@ PLACEHOLDERS = {
 
 
 def function_sources() -> dict[str, str]:
-    return read_sql_files("functions")
+    """Return each function's source by name, in order. Raise `ValueError` if a name is used twice."""
+    found: dict[str, str] = {}
+    for file in STORE_DIRECTORY.glob("*/functions/**/*.sql"):
+        for source in _BETWEEN_FUNCTIONS.split(file.read_text(encoding="utf-8")):
+            match _NAME.findall(source):
+                case []:
+                    continue  # The file's opening comment.
+                case [name] if name not in found:
+                    found[name] = source
+                case names:
+                    raise ValueError(f"{file.name}: define {names[-1]} only once, and after a blank line")
+    return dict(sorted(found.items()))
 
 
 def declared_functions(migration: Migration, sources: Mapping[str, str]) -> dict[str, str]:

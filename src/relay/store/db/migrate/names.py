@@ -124,6 +124,6 @@ def _all_sql() -> str:
 @cache
 def _created() -> frozenset[tuple[str, str]]:
     sql = _all_sql()
-    retired = files("relay.store").joinpath("functions/retired.txt").read_text(encoding="utf-8")
+    retired = files("relay.store").joinpath("older_releases/retired.txt").read_text(encoding="utf-8")
     functions = [("function", name) for name in re.findall(r"^\w+$", retired, re.MULTILINE)]
     return frozenset(_CREATED.findall(sql) + _RENAMED.findall(sql) + functions)

@@ -1,6 +1,0 @@
--- Return a delivery's `order_key`, given its endpoint's `ordering` and its event's forwarded headers.
---
--- The result is null if the delivery is unordered. Two keys with the same hash only wait for each other needlessly.
-create or replace function order_key_for(p_ordering text, p_forwarded jsonb) returns bigint language sql immutable as $$
-    select case p_ordering when 'endpoint' then 0 when 'key' then hashtextextended(ordering_key_of(p_forwarded), 0) end
-$$;
