@@ -123,7 +123,7 @@ test-ci:  ## Run what CI runs after `make test`: every check, and the other test
 # Each part ignores the paths of the others, so a slow test belongs to the part with the longest path that contains it.
 SLOW_PARTS := faults database deployment destinations browser xss system components postgres15
 SLOW_PATHS_faults := tests/system/faults tests/system/test_drills.py
-SLOW_PATHS_database := tests/system/quorum tests/system/harness tests/store tests/tools/embedded
+SLOW_PATHS_database := tests/system/quorum tests/system/harness tests/store tests/embedded
 SLOW_PATHS_deployment := tests/system/deployment tests/system/backup tests/system/clients tests/app
 SLOW_PATHS_destinations := tests/system/destinations tests/transports
 SLOW_PATHS_browser := tests/console tests/portal

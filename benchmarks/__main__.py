@@ -25,8 +25,8 @@ from benchmarks import page, report
 from benchmarks.progress import progress
 from benchmarks.runner import Results, Scenario, find_scenarios, run_scenario
 from benchmarks.versions import WORKING_TREE, Version, find_version
-from relay.tools.embedded import EmbeddedError
-from relay.tools.embedded.programs import find_programs
+from relay.embedded import EmbeddedError
+from relay.embedded.programs import find_programs
 from relay.tools.loadtest.measurement.machine import this_machine
 
 DEFAULT_SCENARIOS = "light,full,drain,idle"

@@ -17,9 +17,9 @@ import httpx
 
 from benchmarks.progress import progress
 from benchmarks.versions import Version
+from relay.embedded import running_dsn
+from relay.embedded.replication.replicas import EmbeddedReplicas
 from relay.store.encryption.vault import new_key
-from relay.tools.embedded import running_dsn
-from relay.tools.embedded.replication.replicas import EmbeddedReplicas
 from relay.tools.loadtest.generator.client import encode_request
 from relay.tools.loadtest.installation import MAX_IN_FLIGHT, BenchEnvironment
 from relay.tools.loadtest.processes import ChildProcess

@@ -13,9 +13,9 @@ from pathlib import Path
 from urllib.parse import urlsplit, urlunsplit
 
 from relay.admin.backup.rewriting import make_portable
+from relay.embedded.programs import find_programs, program_environment
 from relay.store.db.database import Database
 from relay.store.db.migrate import migrate
-from relay.tools.embedded.programs import find_programs, program_environment
 from tests.support.postgres import throwaway_server
 
 SCHEMA = Path(__file__).parents[1] / "src" / "relay" / "store" / "schema.sql"

@@ -12,9 +12,9 @@ from benchmarks.load import evenly
 from benchmarks.meter import Figures
 from benchmarks.receivers import Receivers
 from benchmarks.traffic import LIGHT_RATE, Traffic, arrival_times, latencies
-from relay.tools.embedded import running_dsn
-from relay.tools.embedded.credentials import SUPERUSER, read_credentials
-from relay.tools.embedded.layout import ServerPaths
+from relay.embedded import running_dsn
+from relay.embedded.credentials import SUPERUSER, read_credentials
+from relay.embedded.layout import ServerPaths
 from relay.tools.loadtest.scenarios.steady import free_port
 
 LATE_SECONDS = 0.05

@@ -19,10 +19,10 @@ from relay.app.connections import (
     embedded_max_connections,
     total_connections,
 )
+from relay.embedded import running_dsn
 from relay.process.errors import CannotRun
 from relay.settings import Settings, read
 from relay.store.db.database import Database
-from relay.tools.embedded import running_dsn
 from tests.support.installation import START_SECONDS, Installation, Service, add_endpoint, eventually, post
 from tests.support.messages import numbers
 

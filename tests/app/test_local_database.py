@@ -10,12 +10,12 @@ import pytest
 from relay.app.installation import find_installation
 from relay.app.local_database import local_database
 from relay.app.migration import migrate_database
+from relay.embedded.postgres.postmaster import Postmaster
 from relay.process.errors import CannotRun
 from relay.settings import read
-from relay.tools.embedded.postgres.postmaster import Postmaster
+from tests.embedded.conftest import message_with, temp_data_dir
 from tests.store.harness import Harness
 from tests.support.installation import START_SECONDS, eventually, kill
-from tests.tools.embedded.conftest import message_with, temp_data_dir
 
 
 @pytest.fixture(scope="module")

@@ -14,7 +14,7 @@ from typing import Any
 import httpx
 import pytest
 
-from relay.tools.embedded.postgres.postmaster import Postmaster
+from relay.embedded.postgres.postmaster import Postmaster
 from tests.support.installation import (
     LOOPBACK,
     START_SECONDS,

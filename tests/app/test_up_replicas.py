@@ -9,11 +9,11 @@ from pathlib import Path
 import pytest
 
 from relay.app.up import run_local_stack
+from relay.embedded import running_dsn
+from relay.embedded.replication.configuration import REPLICAS, is_standby
 from relay.process.errors import CannotRun
 from relay.process.prefork import ForkedWorkers
 from relay.settings import read
-from relay.tools.embedded import running_dsn
-from relay.tools.embedded.replication.configuration import REPLICAS, is_standby
 from tests.support.installation import LOOPBACK, START_SECONDS, Installation, api, eventually, post
 from tests.support.messages import numbers
 

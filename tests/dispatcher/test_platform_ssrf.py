@@ -15,7 +15,7 @@ import pytest
 from relay.domain import ids
 from relay.domain.egress.masking import MASK
 from relay.domain.egress.policy import EgressPolicy, EgressRejection, check_url
-from relay.domain.endpoints.config import Destination
+from relay.domain.endpoints.destination import Destination
 from relay.domain.telemetry.events import AttemptsRecorded, DeadLettered
 from relay.services import ServiceDeps
 from relay.transports.interface import Platforms

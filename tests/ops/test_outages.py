@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from relay.tools.embedded.server import EmbeddedServer
+from relay.embedded.server import EmbeddedServer
 from tests.support.installation import Installation
 from tests.support.producer import Producer, numbered_events
 from tests.support.prometheus import MISSED_SCRAPES, Prometheus, RuleOverrides, scrape_targets

@@ -13,11 +13,11 @@ from ipaddress import ip_address
 
 import pytest
 
+from relay.embedded.postgres.configuration import ServerEnvironment, settings_text
+from relay.embedded.postgres.postmaster import is_server_of
+from relay.embedded.sockets import SOCKET_NAME
 from relay.portability import files, network, processes, resources
 from relay.portability.poller import READ, open_poller
-from relay.tools.embedded.postgres.configuration import ServerEnvironment, settings_text
-from relay.tools.embedded.postgres.postmaster import is_server_of
-from relay.tools.embedded.sockets import SOCKET_NAME
 
 
 @pytest.fixture

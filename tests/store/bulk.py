@@ -9,7 +9,7 @@ from datetime import timedelta
 from typing import Any
 from uuid import UUID
 
-from relay.store.db.database import Connection
+from relay.store.db.calls import Connection
 
 _TIMEOUT_SECONDS = 600.0
 

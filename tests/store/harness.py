@@ -24,7 +24,8 @@ from relay.domain.delivery.outcome import EndpointFeedback, OutcomeClass
 from relay.domain.delivery.request import PhaseTimings
 from relay.domain.endpoints.config import EndpointConfig
 from relay.domain.events.envelope import Envelope
-from relay.store.db.database import Connection, Database
+from relay.store.db.calls import Connection
+from relay.store.db.database import Database
 from relay.store.encryption.vault import Vault, new_key
 from relay.store.endpoints.config import EndpointStore
 from relay.store.endpoints.destinations import Destinations

@@ -11,7 +11,8 @@ import pytest
 from relay.domain.endpoints.config import EndpointConfig, EndpointState, Transformation
 from relay.domain.transformations.script import Script
 from relay.store.auth.credentials import CredentialStore
-from relay.store.db.database import Connection, Database
+from relay.store.db.calls import Connection
+from relay.store.db.database import Database
 from relay.store.erasure.expiry import PayloadExpiry
 from relay.store.journal.append import Journal, StaleSnapshot
 from tests.docs.tree import ROOT

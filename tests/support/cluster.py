@@ -24,17 +24,17 @@ from urllib.parse import quote, urlsplit, urlunsplit
 import pytest
 import pytest_asyncio
 
+from relay.embedded.account import ProgramRunner, account_for, find_runner
+from relay.embedded.credentials import OWNER, PORT, SUPERUSER, DatabasePasswords, read_credentials
+from relay.embedded.files import read_or_none, write_atomically
+from relay.embedded.layout import ServerPaths
+from relay.embedded.postgres.data_directory import create_staging_directory, publish
+from relay.embedded.postgres.postmaster import read_process, wait_until
+from relay.embedded.programs import find_programs
+from relay.embedded.server import EmbeddedServer
+from relay.embedded.sockets import prepare_socket_dir, remove_socket_dir
 from relay.store.db.database import Database
 from relay.store.db.migrate import migrate
-from relay.tools.embedded.account import ProgramRunner, account_for, find_runner
-from relay.tools.embedded.credentials import OWNER, PORT, SUPERUSER, DatabasePasswords, read_credentials
-from relay.tools.embedded.files import read_or_none, write_atomically
-from relay.tools.embedded.layout import ServerPaths
-from relay.tools.embedded.postgres.data_directory import create_staging_directory, publish
-from relay.tools.embedded.postgres.postmaster import read_process, wait_until
-from relay.tools.embedded.programs import find_programs
-from relay.tools.embedded.server import EmbeddedServer
-from relay.tools.embedded.sockets import prepare_socket_dir, remove_socket_dir
 from tests.support.installation import WaitTimeout, children, eventually, kill
 from tests.support.postgres import selected_bin_dir, start_server, throwaway_directory
 from tests.support.reused_database import SavedRows, without_triggers

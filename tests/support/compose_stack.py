@@ -14,7 +14,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 from urllib.parse import urlsplit
 
-from relay.tools.embedded.programs import find_programs
+from relay.embedded.programs import find_programs
 from tests.docs.tree import ROOT
 from tests.support.containers import PROGRAMS, compose, dockerfile
 from tests.support.installation import LOOPBACK, Installation, Service, eventually, free_port

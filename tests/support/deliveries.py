@@ -13,7 +13,8 @@ from relay.domain import ids
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.backoff import DEFAULT
 from relay.domain.delivery.lifecycle import ClaimedDelivery
-from relay.domain.endpoints.config import AckMode, Destination, SignatureProfile
+from relay.domain.endpoints.config import AckMode, SignatureProfile
+from relay.domain.endpoints.destination import Destination
 from relay.domain.events.envelope import JournalPosition
 
 PAYLOAD = b'{"type":"order.paid","amount":4999}'

@@ -30,7 +30,8 @@ from relay.domain import ids
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.backoff import DEFAULT, RetryPolicy
 from relay.domain.egress.policy import EgressPolicy
-from relay.domain.endpoints.config import Destination, EndpointConfig, SignatureProfile
+from relay.domain.endpoints.config import EndpointConfig, SignatureProfile
+from relay.domain.endpoints.destination import Destination
 from relay.domain.events.envelope import Envelope
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Loop, LoopSucceeded, TelemetryEvent

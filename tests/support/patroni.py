@@ -25,9 +25,9 @@ from urllib.parse import quote
 import httpx
 import pytest
 
-from relay.tools.embedded.account import ProgramRunner, RunMode, current_account, service_account
-from relay.tools.embedded.postgres.postmaster import read_pid_file, read_process, wait_until
-from relay.tools.embedded.programs import find_programs
+from relay.embedded.account import ProgramRunner, RunMode, current_account, service_account
+from relay.embedded.postgres.postmaster import read_pid_file, read_process, wait_until
+from relay.embedded.programs import find_programs
 from tests.support.installation import LOOPBACK, WaitTimeout, children, eventually, free_port, kill
 from tests.support.postgres import throwaway_directory
 from tests.support.prometheus import read_yaml

@@ -16,9 +16,9 @@ from urllib.parse import parse_qs, unquote, urlsplit, urlunsplit
 
 import pytest
 
-from relay.tools.embedded.account import ProgramRunner, RunMode, current_account, service_account
-from relay.tools.embedded.postgres.postmaster import wait_until
-from relay.tools.embedded.programs import find_programs
+from relay.embedded.account import ProgramRunner, RunMode, current_account, service_account
+from relay.embedded.postgres.postmaster import wait_until
+from relay.embedded.programs import find_programs
 from tests.support.installation import LOOPBACK, free_port, kill
 from tests.support.tools import Program, find_program
 

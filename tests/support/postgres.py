@@ -20,14 +20,14 @@ from unittest import mock
 
 import pytest
 
-from relay.tools.embedded.account import ProgramRunner
-from relay.tools.embedded.errors import ServerInUse
-from relay.tools.embedded.layout import ServerPaths
-from relay.tools.embedded.lock import FileLock
-from relay.tools.embedded.postgres import data_directory
-from relay.tools.embedded.postgres.postmaster import Postmaster
-from relay.tools.embedded.programs import find_programs
-from relay.tools.embedded.server import EmbeddedServer
+from relay.embedded.account import ProgramRunner
+from relay.embedded.errors import ServerInUse
+from relay.embedded.layout import ServerPaths
+from relay.embedded.lock import FileLock
+from relay.embedded.postgres import data_directory
+from relay.embedded.postgres.postmaster import Postmaster
+from relay.embedded.programs import find_programs
+from relay.embedded.server import EmbeddedServer
 from tests.support.installation import children, kill
 from tests.support.tools import unpacked_program
 

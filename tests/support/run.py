@@ -24,8 +24,8 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import TypeVar
 
-from relay.tools.embedded.errors import ServerInUse
-from relay.tools.embedded.lock import FileLock
+from relay.embedded.errors import ServerInUse
+from relay.embedded.lock import FileLock
 
 T = TypeVar("T")
 

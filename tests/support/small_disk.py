@@ -16,7 +16,7 @@ from pathlib import Path
 
 import pytest
 
-from relay.tools.embedded.server import EmbeddedServer
+from relay.embedded.server import EmbeddedServer
 from tests.support.postgres import throwaway_directory
 
 MEGABYTES = 400

@@ -8,7 +8,7 @@ from __future__ import annotations
 import os
 import subprocess
 
-from relay.tools.embedded.programs import find_programs, program_environment
+from relay.embedded.programs import find_programs, program_environment
 from tests.docs.tree import ROOT
 from tests.support.doc_blocks import block
 

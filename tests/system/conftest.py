@@ -17,7 +17,7 @@ from uuid import UUID
 
 import pytest
 
-from relay.tools.embedded.server import EmbeddedServer
+from relay.embedded.server import EmbeddedServer
 from tests.support.cluster import Cluster
 from tests.support.consistency import assert_consistent
 from tests.support.database import Server

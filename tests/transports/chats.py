@@ -9,7 +9,8 @@ from typing import Any
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.request import SendResult
-from relay.domain.endpoints.config import Destination, SignatureProfile
+from relay.domain.endpoints.config import SignatureProfile
+from relay.domain.endpoints.destination import Destination
 from relay.transports.interface import Platforms, PreparedDestination
 from relay.transports.registry import prepare
 from tests.transports.samples import CLAIMED, DESTINATION, ENTROPY, TIMESTAMP

@@ -7,7 +7,8 @@ from uuid import UUID
 from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.trace_context import TRACE_ENTROPY_BYTES
-from relay.domain.endpoints.config import AckMode, Destination, SignatureProfile
+from relay.domain.endpoints.config import AckMode, SignatureProfile
+from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.signing import new_secret
 from relay.domain.events.envelope import JournalPosition
 

@@ -12,7 +12,8 @@ from hypothesis import strategies as st
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.attempt import snippet_text
 from relay.domain.delivery.request import ErrorClass, SendResult
-from relay.domain.endpoints.config import Destination, SignatureProfile
+from relay.domain.endpoints.config import SignatureProfile
+from relay.domain.endpoints.destination import Destination
 from relay.domain.transformations.script import Script, Transformed
 from relay.transports.http.redaction import build_redactor
 from relay.transports.http.request import build, prepare

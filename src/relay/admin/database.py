@@ -13,9 +13,9 @@ from relay.app.migration import migrate_database
 from relay.app.volume import check_not_external
 from relay.app.wiring.embedded import SERVICE_SETTINGS_ADVICE, has_api_key, names_a_server
 from relay.domain.auth.secret import Secret
+from relay.embedded import EmbeddedError, running_dsn
 from relay.process.errors import CannotRun
 from relay.settings import Settings
-from relay.tools.embedded import EmbeddedError, running_dsn
 
 _REPLICA = re.compile(r"r[1-9]")
 

@@ -22,7 +22,7 @@ import httpx
 from relay import __version__
 from relay.api_client.recognition import PROBE_PATH, describe, is_relays_success, parse_problem
 from relay.command_errors import WRONG_USAGE, CommandFailed
-from relay.domain.auth.tenants import ALL_TENANTS
+from relay.domain.auth.references import ALL_TENANTS
 from relay.portability.tls import client_context
 from relay.settings import Settings
 from relay.settings.files import normalized_pem

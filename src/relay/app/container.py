@@ -14,10 +14,10 @@ from relay.app.initial_key import InitialKey, apply_initial_key
 from relay.app.installation import Installation, database_errors, link_exclusively
 from relay.domain.auth.credentials import SECRET_ENTROPY_BYTES, new_key_secret
 from relay.domain.auth.secret import Secret
+from relay.embedded.files import fsync_directory, write_atomically
 from relay.portability.files import is_on_volume
 from relay.process.errors import CannotRun
 from relay.store.auth.credentials import CredentialStore
-from relay.tools.embedded.files import fsync_directory, write_atomically
 
 API_KEY_FILE = "api-key"
 CURRENT_KEY_LINK = "api-key.current"

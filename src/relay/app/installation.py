@@ -18,6 +18,8 @@ from relay.app.wiring.embedded import embedded_dsn
 from relay.app.wiring.runtime import system_runtime
 from relay.domain.auth.secret import Secret
 from relay.domain.files.text import InvalidFile
+from relay.embedded.files import fsync_directory, write_atomically
+from relay.embedded.layout import ServerPaths
 from relay.portability.files import flush_to_disk
 from relay.process.errors import CannotRun
 from relay.settings import BindAddress, Settings, check_database
@@ -44,8 +46,6 @@ from relay.store.disk.volume import Volume
 from relay.store.encryption.keys import EncryptionKeyMismatch, register_keys
 from relay.store.encryption.vault import InvalidKey, Vault, new_key
 from relay.store.maintenance.health import HealthStore
-from relay.tools.embedded.files import fsync_directory, write_atomically
-from relay.tools.embedded.layout import ServerPaths
 
 KEY_FILE = "secret-keys"
 

@@ -25,11 +25,11 @@ from relay.app.installation import (
 )
 from relay.app.wiring.runtime import background_task
 from relay.domain.auth.secret import Secret
+from relay.embedded import EmbeddedError, running_dsn
+from relay.embedded.replication.replicas import EmbeddedReplicas
 from relay.process.errors import CannotRun
 from relay.settings import Settings
 from relay.store.encryption.keys import has_encrypted_data
-from relay.tools.embedded import EmbeddedError, running_dsn
-from relay.tools.embedded.replication.replicas import EmbeddedReplicas
 
 POLL_SECONDS = 1.0
 """How often to check that the database processes are alive. Standby servers are also queried, but less often."""

@@ -14,10 +14,10 @@ from relay.app.container import API_KEY_FILE, LATER_KEY_FILE, PENDING_FILES
 from relay.app.installation import KEY_FILE
 from relay.app.receiver_secrets import SECRETS_FILE
 from relay.domain.auth.secret import Secret
+from relay.embedded.files import fsync_directory, read_or_none
+from relay.embedded.permissions import make_private
+from relay.embedded.replication.configuration import existing_replicas
 from relay.process.errors import CannotRun
-from relay.tools.embedded.files import fsync_directory, read_or_none
-from relay.tools.embedded.permissions import make_private
-from relay.tools.embedded.replication.configuration import existing_replicas
 
 EXTERNAL_FILE = "external-database"
 _EXTERNAL_TEXT = "Relay used this directory with DATABASE_URL. Delete this file to use the embedded database instead.\n"

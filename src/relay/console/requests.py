@@ -34,7 +34,7 @@ from relay.console.sessions import (
     set_session_cookie,
 )
 from relay.domain.auth.credentials import Scope, hash_secret
-from relay.domain.auth.tenants import ALL_TENANTS
+from relay.domain.auth.references import ALL_TENANTS
 from relay.domain.telemetry.events import RejectReason, RequestRefused
 from relay.services.context import Client
 from relay.services.owners import client_in_owner, generated_id

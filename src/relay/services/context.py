@@ -21,7 +21,8 @@ from relay.domain import ids
 from relay.domain.auth.audit import AuditActor
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.portal import PER_MINUTE, PortalQuota
-from relay.domain.auth.tenants import ALL_TENANTS, AllTenants
+from relay.domain.auth.references import ALL_TENANTS
+from relay.domain.auth.tenants import AllTenants
 from relay.domain.endpoints.portal import SESSION, CustomerAccess
 from relay.services.deps import ServiceDeps
 from relay.services.parsing import MAX_ECHOED_CHARACTERS, bad_filter

@@ -8,7 +8,8 @@ from uuid import UUID
 from pydantic import AfterValidator, BaseModel, Field
 
 from relay.domain import ids
-from relay.domain.auth.tenants import ALL_TENANTS, AllTenants, is_reference
+from relay.domain.auth.references import ALL_TENANTS, is_reference
+from relay.domain.auth.tenants import AllTenants
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.events.subject import MAX_SUBJECT_CHARACTERS, check_subject, subject_digest
 from relay.domain.telemetry.events import ReceiptsClosed

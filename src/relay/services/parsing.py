@@ -14,7 +14,7 @@ from pydantic import BaseModel, ValidationError
 from pydantic_core import ErrorDetails
 
 from relay.domain import ids
-from relay.domain.auth.tenants import is_reference
+from relay.domain.auth.references import is_reference
 from relay.domain.svix import ids as svix_ids
 from relay.web.problems import MAX_FIELD_ERRORS, ErrorCode, FieldError, ProblemError, invalid, pointer, reject
 

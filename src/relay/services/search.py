@@ -8,7 +8,8 @@ from dataclasses import dataclass
 from uuid import UUID
 
 from relay.domain import ids
-from relay.domain.auth.tenants import ALL_TENANTS, AllTenants, names_tenant
+from relay.domain.auth.references import ALL_TENANTS, names_tenant
+from relay.domain.auth.tenants import AllTenants
 from relay.domain.egress.masking import mask_endpoint_url
 from relay.domain.svix import ids as svix_ids
 from relay.services.context import Client, Context, query

@@ -17,9 +17,9 @@ from urllib.parse import SplitResult, urlsplit
 
 from relay.domain.auth.key_strength import MAX_LENGTH, MIN_LENGTH, is_strong_key
 from relay.domain.auth.portal import check_origin
+from relay.domain.auth.references import ALL_TENANTS, check_reference
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.sso import Role, parse_role
-from relay.domain.auth.tenants import ALL_TENANTS, check_reference
 from relay.domain.egress.aws_regions import is_aws_region
 from relay.domain.egress.rejection import EgressRejection
 from relay.domain.egress.url import parse_url

@@ -1,1 +1,1 @@
-"""Tools that ship with Relay: the embedded PostgreSQL, the test receiver and the load tester."""
+"""Tools that ship with Relay: the test receiver and the load tester."""

@@ -16,7 +16,8 @@ from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.request import OutboundRequest, SendResult
 from relay.domain.egress.policy import EgressPolicy
 from relay.domain.egress.rejection import EgressRejection
-from relay.domain.endpoints.config import AckMode, Destination, EndpointConfig, HttpMethod, RetryOn, SignatureProfile
+from relay.domain.endpoints.config import AckMode, EndpointConfig, HttpMethod, RetryOn, SignatureProfile
+from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.signing import check_secret
 from relay.transports.aws.hosts import STANDARD_HOSTS, HostVariant
 from relay.transports.credentials import Credential

@@ -14,7 +14,7 @@ from datetime import datetime
 from relay.domain.delivery.headers import QUERY_OMITTED, SIGNATURE_HEADERS, vendor_headers
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.request import SendResult
-from relay.domain.endpoints.config import Destination
+from relay.domain.endpoints.destination import Destination
 from relay.transports.connector import Connector, Network
 from relay.transports.http import request as http
 from relay.transports.redaction import Redactor, find_credentials

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 from typing import Any
 
-from relay.domain.endpoints.config import DEFAULT_TRANSPORT, Destination
+from relay.domain.endpoints.config import DEFAULT_TRANSPORT
+from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.options import Option, format_value
 from relay.transports.aws.driver import AWS_DRIVERS
 from relay.transports.chat.driver import ChatDriver

@@ -8,7 +8,8 @@ from hashlib import sha256
 from relay.domain.delivery.headers import ENCODING_HEADER
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.request import RequestOptions, SendResult
-from relay.domain.endpoints.config import Destination, EndpointConfig, HttpMethod
+from relay.domain.endpoints.config import EndpointConfig, HttpMethod
+from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.own_format import headers_from_script, signature_headers
 from relay.domain.files.json_text import is_encoded_twice
 from relay.domain.transformations.body import find_content_type

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from relay.domain.delivery.backoff import CHAT_RETRY_OVERRIDES
-from relay.domain.endpoints.config import Destination
+from relay.domain.endpoints.destination import Destination
 from relay.domain.ids import ENDPOINT, parse
 from relay.services import ServiceDeps
 from relay.transports.interface import Platforms

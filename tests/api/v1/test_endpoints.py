@@ -11,7 +11,7 @@ import pytest
 
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeadReason
-from relay.domain.endpoints.config import Destination
+from relay.domain.endpoints.destination import Destination
 from relay.domain.telemetry.events import DeadLettered
 from relay.services.endpoints import validation
 from tests.api.harness import ENDPOINTS, URL, Harness, new_id

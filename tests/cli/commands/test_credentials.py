@@ -8,11 +8,11 @@ from typing import Any
 
 import pytest
 
-from relay.tools.embedded import running_dsn
+from relay.embedded import running_dsn
 from tests.cli.conftest import EXAMPLE_KEY, Shell, only_line, run_on_terminal
 from tests.cli.scripted_api import scripted
+from tests.embedded.conftest import temp_data_dir
 from tests.support.installation import LOOPBACK, Installation, Service
-from tests.tools.embedded.conftest import temp_data_dir
 
 
 @pytest.fixture(scope="module")

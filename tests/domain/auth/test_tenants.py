@@ -5,7 +5,8 @@ from __future__ import annotations
 import pytest
 
 from relay.domain.auth.audit import FieldChange, tenant_changes
-from relay.domain.auth.tenants import InvalidTenant, TenantConfig, TenantKind, check_config, is_reference, nest_limits
+from relay.domain.auth.references import is_reference
+from relay.domain.auth.tenants import InvalidTenant, TenantConfig, TenantKind, check_config, nest_limits
 
 CUSTOMER = {"kind": TenantKind.CUSTOMER, "parent": "acct_org"}
 

@@ -7,8 +7,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from relay.domain.auth.references import UidOrId, check_stored_uid, check_uid, names_tenant
 from relay.domain.auth.source_names import InvalidName
-from relay.domain.auth.tenants import UidOrId, check_stored_uid, check_uid, names_tenant
 from relay.domain.svix import ids
 
 FROM_SVIX = "app_1srOrx2ZWZBpBUvZwXKQmoEYga2"

@@ -28,7 +28,8 @@ from relay.store.auth.signed_requests import SignedRequest, SignedRequests
 from relay.store.auth.snapshot import CredentialReader
 from relay.store.auth.versions import CredentialsChanged
 from relay.store.catalog.schemas import SchemaStore
-from relay.store.db.database import Connection, Database
+from relay.store.db.calls import Connection
+from relay.store.db.database import Database
 from relay.store.db.errors import NameTaken, NoSuchTenant
 from relay.store.encryption.vault import Vault, new_key
 from relay.store.endpoints.config import EndpointStore

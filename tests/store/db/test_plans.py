@@ -21,13 +21,14 @@ import pytest
 
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import EndpointFeedback
+from relay.embedded.postgres.configuration import STATISTICS_TARGET as EMBEDDED_STATISTICS_TARGET
 from relay.store.db import statements
-from relay.store.db.database import _SESSION_SETTINGS, Connection
+from relay.store.db.calls import Connection
+from relay.store.db.database import _SESSION_SETTINGS
 from relay.store.db.statements import Statement
 from relay.store.dead_letters.listing import MIN_TIME, DeadLetters
 from relay.store.erasure.expiry import PayloadExpiry
 from relay.store.queue.scans import FIRST_ENDPOINT
-from relay.tools.embedded.postgres.configuration import STATISTICS_TARGET as EMBEDDED_STATISTICS_TARGET
 from tests.store import bulk
 from tests.store.harness import Harness, attempt, event, idempotency_key, new_id, single_connection, throttled_for
 from tests.support.claiming import claim_arguments

@@ -9,7 +9,8 @@ import pytest
 
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.backoff import DEFAULT, PATIENT
-from relay.domain.endpoints.config import AckMode, Destination, EndpointConfig, SignatureProfile
+from relay.domain.endpoints.config import AckMode, EndpointConfig, SignatureProfile
+from relay.domain.endpoints.destination import Destination
 from relay.store.encryption.vault import DecryptionFailed, Vault, new_key
 from relay.store.endpoints.destinations import Destinations
 from tests.store.harness import TENANT, Harness, new_id

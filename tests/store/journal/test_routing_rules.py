@@ -9,7 +9,8 @@ from dataclasses import replace
 import pytest
 
 from relay.domain.endpoints.config import EndpointConfig
-from relay.store.db.database import Connection, Database
+from relay.store.db.calls import Connection
+from relay.store.db.database import Database
 from relay.store.journal import routing_rules
 from relay.store.journal.routing_rules import RoutingSnapshot
 from tests.store.harness import TENANT, Harness, new_id

@@ -12,7 +12,8 @@ import pytest
 import pytest_asyncio
 
 from relay.domain.events.verification import VerificationReport, ViolationKind
-from relay.store.db.database import Connection, Database
+from relay.store.db.calls import Connection
+from relay.store.db.database import Database
 from relay.store.journal.verify import JournalVerifier, RecordScan
 from tests.store.harness import Harness, event, new_id, single_connection
 from tests.store.verification import (

@@ -10,7 +10,8 @@ import pytest
 
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.lifecycle import DeliveryTransition
-from relay.domain.endpoints.config import Destination, Transformation
+from relay.domain.endpoints.config import Transformation
+from relay.domain.endpoints.destination import Destination
 from relay.domain.transformations.script import Script
 from relay.store.db.database import Database
 from relay.store.encryption.reencryption import Reencryption, SecretCounts

@@ -11,7 +11,8 @@ import pytest_asyncio
 
 from relay.domain.quorum import ReplicationSettings, SynchronousStandbys
 from relay.domain.telemetry.events import QuorumLost, QuorumRegained
-from relay.store.db.database import CommitMode, Connection, Database
+from relay.store.db.calls import Connection
+from relay.store.db.database import CommitMode, Database
 from relay.store.db.errors import QuorumNotConfigured
 from relay.store.replication import barrier as module
 from relay.store.replication.barrier import APPLICATION_NAME, Barrier, commit_barrier

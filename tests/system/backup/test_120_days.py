@@ -17,8 +17,8 @@ from contextlib import closing
 import asyncpg
 import pytest
 
+from relay.embedded import running_dsn
 from relay.store.db import statements
-from relay.tools.embedded import running_dsn
 from tests.docs.tree import ROOT
 from tests.support.doc_blocks import blocks
 from tests.support.installation import RELAY, START_SECONDS, TEST_SETTINGS, UNLIMITED, Installation, api, eventually

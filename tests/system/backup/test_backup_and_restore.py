@@ -18,16 +18,16 @@ import pytest
 from benchmarks.seed import history
 from relay.domain import ids
 from relay.domain.delivery.backoff import PRESETS
+from relay.embedded import running_dsn
+from relay.embedded.account import account_for
+from relay.embedded.files import write_atomically
+from relay.embedded.postgres import data_directory
+from relay.embedded.programs import find_programs
+from relay.embedded.server import EmbeddedServer
 from relay.store.db.database import Database
 from relay.store.db.migrate import migrations
 from relay.store.encryption.vault import Vault, new_key
 from relay.store.endpoints.destinations import Destinations
-from relay.tools.embedded import running_dsn
-from relay.tools.embedded.account import account_for
-from relay.tools.embedded.files import write_atomically
-from relay.tools.embedded.postgres import data_directory
-from relay.tools.embedded.programs import find_programs
-from relay.tools.embedded.server import EmbeddedServer
 from relay.transports.aws.credentials import AWS
 from tests.docs.tree import ROOT
 from tests.released.database.restore import Recording

@@ -19,11 +19,11 @@ from relay.admin.backup.schedule import Schedule
 from relay.app.installation import find_installation
 from relay.app.wiring.runtime import background_task, system_runtime
 from relay.domain.backups import next_file
+from relay.embedded.programs import find_programs
 from relay.process.errors import CannotRun
 from relay.settings import read
 from relay.store.backup.restores import record_restore
 from relay.store.backup.status import BackupStore
-from relay.tools.embedded.programs import find_programs
 from tests.support.installation import RELAY, START_SECONDS, Installation, Service, api, eventually, post
 from tests.support.postgres import throwaway_directory
 from tests.support.volumes import private_volume

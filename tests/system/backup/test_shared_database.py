@@ -9,11 +9,11 @@ import asyncpg
 import pytest
 
 from relay.admin.backup.archive import Archive
+from relay.embedded.programs import find_programs
 from relay.process.errors import CannotRun
 from relay.store.backup.restores import RestoreRejected, load_dump
 from relay.store.db import statements
 from relay.store.db.database import Database
-from relay.tools.embedded.programs import find_programs
 from relay_client import inbox, outbox
 from tests.docs.tree import ROOT
 from tests.support.installation import Installation

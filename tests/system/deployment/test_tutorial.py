@@ -17,7 +17,7 @@ import asyncpg
 import httpx
 import pytest
 
-from relay.tools.embedded.programs import find_programs
+from relay.embedded.programs import find_programs
 from tests.docs.tree import ROOT
 from tests.support import systemd_units
 from tests.support.browser import TIMEOUT_MS, find_browser, running_browser

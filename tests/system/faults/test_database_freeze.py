@@ -15,8 +15,8 @@ from pathlib import Path
 import httpx
 import pytest
 
+from relay.embedded.server import EmbeddedServer
 from relay.process.watchdog import FROZEN_SECONDS
-from relay.tools.embedded.server import EmbeddedServer
 from tests.support.installation import (
     Installation,
     Service,

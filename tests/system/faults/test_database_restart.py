@@ -7,7 +7,7 @@ import signal
 
 import pytest
 
-from relay.tools.embedded.server import EmbeddedServer
+from relay.embedded.server import EmbeddedServer
 from tests.support.installation import Installation, add_endpoint, api, eventually, kill
 from tests.support.producer import Producer, numbered_events
 from tests.support.receiver import Receiver

@@ -33,7 +33,7 @@ CLOCK_SHIM = Path(__file__).parents[2] / "support/jumping"
 DEADLINE = 120
 QUERY = """
 import asyncio, asyncpg, pathlib, sys
-from relay.tools.embedded import running_dsn
+from relay.embedded import running_dsn
 async def main():
     connection = await asyncpg.connect(running_dsn(pathlib.Path(sys.argv[1])))
     print(await connection.fetchval(sys.argv[2]))

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from relay.tools.embedded.errors import ServerInUse
+from relay.embedded.errors import ServerInUse
 from tests.support.installation import children, free_port
 from tests.support.run import Run
 

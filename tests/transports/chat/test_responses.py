@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.outcome import OutcomeClass, classify_result
 from relay.domain.delivery.request import ErrorClass, PlatformStatus, SendResult
-from relay.domain.endpoints.config import Destination
+from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.signing import InvalidSecret
 from relay.transports.discord import driver as discord
 from relay.transports.telegram import driver as telegram

@@ -10,7 +10,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from relay.domain.endpoints.config import Destination
+from relay.domain.endpoints.destination import Destination
 from relay.transports.chat.text import ELLIPSIS, LengthUnit, render_payload, text_length, truncate
 from tests.transports.chats import DISCORD, TELEGRAM, event, message, message_text
 

@@ -14,7 +14,8 @@ from relay.domain.delivery.headers import is_reserved, signature_collisions
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.request import OutboundRequest
 from relay.domain.egress.masking import mask_url
-from relay.domain.endpoints.config import Destination, SignatureProfile
+from relay.domain.endpoints.config import SignatureProfile
+from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.signing import InvalidSecret
 from relay.transports.http.request import build, prepare
 from tests.transports.samples import BODY, CLAIMED, DESTINATION, ENTROPY, TIMESTAMP

@@ -15,7 +15,8 @@ import stripe
 import svix.webhooks
 
 from relay.domain.auth.secret import Secret
-from relay.domain.endpoints.config import Destination, SignatureProfile
+from relay.domain.endpoints.config import SignatureProfile
+from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.signing import new_secret
 from relay.transports.http.request import build, prepare
 from tests.transports.samples import CLAIMED, DESTINATION, ENTROPY

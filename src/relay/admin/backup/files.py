@@ -15,10 +15,10 @@ from typing import TypeVar
 from relay.admin.backup.programs import format_size
 from relay.admin.threads import DaemonThreadExecutor
 from relay.app.installation import link_exclusively
+from relay.embedded.files import fsync_directory
 from relay.portability.files import flush_to_disk
 from relay.process.errors import CannotRun
 from relay.store.disk.volume import Volume
-from relay.tools.embedded.files import fsync_directory
 
 T = TypeVar("T")
 

@@ -14,10 +14,10 @@ from pathlib import Path
 from relay.app.installation import one_line
 from relay.app.local_database import LogMessage
 from relay.app.wiring.runtime import background_task
+from relay.embedded import EmbeddedError
+from relay.embedded.programs import find_programs, program_environment
 from relay.process.errors import CannotRun
 from relay.settings import Settings
-from relay.tools.embedded import EmbeddedError
-from relay.tools.embedded.programs import find_programs, program_environment
 
 TIMEOUT_SECONDS = 86_400.0
 """The time limit for a backup or a restore."""

@@ -16,7 +16,8 @@ import httpx
 
 from relay.app.installation import one_line
 from relay.domain import ids
-from relay.domain.auth.tenants import ALL_TENANTS, TenantKind
+from relay.domain.auth.references import ALL_TENANTS
+from relay.domain.auth.tenants import TenantKind
 from relay.settings import Settings
 
 Json = Mapping[str, Any]

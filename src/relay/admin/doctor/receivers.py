@@ -18,7 +18,8 @@ from relay.domain import ids
 from relay.domain.egress.policy import check_url
 from relay.domain.egress.rejection import EgressRejection
 from relay.domain.egress.url import parse_url
-from relay.domain.endpoints.config import Destination, TlsOptions
+from relay.domain.endpoints.config import TlsOptions
+from relay.domain.endpoints.destination import Destination
 from relay.net import CaBundleNotFound
 from relay.net.probe import ConnectivityProbe
 from relay.process.errors import CannotRun

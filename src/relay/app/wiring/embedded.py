@@ -5,8 +5,8 @@ from __future__ import annotations
 import os
 from pathlib import Path
 
+from relay.embedded import EmbeddedError, running_dsn
 from relay.process.errors import CannotRun
-from relay.tools.embedded import EmbeddedError, running_dsn
 
 SERVICE_SETTINGS_ADVICE = (
     "Run the command on the server, with the service's DATABASE_URL or RELAY_DATA_DIR. For the systemd units, set "

@@ -16,7 +16,7 @@ from relay.cli.api.field_errors import errors_as_options
 from relay.cli.input.options import Command, example, json_option
 from relay.cli.input.settings import read_settings
 from relay.cli.output.streams import Streams
-from relay.domain.auth.tenants import ALL_TENANTS
+from relay.domain.auth.references import ALL_TENANTS
 
 
 def api_command(

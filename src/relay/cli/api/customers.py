@@ -12,7 +12,7 @@ from relay.cli.input.settings import read_settings
 from relay.cli.input.tenant import select_tenant
 from relay.cli.output.streams import Streams
 from relay.command_errors import CommandFailed
-from relay.domain.auth.tenants import ALL_TENANTS
+from relay.domain.auth.references import ALL_TENANTS
 
 MAX_NAMED = 200
 """Maximum number of customers to name. Each takes one request."""

@@ -21,8 +21,8 @@ from relay.cli.input.tenant_settings import FIELD_OPTIONS, KINDS, settings_body,
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import Columns, key_values, show, show_list
 from relay.command_errors import WRONG_USAGE, CommandFailed
+from relay.domain.auth.references import ID_PREFIX, check_reference
 from relay.domain.auth.source_names import InvalidName
-from relay.domain.auth.tenants import ID_PREFIX, check_reference
 
 PATH = "/v1/tenants"
 

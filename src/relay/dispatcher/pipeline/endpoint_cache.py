@@ -21,7 +21,8 @@ from relay.domain.delivery.internal_failure import describe_exception
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.outcome import DEFAULT_STATUS_RULES, StatusRules
 from relay.domain.delivery.vendor_retries import vendor_retry_on
-from relay.domain.endpoints.config import AckMode, Destination, SignatureProfile, TlsOptions
+from relay.domain.endpoints.config import AckMode, SignatureProfile, TlsOptions
+from relay.domain.endpoints.destination import Destination
 from relay.domain.vendors.signing import SigningSource
 from relay.store.encryption.vault import DecryptionFailed
 from relay.store.endpoints.destinations import Destinations

@@ -9,7 +9,7 @@ from contextlib import asynccontextmanager
 from uuid import UUID
 from weakref import WeakValueDictionary
 
-from relay.domain.endpoints.config import Destination
+from relay.domain.endpoints.destination import Destination
 from relay.domain.transformations.script import Script
 
 MAX_CACHED_SCRIPTS = 1000

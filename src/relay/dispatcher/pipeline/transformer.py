@@ -24,7 +24,7 @@ from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import HandBackReason
 from relay.domain.delivery.request import SendResult
 from relay.domain.egress.policy import EgressPolicy
-from relay.domain.endpoints.config import Destination
+from relay.domain.endpoints.destination import Destination
 from relay.domain.events.size_limit import size_limit
 from relay.domain.runtime import Runtime
 from relay.domain.transformations.output import chooses_url, hide_from_customer, restrict_to_public

@@ -18,7 +18,8 @@ from typing import Any
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.headers import PUBLIC_HEADERS, SIGNATURE_HEADERS, is_reserved
 from relay.domain.egress.masking import MASK
-from relay.domain.endpoints.config import Destination, EndpointConfig, SignatureProfile
+from relay.domain.endpoints.config import EndpointConfig, SignatureProfile
+from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.signing import InvalidSecret, is_private_key, new_secret
 from relay.domain.vendors.header_names import header_key
 from relay.domain.vendors.option_fields import ROTATIONS, SENDING_FIELDS, SENT_ENCODINGS, UPPERCASE_HEX

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from uuid import UUID
 
-from relay.domain.auth.tenants import ID_PREFIX, UidOrId, uid_first
+from relay.domain.auth.references import ID_PREFIX, UidOrId, uid_first
 
 APPLICATION = "app_"
 ENDPOINT = "ep_"

@@ -11,8 +11,9 @@ from collections.abc import Collection, Sequence
 from msgspec import structs
 
 from relay.domain.auth.credentials import Scope
+from relay.domain.auth.references import uid_first
 from relay.domain.auth.signed_requests import derived_idempotency_key, fingerprint
-from relay.domain.auth.tenants import Customer, uid_first
+from relay.domain.auth.tenants import Customer
 from relay.gateway.parsing.digest import check_digest
 from relay.gateway.parsing.headers import Headers
 from relay.store.auth.signed_requests import SignedRequests

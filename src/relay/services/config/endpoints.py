@@ -17,13 +17,13 @@ from relay.domain.egress.masking import MASK
 from relay.domain.endpoints.config import (
     DEFAULT_TRANSPORT,
     OPTIONS,
-    Destination,
     Endpoint,
     EndpointConfig,
     EndpointState,
     SignatureProfile,
 )
 from relay.domain.endpoints.default_format import usable_defaults
+from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.ed25519 import PRIVATE_PREFIX
 from relay.domain.endpoints.flow import MAX_CHECKED, Subscriber
 from relay.domain.endpoints.handlers import FIELDS as RULE_FIELDS

@@ -9,7 +9,8 @@ from datetime import timedelta
 
 from relay.domain import ids
 from relay.domain.auth.secret import Secret
-from relay.domain.endpoints.config import Destination, Endpoint, EndpointConfig, SignatureProfile
+from relay.domain.endpoints.config import Endpoint, EndpointConfig, SignatureProfile
+from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.own_format import has_one_signature
 from relay.domain.endpoints.signing import is_private_key
 from relay.services.config.plan import Plan

@@ -11,6 +11,7 @@ from pydantic.json_schema import SkipJsonSchema
 from relay.domain import ids
 from relay.domain.auth.certificate import MAX_SUBJECT_LENGTH, normalize_subject
 from relay.domain.auth.credentials import SOURCE_SCOPES, Proof, Scope
+from relay.domain.auth.references import UID, check_reference
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.source_names import (
     MAX_NAME_LENGTH,
@@ -18,7 +19,6 @@ from relay.domain.auth.source_names import (
     check_name,
     check_tenant_id,
 )
-from relay.domain.auth.tenants import UID, check_reference
 from relay.domain.auth.vendor_sources import PayloadLimit
 from relay.domain.events.type_from import MAX_TYPE_FROM_LENGTH, check_type_from
 from relay.services.credentials.vendor_models import (

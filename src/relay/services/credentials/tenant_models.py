@@ -10,16 +10,15 @@ from typing import Annotated, Any
 from pydantic import AfterValidator, Field, field_validator
 
 from relay.domain.auth.portal import PortalSettings
+from relay.domain.auth.references import MAX_UID_LENGTH, check_stored_uid
 from relay.domain.auth.source_names import MAX_NAME_LENGTH
 from relay.domain.auth.tenants import (
     LIMITS,
     MAX_APPLICATION_NAME_LENGTH,
-    MAX_UID_LENGTH,
     SETTINGS,
     Setting,
     TenantConfig,
     TenantKind,
-    check_stored_uid,
     nest_limits,
 )
 from relay.domain.notices.addresses import ADDRESS, MAX_ADDRESS_LENGTH, MAX_ADDRESSES, check_address

@@ -13,17 +13,9 @@ from typing import Any
 
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.portal import PortalSettings
+from relay.domain.auth.references import ID_PREFIX, check_uid
 from relay.domain.auth.source_names import MAX_NAME_LENGTH, InvalidName, check_name, check_tenant_id
-from relay.domain.auth.tenants import (
-    ID_PREFIX,
-    SETTINGS,
-    InvalidTenant,
-    TenantConfig,
-    TenantKind,
-    Unrouted,
-    check_config,
-    check_uid,
-)
+from relay.domain.auth.tenants import SETTINGS, InvalidTenant, TenantConfig, TenantKind, Unrouted, check_config
 from relay.services.context import Context, command, query
 from relay.services.credentials.changes import apply_change
 from relay.services.credentials.tenant_models import (

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints import signing
-from relay.domain.endpoints.config import Destination, EndpointConfig, SignatureProfile
+from relay.domain.endpoints.config import EndpointConfig, SignatureProfile
+from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.own_format import check_imported_secret, has_one_signature, new_secret_for
 from relay.services.context import Context
 from relay.services.parsing import invalid_field

@@ -8,7 +8,8 @@ from uuid import UUID
 
 from relay.domain import ids
 from relay.domain.auth.secret import Secret
-from relay.domain.endpoints.config import Destination, Endpoint
+from relay.domain.endpoints.config import Endpoint
+from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.signing import profile_after_rotation
 from relay.domain.endpoints.source_link import describe_link_change
 from relay.services.context import Context, command

@@ -19,7 +19,8 @@ from relay.domain.auth.credentials import Scope
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.tenants import AllTenants
 from relay.domain.egress.masking import MASK
-from relay.domain.endpoints.config import Destination, Endpoint, EndpointState, SignatureProfile
+from relay.domain.endpoints.config import Endpoint, EndpointState, SignatureProfile
+from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.operational import for_own_endpoint
 from relay.domain.endpoints.portal import DEFAULT_MAX_ENDPOINTS, shown_to
 from relay.services.context import Context, command, query

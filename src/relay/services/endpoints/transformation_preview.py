@@ -13,7 +13,8 @@ from relay.domain.delivery.headers import is_credential, mask_headers
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.trace_context import TRACE_ENTROPY_BYTES
 from relay.domain.egress.masking import MASK, mask_tokens, url_credentials
-from relay.domain.endpoints.config import Destination, EndpointConfig
+from relay.domain.endpoints.config import EndpointConfig
+from relay.domain.endpoints.destination import Destination
 from relay.domain.events.envelope import JournalPosition
 from relay.domain.filters.event import FilterInput
 from relay.domain.transformations.script import Script, ScriptInput, Transformed

@@ -11,8 +11,9 @@ from dataclasses import dataclass, replace
 
 from relay.domain.auth.credentials import SECRET_ENTROPY_BYTES, Scope, hash_secret
 from relay.domain.auth.portal import CODE_PREFIX, TOKEN_PREFIX, PortalSession, PortalSettings, new_portal_secret
+from relay.domain.auth.references import is_reference
 from relay.domain.auth.secret import Secret
-from relay.domain.auth.tenants import TenantKind, is_reference
+from relay.domain.auth.tenants import TenantKind
 from relay.services.context import Client, Context, command, store_errors
 from relay.services.credentials.tenants import find_tenant, require_manager
 from relay.services.deps import ServiceDeps

@@ -9,7 +9,7 @@ from relay.domain.auth.credentials import Scope
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.endpoints import portal
-from relay.domain.endpoints.config import Destination
+from relay.domain.endpoints.destination import Destination
 from relay.domain.events.size_limit import size_limit
 from relay.domain.transformations.runs import ScriptRun, describe_run, find_run
 from relay.domain.transformations.script import Script, Transformed

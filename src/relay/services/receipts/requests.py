@@ -17,7 +17,7 @@ from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.delivery.request import ErrorClass
 from relay.domain.delivery.trace_context import TRACE_ENTROPY_BYTES
 from relay.domain.egress.masking import MASK, mask_tokens, mask_url
-from relay.domain.endpoints.config import Destination
+from relay.domain.endpoints.destination import Destination
 from relay.domain.transformations.runs import ScriptRun
 from relay.services.context import Context
 from relay.services.receipts.models import PUBLISH, RequestShown

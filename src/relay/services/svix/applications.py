@@ -10,16 +10,8 @@ from dataclasses import replace
 from typing import Any
 
 from relay.domain.auth.credentials import Scope
-from relay.domain.auth.tenants import (
-    ID_PREFIX,
-    InvalidTenant,
-    TenantConfig,
-    TenantKind,
-    UidOrId,
-    Unrouted,
-    is_reference,
-    uid_first,
-)
+from relay.domain.auth.references import ID_PREFIX, UidOrId, is_reference, uid_first
+from relay.domain.auth.tenants import InvalidTenant, TenantConfig, TenantKind, Unrouted
 from relay.domain.svix import ids
 from relay.services.context import Context, command, query
 from relay.services.credentials.tenants import require_manager, require_settable

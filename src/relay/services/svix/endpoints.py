@@ -12,8 +12,9 @@ from uuid import UUID
 
 from relay.domain.auth.credentials import Scope
 from relay.domain.delivery.headers import mask_headers
-from relay.domain.endpoints.config import Destination, Endpoint, EndpointState
+from relay.domain.endpoints.config import Endpoint, EndpointState
 from relay.domain.endpoints.credentials import masked_url
+from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.portal import shown_to
 from relay.domain.events.operational import SVIX_PREFIX
 from relay.domain.ids import first_at

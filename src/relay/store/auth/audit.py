@@ -20,8 +20,8 @@ from relay.domain import ids
 from relay.domain.auth.audit import AuditAction, AuditActor, FieldChange
 from relay.domain.auth.tenants import AllTenants
 from relay.domain.endpoints.config import Endpoint
-from relay.store.db.calls import on, read_row
-from relay.store.db.database import Connection, Database, Queryable
+from relay.store.db.calls import Connection, Queryable, on, read_row
+from relay.store.db.database import Database
 from relay.store.db.paging import Page, WindowScan, scan_page
 from relay.store.dead_letters.listing import DEAD_NEWEST, MIN_TIME
 

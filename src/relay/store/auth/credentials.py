@@ -28,8 +28,8 @@ from relay.domain.vendors.rejections import MAX_DAYS
 from relay.store.auth import audit
 from relay.store.auth.source_rows import SourceRow, read_source, read_vendor_secrets
 from relay.store.auth.versions import bump_credentials, exclude_applies, require_unchanged
-from relay.store.db.calls import on, read_row
-from relay.store.db.database import Connection, Database, Queryable, set_lock_timeout
+from relay.store.db.calls import Connection, Queryable, on, read_row
+from relay.store.db.database import Database, set_lock_timeout
 from relay.store.db.errors import NameTaken, NoSuchTenant
 from relay.store.db.shared_transaction import current_shared
 from relay.store.encryption.keys import store_secret

@@ -20,8 +20,8 @@ from relay.domain.vendors.repeats import Copy, add_repeat, shown_cause, size_of
 from relay.store.auth import audit
 from relay.store.auth.source_rows import SourceRow, readable_secret
 from relay.store.auth.wrong_secrets import SuspectSource, find_wrong_secrets
-from relay.store.db.calls import on
-from relay.store.db.database import Connection, Database
+from relay.store.db.calls import Connection, on
+from relay.store.db.database import Database
 from relay.store.disk.guard import UNGUARDED
 from relay.store.encryption.keys import store_secret
 from relay.store.encryption.vault import Vault

@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from relay.store.db.calls import on
-from relay.store.db.database import Connection
+from relay.store.db.calls import Connection, on
 
 MAX_CUSTOMERS = 500
 

@@ -15,19 +15,13 @@ import asyncpg
 import msgspec
 
 from relay.domain.auth.audit import AuditAction, AuditActor, tenant_changes
+from relay.domain.auth.references import CustomerKey, uid_first
 from relay.domain.auth.source_names import tenant_partition
-from relay.domain.auth.tenants import (
-    Customer,
-    CustomerKey,
-    InvalidTenant,
-    TenantConfig,
-    TenantKind,
-    uid_first,
-)
+from relay.domain.auth.tenants import Customer, InvalidTenant, TenantConfig, TenantKind
 from relay.store.auth import audit
 from relay.store.auth.versions import bump_credentials, exclude_applies
-from relay.store.db.calls import on
-from relay.store.db.database import Connection, Database
+from relay.store.db.calls import Connection, on
+from relay.store.db.database import Database
 from relay.store.db.errors import NameTaken, NoSuchTenant
 from relay.store.db.shared_transaction import bump_version
 

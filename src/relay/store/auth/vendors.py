@@ -22,8 +22,7 @@ from relay.domain.vendors.option_fields import EXPECT_EVERY
 from relay.domain.vendors.options import SCHEME_OPTIONS, VendorOptions, changed_overrides, check_key, parse_options
 from relay.store.auth.credentials import AdminKeyRequired, CredentialStore, NoSuchSource
 from relay.store.auth.source_rows import SourceRow, VendorRow, readable_secret
-from relay.store.db.calls import on
-from relay.store.db.database import Connection
+from relay.store.db.calls import Connection, on
 from relay.store.db.errors import NameTaken
 from relay.store.encryption.keys import store_secret
 

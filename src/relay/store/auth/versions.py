@@ -10,8 +10,8 @@ from collections.abc import Collection
 
 import asyncpg
 
-from relay.store.db.calls import on
-from relay.store.db.database import Connection, Queryable, set_lock_timeout
+from relay.store.db.calls import Connection, Queryable, on
+from relay.store.db.database import set_lock_timeout
 from relay.store.db.shared_transaction import bump_version, current_shared
 
 

@@ -14,8 +14,8 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, closing
 from typing import cast
 
-from relay.store.db.calls import on
-from relay.store.db.database import Connection, Database, discard_connection
+from relay.store.db.calls import Connection, on
+from relay.store.db.database import Database, discard_connection
 
 _PARAMETERS = ("server_version", "client_encoding", "standard_conforming_strings", "integer_datetimes")
 _LENGTH = struct.Struct("!I")

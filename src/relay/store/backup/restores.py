@@ -14,8 +14,8 @@ from datetime import datetime
 import asyncpg
 
 from relay.domain.events.restores import Restore, plan_restore
-from relay.store.db.calls import on
-from relay.store.db.database import Connection, Database, Queryable, transaction
+from relay.store.db.calls import Connection, Queryable, on
+from relay.store.db.database import Database, transaction
 from relay.store.db.errors import WriteRejected
 from relay.store.db.migrate import MIGRATION_LOCK, migrations
 from relay.store.db.migrate.access import closing_new_objects

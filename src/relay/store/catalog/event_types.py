@@ -12,8 +12,8 @@ from relay.domain.auth.audit import AuditAction, AuditActor
 from relay.domain.events.routing import MAX_EVENT_TYPES
 from relay.store.auth import audit
 from relay.store.auth.tenants import hold_tenant
-from relay.store.db.calls import on, read_row
-from relay.store.db.database import Connection, Database
+from relay.store.db.calls import Connection, on, read_row
+from relay.store.db.database import Database
 from relay.store.db.errors import LimitReached
 
 

@@ -19,7 +19,7 @@ from decimal import Decimal
 from functools import cache
 from operator import itemgetter
 from types import GenericAlias
-from typing import TYPE_CHECKING, Any, TypeVar, overload
+from typing import Any, TypeVar, overload
 from uuid import UUID
 
 import asyncpg
@@ -27,8 +27,7 @@ import msgspec
 
 from relay.store.db import statements
 
-if TYPE_CHECKING:
-    from relay.store.db.database import Connection, Queryable
+Connection = asyncpg.pool.PoolConnectionProxy | asyncpg.Connection
 
 T = TypeVar("T")
 
@@ -90,6 +89,10 @@ class StatementRunner(ABC):
     async def execute(self, name: str, /, *args: object, timeout: float | None = None, **named: object) -> None:
         async with self.connection(timeout) as connection:
             await connection.execute(*statements.bind(name, *args, **named), timeout=timeout)
+
+
+Queryable = Connection | StatementRunner
+"""A connection or a pool. A function that runs a single statement accepts either."""
 
 
 class _Borrowed(StatementRunner):

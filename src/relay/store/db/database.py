@@ -24,7 +24,7 @@ import asyncpg
 
 from relay.store.db import errors
 from relay.store.db.address import BEGIN_READ_WRITE, STANDBY_ERRORS, connect, connect_through_pooler
-from relay.store.db.calls import StatementRunner
+from relay.store.db.calls import Connection, StatementRunner
 from relay.store.db.pool import ConnectionPool, is_closed
 from relay.store.db.shared_transaction import SharedTransaction, current_shared, sharing
 from relay.store.db.timelines import is_tracking_timelines, record_timeline
@@ -50,10 +50,6 @@ _DISABLE_TRANSACTION_TIMEOUT = """
 select set_config('transaction_timeout', '0', {is_local}) where current_setting('transaction_timeout', true) <> '0'"""
 """Each pool has its own time limit. This is a query because PostgreSQL before 17 rejects the setting's name."""
 
-Connection = asyncpg.pool.PoolConnectionProxy | asyncpg.Connection
-
-Queryable = Connection | StatementRunner
-"""A connection or a pool. A function that runs a single statement accepts either."""
 
 TCP_SETTINGS = {
     "tcp_keepalives_idle": "10",

@@ -13,8 +13,7 @@ from uuid import UUID
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.events.routing import ALL
-from relay.store.db.calls import on
-from relay.store.db.database import Queryable
+from relay.store.db.calls import Queryable, on
 
 _TO_LIKE = str.maketrans({ALL: "_%", "_": r"\_", "%": r"\%", "\\": r"\\"})
 

@@ -7,8 +7,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from relay.store.db.calls import on, read_row
-from relay.store.db.database import Connection
+from relay.store.db.calls import Connection, on, read_row
 from relay.store.db.errors import StoreBusy
 
 

@@ -13,8 +13,8 @@ from relay.domain import ids
 from relay.domain.auth.audit import AuditActor
 from relay.domain.delivery.replay import ReplayStatus
 from relay.domain.disk import CHANGE_SHARE
-from relay.store.db.calls import on
-from relay.store.db.database import Connection, Database
+from relay.store.db.calls import Connection, on
+from relay.store.db.database import Database
 from relay.store.db.filters import DeadLetterFilter, UnknownConsumer, endpoints_named
 from relay.store.dead_letters.bulk import BulkActions
 from relay.store.dead_letters.listing import DeadLetterCursor

@@ -20,8 +20,8 @@ from relay.domain import ids
 from relay.domain.auth.tenants import AllTenants
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.events.routing import RuleSet
-from relay.store.db.calls import on, read_row
-from relay.store.db.database import Connection, Database
+from relay.store.db.calls import Connection, on, read_row
+from relay.store.db.database import Database
 from relay.store.db.filters import DeadLetterFilter, endpoints_named, type_match
 from relay.store.db.paging import Page, WindowScan, scan_page
 

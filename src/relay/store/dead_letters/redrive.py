@@ -21,8 +21,8 @@ from relay.domain.events.operational import is_notice
 from relay.domain.events.routing import RuleSet
 from relay.store.auth import audit
 from relay.store.auth.versions import exclude_applies
-from relay.store.db.calls import on, read_rows
-from relay.store.db.database import Connection, Database
+from relay.store.db.calls import Connection, on, read_rows
+from relay.store.db.database import Database
 from relay.store.db.filters import endpoints_named
 from relay.store.dead_letters import idempotency
 from relay.store.dead_letters.bulk import DEFAULT_BULK_LIMITS, BulkActions, BulkLimits

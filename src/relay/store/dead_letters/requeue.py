@@ -18,8 +18,7 @@ import asyncpg
 from relay.domain import ids
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.telemetry.events import ReceiptsClosed, ReceiptsRedriven, TelemetryEvent
-from relay.store.db.calls import on
-from relay.store.db.database import Connection
+from relay.store.db.calls import Connection, on
 from relay.store.jobs.steps import Entropy
 
 

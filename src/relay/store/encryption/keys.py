@@ -15,8 +15,8 @@ from uuid import UUID
 import asyncpg
 
 from relay.domain.auth.secret import Secret
-from relay.store.db.calls import on
-from relay.store.db.database import Connection, Database
+from relay.store.db.calls import Connection, on
+from relay.store.db.database import Database
 from relay.store.db.errors import KeysRetired
 from relay.store.encryption.vault import Vault
 

@@ -11,8 +11,8 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from uuid import UUID
 
-from relay.store.db.calls import on
-from relay.store.db.database import Database, Queryable
+from relay.store.db.calls import Queryable, on
+from relay.store.db.database import Database
 from relay.store.db.errors import KeysRetired
 from relay.store.encryption.keys import KeyMarker, registered_keys
 from relay.store.encryption.vault import Vault

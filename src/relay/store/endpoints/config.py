@@ -40,8 +40,8 @@ from relay.domain.endpoints.signing import public_key
 from relay.domain.events.operational import OperationalType
 from relay.store.auth import audit
 from relay.store.auth.tenants import hold_tenant
-from relay.store.db.calls import on
-from relay.store.db.database import Connection, Database
+from relay.store.db.calls import Connection, on
+from relay.store.db.database import Database
 from relay.store.db.errors import CredentialsUnreadable, EndpointChanged, EndpointUidTaken, LimitReached, NameTaken
 from relay.store.db.shared_transaction import bump_version, run_after_commit
 from relay.store.encryption.keys import store_secret

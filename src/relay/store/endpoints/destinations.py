@@ -16,13 +16,11 @@ from relay.domain.auth.vendor_sources import stored_options
 from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.delivery.circuit_breaker import reduced_concurrency
 from relay.domain.delivery.vendor_retries import endpoint_policy, with_vendor_policy
-from relay.domain.endpoints.config import (
-    BreakerHolds,
-    Destination,
-)
+from relay.domain.endpoints.config import BreakerHolds
 from relay.domain.endpoints.credentials import (
     restore_credentials,
 )
+from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.handlers import HandlerDefaults, policy_for_tests
 from relay.domain.endpoints.portal import external_id, has_customer_credentials
 from relay.domain.transformations.script import Script

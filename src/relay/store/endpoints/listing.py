@@ -9,8 +9,7 @@ import asyncpg
 from relay.domain.auth.tenants import AllTenants
 from relay.domain.endpoints.config import EndpointState
 from relay.store.auth.small_organizations import customers_if_few
-from relay.store.db.calls import on
-from relay.store.db.database import Connection
+from relay.store.db.calls import Connection, on
 
 
 async def fetch_page(

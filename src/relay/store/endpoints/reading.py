@@ -22,8 +22,7 @@ from relay.domain.endpoints.credentials import (
     ReceiverCredentials,
     restore_credentials,
 )
-from relay.store.db.calls import on
-from relay.store.db.database import Connection
+from relay.store.db.calls import Connection, on
 from relay.store.encryption.vault import DecryptionFailed, Vault
 from relay.store.endpoints.rows import (
     decrypt_credentials,

@@ -14,7 +14,7 @@ from relay.domain.endpoints.config import EndpointConfig, SignatureProfile
 from relay.domain.endpoints.credentials import NO_CREDENTIALS, ReceiverCredentials
 from relay.domain.endpoints.implied_links import SECRET_SOURCE
 from relay.domain.filters.pattern import MAX_CONDITIONS, count_conditions
-from relay.store.db.database import Connection
+from relay.store.db.calls import Connection
 from relay.store.encryption.keys import store_secret
 from relay.store.encryption.vault import Vault
 

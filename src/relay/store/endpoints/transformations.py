@@ -15,8 +15,7 @@ from relay.domain.endpoints import portal
 from relay.domain.endpoints.config import EndpointConfig, Transformation
 from relay.domain.transformations.script import Script
 from relay.domain.transformations.secrets import code_has_secret
-from relay.store.db.calls import on
-from relay.store.db.database import Connection, Queryable
+from relay.store.db.calls import Connection, Queryable, on
 from relay.store.db.errors import LimitReached
 from relay.store.encryption.keys import store_secret
 from relay.store.encryption.vault import DecryptionFailed, Vault

@@ -7,8 +7,8 @@ import asyncpg
 from relay.domain.auth.audit import AuditAction, AuditActor
 from relay.domain.auth.tenants import TenantKind
 from relay.store.auth import audit
-from relay.store.db.calls import on
-from relay.store.db.database import Connection, Database
+from relay.store.db.calls import Connection, on
+from relay.store.db.database import Database
 from relay.store.db.errors import NoSuchTenant
 from relay.store.jobs.kinds import DELETIONS
 from relay.store.jobs.steps import IDLE_RATIO_OF_DELETING, JobSteps, StepResult

@@ -11,8 +11,8 @@ from datetime import timedelta
 from typing import ClassVar
 
 from relay.domain.telemetry.events import Loop
-from relay.store.db.calls import on
-from relay.store.db.database import Connection, Database
+from relay.store.db.calls import Connection, on
+from relay.store.db.database import Database
 from relay.store.jobs.steps import StepResult
 
 SCANNED_BATCHES = 10

@@ -17,8 +17,8 @@ from relay.domain.auth.tenants import AllTenants
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.telemetry.events import ReceiptsClosed
 from relay.store.auth import audit
-from relay.store.db.calls import on
-from relay.store.db.database import Connection, Database
+from relay.store.db.calls import Connection, on
+from relay.store.db.database import Database
 from relay.store.jobs.kinds import ERASURES
 from relay.store.jobs.steps import IDLE_RATIO_OF_DELETING, JobSteps, StepResult
 

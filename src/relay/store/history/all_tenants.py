@@ -11,8 +11,7 @@ from dataclasses import dataclass, field
 from typing import Any
 from uuid import UUID
 
-from relay.store.db.calls import on
-from relay.store.db.database import Connection
+from relay.store.db.calls import Connection, on
 from relay.store.db.filters import ReceiptFilter, type_match
 
 MAX_MERGED = 25_000

@@ -14,8 +14,8 @@ import msgspec
 from relay.domain.telemetry.customers import CustomerActivity
 from relay.domain.telemetry.measuring_turns import MeasuringTurns
 from relay.store.auth.small_organizations import MAX_CUSTOMERS, customers_if_few
-from relay.store.db.calls import on
-from relay.store.db.database import Connection, transaction
+from relay.store.db.calls import Connection, on
+from relay.store.db.database import transaction
 from relay.store.history.workload import BusyTenants, Workload, read_busy_workload, read_workload
 from relay.store.maintenance.health import MEASUREMENT_TIMEOUT_SECONDS, DeliveryDeadlines, QueueReporter
 from relay.store.stats.activity import read_customer_activity

@@ -16,8 +16,7 @@ from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX, Rule, matching_pa
 from relay.domain.events.source_test import TEST_MARK
 from relay.domain.filters.event import FilterInput
 from relay.domain.filters.payload import TooComplex
-from relay.store.db.calls import on, read_row
-from relay.store.db.database import Connection
+from relay.store.db.calls import Connection, on, read_row
 from relay.store.journal import payload_memory
 from relay.store.journal.filtering import apply_rules
 from relay.store.journal.matching import read_events

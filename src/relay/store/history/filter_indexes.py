@@ -17,8 +17,7 @@ from uuid import UUID
 from relay.domain import ids
 from relay.domain.auth.tenants import AllTenants
 from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX
-from relay.store.db.calls import on
-from relay.store.db.database import Connection
+from relay.store.db.calls import Connection, on
 from relay.store.db.filters import ReceiptFilter, type_match
 from relay.store.db.paging import WindowScan
 from relay.store.history.all_tenants import MAX_MERGED

@@ -19,8 +19,8 @@ from relay.domain.endpoints.config import EndpointState
 from relay.domain.events.envelope import JournalPosition
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.transformations.runs import RunResult, ScriptRun, find_run
-from relay.store.db.calls import on, read_row, read_rows
-from relay.store.db.database import Connection, Database
+from relay.store.db.calls import Connection, on, read_row, read_rows
+from relay.store.db.database import Database
 from relay.store.history.evidence import Evidence, read_delivery_evidence, read_skipped
 from relay.store.journal import payload_memory
 from relay.store.queue.script_runs import parse_runs

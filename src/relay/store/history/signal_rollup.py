@@ -11,8 +11,8 @@ from contextlib import asynccontextmanager
 from datetime import UTC, date, datetime, time, timedelta
 
 from relay.domain.telemetry import signals
-from relay.store.db.calls import on
-from relay.store.db.database import Connection, Database
+from relay.store.db.calls import Connection, on
+from relay.store.db.database import Database
 from relay.store.history.signals import delete_tenant_signals
 from relay.store.stats.attempts import compact_attempt_stats
 

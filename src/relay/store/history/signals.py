@@ -14,8 +14,8 @@ from relay.domain.auth.tenants import TenantKind
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.telemetry import signals
 from relay.domain.telemetry.signals import NormalRange, SignalVerdict, Thresholds
-from relay.store.db.calls import on
-from relay.store.db.database import Connection, Database
+from relay.store.db.calls import Connection, on
+from relay.store.db.database import Database
 from relay.store.history.customer_totals import CustomerTotals, read_customer_totals
 from relay.store.history.workload import MAX_CONSUMERS, EndpointQueueSummary, OpenReceipt, QueueDepth, read_workload
 from relay.store.maintenance.health import DEFAULT_DEADLINES, PRESENT_SECONDS, DeliveryDeadlines

@@ -13,8 +13,7 @@ import msgspec
 from relay.domain import ids
 from relay.domain.delivery.backoff import PATIENT
 from relay.domain.delivery.lifecycle import DeadReason
-from relay.store.db.calls import on
-from relay.store.db.database import Connection
+from relay.store.db.calls import Connection, on
 from relay.store.maintenance.health import DeliveryDeadlines
 
 MAX_CONSUMERS = 100

@@ -14,8 +14,8 @@ from typing import ClassVar, Protocol
 import asyncpg
 
 from relay.domain.telemetry.events import Loop, TelemetryEvent
-from relay.store.db.calls import on
-from relay.store.db.database import Connection, Database, set_lock_timeout
+from relay.store.db.calls import Connection, on
+from relay.store.db.database import Database, set_lock_timeout
 from relay.store.db.errors import DiskFull, StoreBusy, StoreUnavailable
 from relay.store.jobs.kinds import JobKind
 

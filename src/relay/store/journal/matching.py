@@ -9,8 +9,8 @@ import msgspec
 
 from relay.domain import ids
 from relay.domain.filters.event import FilterInput
-from relay.store.db.calls import on
-from relay.store.db.database import Database, Queryable
+from relay.store.db.calls import Queryable, on
+from relay.store.db.database import Database
 from relay.store.journal import payload_memory
 
 MAX_BYTES = 2 * 1024 * 1024

@@ -10,8 +10,7 @@ from collections.abc import Sequence
 from uuid import UUID
 
 from relay.domain.events.operational import OperationalType
-from relay.store.db.calls import on
-from relay.store.db.database import Connection
+from relay.store.db.calls import Connection, on
 from relay.store.db.shared_transaction import run_last
 
 

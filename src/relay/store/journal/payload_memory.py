@@ -19,8 +19,7 @@ from uuid import UUID
 
 from relay.domain import ids
 from relay.portability.resources import return_free_memory, usable_memory
-from relay.store.db.calls import on
-from relay.store.db.database import Queryable
+from relay.store.db.calls import Queryable, on
 from relay.store.db.errors import PayloadMemoryFull
 from relay.store.db.fair_lock import FairLock
 

@@ -20,8 +20,8 @@ import asyncpg
 from relay.domain.delivery.backoff import DEFAULT, PATIENT
 from relay.domain.telemetry.customers import CustomerActivity
 from relay.domain.telemetry.maintenance import DayTable, QueueMeasured
-from relay.store.db.calls import on
-from relay.store.db.database import Connection, Database, Queryable, discard_connection, set_lock_timeout
+from relay.store.db.calls import Connection, Queryable, on
+from relay.store.db.database import Database, discard_connection, set_lock_timeout
 from relay.store.db.errors import CannotWrite, StoreBusy, StoreUnavailable
 from relay.store.queue.scans import FIRST_ENDPOINT
 from relay.store.replication.commit_settings import CommitSettings

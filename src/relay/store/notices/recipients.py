@@ -22,8 +22,8 @@ from relay.domain.notices.changes import (
 from relay.domain.notices.notice import Kind, Notice
 from relay.domain.notices.widespread import MIN_DURATION, QUIET_TIME, WidespreadFailure
 from relay.domain.telemetry.customers import CustomerActivity
-from relay.store.db.calls import on
-from relay.store.db.database import Connection, Database
+from relay.store.db.calls import Connection, on
+from relay.store.db.database import Database
 from relay.store.notices import older_releases
 from relay.store.notices.older_releases import Reported
 from relay.store.stats.activity import read_customer_activity

@@ -16,7 +16,8 @@ import asyncpg
 
 from relay.domain.delivery.shares import Holder, Standing
 from relay.store.db import statements
-from relay.store.db.database import Connection, Database, discard_connection
+from relay.store.db.calls import Connection
+from relay.store.db.database import Database, discard_connection
 from relay.store.maintenance.health import DISPATCHER, PRESENT_SECONDS
 from relay.store.queue.limits import DEFAULT_LIMITS, QueueLimits
 from relay.store.queue.scans import FIRST_ENDPOINT, holder_of, scan_page

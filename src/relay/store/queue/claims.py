@@ -15,7 +15,8 @@ from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.outcome import DeferralReason
 from relay.domain.events.envelope import JournalPosition
 from relay.store.db import statements
-from relay.store.db.database import Connection, Database
+from relay.store.db.calls import Connection
+from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
 from relay.store.journal.payload_memory import LARGE_BYTES, claim_turn
 from relay.store.queue.limits import FULL_ALLOWANCE, Allowance, QueueLimits

@@ -13,8 +13,7 @@ import msgspec
 from relay.domain import ids
 from relay.domain.delivery.bottleneck import FAILURE_WINDOW_SECONDS, MIN_BACKLOG, Backlog, Workers, find_bottleneck
 from relay.domain.telemetry.maintenance import BacklogLimited
-from relay.store.db.calls import on
-from relay.store.db.database import Connection, Queryable
+from relay.store.db.calls import Connection, Queryable, on
 from relay.store.maintenance.health import MEASUREMENT_TIMEOUT_SECONDS
 
 MAX_MEASURED = 100

@@ -9,8 +9,8 @@ from uuid import UUID
 import asyncpg
 
 from relay.store.db import statements
-from relay.store.db.calls import on
-from relay.store.db.database import Connection, Database
+from relay.store.db.calls import Connection, on
+from relay.store.db.database import Database
 from relay.store.jobs.kinds import ORDER_CHANGES
 from relay.store.jobs.steps import JobSteps, StepResult
 

@@ -16,7 +16,8 @@ from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import DeferralReason
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.store.db import statements
-from relay.store.db.database import Connection, Database
+from relay.store.db.calls import Connection
+from relay.store.db.database import Database
 
 MIN_SPLIT = 50
 """The number of plain successes at which a mixed batch is worth two transactions."""

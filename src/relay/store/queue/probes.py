@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from uuid import UUID
 
-from relay.store.db.calls import on
-from relay.store.db.database import Queryable
+from relay.store.db.calls import Queryable, on
 
 
 async def request_probes(connection: Queryable, tenant: str, deliveries: Mapping[UUID, UUID | None]) -> None:

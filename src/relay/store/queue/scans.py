@@ -11,7 +11,8 @@ import asyncpg
 
 from relay.domain.delivery.shares import Holder, Standing
 from relay.store.db import statements
-from relay.store.db.database import Connection, Database
+from relay.store.db.calls import Connection
+from relay.store.db.database import Database
 from relay.store.queue.limits import QueueLimits
 
 FIRST_ENDPOINT = UUID(int=0)

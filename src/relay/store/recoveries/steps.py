@@ -15,8 +15,8 @@ import msgspec
 from relay.domain.delivery.recovery import RecoveryCounts
 from relay.domain.disk import CHANGE_SHARE
 from relay.domain.telemetry.events import ReceiptsRedriven
-from relay.store.db.calls import on
-from relay.store.db.database import Connection, Database
+from relay.store.db.calls import Connection, on
+from relay.store.db.database import Database
 from relay.store.jobs.kinds import RECOVERIES, RECOVERY_TASKS
 from relay.store.jobs.steps import Entropy, JobSteps, StepResult
 from relay.store.recoveries.task import RecoveryLimits, TaskStep

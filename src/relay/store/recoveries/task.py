@@ -19,8 +19,7 @@ from relay.domain.auth.audit import AuditActor
 from relay.domain.delivery.recovery import RecoveryCounts, may_enable
 from relay.domain.endpoints.config import EndpointState
 from relay.domain.events.routing import TEST_EVENT_TYPE
-from relay.store.db.calls import on
-from relay.store.db.database import Connection
+from relay.store.db.calls import Connection, on
 from relay.store.endpoints.config import change_state
 from relay.store.jobs.steps import Entropy
 from relay.store.queue.probes import request_probes

@@ -14,7 +14,7 @@ import asyncpg
 from relay.domain import ids
 from relay.domain.events.operational import RESERVED_PREFIX
 from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX, Rule, RuleSet
-from relay.store.db.database import Connection
+from relay.store.db.calls import Connection
 from relay.store.dead_letters.requeue import Requeuer
 from relay.store.jobs.steps import Entropy
 from relay.store.journal.filtering import accepts

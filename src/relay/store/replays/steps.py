@@ -21,8 +21,8 @@ from relay.domain.delivery.replay import DeliveryHistory, Replay, ReplayMode, Re
 from relay.domain.endpoints.config import EndpointState
 from relay.domain.events.routing import Rule
 from relay.domain.telemetry.events import ReceiptsRedriven
-from relay.store.db.calls import on
-from relay.store.db.database import Connection, Database
+from relay.store.db.calls import Connection, on
+from relay.store.db.database import Database
 from relay.store.jobs.kinds import REPLAYS
 from relay.store.jobs.steps import Entropy, JobSteps, StepResult
 from relay.store.replays.jobs import read_replay

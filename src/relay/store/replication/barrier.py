@@ -20,7 +20,8 @@ from typing import Any, NamedTuple
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import DurabilityKnown, Listener, QuorumLost, QuorumRegained
 from relay.store.db import statements
-from relay.store.db.database import Connection, Database, reject_canceled_wait
+from relay.store.db.calls import Connection
+from relay.store.db.database import Database, reject_canceled_wait
 from relay.store.db.errors import CannotWrite, CommitUnconfirmed, StoreUnavailable
 from relay.store.maintenance.health import HealthStore
 from relay.store.replication.quorum import Lsn, ReplicationStatus, check_quorum_configuration, read_replication_status

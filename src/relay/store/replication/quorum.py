@@ -13,7 +13,8 @@ import asyncpg
 
 from relay.domain.quorum import ReplicationSettings, SynchronousStandbys, parse_standby_names, quorum_problem
 from relay.store.db import statements
-from relay.store.db.database import Connection, Database
+from relay.store.db.calls import Connection
+from relay.store.db.database import Database
 from relay.store.db.errors import CannotWrite, QuorumNotConfigured
 
 Lsn = int

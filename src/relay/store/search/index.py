@@ -19,8 +19,8 @@ from uuid import UUID
 
 from relay.domain import ids
 from relay.domain.events import search
-from relay.store.db.calls import on
-from relay.store.db.database import Connection, Database, Queryable, set_lock_timeout
+from relay.store.db.calls import Connection, Queryable, on
+from relay.store.db.database import Database, set_lock_timeout
 from relay.store.search.entries import BlockWords, has_word, hash_word, owner_key
 
 BLOCK_EVENTS = 1024

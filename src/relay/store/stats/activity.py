@@ -14,8 +14,7 @@ from relay.domain.telemetry.customers import (
     customer_activity,
     installation_activity,
 )
-from relay.store.db.calls import on
-from relay.store.db.database import Connection
+from relay.store.db.calls import Connection, on
 
 
 async def read_customer_activity(connection: Connection, organization: str) -> CustomerActivity:

@@ -14,8 +14,8 @@ from itertools import zip_longest
 from uuid import UUID
 
 from relay.domain.telemetry.attempt_stats import AttemptCounts, AttemptKind, Period
-from relay.store.db.calls import on
-from relay.store.db.database import Connection, Database
+from relay.store.db.calls import Connection, on
+from relay.store.db.database import Database
 
 TOTALS = UUID(int=0)
 """The endpoint id of the rows that sum up a top-level tenant and its customers."""

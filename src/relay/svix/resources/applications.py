@@ -7,7 +7,8 @@ from typing import Annotated, Any
 from pydantic import AfterValidator, Field
 
 from relay.domain.auth.credentials import Scope
-from relay.domain.auth.tenants import ID_PREFIX, MAX_APPLICATION_NAME_LENGTH, check_stored_uid
+from relay.domain.auth.references import ID_PREFIX, check_stored_uid
+from relay.domain.auth.tenants import MAX_APPLICATION_NAME_LENGTH
 from relay.domain.svix import ids
 from relay.services.context import Client
 from relay.services.credentials.tenants import remove_tenant

@@ -16,14 +16,14 @@ from contextlib import AbstractContextManager
 from pathlib import Path
 from uuid import UUID
 
+from relay.embedded import EmbeddedError, running_dsn
+from relay.embedded.replication.replicas import EmbeddedReplicas
 from relay.portability.resources import machine_cpu_seconds
 from relay.store.db.database import Database
 from relay.store.db.inspection import DatabaseInspector
 from relay.store.db.migrate import migrate
 from relay.store.encryption.vault import Vault, new_key
 from relay.store.maintenance.health import HealthStore
-from relay.tools.embedded import EmbeddedError, running_dsn
-from relay.tools.embedded.replication.replicas import EmbeddedReplicas
 from relay.tools.loadtest import backlog
 from relay.tools.loadtest.backlog import BacklogShape
 from relay.tools.loadtest.measurement.cpu import MACHINE, POSTGRES, ResourceUsage, tree_seconds

@@ -10,7 +10,8 @@ from functools import partial
 from relay.domain.egress.aws_regions import is_aws_region
 from relay.domain.egress.policy import EgressPolicy
 from relay.domain.egress.rejection import EgressRejection, EgressRejectionReason
-from relay.domain.endpoints.config import Destination, EndpointConfig
+from relay.domain.endpoints.config import EndpointConfig
+from relay.domain.endpoints.destination import Destination
 from relay.transports.aws.credentials import AWS
 from relay.transports.aws.hosts import INVALID_REGION
 from relay.transports.aws.resources import InvalidResource, normalize, parse_resource, url_format

@@ -28,7 +28,8 @@ from relay.domain.egress.masking import MASK
 from relay.domain.egress.policy import EgressPolicy, check_url
 from relay.domain.egress.rejection import EgressRejection, EgressRejectionReason
 from relay.domain.egress.url import ParsedUrl, parse_url
-from relay.domain.endpoints.config import Destination, SignatureProfile
+from relay.domain.endpoints.config import SignatureProfile
+from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.signing import InvalidSecret
 from relay.transports.chat.authorship import Authorship
 from relay.transports.chat.notice import ChatNotice, read_notice

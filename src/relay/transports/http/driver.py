@@ -8,7 +8,8 @@ from collections.abc import Iterable
 
 from relay.domain.egress.policy import EgressPolicy, check_url
 from relay.domain.egress.rejection import EgressRejection
-from relay.domain.endpoints.config import Destination, SignatureProfile
+from relay.domain.endpoints.config import SignatureProfile
+from relay.domain.endpoints.destination import Destination
 from relay.transports.chat.driver import ChatDriver
 from relay.transports.http import request
 from relay.transports.interface import (

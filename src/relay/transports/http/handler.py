@@ -18,7 +18,8 @@ from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.request import OutboundRequest, SendResult
 from relay.domain.delivery.vendor_retries import VENDOR_MARK
 from relay.domain.egress.masking import MASK
-from relay.domain.endpoints.config import Destination, SignatureProfile
+from relay.domain.endpoints.config import SignatureProfile
+from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.signing import STANDARD_PROFILES, Headers, Signer
 from relay.domain.endpoints.source_link import VENDOR_PROFILES
 from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable
 
 from relay.domain.delivery.headers import PUBLIC_HEADERS
-from relay.domain.endpoints.config import Destination
+from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.portal import KEY_PREFIX, header_field
 from relay.transports.redaction import Redactor, find_credentials
 

@@ -28,7 +28,8 @@ from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.request import OutboundRequest, RequestOptions, SendResult
 from relay.domain.delivery.trace_context import next_traceparent, parse_traceparent
 from relay.domain.egress.masking import mask_url
-from relay.domain.endpoints.config import Destination, HttpMethod, SignatureProfile
+from relay.domain.endpoints.config import HttpMethod, SignatureProfile
+from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.signing import Headers, Signer, create_signer, signed_endpoint_id
 from relay.domain.events import ordering_key
 from relay.domain.events.source_test import TEST_MARK

@@ -8,7 +8,8 @@ from collections.abc import Iterator
 from functools import partial
 
 from relay.domain.egress.policy import EgressPolicy, EgressRejection, check_server
-from relay.domain.endpoints.config import Destination, EndpointConfig
+from relay.domain.endpoints.config import EndpointConfig
+from relay.domain.endpoints.destination import Destination
 from relay.transports.aws.credentials import AWS, AwsCredentials
 from relay.transports.aws.route import Route
 from relay.transports.connector import Connector, Network

@@ -8,7 +8,8 @@ from typing import NoReturn
 
 from relay.domain.delivery.pull import DEFAULT_MAX_AGE_SECONDS
 from relay.domain.egress.policy import EgressPolicy
-from relay.domain.endpoints.config import Destination, SignatureProfile
+from relay.domain.endpoints.config import SignatureProfile
+from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.signing import InvalidSecret
 from relay.transports.interface import CustomerUse, Platforms, SecretKind, TransportDriver, ValidUrl
 

@@ -7,7 +7,8 @@ from functools import partial
 
 from relay.domain.egress.policy import EgressPolicy
 from relay.domain.egress.rejection import EgressRejection
-from relay.domain.endpoints.config import Destination, EndpointConfig
+from relay.domain.endpoints.config import EndpointConfig
+from relay.domain.endpoints.destination import Destination
 from relay.transports.connector import Connector, Network
 from relay.transports.interface import Extra, Platforms, TransportDriver, ValidUrl
 from relay.transports.login import LOGIN, Login, LoginMechanism

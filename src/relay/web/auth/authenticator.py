@@ -14,9 +14,9 @@ from msgspec import Struct, structs
 
 from relay.domain.auth.credentials import CredentialSet, PresentedCredentials, Source, User
 from relay.domain.auth.portal import PortalSession
+from relay.domain.auth.references import names_tenant
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.signed_requests import InvalidSignature, RequestSignature, parse_signature
-from relay.domain.auth.tenants import names_tenant
 from relay.domain.endpoints.config import SignatureProfile
 from relay.domain.endpoints.signing import Signer, create_signer
 from relay.domain.runtime import Runtime

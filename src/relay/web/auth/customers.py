@@ -12,7 +12,8 @@ from collections import OrderedDict
 from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping
 from dataclasses import dataclass, field
 
-from relay.domain.auth.tenants import Customer, CustomerKey, UidOrId, is_reference
+from relay.domain.auth.references import CustomerKey, UidOrId, is_reference
+from relay.domain.auth.tenants import Customer
 from relay.store.db.errors import StoreUnavailable
 
 MAX_CACHED = 200_000

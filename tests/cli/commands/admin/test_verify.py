@@ -13,7 +13,7 @@ import asyncpg
 import httpx
 import pytest
 
-from relay.tools.embedded import running_dsn
+from relay.embedded import running_dsn
 from tests.cli.conftest import Shell, only_line, run_on_terminal
 from tests.support.installation import NO_CA_CONTEXT, START_SECONDS, Service, eventually
 

@@ -16,7 +16,7 @@ from relay.cli.input.options import FiniteFloat, example, json_option
 from relay.cli.output.streams import Streams
 from relay.command_errors import CommandFailed
 from relay.domain.auth.credentials import Proof
-from relay.tools.embedded import EmbeddedError
+from relay.embedded import EmbeddedError
 from relay.tools.loadtest.backlog import BacklogShape
 from relay.tools.loadtest.generator.schedule import Arrivals
 from relay.tools.loadtest.receivers import ReceiverBehavior, TimedShare, parse_share

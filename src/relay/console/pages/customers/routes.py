@@ -8,7 +8,7 @@ from starlette.routing import Route
 from relay.console.lists import FROM, ListRequest, filter_errors
 from relay.console.requests import PageVisit, page_endpoint
 from relay.domain.auth.credentials import Scope
-from relay.domain.auth.tenants import ALL_TENANTS
+from relay.domain.auth.references import ALL_TENANTS
 from relay.services.credentials.tenant_models import TenantQuery
 from relay.services.endpoints.service import EndpointListQuery, list_endpoints
 from relay.services.fields import PageQuery

@@ -11,7 +11,7 @@ from starlette.routing import Route
 from relay.console.catalog import event_type_names
 from relay.console.lists import FROM, RESUME, ListRequest, PageLinks, filter_errors
 from relay.console.requests import SCOPE, PageVisit, page_endpoint
-from relay.domain.auth.tenants import ALL_TENANTS
+from relay.domain.auth.references import ALL_TENANTS
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.services.context import Client
 from relay.services.dead_letters.models import DeadGroupShown, DeadLetterPage, DeadLetterQuery, DeadLetterShown

@@ -15,7 +15,7 @@ from relay.console.pages.endpoints.view import PATH
 from relay.console.pages.events.rows import LIMITS, EventRow
 from relay.console.requests import SCOPE, PageVisit, page_endpoint
 from relay.domain import ids
-from relay.domain.auth.tenants import ALL_TENANTS
+from relay.domain.auth.references import ALL_TENANTS
 from relay.domain.egress.masking import mask_endpoint_url
 from relay.services.endpoints.deliveries import DeliveryQuery, list_deliveries
 from relay.services.endpoints.health import get_endpoint_health, summarize_endpoints

@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from relay.console.lists import ListRequest, PageLinks, filter_errors
 from relay.console.pages.events.rows import EventRow
 from relay.console.requests import SCOPE, PageVisit
-from relay.domain.auth.tenants import ALL_TENANTS
+from relay.domain.auth.references import ALL_TENANTS
 from relay.services.fields import FilterText
 from relay.services.parsing import bad_filter
 from relay.services.receipts.models import ReceiptPage

@@ -6,7 +6,7 @@ from starlette.responses import Response
 from starlette.routing import Route
 
 from relay.console.requests import PageVisit, page_endpoint
-from relay.domain.auth.tenants import ALL_TENANTS
+from relay.domain.auth.references import ALL_TENANTS
 from relay.services.export.service import ExportQuery, export_attempts
 from relay.services.parsing import parse_filter
 from relay.web.downloads import DownloadResponse

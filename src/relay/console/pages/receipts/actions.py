@@ -25,7 +25,7 @@ from relay.console.requests import PageVisit, page_endpoint
 from relay.console.sessions import new_token
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
-from relay.domain.auth.tenants import ALL_TENANTS
+from relay.domain.auth.references import ALL_TENANTS
 from relay.services.dead_letters.models import MAX_LIMIT, DeadLettersWanted
 from relay.services.dead_letters.redrive import discard_dead_letters, redrive_delivery, redrive_receipt, request_key
 from relay.services.parsing import parse_body, parse_filter

@@ -19,7 +19,8 @@ from relay.console.pages.settings.durability import PATH
 from relay.console.requests import PageVisit, page_endpoint
 from relay.console.sessions import select_tenant
 from relay.domain.auth.credentials import Scope
-from relay.domain.auth.tenants import ALL_TENANTS, SETTINGS, Setting, TenantKind, nest_limits
+from relay.domain.auth.references import ALL_TENANTS
+from relay.domain.auth.tenants import SETTINGS, Setting, TenantKind, nest_limits
 from relay.domain.durations import parse_form_duration
 from relay.services.credentials import tenants
 from relay.services.credentials.tenant_models import TenantChange, TenantNew, TenantQuery, TenantShown

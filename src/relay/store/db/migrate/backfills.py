@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from functools import partial
 
-from relay.store.db.database import Connection
+from relay.store.db.calls import Connection
 from relay.store.db.migrate.files import Migration
 from relay.store.db.migrate.session import MigrationSession
 

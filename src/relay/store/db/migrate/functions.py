@@ -11,7 +11,7 @@ import hashlib
 import re
 from collections.abc import Mapping
 
-from relay.store.db.database import Connection
+from relay.store.db.calls import Connection
 from relay.store.db.migrate.files import Migration
 from relay.store.db.statements import STORE_DIRECTORY
 

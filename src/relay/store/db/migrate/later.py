@@ -11,7 +11,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
 
-from relay.store.db.database import Connection, Database
+from relay.store.db.calls import Connection
+from relay.store.db.database import Database
 from relay.store.db.errors import NotMigrated
 from relay.store.db.migrate.files import Migration, migrations, pending_migrations
 from relay.store.db.migrate.names import is_installed

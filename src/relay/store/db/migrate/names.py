@@ -10,7 +10,7 @@ from collections.abc import Iterable
 from functools import cache
 from importlib.resources import files
 
-from relay.store.db.database import Connection
+from relay.store.db.calls import Connection
 from relay.store.db.errors import NotMigrated
 from relay.store.db.migrate.files import Migration, read_sql_files
 from relay.store.db.migrate.functions import PLACEHOLDERS, function_sources

@@ -13,7 +13,8 @@ from functools import partial
 
 import asyncpg
 
-from relay.store.db.database import Connection, Database, discard_connection
+from relay.store.db.calls import Connection
+from relay.store.db.database import Database, discard_connection
 from relay.store.db.errors import NotMigrated
 from relay.store.db.migrate.access import closing_new_objects, other_grantees
 from relay.store.db.migrate.backfills import run_backfill

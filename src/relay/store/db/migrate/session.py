@@ -14,7 +14,8 @@ from typing import TypeVar
 
 import asyncpg
 
-from relay.store.db.database import Connection, transaction
+from relay.store.db.calls import Connection
+from relay.store.db.database import transaction
 from relay.store.db.errors import NotMigrated
 
 T = TypeVar("T")

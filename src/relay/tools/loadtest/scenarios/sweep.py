@@ -14,7 +14,7 @@ from dataclasses import dataclass, field, replace
 import msgspec
 
 from relay import settings
-from relay.tools.embedded import EmbeddedError
+from relay.embedded import EmbeddedError
 from relay.tools.loadtest.backlog import BacklogShape
 from relay.tools.loadtest.installation import MAX_IN_FLIGHT, BenchEnvironment, ProgressCallback, bench_environment
 from relay.tools.loadtest.measurement.machine import MachineInfo, this_machine
