@@ -252,7 +252,7 @@ def command(
 
     Set `confirms_itself` if the use case already waits for that confirmation. Set `on_full_disk` if it may use the last
     of the disk's reserve, because it completes deliveries, revokes access or removes data. Set `is_repair` instead if
-    it may be needed there, but can be repeated without end. Its calls are then limited.
+    it may be needed there, but adds a row however often it is repeated. Its calls are then limited.
     """
     return _Decorator(
         Permission(scope, portal, alternatives),

@@ -78,7 +78,7 @@ async def erase_payload(ctx: Context, receipt_id: UUID) -> None:
     _count_closed(ctx, closed)
 
 
-@command(on_full_disk=True)
+@command(is_repair=True)
 async def create_erasure(ctx: Context, new: ErasureNew, tenant: str | None = None) -> ErasureShown:
     digest, covers = subject_digest(new.subject), await _covered(ctx, tenant)
     erasure, closed = await ctx.deps.erasures.start(ctx.tenant, ctx.new_id(), digest, ctx.author, covers)

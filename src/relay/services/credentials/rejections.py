@@ -122,7 +122,7 @@ async def retry_rejections(ctx: Context, source_id: UUID, cursor: str | None, ba
     )
 
 
-@command(on_full_disk=True)
+@command(is_repair=True)
 async def discard_rejections(ctx: Context, source_id: UUID) -> None:
     await ctx.deps.rejections.discard(await _find_source(ctx, source_id), ctx.author)
 

@@ -15,7 +15,7 @@ from relay.web.auth.caller import require_scope
 from relay.web.problems import ErrorCode, reject
 
 
-@command(Scope.ADMIN, Scope.SUPPORT, on_full_disk=True)
+@command(Scope.ADMIN, Scope.SUPPORT, is_repair=True)
 async def start_bulk_job(ctx: Context, selection: DeadLettersWanted, *, is_discard: bool, total: int | None) -> BulkJob:
     """Start a job. It covers only the dead letters that exist now, so it ends even if they keep failing."""
     if is_discard:

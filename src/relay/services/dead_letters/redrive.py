@@ -118,7 +118,7 @@ async def redrive_dead_letters(
     return await _run_bulk(ctx, selection, key, discard=False)
 
 
-@command(on_full_disk=True)
+@command(is_repair=True)
 async def discard_dead_letters(
     ctx: Context, selection: DeadLettersWanted, key: RequestKey | None = None
 ) -> Idempotent[DeadLettersCounted]:

@@ -59,7 +59,7 @@ async def create_portal_session(
     )
 
 
-@command(on_full_disk=True)
+@command(is_repair=True)
 async def revoke_portal_sessions(ctx: Context, reference: str) -> None:
     customer = await _find_customer(ctx, reference)
     await ctx.deps.portal_sessions.revoke(customer.id, ctx.author)

@@ -82,6 +82,7 @@ async def sign_event(ctx: Context, given: EventToSign) -> EventSigned:
         raise invalid_field(None, f"Relay cannot sign the event: {error}.") from None
     headers = dict(signed.headers + signed.authentication)
     if any(isinstance(each, Password) and each.header in headers for each in vendor.options.schemes):
+        ctx.deps.disk.require_space_for_repair(ctx.caller.actors_tenant, ctx.caller.actor)
         await vendor.audit(ctx, AuditAction.SOURCE_READ_SECRET, receipt_id=given.receipt_id)
     return EventSigned(
         receipt_id=given.receipt_id, url=signed.url, payload_base64=b64encode(signed.body).decode(), headers=headers

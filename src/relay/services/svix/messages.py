@@ -50,7 +50,7 @@ async def get_attempt(ctx: Context, receipt: UUID, attempt_id: UUID) -> Attempt:
     return await _load_attempt(ctx, receipt, attempt_id)
 
 
-@command(on_full_disk=True)
+@command(is_repair=True)
 async def erase_response(ctx: Context, receipt: UUID, attempt_id: UUID) -> None:
     await ctx.deps.attempts.erase_response(ctx.tenant, await _load_attempt(ctx, receipt, attempt_id), ctx.author)
 
