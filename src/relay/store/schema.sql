@@ -249,7 +249,8 @@ CREATE TABLE public.endpoint_state (
     first_failed_at timestamp with time zone,
     last_error text,
     failing_receipt uuid,
-    outage_since timestamp with time zone
+    outage_since timestamp with time zone,
+    withheld_event jsonb
 )
 WITH (fillfactor='50');
 
@@ -461,6 +462,9 @@ CREATE TABLE public.deliveries (
     script_runs jsonb,
     first_failed_at timestamp with time zone,
     has_omitted_history boolean,
+    expired_tokens uuid[],
+    batch_expiries integer,
+    batch_expiry_seconds double precision,
     CONSTRAINT deliveries_check CHECK (((status <> 'in_flight'::public.delivery_status) OR (lease_token IS NOT NULL) OR (received_at IS NOT NULL))),
     CONSTRAINT deliveries_check1 CHECK (((status = 'in_flight'::public.delivery_status) OR (lease_token IS NULL))),
     CONSTRAINT deliveries_check2 CHECK (((status = 'delivered'::public.delivery_status) = (acked_at IS NOT NULL))),
@@ -1647,6 +1651,8 @@ CREATE INDEX endpoint_state_failing ON public.endpoint_state USING btree (endpoi
 CREATE INDEX endpoint_state_failing_since ON public.endpoint_state USING btree (failing_since, endpoint_id) WHERE (failing_since > '-infinity'::timestamp with time zone);
 
 CREATE INDEX endpoint_state_unhealthy ON public.endpoint_state USING btree (LEAST(first_failed_at, failing_since), endpoint_id) WHERE (LEAST(first_failed_at, failing_since) > '-infinity'::timestamp with time zone);
+
+CREATE INDEX endpoint_state_withheld ON public.endpoint_state USING btree (endpoint_id) WHERE (withheld_event IS NOT NULL);
 
 CREATE INDEX endpoints_config_secret ON public.endpoints USING btree (config_secret_id) WHERE (config_secret_id IS NOT NULL);
 

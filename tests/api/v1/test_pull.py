@@ -4,6 +4,7 @@ import asyncio
 import json
 from base64 import b64decode
 from datetime import timedelta
+from functools import partial
 
 import pytest
 
@@ -15,8 +16,16 @@ from tests.support.claiming import claim_due, seconds_to_next_due
 from tests.support.consistency import assert_consistent
 from tests.support.pull import Consumer
 from tests.support.raw_http import RawConnection
+from tests.support.volumes import simulated_volume
 
 UNKNOWN_LEASE = "lse_" + "0" * 64
+
+
+@pytest.fixture(params=[76, 74], ids=["with history", "on a full disk"])
+def any_disk(request, harness, tmp_path):
+    """Run a test with attempt history, and without it. Call the result after the last post."""
+    with simulated_volume(harness.database, tmp_path) as volume:
+        yield partial(volume.leave, request.param)
 
 
 async def expire_leases(harness, *, record=True):
@@ -196,9 +205,10 @@ async def test_only_messages_that_kill_the_consumer_become_dead_letters(harness,
     await assert_consistent(harness.dsn)
 
 
-async def test_a_batch_that_expires_once_stays_a_batch_and_keeps_its_nacks(harness):
+async def test_a_batch_that_expires_once_stays_a_batch_and_keeps_its_nacks(harness, any_disk):
     consumer = await Consumer.create(harness, retry={"max_attempts": 3})
     await harness.post_batch(2)
+    any_disk()
     await consumer.receive()
     await expire_leases(harness)
     for _ in range(3):
@@ -216,9 +226,10 @@ async def pass_time(harness, seconds):
 
 
 @pytest.mark.parametrize(("leased", "down"), [(200, 0), (0, 200)])
-async def test_an_expired_batch_pauses_the_retry_window(harness, leased, down):
+async def test_an_expired_batch_pauses_the_retry_window(harness, any_disk, leased, down):
     consumer = await Consumer.create(harness, retry={"base_seconds": 1, "window_seconds": 100})
     await harness.post_batch(2)
+    any_disk()
     await consumer.receive()
     await pass_time(harness, leased)
     await expire_leases(harness)
@@ -227,6 +238,34 @@ async def test_an_expired_batch_pauses_the_retry_window(harness, leased, down):
         assert (await consumer.settle("nack", *await consumer.receive()))["applied"] == 2
         assert len(await harness.pages("/v1/dead-letters")) == dead_letters
         await pass_time(harness, 51)
+
+
+async def test_a_late_ack_needs_a_lease_that_expired(harness, any_disk):
+    consumer = await Consumer.create(harness)
+    await harness.post_event()
+    any_disk()
+    (expired,) = await consumer.receive()
+    await expire_leases(harness)
+    (nacked,) = await consumer.receive()
+    await consumer.settle("nack", nacked)
+    await harness.sql("update deliveries set due_at = now()")
+    await consumer.receive()
+    await expire_leases(harness)
+    unknown = expired | {"lease": expired["lease"][:-32] + "0" * 32}
+    assert [(await consumer.settle("ack", each))["applied"] for each in (unknown, nacked, expired)] == [0, 0, 1]
+
+
+async def test_a_late_ack_needs_a_lease_from_after_the_last_redrive(harness, any_disk):
+    consumer = await Consumer.create(harness, retry={"max_attempts": 1})
+    receipt = (await harness.post_event())["receipt_id"]
+    any_disk()
+    (old,) = await consumer.receive()
+    await expire_leases(harness)
+    await harness.send("POST", f"/v1/receipts/{receipt}/redrive")
+    assert (await consumer.settle("ack", old))["applied"] == 0
+    (new,) = await consumer.receive()
+    await expire_leases(harness)
+    assert [(await consumer.settle("ack", each))["applied"] for each in (old, new)] == [0, 1]
 
 
 async def test_a_single_delivery_gets_no_extra_attempt(harness):

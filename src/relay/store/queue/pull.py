@@ -88,9 +88,13 @@ class PullQueue:
         return [LeasedDelivery(**row) for row in rows]
 
     async def find_expired(self, *, batch: int) -> list[LeasedDelivery]:
+        """Return expired leases, and keep their tokens for late acks. Locked deliveries wait for a later call."""
         # The statement changes nothing, so a batch that starts over can find a lease twice.
-        rows = {row["id"]: row for row in await self._expired.next_batch(batch)}
-        return [LeasedDelivery(**row) for row in rows.values()]
+        found = {row["id"]: LeasedDelivery(**row) for row in await self._expired.next_batch(batch)}
+        if not found:
+            return []
+        kept = await self._database.fetch("keep_expired_tokens", *_columns([each.lease for each in found.values()]))
+        return [found[row["id"]] for row in kept]
 
     async def find_lapsed(self, endpoint: UUID, leases: Collection[Lease]) -> dict[UUID, UUID]:
         """Return the receipt IDs, by delivery ID, of the unacknowledged deliveries whose given lease expired."""

@@ -12,6 +12,9 @@
 -- A delivery is isolated if its last lease expired and it has had `isolate after` attempts. It is taken only when it is
 -- first, and then alone.
 --
+-- `expired_tokens`, `batch_expiries` and `batch_expiry_seconds` replace the generation's attempts if a full disk omits them.
+-- A batch's expiry is counted here, because its time lasts until the next lease.
+--
 -- The update compares the status as text to force a lookup by id, as in claim_deliveries.
 with due as materialized (
     select d.id, d.due_at, d.journal_day, d.receipt_id,
@@ -39,7 +42,15 @@ with due as materialized (
     set status = 'in_flight', lease_token = $3, lease_until = now() + $4 * interval '1 second', claimed_at = now(),
         attempts = d.attempts + 1, generation_attempts = d.generation_attempts + 1,
         generation_started_at = coalesce(d.generation_started_at, now()),
-        batch_token = case when (select count(*) from taken) > 1 then $3::uuid end
+        batch_token = case when (select count(*) from taken) > 1 then $3::uuid end,
+        expired_tokens = case when d.generation_started_at is not null then d.expired_tokens end,
+        batch_expiries = case when d.generation_started_at is null then null
+                              when d.batch_token = d.expired_tokens[1] then coalesce(d.batch_expiries, 0) + 1
+                              else d.batch_expiries end,
+        batch_expiry_seconds = case when d.generation_started_at is null then null
+                                    when d.batch_token = d.expired_tokens[1]
+                                    then coalesce(d.batch_expiry_seconds, 0) + date_part('epoch', now() - d.claimed_at)
+                                    else d.batch_expiry_seconds end
     where d.id = any (array(select t.id from taken t))
       and d.status::text = 'pending'
     returning d.id, d.receipt_id, d.attempts
@@ -68,7 +79,10 @@ select d.id, d.lease_token as token, d.receipt_id, d.endpoint_id, e.name as cons
        d.claimed_at, d.attempts as attempt, d.generation, d.generation_attempts as generation_attempt,
        extract(epoch from now() - d.generation_started_at)::double precision as generation_age,
        extract(epoch from now() - d.claimed_at)::double precision as held_seconds, d.lease_until <= now() as is_expired,
-       b.batch_expiries, b.batch_expiry_seconds, $5::boolean and is_vendor_event(d.journal_day, d.receipt_id) as is_from_vendor,
+       case when d.has_omitted_history then coalesce(d.batch_expiries, 0) else b.batch_expiries end as batch_expiries,
+       case when d.has_omitted_history then coalesce(d.batch_expiry_seconds, 0) else b.batch_expiry_seconds end
+           as batch_expiry_seconds,
+       $5::boolean and is_vendor_event(d.journal_day, d.receipt_id) as is_from_vendor,
        $5 and is_vendor_event(d.journal_day, d.receipt_id) and is_test_receipt(d.receipt_id) as is_source_test
 from (select e0.name, is_customer(e0.tenant) from endpoints e0 where e0.id = $1 offset 0) e
 cross join unnest($2::uuid[], $3::uuid[]) as o (delivery, token)
@@ -100,16 +114,31 @@ cross join lateral (select e0.name, e0.tenant, e0.transport from endpoints e0 wh
 where d.status = 'in_flight' and d.endpoint_id > $2 and d.lease_until < now() and is_pulled(e.transport)
 order by d.endpoint_id, d.id limit $1;
 
+-- name: keep_expired_tokens
+-- parameters: deliveries uuid[], tokens uuid[]
+-- index: deliveries_pkey
+-- fenced
+-- Store the tokens of expired leases in their deliveries, newest first. Sixteen take under half of a delivery's reserved space.
+with held as materialized (
+    select d.id from unnest($1::uuid[], $2::uuid[]) as o (delivery, token)
+    join deliveries d on d.id = o.delivery and d.lease_token = o.token
+    order by d.id for no key update of d skip locked
+)
+update deliveries d set expired_tokens = (o.token || array_remove(d.expired_tokens, o.token))[:16]
+from unnest($1::uuid[], $2::uuid[]) as o (delivery, token)
+where d.id = o.delivery and d.lease_token = o.token and d.id in (select h.id from held h)
+returning d.id;
+
 -- name: find_lapsed_leases
 -- parameters: endpoint uuid, deliveries uuid[], tokens uuid[]
 -- index: deliveries_pkey, delivery_attempts_pkey
 -- Return the unacknowledged deliveries for which these leases were recorded as expired, and not re-driven since.
--- If a full disk omitted that record, any lease counts, provided that the delivery's last failure was an expiry.
+-- If a full disk omitted that record, the delivery has the token.
 select distinct d.id, d.receipt_id
 from unnest($2::uuid[], $3::uuid[]) as o (delivery, token)
 cross join lateral (select * from deliveries d0 where d0.id = o.delivery offset 0) d
 where d.endpoint_id = $1 and d.status <> 'delivered' and (
-    d.has_omitted_history and d.generation = 0 and starts_with(d.last_error, 'lease_expired:')
+    d.has_omitted_history and d.generation_started_at is not null and o.token = any (d.expired_tokens)
     or exists (
         select from delivery_attempts a
         where a.delivery_id = d.id and a.at >= d.generation_started_at and a.lease_token = o.token
