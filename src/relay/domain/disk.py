@@ -24,7 +24,10 @@ DELIVERY_BYTES = 600
 """The space that a pending delivery still needs, for the records of its wait and its attempt."""
 
 OPERATIONAL_EVENT_WEIGHT = 5
-"""An operational event, with one delivery and its attempt, takes the space of this many pending deliveries."""
+"""An operational event, with one delivery and its attempt, gets the space of this many pending deliveries.
+
+With short names it takes 2,340 bytes, measured in `tests/store/queue/test_full_disk.py`. The rest is for longer ones.
+"""
 
 CHANGE_SHARE = 0.5
 """Re-drives, recoveries and changes that add data need this share of the reserve to be free."""

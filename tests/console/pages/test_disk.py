@@ -16,11 +16,10 @@ from relay.store.maintenance.retention import DEFAULT_RETENTION
 from relay.store.recoveries.steps import RecoveryTaskSteps
 from relay.store.recoveries.task import RecoveryLimits
 from relay.store.replays.steps import ReplaySteps
-from tests.api.v1.test_pull import Consumer, expire_leases
 from tests.api.v1.test_recoveries import finish, start
 from tests.api.v1.test_replays import pending
 from tests.support.credentials import bearer
-from tests.support.failing import exhaust, fail, gone, succeed
+from tests.support.failing import exhaust, fail, gone, succeed, sweep
 from tests.support.volumes import simulated_volume
 
 EVENT = {"type": "invoice.paid", "payload": 1}
@@ -195,28 +194,18 @@ async def test_full_disk_omits_no_operational_event(harness, volume):
         await exhaust(relay, claim)
     await succeed(relay, claims[3])
     await gone(relay, claims[4])
+    volume.leave(76)
+    await sweep(relay)
     types = Counter(row[0].rpartition(".")[2] for row in await relay.sql("select type from journal"))
     assert [types[each] for each in ("exhausted", "failing", "recovered", "disabled")] == [3, 1, 1, 1]
 
 
-@pytest.mark.parametrize(("pattern", "events"), [("relay.endpoint.*", 0), ("relay.*", 1), ("relay.svix.*", 2)])
-async def test_backlog_keeps_the_space_for_its_operational_events(harness, volume, pattern, events):
+@pytest.mark.parametrize(
+    ("path", "body"), [("/v1/erasures", {"subject": "user_1"}), ("/v1/dead-letters/discard", {"reason": "exhausted"})]
+)
+async def test_endless_removals_stop(harness, volume, path, body):
     relay = harness.relay
-    await relay.create()
-    await relay.create(name="alerts", event_types=[pattern])
-    await relay.sql("update tenants set operational_events = true")
-    await relay.post_event()
-    status = await DiskForecast(relay.database, DEFAULT_RETENTION, system_runtime()).status()
-    assert status.space.backlog == 600 + events * 3000
-
-
-async def test_late_ack_counts_although_its_expiry_was_omitted(harness, volume):
-    relay = harness.relay
-    consumer = await Consumer.create(relay)
-    await relay.post_batch(2)
-    expired, nacked = await consumer.receive()
-    volume.leave(74)
-    await consumer.settle("nack", nacked)
-    await expire_leases(relay)
-    assert await relay.count("delivery_attempts") == 0
-    assert [(await consumer.settle("ack", each))["applied"] for each in (expired, nacked)] == [1, 0]
+    volume.leave(49)
+    statuses = [(await relay.send("POST", path, body)).status for _ in range(MAX_REPAIRS + 1)]
+    assert max(statuses[:-1]) < 300
+    assert statuses[-1] == 503

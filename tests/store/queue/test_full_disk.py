@@ -1,13 +1,22 @@
-"""On a full disk, a delivery adds at most one attempt, and says that its history is incomplete."""
+"""On a full disk, deliveries add only the history and the operational events that have reserved space."""
 
+import json
+from dataclasses import replace
 from datetime import timedelta
 from functools import partial
 
 import pytest
 
+from relay.app.wiring.runtime import system_runtime
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
+from relay.domain.disk import DELIVERY_BYTES, OPERATIONAL_EVENT_WEIGHT
+from relay.store.db.errors import DiskFull
+from relay.store.disk.forecast import DiskForecast
+from relay.store.journal.operational import append_exhausted_events
+from relay.store.maintenance.retention import DEFAULT_RETENTION
 from relay.store.queue.acks import AckStore
-from tests.store.harness import TENANT, attempt
+from relay.store.queue.expiry import ExpiryStore
+from tests.store.harness import TENANT, UNLIMITED, attempt
 from tests.store.verification import redrive
 from tests.support.volumes import simulated_volume
 
@@ -59,3 +68,117 @@ async def test_omitted_history_is_marked(harness, tmp_path, act, usual, kept, is
     rows = await harness.count_rows("all_attempts") + await harness.count_rows("past_generations")
     (delivery,) = (await harness.receipts.get(TENANT, receipt)).deliveries
     assert (rows, delivery.history_omitted) == (kept if is_full else usual, is_full)
+
+
+async def subscribe(harness, *patterns):
+    await harness.sql("update tenants set operational_events = true")
+    return await harness.add_endpoint(replace(UNLIMITED, name="alerts", event_types=patterns))
+
+
+@pytest.fixture
+def volume(harness, tmp_path):
+    with simulated_volume(harness.database, tmp_path) as simulated:
+        yield simulated
+
+
+@pytest.fixture
+async def respond(harness):
+    """Return a function that records one attempt per character: `+` for a success, and `-` for a failure."""
+    await harness.enqueue(30, await harness.add_endpoint())
+    claims = list((await harness.claim()).deliveries)
+    await subscribe(harness, "relay.endpoint.failing", "relay.endpoint.recovered")
+
+    async def record(results):
+        for result in results:
+            move = DeliveryTransition.ACK if result == "+" else DeliveryTransition.RETRY
+            await harness.record(attempt(claims.pop(), move))
+
+    return record
+
+
+async def reports(harness):
+    await ExpiryStore(harness.database).check_failing(batch=10)
+    rows = await harness.sql("select type from journal where source = 'relay:operations' order by number")
+    return [row[0].removeprefix("relay.endpoint.") for row in rows]
+
+
+@pytest.mark.parametrize(
+    ("before", "while_full", "after", "later"),
+    [
+        ("", "---+---+---+", "", ["recovered"]),
+        ("", "---+---", "", []),
+        ("", "---+---", "+", ["recovered"]),
+        ("", "---+", "---", ["recovered", "failing"]),
+        ("---", "+---+", "", ["recovered"]),
+    ],
+)
+async def test_flapping_endpoint_is_reported_once_until_there_is_space(
+    harness, volume, respond, before, while_full, after, later
+):
+    await respond(before)
+    volume.leave(74)
+    await respond(while_full)
+    assert await reports(harness) == ["failing"]
+    volume.leave(76)
+    await respond(after)
+    assert await reports(harness) == await reports(harness) == ["failing", *later]
+    assert await harness.count_rows("endpoint_state where withheld_event is not null") == 0
+
+
+async def test_postponed_recovery_outlives_its_delivery(harness, volume, respond):
+    volume.leave(74)
+    await respond("---+")
+    await harness.sql("delete from deliveries where status = 'delivered'")
+    volume.leave(76)
+    assert await reports(harness) == ["failing", "recovered"]
+    payload = await harness.value("select payload from journal where type = 'relay.endpoint.recovered'")
+    assert json.loads(payload)["event_type"] == "invoice.paid"
+
+
+@pytest.mark.parametrize(
+    ("pattern", "per_delivery", "per_endpoint"),
+    [("relay.notice", 0, 0), ("relay.endpoint.*", 0, 2), ("relay.*", 1, 2), ("relay.svix.*", 2, 1)],
+)
+async def test_backlog_keeps_the_space_for_its_operational_events(harness, volume, pattern, per_delivery, per_endpoint):
+    await subscribe(harness, pattern)
+    await harness.enqueue(3, await harness.add_endpoint())
+    await harness.sql("delete from deliveries where endpoint_id in (select id from endpoints where name = 'alerts')")
+    status = await DiskForecast(harness.database, DEFAULT_RETENTION, system_runtime()).status()
+    assert status.space.pending_deliveries == 3 + (3 * per_delivery + per_endpoint) * OPERATIONAL_EVENT_WEIGHT
+
+
+async def test_new_subscription_needs_the_space_for_the_backlogs_events(harness, volume):
+    await harness.enqueue(100, await harness.add_endpoint())
+    volume.leave(75.2)
+    with pytest.raises(DiskFull):
+        await subscribe(harness, "relay.*")
+    alerts = await subscribe(harness, "relay.notice")
+
+    def change_to(*patterns):
+        return harness.endpoints.update(TENANT, alerts, lambda old: replace(old, event_types=patterns))
+
+    with pytest.raises(DiskFull):
+        await change_to("relay.delivery.exhausted")
+    volume.leave(76)
+    await change_to("relay.*")
+    assert volume.guard.pending_deliveries > 100 * OPERATIONAL_EVENT_WEIGHT
+    volume.leave(10)
+    await change_to("relay.endpoint.disabled")
+
+
+@pytest.mark.own_database
+async def test_operational_events_fit_their_reserved_space(harness):
+    count, endpoint = 3000, await harness.add_endpoint()
+    await harness.enqueue(1, endpoint)
+    claimed = await harness.claim_one()
+    await harness.record(attempt(claimed, DeliveryTransition.DEAD_LETTER, dead=DeadReason.PERMANENT_FAILURE))
+    await subscribe(harness, "relay.delivery.exhausted")
+    size = partial(harness.value, "select pg_database_size(current_database())")
+    before = await size()
+    for _ in range(count // 100):
+        async with harness.database.transaction() as connection:
+            await append_exhausted_events(connection, [endpoint] * 100, [claimed.id] * 100)
+    while claims := (await harness.claim()).deliveries:
+        await harness.record(*map(attempt, claims))
+    assert (await harness.statuses())["delivered"] == count
+    assert (await size() - before) / count <= OPERATIONAL_EVENT_WEIGHT * DELIVERY_BYTES

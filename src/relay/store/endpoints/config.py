@@ -44,6 +44,7 @@ from relay.store.db.calls import Connection, on
 from relay.store.db.database import Database
 from relay.store.db.errors import CredentialsUnreadable, EndpointChanged, EndpointUidTaken, LimitReached, NameTaken
 from relay.store.db.shared_transaction import bump_version, run_after_commit
+from relay.store.disk.subscriptions import subscribing
 from relay.store.encryption.keys import store_secret
 from relay.store.encryption.vault import Vault
 from relay.store.endpoints import older_links
@@ -159,17 +160,18 @@ class EndpointStore:
             await _require_sendable(connection, config)
             masked, credentials = split_credentials(config)
             credentials_id = await store_credentials(connection, self._vault, credentials)
-            row = await _write_unique(
-                connection,
-                "insert_endpoint",
-                endpoint_id,
-                tenant,
-                config_json(masked),
-                secret_id,
-                credential,
-                credentials_id,
-                public,
-            )
+            async with subscribing(self._database.disk, connection, config.event_types):
+                row = await _write_unique(
+                    connection,
+                    "insert_endpoint",
+                    endpoint_id,
+                    tenant,
+                    config_json(masked),
+                    secret_id,
+                    credential,
+                    credentials_id,
+                    public,
+                )
             saved = await save_transformation(connection, self._vault, row, None, config.transformation)
             if state is not EndpointState.ACTIVE:
                 row = await _write_unique(
@@ -283,9 +285,10 @@ class EndpointStore:
             await delete_exposed_revisions(connection, endpoint_id, old, config, by_customer=by_customer)
             if config.url != old.url:
                 await on(connection).execute("reset_endpoint_state", tenant, endpoint_id)
-            row = await _write_unique(
-                connection, "update_endpoint", tenant, endpoint_id, config_json(masked), credentials_id
-            )
+            async with subscribing(self._database.disk, connection, {*config.event_types} - {*old.event_types}):
+                row = await _write_unique(
+                    connection, "update_endpoint", tenant, endpoint_id, config_json(masked), credentials_id
+                )
             changes = list(config_changes(old, config))
             if rotation is not None:
                 row = await self._rotate(connection, row, rotation)

@@ -19,6 +19,7 @@ select
     as reconciler,
 
     (select true from endpoint_state s where s.failing_since is not null order by s.endpoint_id limit 1)
+    or (select true from endpoint_state s where s.withheld_event is not null order by s.endpoint_id limit 1)
     or (select exists (select from backlog) from endpoints e
         where e.removed_at is null
           and (e.max_age_seconds is not null or e.status = 'disabled' and e.when_disabled = 'skip')

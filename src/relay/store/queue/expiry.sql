@@ -2,7 +2,7 @@
 
 -- name: check_failing_endpoints
 -- parameters: batch integer, report after seconds double precision
--- index: endpoint_state_failing
+-- index: endpoint_state_failing, endpoint_state_withheld
 select * from check_failing_endpoints($1, $2);
 
 -- name: expire_deliveries

@@ -1,5 +1,5 @@
 -- Act on up to `p_batch` endpoints whose failure period has lasted long enough. Return one row for each, with a
--- `reason` if it was disabled.
+-- `reason` if it was disabled. Also publish the recoveries that a full disk postponed.
 --
 -- An endpoint is reported as failing after `p_report_seconds`, even without a new attempt. It is disabled once the
 -- period's first and last failures are `disable_after_seconds` apart. The period of an endpoint that is no longer
@@ -12,7 +12,7 @@ returns table (consumer text, reason text) language plpgsql as $$
 declare
     default_limit constant integer := 5 * 86400;
     due record;
-    events jsonb := '[]';
+    events jsonb := release_health_events(p_batch);
     overdue uuid[] := '{}';
     reasons text[] := '{}';
     inactive uuid[] := '{}';
@@ -54,6 +54,8 @@ begin
         events := events || disable_endpoints(overdue, reasons, 'failing');
         update endpoint_state s set failing_since = null, failed_attempts = null, failed_delivery = null
         where s.endpoint_id = any (inactive || overdue);
+    end if;
+    if events <> '[]' then
         perform append_operational_events(events);
     end if;
 end $$;

@@ -10,11 +10,12 @@
 -- starts with `relay.svix.`. An object whose `type` has that prefix is stored only in that format.
 --
 -- An event that reports a disabled endpoint goes ahead of its subscribers' backlogs.
--- A full disk omits no event. count_pending_for_disk keeps the space for those that a backlog can cause.
+-- On a full disk, damp_health_events limits the events that a backlog can cause. count_pending_for_disk keeps their space.
 --
 -- This locks partition heads, in order, as append_events does. Call it once per transaction, after all other locks.
 create or replace function append_operational_events(p_events jsonb) returns void language plpgsql as $$
 declare
+    events constant jsonb := damp_health_events(p_events);
     occurred timestamptz := date_trunc('milliseconds', clock_timestamp());
     event record;
     fields jsonb;
@@ -23,7 +24,7 @@ begin
         select n.fields, k.type, e.id as endpoint_id, e.name, e.tenant, t.uid, o.id as owner, s.subscribers,
                -- A recovery finds skipped events by the version that routed them, and waits for readers of `versions`.
                (select v.rules from versions v) as rules_version
-        from jsonb_array_elements(p_events) with ordinality as n (fields, ordinal)
+        from jsonb_array_elements(events) with ordinality as n (fields, ordinal)
         -- Force lookups by key, regardless of the planner's row estimate.
         cross join lateral (
             select e0.id, e0.name, e0.tenant from endpoints e0 where e0.id = (n.fields ->> 'endpoint_id')::uuid offset 0
@@ -52,7 +53,8 @@ begin
         else
             fields := event.fields || describe_delivery((event.fields ->> 'delivery_id')::uuid) || jsonb_build_object(
                 'tenant', event.tenant, 'tenant_uid', event.uid, 'endpoint_name', event.name,
-                'endpoint_id', 'ep_' || replace(event.endpoint_id::text, '-', ''), 'occurred_at', api_timestamp(occurred));
+                'endpoint_id', 'ep_' || replace(event.endpoint_id::text, '-', ''),
+                'occurred_at', coalesce(event.fields ->> 'occurred_at', api_timestamp(occurred)));
         end if;
         continue when fields is null or is_operational(fields ->> 'event_type');
         perform append_own_event(event.owner, event.type, fields, event.subscribers, event.rules_version, occurred,

@@ -1,0 +1,35 @@
+"""Keep a new subscription to operational events from claiming space that the volume does not have."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator, Collection
+from contextlib import asynccontextmanager
+from dataclasses import replace
+from functools import partial
+
+from relay.domain.disk import DELIVERY_BYTES, OPERATIONAL_EVENT_WEIGHT
+from relay.store.db.calls import Connection, on
+from relay.store.db.errors import DiskFull
+from relay.store.db.shared_transaction import run_after_commit
+from relay.store.disk.guard import DiskGuard
+
+
+@asynccontextmanager
+async def subscribing(disk: DiskGuard | None, connection: Connection, patterns: Collection[str]) -> AsyncIterator[None]:
+    """Reserve space for the backlog's events after the block subscribes to `patterns`, or raise `DiskFull`."""
+    if disk is None or not any(each.startswith("relay.") for each in patterns):
+        yield
+        return
+    space = disk.measure()
+    limit = space.free // DELIVERY_BYTES
+    count = partial(on(connection).fetch_value, "count_pending_for_disk", limit, OPERATIONAL_EVENT_WEIGHT)
+    before = await count()
+    yield
+    after = await count()
+    if after > before and not replace(space, pending_deliveries=after).keeps_attempt_history:
+        raise DiskFull("the database's disk has no space for the operational events that the backlog can cause")
+
+    async def reserve() -> None:
+        disk.set_pending_deliveries(after)
+
+    await run_after_commit(reserve)
