@@ -3,12 +3,16 @@
 from __future__ import annotations
 
 import asyncio
+from contextlib import asynccontextmanager
 from uuid import uuid4
 
+from relay.store.db import statements
 from relay.store.queue.claims import Claim, ClaimStore
 from relay.store.queue.deliveries import Queue
 from relay.store.queue.limits import Allowance
 from relay.store.queue.scans import FIRST_ENDPOINT
+
+_IS_BLOCKING = "select true from pg_locks where not granted and pg_backend_pid() = any (pg_blocking_pids(pid))"
 
 
 async def claim_due(queue: Queue, *, narrow: bool = False, **options) -> Claim:
@@ -32,6 +36,29 @@ def claim_arguments(endpoints, batch: int, token) -> tuple:
     busy, windows = [0] * len(endpoints), [1_000_000] * len(endpoints)
     shares = [(batch + index) // len(endpoints) for index in range(len(endpoints))]
     return endpoints, busy, windows, shares, [], token, 60.0, True, 10.0, 5.0, False
+
+
+@asynccontextmanager
+async def stalled_claim(database, endpoint):
+    """Stop `claim_deliveries` between its snapshot and its lock of the endpoint's state.
+
+    Yield a transaction's connection and the claim's task. The claim continues when the transaction commits.
+    """
+    stalled = statements.text("claim_deliveries").replace(
+        "$1::uuid[]", "(select $1::uuid[] from pg_advisory_xact_lock(1))"
+    )
+
+    async def claim():
+        async with database.connection() as connection:
+            return await connection.fetch(stalled, *claim_arguments([endpoint], 10, uuid4()))
+
+    async with database.transaction() as blocker:
+        await blocker.execute("select pg_advisory_xact_lock(1)")
+        claiming = asyncio.create_task(claim())
+        async with asyncio.timeout(10):
+            while not await blocker.fetchval(_IS_BLOCKING):
+                assert not claiming.done()
+        yield blocker, claiming
 
 
 def stall_claims(monkeypatch, until) -> asyncio.Event:

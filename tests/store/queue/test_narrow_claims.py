@@ -15,7 +15,7 @@ from relay.store.queue.claims import Claim
 from relay.store.queue.scans import FIRST_ENDPOINT
 from tests.store import bulk
 from tests.store.harness import Harness, attempt, new_id
-from tests.support.claiming import claim_arguments, claim_due
+from tests.support.claiming import claim_arguments, claim_due, stalled_claim
 
 
 async def narrow(world: Harness, *, batch: int = 100) -> Claim:
@@ -35,6 +35,22 @@ async def test_narrow_claim_takes_rows_added_since_last_scan(harness: Harness) -
     await harness.record(*(attempt(each) for each in (await harness.claim()).deliveries))
     await harness.enqueue(2, endpoint)
     assert len((await narrow(harness)).deliveries) == 2
+
+
+@pytest.mark.parametrize(("breaker", "leases", "after"), [("closed", 2, "closed"), ("open", 1, "half_open")])
+async def test_claim_keeps_changes_made_since_its_snapshot(harness, breaker, leases, after) -> None:
+    endpoint = await harness.add_endpoint()
+    await harness.enqueue(2, endpoint)
+    await harness.sql("update endpoint_state set looked_from = now() - interval '1 minute'")
+    async with stalled_claim(harness.database, endpoint) as (other, claiming):
+        rewound = await other.fetchval(
+            "update endpoint_state set looked_from = now() - interval '1 hour', breaker = $1, cooldown_until = now()"
+            " - interval '1 minute' returning looked_from",
+            breaker,
+        )
+    assert [row["id"] is not None for row in await claiming] == [True] * leases
+    (state,) = await harness.sql("select looked_from, breaker::text from endpoint_state")
+    assert tuple(state) == (rewound, after)
 
 
 async def test_narrow_claim_sees_released_delivery(harness: Harness) -> None:

@@ -1,6 +1,5 @@
 """Live deliveries go before a bulk re-drive, which still gets every tenth claim."""
 
-import asyncio
 import json
 import os
 
@@ -14,11 +13,10 @@ from relay.store.queue.limits import DEFAULT_LIMITS
 from relay.store.queue.scans import FIRST_ENDPOINT
 from tests.store import bulk
 from tests.store.harness import TENANT, new_id
-from tests.support.claiming import claim_arguments, claim_due
+from tests.support.claiming import claim_arguments, claim_due, stalled_claim
 
 DEAD_LETTER_ALL = "update deliveries set status = 'dead', dead_reason = 'exhausted', dead_at = now()"
 HAS_RANGE = "select redrive_from is not null from endpoint_state"
-IS_BLOCKING = "select true from pg_locks where not granted and pg_backend_pid() = any (pg_blocking_pids(pid))"
 
 
 async def endpoint_with_dead_letters(harness, count):
@@ -118,16 +116,7 @@ async def test_finished_redrive_is_forgotten(harness, mode):
 async def test_redrive_that_commits_during_a_claim_is_kept(harness):
     endpoint, _ = await endpoint_with_dead_letters(harness, 2)
     live = await harness.enqueue(1, endpoint)
-    # Stop the claim after it takes its snapshot and before it locks the endpoint's state.
-    stalled = statements.text("claim_deliveries").replace(
-        "$1::uuid[]", "(select $1::uuid[] from pg_advisory_xact_lock(1))"
-    )
-    async with harness.database.transaction() as blocker:
-        await blocker.execute("select pg_advisory_xact_lock(1)")
-        claiming = asyncio.create_task(claim_with(harness, stalled, endpoint))
-        async with asyncio.timeout(10):
-            while not await blocker.fetchval(IS_BLOCKING):
-                assert not claiming.done()
+    async with stalled_claim(harness.database, endpoint) as (blocker, claiming):
         await RedriveTransaction(blocker, TENANT, os.urandom).bulk.redrive(DeadLetterFilter())
     assert [row["receipt_id"] for row in await claiming] == live
     assert await harness.value(HAS_RANGE)

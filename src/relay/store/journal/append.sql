@@ -68,7 +68,7 @@ returning number, case when $quorum then wal_position() end as lsn_before,
     where exists (select from stored j where not $quorum and j.timeline is null)
 ), picked as materialized (
     -- An attempt's time counts from its lease, and must not precede the time at which its event was stored.
-    select l.*, 1 as rows, now() as first_due, now() as last_due, (select committed_at from stored) as leased_at
+    select l.*, 1 as claimed_count, now() as first_due, now() as last_due, (select committed_at from stored) as leased_at
     from locked l
     where l.max_rows > 0 and (
         select d.due_at from deliveries d
@@ -80,16 +80,16 @@ returning number, case when $quorum then wal_position() end as lsn_before,
     insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at, status, lease_token, lease_until,
                             claimed_at, attempts, generation_attempts, generation_started_at)
     select n.id, $receipt, n.endpoint_id, $tenant, $day, now(),
-           case when p.rows = 1 then 'in_flight' else 'pending' end::delivery_status,
-           case when p.rows = 1 then $token::uuid end, p.leased_at + $lease_seconds * interval '1 second',
-           p.leased_at, coalesce(p.rows, 0), coalesce(p.rows, 0), p.leased_at
+           case when p.claimed_count = 1 then 'in_flight' else 'pending' end::delivery_status,
+           case when p.claimed_count = 1 then $token::uuid end, p.leased_at + $lease_seconds * interval '1 second',
+           p.leased_at, coalesce(p.claimed_count, 0), coalesce(p.claimed_count, 0), p.leased_at
     from head, unnest($deliveries::uuid[], $endpoints) as n (id, endpoint_id)
     left join picked p on p.endpoint_id = n.endpoint_id
     returning id, receipt_id, endpoint_id, attempts, generation, generation_attempts, claimed_at, internal_failures,
               cut_short_tries
 )
-select j.*, d.*, 0::double precision as generation_age, p.rows, null as seconds, p.is_suspect,
-       p.rows >= p.slots as is_full, p.revision, p.sign_with_previous, p.starts_from_demand
+select j.*, d.*, 0::double precision as generation_age, p.claimed_count, null as revisit_seconds, p.is_suspect,
+       p.claimed_count >= p.slots as is_full, p.revision, p.sign_with_previous, p.starts_from_demand
 from stored j left join (picked p join delivery d on d.endpoint_id = p.endpoint_id) on true;
 
 -- name: contended_tenants

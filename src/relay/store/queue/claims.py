@@ -138,13 +138,16 @@ class LeaseRequest(NamedTuple):
         count = len(self.endpoints)
         return [(self.batch + index) // count for index in reversed(range(count))]
 
-    def concurrency(self) -> tuple[list[int], list[int]]:
-        """Return each endpoint's deliveries in flight in this process, and its concurrency limit."""
+    def arguments(self) -> dict[str, object]:
+        """Return the arguments that every leasing statement takes. Each list follows the order of `endpoints`."""
         allowance = self.allowance
-        return (
-            [allowance.busy.get(each, 0) for each in self.endpoints],
-            [allowance.windows.get(each, allowance.others) for each in self.endpoints],
-        )
+        return {
+            "busy": [allowance.busy.get(each, 0) for each in self.endpoints],
+            "windows": [allowance.windows.get(each, allowance.others) for each in self.endpoints],
+            "shares": self.shares(),
+            "token": self.token,
+            "lease_seconds": self.lease_seconds,
+        }
 
 
 @dataclass(slots=True)
@@ -166,10 +169,7 @@ class LeaseOffer:
 
     def arguments(self) -> dict[str, object]:
         """Return the arguments that `append_and_lease` has in addition to those of `append_one_event`."""
-        request = self.request
-        busy, windows = request.concurrency()
-        lease = {"token": request.token, "lease_seconds": request.lease_seconds}
-        return {"busy": busy, "windows": windows, "shares": request.shares(), **lease}
+        return self.request.arguments()
 
     def accept(self, rows: Sequence[asyncpg.Record], payload: bytes) -> None:
         """Take the leases from the rows of a committed `append_and_lease`."""
@@ -281,47 +281,32 @@ async def _lease_unblocked(connection: Connection, request: LeaseRequest) -> lis
     """Run the cheap statement for the common case. Return no rows if any endpoint needs `_lease_any`."""
     if request.allowance.stuck:
         return []
-    busy, windows = request.concurrency()
     return await connection.fetch(
-        *statements.bind(
-            "claim_unblocked",
-            endpoints=request.endpoints,
-            busy=busy,
-            windows=windows,
-            shares=request.shares(),
-            token=request.token,
-            lease_seconds=request.lease_seconds,
-            quorum=request.quorum,
-        )
+        *statements.bind("claim_unblocked", endpoints=request.endpoints, quorum=request.quorum, **request.arguments())
     )
 
 
 async def _lease_any(connection: Connection, request: LeaseRequest, limits: QueueLimits) -> list[asyncpg.Record]:
     """Run the statement that handles endpoints in any state."""
-    busy, windows = request.concurrency()
     return await connection.fetch(
         *statements.bind(
             "claim_deliveries",
             endpoints=request.endpoints,
-            busy=busy,
-            windows=windows,
             stuck_endpoints=request.allowance.stuck,
-            shares=request.shares(),
-            token=request.token,
-            lease_seconds=request.lease_seconds,
             use_breaker=limits.breaker is not None,
             timeout_seconds=limits.timeout_seconds,
             probe_grace_seconds=PROBE_GRACE_SECONDS,
             quorum=request.quorum,
+            **request.arguments(),
         )
     )
 
 
 def _add_endpoint(claim: Claim, row: asyncpg.Record) -> None:
     endpoint = row["endpoint_id"]
-    if row["is_suspect"] and row["rows"]:
+    if row["is_suspect"] and row["claimed_count"]:
         claim.suspect.add(endpoint)
-    if row["starts_from_demand"] and row["rows"]:
+    if row["starts_from_demand"] and row["claimed_count"]:
         claim.starts_from_demand.add(endpoint)
     blocked_by = DeferralReason.ENDPOINT_CONCURRENCY if row["is_full"] else None
     if "blocked_by" in row:  # Only `claim_deliveries` has these columns.
@@ -329,10 +314,10 @@ def _add_endpoint(claim: Claim, row: asyncpg.Record) -> None:
         claim.deferrals += row["deferrals"]
         if row["blocked_by"] is not None:
             blocked_by = DeferralReason(row["blocked_by"])
-            if row["newly_blocked"] is not None:
-                claim.newly_blocked += ((row["newly_blocked"], blocked_by),)
-    if row["seconds"] is not None:
-        claim.remainders[endpoint] = Remainder(row["seconds"], row["rows"], blocked_by)
+            if row["newly_blocked_name"] is not None:
+                claim.newly_blocked += ((row["newly_blocked_name"], blocked_by),)
+    if row["revisit_seconds"] is not None:
+        claim.remainders[endpoint] = Remainder(row["revisit_seconds"], row["claimed_count"], blocked_by)
 
 
 def _add_delivery(
@@ -382,7 +367,7 @@ def _claimed(row: asyncpg.Record, event: asyncpg.Record, payload: bytes, token: 
         event["hops"],
         row["internal_failures"] or 0,
         row["cut_short_tries"] or 0,
-        row.get("is_free") or False,
-        row.get("is_open") or False,
+        row.get("is_free_probe") or False,
+        row.get("is_breaker_open") or False,
         event["source"],
     )

@@ -1,233 +1,238 @@
 -- Lease due deliveries. A claim never waits: it skips locked endpoints and rows.
 --
--- PostgreSQL sets up a statement's whole plan on each execution, and for a few deliveries that is most of the cost. The
--- common case therefore has its own small statement, and both read events only from today's journal partition.
---
--- Both return one row per leased delivery, and one row with null delivery columns for each other endpoint that has
--- pending deliveries. `seconds` is the time until the endpoint should be visited again. `written_by` is the low 32 bits
--- of the id of the transaction that appended the event, and `queued_by` of a later one that queued the delivery, if
--- any. Both are valid on `timeline` and precede `before_xid`.
---
--- In `endpoint_state`, `looked_from` is the due time from which claims read the queue (see scans.sql).
--- `found_closed_at` and `found_closed_reason` record that a limit blocks the endpoint, whereas a `closed` circuit
--- breaker blocks nothing.
-
--- name: claim_unblocked
--- parameters: endpoints, busy, windows, shares, token, lease_seconds, quorum
--- index: deliveries_pending, deliveries_pkey, endpoints_pkey, endpoint_state_pkey
--- Lease up to each endpoint's share of due deliveries, and spend its rate limit tokens. Return no rows if any endpoint
--- is or recently was blocked, has a bulk re-drive, or is in use by another claim: those need `claim_deliveries`.
-with locked as materialized (
-    -- include: lock_unblocked_endpoints
-), picked as materialized (
-    select l.*, p.*, date_part('epoch', (
-               select d.due_at from deliveries d
-               where d.status = 'pending' and d.endpoint_id = l.endpoint_id
-                 and d.due_at >= coalesce(p.first_due, l.scan_from)
-               order by d.due_at offset p.rows limit 1
-           ) - now()) as seconds
-    from locked l
-    cross join lateral (
-        select array_agg(q.id) as ids, count(*) as rows, min(q.due_at) as first_due, max(q.due_at) as last_due
-        from (
-            select d.id, d.due_at from deliveries d
-            where d.status = 'pending' and d.endpoint_id = l.endpoint_id and d.due_at between l.scan_from and now()
-            order by d.due_at limit l.max_rows
-            for no key update skip locked
-        ) q
-    ) p
-    where (select count(*) from locked) = cardinality($endpoints)
-), leased as (
-    -- Comparing the status as text forces a lookup by id, even in a plan that was made for a short queue.
-    update deliveries d
-    set status = 'in_flight', lease_token = $token, lease_until = now() + $lease_seconds * interval '1 second',
-        claimed_at = now(), attempts = d.attempts + 1, generation_attempts = d.generation_attempts + 1,
-        generation_started_at = coalesce(d.generation_started_at, now())
-    where d.id = any (array(select unnest(p.ids) from picked p)) and d.status::text = 'pending'
-    returning d.id, d.receipt_id, d.endpoint_id, d.journal_day, d.attempts, d.generation, d.generation_attempts,
-              d.generation_started_at, d.owed_by, d.internal_failures, d.cut_short_tries
-), spent as (
-    -- include: spend_tokens
-)
-select p.endpoint_id, p.rows, p.seconds, p.is_suspect, p.rows >= p.slots as is_full, p.revision, p.sign_with_previous,
-       p.starts_from_demand,
-       d.id, d.receipt_id, d.journal_day, d.attempts, d.generation, d.generation_attempts, now() as claimed_at,
-       date_part('epoch', now() - d.generation_started_at) as generation_age, d.internal_failures, d.cut_short_tries,
-       d.owed_by::xid as queued_by, j.*,
-       (select case when $quorum::boolean then wal_timeline() else 0 end) as timeline,
-       (select pg_snapshot_xmax(pg_current_snapshot())) as before_xid
-from picked p
-left join leased d on d.endpoint_id = p.endpoint_id
-left join lateral claimed_event(current_date, d.receipt_id) j on true;
+-- `claim_deliveries` is the general claim. `claim_unblocked` is its fast path, and takes no new features.
+-- docs/endpoint-state.md explains the columns of `endpoint_state`.
 
 -- name: claim_deliveries
 -- parameters: endpoints, busy, windows, shares, stuck_endpoints, token, lease_seconds, use_breaker,
 --             timeout_seconds, probe_grace_seconds, quorum
 -- index: deliveries_pending, deliveries_pkey, endpoints_pkey, endpoint_state_pkey
 -- Lease due deliveries from endpoints in any state, and record which limits block them or made deliveries wait.
+--
+--   visited   Read each endpoint that has pending deliveries.
+--   checked   Apply this process's concurrency limit.
+--   locked    Lock the endpoint's state.
+--   allotted  Decide how many deliveries to take.
+--   picked    Pick and lock the deliveries.
+--   to_lease  Record how long they waited.
+--   leased    Lease them.
+--   updated   Update the endpoint's state.
+--   reported  Report on each endpoint.
+--
+-- Up to `to_lease`, a step has one row per endpoint: the previous step's columns, and those that it names.
+-- The rules for a circuit breaker's probe are in functions/breaker/probe.sql.
 with visited as (
-    -- Read each endpoint's state without a lock. A suspect endpoint gets one slot, unless it starts from demand or
-    -- first attempts pass its open circuit breaker.
-    select r.endpoint_id, r.max_rows, v.*
+    -- This takes no lock. `share` is the endpoint's part of the batch, and `head_due_at` is when its first pending
+    -- delivery is due.
+    select r.endpoint_id, r.share, v.*
     from unnest($endpoints::uuid[], $busy::integer[], $windows::integer[], $shares::integer[])
-        as r (endpoint_id, busy, window_size, max_rows)
+        as r (endpoint_id, busy, window_size, share)
     cross join lateral (
-        select d.due_at, s.looked_from as seen_from, s.claimed_second, s.found_closed_reason as marked_block,
-               is_suspect(s, $use_breaker, now()) as is_suspect, starts_from_demand(e, s),
-               least(e.max_in_flight, r.window_size) - r.busy as slots,
-               blocking_limit(e, s, b.applies, now()) as blocked_by,
-               claimable_at(e, s, d.due_at, b.applies) as claimable_at,
+        select head.due_at as head_due_at, s.looked_from as looked_from_before_lock, s.claimed_second,
+               s.found_closed_reason as marked_block,
+               is_suspect(s, $use_breaker, now()) as is_suspect, starts_from_demand(e, s) as starts_from_demand,
+               least(e.max_in_flight, r.window_size) - r.busy as free_slots,
+               blocking_limit(e, s, breaker.applies, now()) as blocking_limit,
+               claimable_at(e, s, head.due_at, breaker.applies) as claimable_at,
                e.removed_at is null and not is_pulled(e.transport) as is_pushed
         from state_of(r.endpoint_id) s
         cross join lateral (
-            select p.due_at from deliveries p
-            where p.status = 'pending' and p.endpoint_id = r.endpoint_id
-              and p.due_at >= coalesce(s.looked_from, '-infinity')
-            order by p.due_at limit 1
-        ) d
+            select d.due_at from deliveries d
+            where d.status = 'pending' and d.endpoint_id = r.endpoint_id
+              and d.due_at >= coalesce(s.looked_from, '-infinity')
+            order by d.due_at limit 1
+        ) head
         join endpoints e on e.id = r.endpoint_id
-        cross join lateral (select $use_breaker and not has_first_attempts(e, s) as applies offset 0) b
+        cross join lateral (select $use_breaker and not has_first_attempts(e, s) as applies offset 0) breaker
         offset 0
     ) v
     where v.is_pushed
+
 ), checked as (
-    -- Apply this process's concurrency limit for each endpoint.
-    select v.endpoint_id, v.due_at, v.seen_from, v.claimed_second, v.marked_block, v.is_suspect, v.claimable_at,
-           case when v.is_suspect and not v.starts_from_demand then 1 else v.slots end as slots,
-           v.starts_from_demand, least(v.max_rows, v.slots) as max_rows,
-           coalesce(v.blocked_by, case when v.slots <= 0 then 'endpoint_concurrency' end) as blocked_by
+    -- `slots` is how many requests this process may add. A suspect endpoint gets one, unless it starts from demand.
+    select v.*,
+           case when v.is_suspect and not v.starts_from_demand then 1 else v.free_slots end as slots,
+           coalesce(v.blocking_limit, case when v.free_slots <= 0 then 'endpoint_concurrency' end) as blocked_by
     from visited v
+
 ), locked as (
-    -- Lock the endpoints to claim from, and those whose block is not marked yet, and read their state again.
-    -- Concurrency limits apply per process, so they are marked only for stuck endpoints. `probe_until` is set if this
-    -- claim probes.
-    select c.endpoint_id, c.due_at, c.seen_from, c.claimed_second, c.is_suspect, c.claimable_at, c.slots, c.blocked_by, l.*,
-           c.starts_from_demand, c.due_at <= now() and c.blocked_by is null and l.tokens is null as is_contended,
-           case when c.blocked_by is not null or l.is_blocked is not false then 0
-                when l.probe_until is not null then least(c.max_rows, 1)
-                when l.is_open then least(c.max_rows, floor(l.tokens + 1e-9)) * l.is_connected::integer
-                else least(c.max_rows, c.slots, floor(l.tokens + 1e-9)) end::integer as share
+    -- Lock an endpoint with a due delivery to claim from it, or to mark a new block. Its state may have changed since
+    -- `visited`, so read it again. The columns of `l` are null for an endpoint that was not locked.
+    select c.*, l.*
     from checked c
     left join lateral (
-        select e.revision, e.previous_secret_expires_at > now() as sign_with_previous,
+        select true as is_locked, e.name, e.revision, e.previous_secret_expires_at > now() as sign_with_previous,
+               blocking_limit(e, s, false, now()) is null as is_unblocked,
+               c.blocked_by is not null and c.blocked_by is distinct from s.found_closed_reason as is_newly_blocked,
                available_tokens(e, s, now()) as tokens,
-               blocking_limit(e, s, false, now()) is not null as is_blocked,
-               $use_breaker and s.breaker <> 'closed' as is_open, is_connected(s.last_error),
-               case when c.blocked_by <> coalesce(s.found_closed_reason, '') then e.name end as newly_blocked,
-               case when not $use_breaker or s.breaker = 'closed' then null
-                    when s.breaker = 'half_open' and s.probe_until > now() then null
-                    when s.breaker = 'open' and next_probe_at(s) > now() then null
-                    else now() + (coalesce(e.timeout_seconds, $timeout_seconds) + $probe_grace_seconds)
-                                 * interval '1 second'
-               end as probe_until,
-               case when s.found_closed_at is not null or s.tokens < 1 or s.past_blocks is not null then
-                   blocks_until(e, s, c.due_at, now())
-               end as past_blocks,
-               s.looked_from as scan_from, s.redrive_from, s.redrive_before, s.redrive_turn,
-               case when has_priorities(s) then s end as state
+               breaker_admits(e, s, $use_breaker) as breaker_admits,
+               coalesce(e.timeout_seconds, $timeout_seconds) + $probe_grace_seconds as probe_seconds,
+               case when s.found_closed_at is not null or s.tokens < 1 or s.past_blocks is not null
+                    then blocks_until(e, s, c.head_due_at, now()) end as past_blocks,
+               s.redrive_from, s.redrive_before, s.redrive_turn as turn,
+               case when has_priorities(s) then s end as state_with_priorities
         from endpoint_state s
         join endpoints e on e.id = c.endpoint_id
-        where s.endpoint_id = c.endpoint_id and s.claimed_second >= c.claimed_second and c.due_at <= now()
+        -- The bound on `claimed_second` only skips old row versions.
+        where s.endpoint_id = c.endpoint_id and s.claimed_second >= c.claimed_second and c.head_due_at <= now()
           and (c.blocked_by is null
-               or c.blocked_by <> coalesce(c.marked_block, '')
+               or c.blocked_by is distinct from c.marked_block
+                  -- A concurrency limit applies per process, so it is marked only for a stuck endpoint.
                   and (c.blocked_by <> 'endpoint_concurrency' or c.endpoint_id = any ($stuck_endpoints::uuid[])))
         for no key update of s skip locked
     ) l on true
+
+), allotted as (
+    -- First attempts that pass an open circuit breaker may use every free slot, although their endpoint is suspect.
+    select l.*,
+           case when l.blocked_by is not null or l.is_unblocked is not true then 0
+                when l.breaker_admits = 'all' then least(l.share, l.slots, whole_tokens(l.tokens))
+                when l.breaker_admits = 'first_attempts' then least(l.share, l.free_slots, whole_tokens(l.tokens))
+                when l.breaker_admits = 'probe' then least(l.share, 1)
+                else 0 end as max_rows
+    from locked l
+    offset 0
+
 ), picked as materialized (
-    -- Take each share in due order, except that bulk re-drives yield to other deliveries: see claim_order. At a
-    -- failing endpoint, choose_deliveries can put others first. Only its choice passes an open circuit breaker.
-    select h.*, f.*, p.*,
-           case when h.past_blocks is null or p.rows = 0 then 0
-                when h.is_open and h.probe_until is null
-                    then record_deferrals(p.ids, array(select b from unnest(h.past_blocks) b where b.reason <> 'breaker'))
-                else record_deferrals(p.ids, h.past_blocks) end as deferrals
-    from locked h
-    cross join lateral choose_deliveries(h.state, nullif(h.share, 0), h.is_open, h.probe_until is not null) f
+    -- Take the priority deliveries. If the circuit breaker admits all, fill up from the queue: see claim_order.
+    select a.*, priority.ids as priority_ids, priority.probe_requests, priority.is_free_probe,
+           batch.ids, batch.claimed_count, batch.first_due, batch.last_due
+    from allotted a
+    cross join lateral priority_deliveries(a.state_with_priorities, a.max_rows, a.breaker_admits) priority
     cross join lateral (
-        select array_agg(q.id) as ids, count(*)::integer as rows,
-               claimed_before(min(q.due_at), max(q.due_at)) as all_before
+        select array_agg(q.id) as ids, count(*)::integer as claimed_count,
+               min(q.due_at) as first_due, max(q.due_at) as last_due
         from (
-            select d.id, d.due_at
-            from unnest(f.first_ids) as i (id)
+            select by_id.id, by_id.due_at
+            from unnest(priority.ids) as wanted (id)
             cross join lateral (
-                select p.id, p.due_at from deliveries p
-                where p.id = i.id and p.status::text = 'pending' and p.due_at <= now()
+                select d.id, d.due_at from deliveries d
+                where d.id = wanted.id and d.status::text = 'pending' and d.due_at <= now()
                 for no key update skip locked
-            ) d
+            ) by_id
             union all
-            select d.id, d.due_at
-            from claim_order(h.redrive_from, h.redrive_before, h.redrive_turn, h.share) o
+            select queued.id, queued.due_at
+            from claim_order(a.redrive_from, a.redrive_before, a.turn, a.max_rows) span
             cross join lateral (
-                select p.id, p.due_at from deliveries p
-                where p.status = 'pending' and p.endpoint_id = h.endpoint_id and p.due_at <= now()
-                  and p.due_at >= greatest(h.due_at, o.due_from) and p.due_at < o.due_before
-                  and (p.id = any (f.first_ids)) is not true
-                order by p.due_at offset o.skip limit o.take
+                select d.id, d.due_at from deliveries d
+                where d.status = 'pending' and d.endpoint_id = a.endpoint_id and d.due_at <= now()
+                  and d.due_at >= greatest(a.head_due_at, span.due_from) and d.due_at < span.due_before
+                  and (d.id = any (priority.ids)) is not true
+                order by d.due_at offset span.skip limit span.take
                 for no key update skip locked
-            ) d
-            where not h.is_open
-            limit h.share
+            ) queued
+            where a.breaker_admits = 'all'
+            limit a.max_rows
         ) q
-    ) p
-), leased as (
-    -- Comparing the status as text forces a lookup by id, even in a plan that was made for a short queue.
-    update deliveries d
-    set status = 'in_flight', lease_token = $token, lease_until = now() + $lease_seconds * interval '1 second',
-        claimed_at = now(), attempts = d.attempts + 1, generation_attempts = d.generation_attempts + 1,
-        generation_started_at = coalesce(d.generation_started_at, now()),
-        has_omitted_history = case when not keeps_history() and exists (
-            select from picked p cross join unnest(p.past_blocks) b
-            where p.endpoint_id = d.endpoint_id and b.until > greatest(d.due_at, d.claimed_at, d.redriven_at)
-        ) then true else d.has_omitted_history end
-    where d.id = any (array(select unnest(p.ids) from picked p)) and d.status::text = 'pending'
-    returning d.id, d.receipt_id, d.endpoint_id, d.journal_day, d.attempts, d.generation, d.generation_attempts,
-              d.generation_started_at, d.owed_by, d.internal_failures, d.cut_short_tries
-), updated as (
-    -- Spend a rate limit token per delivery, start the circuit breaker's probe, or mark the block.
-    update endpoint_state s
-    set tokens = case when p.rows > 0 then p.tokens - p.rows else s.tokens end,
-        tokens_at = case when p.rows > 0 then next_tokens_at(s.tokens_at, now()) else s.tokens_at end,
-        breaker = case when p.rows > 0 and p.probe_until is not null then 'half_open' else s.breaker end,
-        probe_token = case when p.rows > 0 and p.probe_until is not null then $token else s.probe_token end,
-        probe_until = case when p.rows > 0 and p.probe_until is not null then p.probe_until else s.probe_until end,
-        probe_requests = case when p.first_ids is null then s.probe_requests else p.next_requests end,
-        probe_search.probed_early_at = case when p.rows > 0 and p.probe_until is not null and s.cooldown_until > now()
-                                            then now() else (s.probe_search).probed_early_at end,
-        full_at = case when p.rows = 0 then s.full_at when p.rows >= p.slots then now() end,
-        -- Keep `looked_from` if it was rewound during this claim. Re-drives and priorities break the due order.
-        looked_from = case when p.rows = 0 or p.scan_from < p.seen_from then p.scan_from
-                           when p.redrive_from is null and p.first_ids is null then greatest(p.all_before, p.scan_from)
-                           else greatest(least(p.all_before, p.due_at), p.scan_from) end,
-        redrive_from = case when p.redrive_from is null then null
-                            when is_redriving(p.endpoint_id, p.redrive_from, p.redrive_before) then p.redrive_from end,
-        redrive_turn = (s.redrive_turn + p.rows) % 10,
-        claimed_second = claimed_second(s.claimed_second, now()),
-        past_blocks = p.past_blocks,
-        found_closed_at = case when p.newly_blocked is not null then now() end,
-        found_closed_reason = case when p.newly_blocked is not null then p.blocked_by end
+    ) batch
+
+), to_lease as materialized (
+    -- This must precede the lease, which overwrites `claimed_at`. A first attempt did not wait for the circuit breaker.
+    select p.*, (p.past_blocks[cardinality(p.past_blocks)]).until as blocked_until,
+           case when p.past_blocks is null or p.claimed_count = 0 then 0
+                when p.breaker_admits = 'first_attempts'
+                    then record_deferrals(p.ids, array(select b from unnest(p.past_blocks) b where b.reason <> 'breaker'))
+                else record_deferrals(p.ids, p.past_blocks) end as deferrals
     from picked p
+
+), leased as (
+    -- include: take_leases
+
+), updated as (
+    -- An endpoint is written if it has leases or is newly blocked, and it cannot be both.
+    update endpoint_state s
+    set
+        -- The rate limit and the concurrency limit.
+        tokens = case when p.is_newly_blocked then s.tokens else p.tokens - p.claimed_count end,
+        tokens_at = case when p.is_newly_blocked then s.tokens_at else next_tokens_at(s.tokens_at, now()) end,
+        full_at = case when p.is_newly_blocked then s.full_at when p.claimed_count >= p.slots then now() end,
+        -- The circuit breaker. `probe.state` is null unless this claim is a probe.
+        breaker = coalesce((probe.state).breaker, s.breaker),
+        probe_token = coalesce((probe.state).probe_token, s.probe_token),
+        probe_until = coalesce((probe.state).probe_until, s.probe_until),
+        probe_search = coalesce((probe.state).probe_search, s.probe_search),
+        probe_requests = case when p.priority_ids is null then s.probe_requests else p.probe_requests end,
+        -- The position in the queue. It stays if it was rewound during this claim.
+        looked_from = case when p.is_newly_blocked or s.looked_from < p.looked_from_before_lock then s.looked_from
+                           else next_looked_from(s.looked_from, p.first_due, p.last_due, p.head_due_at,
+                                                 p_is_in_due_order => p.redrive_from is null and p.priority_ids is null) end,
+        redrive_from = case when p.redrive_from is not null and is_redriving(p.endpoint_id, p.redrive_from, p.redrive_before)
+                            then p.redrive_from end,
+        redrive_turn = next_turn(p.turn, p.claimed_count),
+        claimed_second = claimed_second(s.claimed_second, now()),
+        -- The blocks.
+        past_blocks = p.past_blocks,
+        found_closed_at = case when p.is_newly_blocked then now() end,
+        found_closed_reason = case when p.is_newly_blocked then p.blocked_by end
+    from picked p
+    cross join lateral (
+        select case when p.breaker_admits = 'probe' and p.claimed_count > 0
+                    then start_probe(p.state_with_priorities, $token, p.probe_seconds) end as state
+        offset 0
+    ) probe
     where s.endpoint_id = p.endpoint_id and s.claimed_second >= p.claimed_second
-      and (p.rows > 0 or p.newly_blocked is not null)
-), revisits as materialized (
-    -- This still sees the leased deliveries as pending, so it skips as many.
-    select p.*, extract(epoch from case when p.rows = 0 then p.claimable_at else (
+      and (p.claimed_count > 0 or p.is_newly_blocked)
+
+), reported as materialized (
+    -- `revisit_seconds` is the time until a claim should visit the endpoint again, or null for never.
+    select t.endpoint_id, t.claimed_count, t.is_suspect, t.starts_from_demand, t.revision,
+           t.sign_with_previous is true as sign_with_previous,
+           t.claimed_count > 0 and t.claimed_count >= t.slots as is_full,
+           t.blocked_by, case when t.is_newly_blocked then t.name end as newly_blocked_name, t.deferrals,
+           t.head_due_at <= now() and t.blocked_by is null and t.is_locked is null as is_contended,
+           t.breaker_admits <> 'all' as is_breaker_open, t.is_free_probe,
+           extract(epoch from case when t.claimed_count = 0 then t.claimable_at else (
+               -- This still sees the leased deliveries as pending, so it skips as many.
                select d.due_at from deliveries d
-               where d.status = 'pending' and d.endpoint_id = p.endpoint_id and d.due_at >= p.due_at
-               order by d.due_at offset p.rows limit 1
-           ) end - now())::double precision as seconds
+               where d.status = 'pending' and d.endpoint_id = t.endpoint_id and d.due_at >= t.head_due_at
+               order by d.due_at offset t.claimed_count limit 1
+           ) end - now())::double precision as revisit_seconds
+    from to_lease t
+)
+-- include: claim_result
+;
+
+-- name: claim_unblocked
+-- parameters: endpoints, busy, windows, shares, token, lease_seconds, quorum
+-- index: deliveries_pending, deliveries_pkey, endpoints_pkey, endpoint_state_pkey
+-- Lease up to each endpoint's share of due deliveries, and spend its rate limit tokens. Return no rows if any endpoint
+-- is or recently was blocked, has a bulk re-drive, or is in use by another claim: those need `claim_deliveries`.
+--
+-- PostgreSQL sets up a statement's whole plan on each execution, and for a few deliveries that is most of the cost. The
+-- common case therefore has this small statement.
+with locked as materialized (
+    -- include: lock_unblocked_endpoints
+), picked as materialized (
+    select l.*, batch.ids, batch.claimed_count, batch.first_due, batch.last_due, date_part('epoch', (
+               select d.due_at from deliveries d
+               where d.status = 'pending' and d.endpoint_id = l.endpoint_id
+                 and d.due_at >= coalesce(batch.first_due, l.scan_from)
+               order by d.due_at offset batch.claimed_count limit 1
+           ) - now()) as revisit_seconds
+    from locked l
+    cross join lateral (
+        select array_agg(q.id) as ids, count(*) as claimed_count, min(q.due_at) as first_due, max(q.due_at) as last_due
+        from (
+            select d.id, d.due_at from deliveries d
+            where d.status = 'pending' and d.endpoint_id = l.endpoint_id and d.due_at between l.scan_from and now()
+            order by d.due_at limit l.max_rows
+            for no key update skip locked
+        ) q
+    ) batch
+    where (select count(*) from locked) = cardinality($endpoints)
+), to_lease as not materialized (
+    select p.endpoint_id, p.ids, null::timestamptz as blocked_until from picked p
+), leased as (
+    -- include: take_leases
+), spent as (
+    -- include: spend_tokens
+), reported as (
+    select p.endpoint_id, p.claimed_count, p.is_suspect, p.starts_from_demand, p.revision, p.sign_with_previous,
+           p.claimed_count >= p.slots as is_full, p.revisit_seconds
     from picked p
 )
-select r.endpoint_id, r.rows, r.seconds, r.is_suspect, r.rows > 0 and r.rows >= r.slots as is_full, r.revision,
-       r.sign_with_previous is true as sign_with_previous, r.blocked_by, r.newly_blocked, r.is_contended, r.deferrals,
-       r.is_free, r.is_open, r.starts_from_demand,
-       d.id, d.receipt_id, d.journal_day, d.attempts, d.generation, d.generation_attempts, now() as claimed_at,
-       date_part('epoch', now() - d.generation_started_at) as generation_age, d.internal_failures, d.cut_short_tries,
-       d.owed_by::xid as queued_by, j.*,
-       (select case when $quorum::boolean then wal_timeline() else 0 end) as timeline,
-       (select pg_snapshot_xmax(pg_current_snapshot())) as before_xid
-from revisits r
-left join leased d on d.endpoint_id = r.endpoint_id
-left join lateral claimed_event(current_date, d.receipt_id) j on true;
+-- include: claim_result
+;
 
 -- name: read_claimed_events
 -- parameters: journal_day date[], receipts uuid[]

@@ -1,8 +1,7 @@
 -- Find the endpoints that have deliveries to claim. These statements lock nothing.
 --
--- A claim reads an endpoint's queue only from `endpoint_state.looked_from`, which skips the index entries of earlier
--- claims. A delivery that commits late can be due before that time. Its due time is then reported as `missed_from`, and
--- `rewind_queues` lets the next claim see it.
+-- A delivery that commits late can be due before its endpoint's `looked_from` (see docs/endpoint-state.md). Its due time
+-- is then reported as `missed_from`, and `rewind_queues` lets the next claim see it.
 
 -- name: scan_queue
 -- parameters: after_endpoint uuid, limit integer, breaker boolean

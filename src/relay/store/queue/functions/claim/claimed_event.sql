@@ -12,3 +12,16 @@ create or replace function claimed_event(p_day date, p_receipt uuid) returns tab
     from journal j where j.day = p_day and j.receipt_id = p_receipt and j.erased_at is null
     offset 0
 $$;
+
+-- Return the parts of an event that a dispatcher needs, unless its payload was erased. The planner inlines this function.
+--
+-- `event_age` is the seconds since the event was appended. `offset 0` forces a lookup by key.
+create or replace function event_to_send(p_day date, p_receipt uuid) returns table (
+    event_id text, type text, received_at timestamptz, partition smallint, number bigint, content_type text,
+    payload bytea, payload_sha256 bytea, forwarded jsonb, hops smallint, event_age double precision, written_by xid
+) language sql stable as $$
+    select j.event_id, j.type, j.received_at, j.partition, j.number, j.content_type, j.payload, j.payload_sha256,
+           j.forwarded, j.hops, date_part('epoch', now() - j.committed_at), j.xmin
+    from journal j where j.day = p_day and j.receipt_id = p_receipt and j.erased_at is null
+    offset 0
+$$;

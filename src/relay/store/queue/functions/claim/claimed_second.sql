@@ -1,7 +1,7 @@
 -- Return the next value of `endpoint_state.claimed_second`: the current Unix time in seconds.
 --
--- The value never decreases, even if the clock is set back. It is part of the table's key, so lookups can skip the row
--- versions that an old snapshot keeps alive. PostgreSQL would not inline this function if it were declared immutable.
+-- The value never decreases, even if the clock is set back. PostgreSQL would not inline this function if it were
+-- declared immutable.
 create or replace function claimed_second(p_before bigint, p_now timestamptz) returns bigint language sql stable as $$
     select greatest(p_before, date_part('epoch', p_now)::bigint)
 $$;

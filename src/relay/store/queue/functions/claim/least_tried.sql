@@ -11,3 +11,26 @@ returns uuid[] language plpgsql stable as $$ begin
         ) q
         limit p_count);
 end $$;
+
+-- Return up to `p_count` due deliveries that have had no attempt: the newest, and the oldest in the reserved turns.
+create or replace function untried_deliveries(s endpoint_state, p_count integer) returns uuid[]
+language plpgsql stable as $$
+declare
+    oldest constant integer := reserved_turns(s.redrive_turn, p_count);
+begin
+    return array(
+        select unnest(least_tried(s.endpoint_id, s.looked_from, 0, p_count - oldest))
+        union
+        (select d.id from deliveries d
+         where d.endpoint_id = s.endpoint_id and tries_rank(d.status, d.attempts) = 0
+           and d.due_at between coalesce(s.looked_from, '-infinity') and now()
+         order by d.due_at limit oldest));
+end $$;
+
+-- Return a pending delivery's attempts, counting up to three, or else null. This is the key of deliveries_least_tried.
+--
+-- A query that uses this instead of a condition on the status can use no other index.
+create or replace function tries_rank(p_status delivery_status, p_attempts integer) returns integer
+language sql immutable parallel safe as $$
+    select case when p_status = 'pending' then least(p_attempts, 3) end
+$$;

@@ -19,3 +19,8 @@ create or replace function next_tokens_at(p_previous timestamptz, p_now timestam
 language sql stable as $$
     select case when p_previous > p_now + interval '1 minute' then p_now else greatest(p_previous, p_now) end
 $$;
+
+-- Return how many deliveries a number of tokens pays for. 1e-9 keeps a rounding error from hiding a whole token.
+create or replace function whole_tokens(p_tokens double precision) returns integer language sql immutable as $$
+    select floor(p_tokens + 1e-9)::integer
+$$;
