@@ -99,6 +99,7 @@ nav:
       - performance.md
       - tested.md
   - architecture.md
+  - endpoint-state.md
   - sql.md
   - migrations.md
   - Decisions:
