@@ -1,4 +1,4 @@
-"""The statement for plain successes has the effects of the general one, and takes its locks in the same order."""
+"""The statement for plain successes stores attempts in their deliveries, and takes its locks in the standard order."""
 
 from __future__ import annotations
 
@@ -15,23 +15,23 @@ from relay.store.queue.outcomes import MIN_SPLIT
 from tests.store.harness import Harness, attempt, event, new_id
 from tests.store.verification import perform
 
-STORED = """
-select d.status, d.lease_token, d.lease_until, d.attempts, to_jsonb(a) - '{delivery_id,at,lease_token}'::text[],
-       a.at - d.claimed_at, r.acked, r.outcome
-from deliveries d join all_attempts a on a.delivery_id = d.id join receipts r on r.id = d.receipt_id
-where d.id = $1
-"""
 
-
-async def test_success_is_stored_alike_with_and_without_failure_in_batch(harness: Harness) -> None:
-    await harness.enqueue(3, await harness.add_endpoint())
-    alone, accompanied, failed = (await harness.claim()).deliveries
-    await harness.record(attempt(alone)._replace(response_headers="a: b"))
-    await harness.record(
-        attempt(accompanied)._replace(response_headers="a: b"), attempt(failed, DeliveryTransition.RETRY)
-    )
-    (stored,) = await harness.sql(STORED, alone.id)
-    assert await harness.sql(STORED, accompanied.id) == [stored]
+@pytest.mark.parametrize(
+    ("change", "counts"),
+    [
+        ("update deliveries set script_runs = null", True),
+        ("update deliveries set lease_token = gen_random_uuid()", False),
+        ("""update deliveries set script_runs = '[{"generation": 0, "result": "canceled"}]'""", False),
+    ],
+    ids=["sent", "lost lease", "canceled by a script"],
+)
+async def test_only_a_sent_and_leased_success_counts_as_a_response(harness: Harness, change: str, counts: bool) -> None:
+    await harness.enqueue(1, await harness.add_endpoint())
+    claimed = await harness.claim_one()
+    await harness.sql("update endpoint_state set answered_at = null")
+    await harness.sql(change)
+    await harness.record(attempt(claimed))
+    assert await harness.value("select answered_at is not null from endpoint_state") is counts
 
 
 async def test_token_of_another_attempt_in_batch_does_not_count(harness: Harness) -> None:

@@ -17,6 +17,7 @@ create or replace function record_successes(
 declare
     unhealthy uuid[];
     stale uuid[];
+    to_refresh uuid[];
     acked_receipts uuid[];
 begin
     select coalesce(array_agg(s.endpoint_id) filter (where not is_healthy(s)), '{}'),
@@ -36,9 +37,12 @@ begin
                 from (select width_bucket(d.id, o_delivery) as i offset 0) slot)
         where d.id = any (o_delivery) and d.lease_token = o_token[width_bucket(d.id, o_delivery)]
           and d.endpoint_id <> all (unhealthy) and d.claimed_at < d.journal_day + 1
-        returning d.receipt_id, width_bucket(d.id, o_delivery) as i
+        returning d.receipt_id, width_bucket(d.id, o_delivery) as i, d.endpoint_id, d.script_runs
     )
-    select array_agg(d.i), array_agg(d.receipt_id) into recorded, acked_receipts from delivered d;
+    -- A lost lease has no effect on its endpoint. Neither has a delivery that its script canceled, as nothing was sent.
+    select array_agg(d.i), array_agg(d.receipt_id),
+           array_agg(d.endpoint_id) filter (where d.endpoint_id = any (stale) and not is_canceled(d.script_runs, 0))
+    into recorded, acked_receipts, to_refresh from delivered d;
 
     with progressed as (
         update receipts r
@@ -52,7 +56,7 @@ begin
     )
     select array_agg(p.id), array_agg(p.outcome::text) into closed, outcomes from progressed p where p.outcome is not null;
 
-    if stale is not null then
-        perform refresh_last_response(stale);
+    if to_refresh is not null then
+        perform refresh_last_response(to_refresh);
     end if;
 end $$;
