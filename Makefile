@@ -83,7 +83,7 @@ test-tools: .tools/debian .tools/npm .tools/sqlalchemy .tools/svix .tools/typesc
 
 # `make test` runs tests/domain and these paths. They may need only Python packages: no root, Git history or test tools.
 CORE_TESTS := \
-	$(addprefix tests/store/,journal queue dead_letters endpoints erasure encryption) \
+	$(addprefix tests/store/,journal queue fast_paths dead_letters endpoints erasure encryption) \
 	$(addprefix tests/gateway/,routes vendors) \
 	tests/dispatcher/test_delivery.py \
 	tests/system/test_end_to_end.py \

@@ -1,11 +1,9 @@
-"""The statement for one event, the function for a batch and the function for 0.1.0 gateways store the same rows."""
+"""The function for 0.1.0 gateways stores the same rows as the current append, and batches keep events apart."""
 
 from __future__ import annotations
 
 import json
 from dataclasses import replace
-
-import pytest
 
 from relay.domain import ids
 from relay.store.db.filters import ReceiptFilter
@@ -62,16 +60,6 @@ async def append_as_released(harness, added):
         RELEASED_APPEND, versions.rules, versions.credentials, versions.schemas, KEY_RETENTION_SECONDS, *arrays
     )
     return row
-
-
-@pytest.mark.parametrize("key", [None, idempotency_key("order-7")], ids=["plain", "keyed"])
-async def test_event_is_stored_alike_alone_and_in_a_batch(harness, key):
-    added = await detailed_event(harness, key)
-    added = replace(added, envelope=added.envelope._replace(channels=("eu", "us")))
-    await harness.append(added)
-    alone = await take_rows(harness, added)
-    await harness.append(event(), added)
-    assert await take_rows(harness, added) == alone
 
 
 async def test_released_gateway_appends_and_replays(harness):

@@ -1,4 +1,4 @@
-"""An append leases a delivery only if a claim would take it next, and leaves the same rows as that claim."""
+"""An append leases a delivery only if a claim would take it next. `tests/store/fast_paths` compares the rows."""
 
 import asyncio
 from dataclasses import replace
@@ -25,23 +25,6 @@ async def append(harness, new_event, *, allowance=FULL_ALLOWANCE, quorum=False):
     offer = offer_for(new_event, allowance)
     await harness.journal.append(await harness.versions(), [new_event], quorum=quorum, offer=offer)
     return offer.claim.deliveries
-
-
-async def test_lease_equals_that_of_a_claim(harness):
-    new_event = event(to=[await harness.add_endpoint()], payload=b'{"a": 1}')
-    new_event.envelope = new_event.envelope._replace(forwarded=(("x-request-id", "7"),))
-    (leased,) = await append(harness, new_event)
-    stored = dict(await harness.delivery(leased.id))
-    assert await harness.queue.release([(leased.id, leased.lease_token)], delay_seconds=0) == 1
-    claimed = await harness.claim_one()
-    varying = {name: getattr(claimed, name) for name in ("lease_token", "claimed_at", "generation_age")}
-    assert leased._replace(**varying) == claimed
-    after_claim = await harness.delivery(leased.id)
-    differing = {name for name, value in stored.items() if after_claim[name] != value}
-    assert differing <= {"lease_token", "lease_until", "claimed_at", "generation_started_at", "due_at"}
-    assert all(stored[name] is not None for name in differing)
-    assert (stored["lease_until"] - stored["claimed_at"]).total_seconds() == 60
-    assert stored["claimed_at"] >= await harness.value("select committed_at from journal")
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,75 @@
+"""The intended differences between the rows that the fast paths and the general paths write."""
+
+from datetime import datetime
+
+from tests.store.fast_paths.comparison import Difference, both_have
+
+
+def _lease_length(row):
+    return datetime.fromisoformat(row["lease_until"]) - datetime.fromisoformat(row["claimed_at"])
+
+
+APPEND = (Difference("journal", "committed_at", "It is read from the clock.", both_have("committed_at")),)
+
+CLAIM = (
+    Difference(
+        "endpoint_state",
+        "answered_at",
+        "A fast claim refreshes it unless the endpoint is suspect, which saves the recorder a write.",
+        lambda fast, general: both_have("answered_at")(fast, general) and general["answered_at"] < fast["answered_at"],
+    ),
+    Difference(
+        "endpoint_state",
+        "claimed_second",
+        "A fast claim keeps the key of a rarely used endpoint, which saves an index entry.",
+        lambda fast, general: fast["claimed_second"] < general["claimed_second"],
+    ),
+    Difference(
+        "endpoint_state",
+        "redrive_turn",
+        "It picks every tenth delivery during a re-drive or an outage, when a fast claim declines. Any start will do.",
+        lambda fast, _: fast["redrive_from"] is None,
+    ),
+    Difference(
+        "endpoint_state",
+        "probe_search",
+        "Assigning null to one field of a null value makes a row of nulls, which reads the same.",
+        lambda fast, general: fast["probe_search"] is None and not any(general["probe_search"].values()),
+    ),
+)
+
+LEASE = (
+    Difference(
+        "deliveries",
+        "claimed_at lease_until generation_started_at",
+        "An append's lease starts when its event is stored, so that the attempt does not precede the event.",
+        lambda fast, general: (
+            both_have("lease_until")(fast, general)
+            and fast["generation_started_at"] == fast["claimed_at"]
+            and _lease_length(fast) == _lease_length(general)
+        ),
+    ),
+)
+
+RECORD = (
+    Difference("receipts", "closed_at", "It is read from the clock.", both_have("closed_at")),
+    Difference(
+        "deliveries",
+        "success_at success_wait_ms success_connect_ms success_send_ms success_first_byte_ms success_total_ms "
+        "success_status_code success_snippet success_url success_headers",
+        "The attempt is stored in its delivery's row. It is compared through `all_attempts`.",
+        lambda fast, general: fast["success_at"] is not None and general["success_at"] is None,
+    ),
+    Difference(
+        "all_attempts",
+        "lease_token",
+        "An attempt in its delivery's row has no token. Its time identifies it.",
+        lambda fast, _: fast["lease_token"] is None,
+    ),
+    Difference(
+        "deliveries",
+        "generation_started_at",
+        "Nothing reads it after a successful first attempt, and clearing it makes the row smaller.",
+        lambda fast, _: fast["status"] == "delivered" and fast["generation_started_at"] is None,
+    ),
+)
