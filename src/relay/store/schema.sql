@@ -6,16 +6,56 @@ CREATE TYPE public.ack_mode AS ENUM (
     'explicit'
 );
 
+CREATE TYPE public.attempt_transition AS ENUM (
+    'ack',
+    'receive',
+    'retry',
+    'bury'
+);
+
 CREATE TYPE public.blocked_period AS (
 	reason text,
 	since timestamp with time zone,
 	until timestamp with time zone
 );
 
+CREATE TYPE public.breaker_policy AS (
+	is_enabled boolean,
+	threshold integer,
+	cooldown_seconds double precision,
+	max_cooldown_seconds double precision
+);
+
+CREATE TYPE public.breaker_signal AS ENUM (
+    'responded',
+    'failed',
+    'inconclusive',
+    'exempt'
+);
+
 CREATE TYPE public.breaker_status AS ENUM (
     'closed',
     'open',
     'half_open'
+);
+
+CREATE TYPE public.breaker_transition AS (
+	endpoint_id uuid,
+	state public.breaker_status,
+	trips integer
+);
+
+CREATE TYPE public.receipt_outcome AS ENUM (
+    'delivered',
+    'delivered_after_redrive',
+    'closed_incomplete',
+    'expired',
+    'no_subscribers'
+);
+
+CREATE TYPE public.closed_receipt AS (
+	receipt_id uuid,
+	outcome public.receipt_outcome
 );
 
 CREATE TYPE public.dead_reason AS ENUM (
@@ -41,10 +81,69 @@ CREATE TYPE public.delivery_status AS ENUM (
     'void'
 );
 
+CREATE TYPE public.endpoint_hold AS (
+	endpoint_id uuid,
+	seconds double precision
+);
+
 CREATE TYPE public.endpoint_status AS ENUM (
     'active',
     'paused',
     'disabled'
+);
+
+CREATE TYPE public.health_signal AS ENUM (
+    'success',
+    'failure',
+    'exempt'
+);
+
+CREATE TYPE public.outcome_class AS ENUM (
+    'success',
+    'retryable',
+    'permanent',
+    'deferred'
+);
+
+CREATE TYPE public.finished_attempt AS (
+	ordinal integer,
+	delivery_id uuid,
+	lease_token uuid,
+	receipt_id uuid,
+	endpoint_id uuid,
+	claimed_at timestamp with time zone,
+	attempt integer,
+	generation integer,
+	outcome_class public.outcome_class,
+	reason text,
+	status_code smallint,
+	error_class text,
+	snippet text,
+	response_headers text,
+	display_url text,
+	wait_ms real,
+	connect_ms real,
+	send_ms real,
+	first_byte_ms real,
+	total_ms real,
+	transition public.attempt_transition,
+	delay_seconds double precision,
+	is_free_retry boolean,
+	dead_reason public.dead_reason,
+	breaker_signal public.breaker_signal,
+	health_signal public.health_signal,
+	failure_cause text,
+	hold_seconds double precision,
+	holds_transport boolean,
+	disable_reason text
+);
+
+CREATE TYPE public.health_observation AS (
+	endpoint_id uuid,
+	delivery_id uuid,
+	receipt_id uuid,
+	is_success boolean,
+	failure_cause text
 );
 
 CREATE TYPE public.new_delivery AS (
@@ -89,13 +188,6 @@ CREATE TYPE public.new_key AS (
 	answer_tail bytea
 );
 
-CREATE TYPE public.outcome_class AS ENUM (
-    'success',
-    'retryable',
-    'permanent',
-    'deferred'
-);
-
 CREATE TYPE public.probe_search AS (
 	probed_at timestamp with time zone,
 	probed_early_at timestamp with time zone,
@@ -104,14 +196,6 @@ CREATE TYPE public.probe_search AS (
 	burst_cursor timestamp with time zone,
 	turn integer,
 	shortcuts integer
-);
-
-CREATE TYPE public.receipt_outcome AS ENUM (
-    'delivered',
-    'delivered_after_redrive',
-    'closed_incomplete',
-    'expired',
-    'no_subscribers'
 );
 
 CREATE TYPE public.signature_profile AS ENUM (

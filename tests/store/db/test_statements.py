@@ -20,7 +20,7 @@ from tests.store.harness import Harness
 STORE = SOURCE / "store"
 STATEMENTS = list(statements.load().values())
 SOURCES = function_sources()
-FUNCTIONS = {name: name for name in ("record_outcomes", "void_events", "ack_deliveries")} | {
+FUNCTIONS = {name: name for name in ("void_events", "ack_deliveries")} | {
     name: name for name in ("expire_dead_letters", "record_successes")
 }
 FUNCTIONS["append_events"] = "append_events_v2"
@@ -60,6 +60,8 @@ LOCKED_BY_UPDATE = {"record_successes"}
 
 def body(statement: Statement) -> str:
     """Return the statement's SQL, or the function that it calls."""
+    if statement.name == "record_outcomes":
+        return SOURCES["check_leases"] + SOURCES["transition_deliveries"]
     if statement.name not in FUNCTIONS:
         return statement.text
     return SOURCES[FUNCTIONS[statement.name]]
@@ -123,7 +125,8 @@ def test_writes_after_claim_are_fenced() -> None:
 
 
 def test_fenced_statement_compares_token_on_lock_and_write() -> None:
-    comparison, lock_or_write = r"\bd\.lease_token = o\.token\b", r"\bfor no key update of d\b|\bupdate deliveries\b"
+    comparison = r"\bd\.lease_token = (?:o\.token|a\.lease_token)\b"
+    lock_or_write = r"\bfor no key update of d\b|\bupdate deliveries\b"
     counts = {
         each.name: [len(re.findall(pattern, body(each))) for pattern in (comparison, lock_or_write)]
         for each in STATEMENTS

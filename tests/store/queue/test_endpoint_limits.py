@@ -10,6 +10,7 @@ from uuid import UUID
 
 import pytest
 
+from relay.domain.delivery.attempt_effects import BreakerSignal
 from relay.domain.delivery.backoff import DEFAULT
 from relay.domain.delivery.circuit_breaker import BreakerPolicy, BreakerState
 from relay.domain.delivery.lifecycle import ClaimedDelivery, DeadReason, DeliveryTransition
@@ -38,6 +39,7 @@ from tests.support.models.token_bucket import TokenBucket
 
 FAILED = EndpointFeedback(responded=False)
 RESPONDED = EndpointFeedback(responded=True)
+SIGNALS = {True: BreakerSignal.RESPONDED, False: BreakerSignal.FAILED, None: BreakerSignal.INCONCLUSIVE}
 POLICY = BreakerPolicy()
 
 
@@ -381,8 +383,8 @@ async def test_sql_breaker_matches_domain_model(harness: Harness) -> None:
             "update endpoint_state s"
             " set (breaker, failures, trips, opened_at, cooldown_until, probe_token, probe_until)"
             " = (select b.breaker, b.failures, b.trips, b.opened_at, b.cooldown_until, b.probe_token, b.probe_until"
-            "    from next_breaker_state(s, $1, $2, $3, 5, 30, 300, $4) b)",
-            observed.token, start + timedelta(seconds=observed.started_at), observed.responded,
+            "    from advance_breaker(s, $1, $2, $3, (true, 5, 30, 300)::breaker_policy, $4) b)",
+            observed.token, start + timedelta(seconds=observed.started_at), SIGNALS[observed.responded],
             start + timedelta(seconds=now),
         )  # fmt: skip
         state, failures, trips, probe, until = (

@@ -221,7 +221,7 @@ from (select distinct hashtextextended(coalesce(e.credential::text, e.id::text),
 -- name: lock_endpoint_state
 -- parameters: tenant, id
 -- index: endpoint_state_pkey
--- Lock the state row before the endpoint row, in the same order as record_outcomes.
+-- Lock the state row before the endpoint row, in the same order as record_attempts.
 select from endpoint_state s
 where s.endpoint_id = $2 and exists (select from endpoints e where e.id = $2 and e.tenant = $1)
 for no key update;

@@ -1,8 +1,7 @@
-"""Record the outcomes of delivery attempts."""
+"""Record the outcomes of delivery attempts. `functions/record/record_attempts.sql` lists the steps."""
 
 from __future__ import annotations
 
-import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from operator import attrgetter
@@ -11,9 +10,9 @@ from uuid import UUID
 import asyncpg
 
 from relay.domain.delivery.attempt import AttemptRecord, for_full_disk
+from relay.domain.delivery.attempt_effects import breaker_signal, disable_reason, failure_cause, health_signal
 from relay.domain.delivery.circuit_breaker import BreakerPolicy, BreakerState, cooldown
 from relay.domain.delivery.lifecycle import DeliveryTransition
-from relay.domain.delivery.outcome import DeferralReason
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.store.db import statements
 from relay.store.db.calls import Connection
@@ -144,84 +143,75 @@ async def _record_any(
     connection: Connection, attempts: Sequence[AttemptRecord], policy: BreakerPolicy | None, *, may_postpone: bool
 ) -> RecordResult | None:
     """Record all of the attempts, or return None to postpone them because of an apply."""
-    rows = await connection.fetch(
-        *statements.bind(
-            "record_outcomes",
-            deliveries=[a.delivery_id for a in attempts],
-            tokens=[a.lease_token for a in attempts],
-            receipts=[a.receipt_id for a in attempts],
-            claimed_at=[a.claimed_at for a in attempts],
-            attempts=[a.attempt for a in attempts],
-            generations=[a.generation for a in attempts],
-            outcome_classes=[a.outcome_class for a in attempts],
-            transitions=[
-                "free_retry" if a.is_free and a.move is DeliveryTransition.RETRY else a.move for a in attempts
-            ],
-            delay_seconds=[a.delay_seconds for a in attempts],
-            dead_reasons=[a.dead_reason for a in attempts],
-            reasons=[a.reason for a in attempts],
-            status_codes=[a.status_code for a in attempts],
-            error_classes=[a.error_class for a in attempts],
-            snippets=[a.snippet for a in attempts],
-            wait_ms=[a.phases.wait_ms for a in attempts],
-            connect_ms=[a.phases.connect_ms for a in attempts],
-            send_ms=[a.phases.send_ms for a in attempts],
-            first_byte_ms=[a.phases.first_byte_ms for a in attempts],
-            total_ms=[a.phases.total_ms for a in attempts],
-            display_urls=[a.display_url for a in attempts],
-            endpoints=[a.endpoint_id for a in attempts],
-            responded=[None if a.endpoint_feedback is None else a.endpoint_feedback.responded for a in attempts],
-            hold_seconds=[_hold(a) for a in attempts],
-            hold_reasons=[_hold_reason(a) for a in attempts],
-            threshold=None if policy is None else policy.threshold,
-            cooldown_seconds=None if policy is None else policy.cooldown_seconds,
-            max_cooldown_seconds=None if policy is None else policy.max_cooldown_seconds,
-            response_headers=[a.response_headers for a in attempts],
-            may_postpone=may_postpone,
-        )
-    )
-    if not rows:
+    rows = [_attempt_row(ordinal, each) for ordinal, each in enumerate(attempts, 1)]
+    (result,) = await connection.fetch(statements.text("record_outcomes"), rows, _policy_row(policy), may_postpone)
+    if result["is_postponed"]:
         return None
-    endpoint_changes = [row for row in rows if row["delivery_id"] is None]
-    moved = {(row["delivery_id"], row["lease_token"]) for row in rows if row["moved"]}
-    preacked = frozenset((row["delivery_id"], row["lease_token"]) for row in rows if row["moved"] is None)
-    outcomes = {
-        row["delivery_id"]: ReceiptOutcome(row["outcome"])
-        for row in rows
-        if row["moved"] and row["outcome"] is not None
-    }
+    breakers = tuple(_transition(row, policy) for row in result["breakers"])
+    opened = (each.endpoint_id for each in breakers if each.state is BreakerState.OPEN)
     return RecordResult(
-        lost=frozenset((a.delivery_id, a.lease_token) for a in attempts) - moved - preacked,
-        closed={a.receipt_id: outcomes[a.delivery_id] for a in attempts if a.delivery_id in outcomes},
-        acked_concurrently=preacked,
-        breakers=tuple(_transition(row, policy) for row in endpoint_changes if row["breaker"]),
-        blocked=frozenset(
-            row["endpoint_id"] for row in endpoint_changes if row["breaker"] in (None, BreakerState.OPEN)
-        ),
+        lost=_leases(attempts, result["lost"]),
+        closed={receipt: _OUTCOMES[outcome] for receipt, outcome in result["closed"]},
+        acked_concurrently=_leases(attempts, result["preacked"]),
+        breakers=breakers,
+        blocked=frozenset((*result["blocked"], *opened)),
     )
+
+
+def _attempt_row(ordinal: int, attempt: AttemptRecord) -> tuple[object, ...]:
+    """Return the fields of the SQL type `finished_attempt`."""
+    feedback = attempt.endpoint_feedback
+    return (
+        ordinal,
+        # The claim.
+        attempt.delivery_id,
+        attempt.lease_token,
+        attempt.receipt_id,
+        attempt.endpoint_id,
+        attempt.claimed_at,
+        attempt.attempt,
+        attempt.generation,
+        # The row in `delivery_attempts`.
+        attempt.outcome_class,
+        attempt.reason,
+        attempt.status_code,
+        attempt.error_class,
+        attempt.snippet,
+        attempt.response_headers,
+        attempt.display_url,
+        *attempt.phases,
+        # The effect on the delivery.
+        attempt.move,
+        attempt.delay_seconds,
+        attempt.is_free and attempt.move is DeliveryTransition.RETRY,
+        attempt.dead_reason,
+        # The effect on the endpoint.
+        breaker_signal(attempt),
+        health_signal(attempt),
+        failure_cause(attempt),
+        feedback.hold_seconds if feedback is not None and feedback.hold_seconds else None,
+        feedback is not None and feedback.is_global_hold,
+        disable_reason(attempt),
+    )
+
+
+def _policy_row(policy: BreakerPolicy | None) -> dict[str, object]:
+    """Return the fields of the SQL type `breaker_policy`."""
+    if policy is None:
+        return {"is_enabled": False}
+    return {
+        "is_enabled": True,
+        "threshold": policy.threshold,
+        "cooldown_seconds": policy.cooldown_seconds,
+        "max_cooldown_seconds": policy.max_cooldown_seconds,
+    }
+
+
+def _leases(attempts: Sequence[AttemptRecord], ordinals: Sequence[int]) -> frozenset[tuple[UUID, UUID]]:
+    return frozenset((attempts[each - 1].delivery_id, attempts[each - 1].lease_token) for each in ordinals)
 
 
 def _transition(row: asyncpg.Record, policy: BreakerPolicy | None) -> BreakerTransition:
-    state = BreakerState(row["breaker"])
+    state = BreakerState(row["state"])
     seconds = 0.0 if policy is None or state is not BreakerState.OPEN else cooldown(policy, row["trips"])
     return BreakerTransition(row["endpoint_id"], state, row["trips"], seconds)
-
-
-def _hold(attempt: AttemptRecord) -> float | None:
-    """Return the seconds to pause the endpoint after this attempt: None for no pause, or infinity to disable it."""
-    feedback = attempt.endpoint_feedback
-    if feedback is None or not (feedback.disable or feedback.hold_seconds):
-        return None
-    return math.inf if feedback.disable else feedback.hold_seconds
-
-
-def _hold_reason(attempt: AttemptRecord) -> str | None:
-    if attempt.endpoint_feedback is None:
-        return None
-    if attempt.endpoint_feedback.disable:
-        response = "410 Gone" if attempt.status_code == 410 else attempt.reason
-        return f"the endpoint returned {response or 'a permanent error'}"
-    if attempt.endpoint_feedback.is_global_hold:
-        # `apply_endpoint_feedback` holds the whole transport, and stores the reason as `retry_after`.
-        return "global"
-    return DeferralReason.RETRY_AFTER if attempt.endpoint_feedback.hold_seconds else None

@@ -1,6 +1,6 @@
 -- Erase the responses of attempts that were in flight while their event was erased or its customer was deleted.
 --
--- record_outcomes calls this after storing attempts that no longer hold a lease. Erasing and deleting write the journal
+-- record_attempts calls this after storing attempts that no longer hold a lease. Erasing and deleting write the journal
 -- row before the attempts, so the lock on that row makes one of the two transactions see the other's work.
 -- The attempt has ended, so its ordering key is no longer held.
 create or replace function erase_late_attempts(p_deliveries uuid[]) returns void language plpgsql as $$

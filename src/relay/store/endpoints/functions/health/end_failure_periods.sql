@@ -20,7 +20,7 @@ begin
         if locked_by_apply(array[acked.endpoint_id]) <> '{}' then
             raise exception using errcode = 'lock_not_available', message = 'an apply is changing the endpoint';
         end if;
-        -- As in track_failures, the delivery of an operational event causes no report.
+        -- As in track_endpoint_health, the delivery of an operational event causes no report.
         select s.failing_reported_at is not null and not acked.is_operational into is_reported
         from endpoint_state s where s.endpoint_id = acked.endpoint_id for no key update;
         update endpoint_state s

@@ -1,4 +1,4 @@
--- Record first attempts that were acknowledged, without the special cases of record_outcomes.
+-- Record first attempts that were acknowledged, without the special cases of record_attempts.
 --
 -- Each attempt is stored in its delivery's row, which saves a row and an index entry. Read it through all_attempts.
 --

@@ -1,0 +1,55 @@
+-- A 429 holds its endpoint: nothing is sent to it until `held_until`. `_hold_seconds` in relay.domain.delivery.outcome
+-- decides for how long. These steps of update_endpoints decide which other endpoints are held with it, and store that.
+
+-- Return the longest hold that the attempts request for each endpoint.
+--
+-- A hold extends to the endpoints that use the same credential, or to the whole transport if the platform said so.
+-- The caller will lock `p_endpoints` in any case. Any other endpoint that an apply has locked is left out, because an
+-- apply can take seconds. The next 429 holds it.
+create or replace function requested_holds(p_attempts finished_attempt[], p_endpoints uuid[]) returns endpoint_hold[]
+language plpgsql as $$
+declare
+    holds endpoint_hold[];
+    skipped uuid[];
+begin
+    if not exists (select from unnest(p_attempts) a where a.hold_seconds is not null) then
+        return '{}';
+    end if;
+    holds := array(
+        select (held.id, max(request.seconds))::endpoint_hold
+        from (select a.endpoint_id, a.holds_transport, max(a.hold_seconds) as seconds from unnest(p_attempts) a
+              where a.hold_seconds is not null group by a.endpoint_id, a.holds_transport) request
+        cross join lateral (select * from endpoints e0 where e0.id = request.endpoint_id offset 0) e
+        cross join lateral (
+            select e.id where not request.holds_transport
+            union all
+            select other.id from endpoints other
+            where not request.holds_transport and other.credential = e.credential and other.removed_at is null
+            union all
+            -- Only chat endpoints have a credential, so its index skips the HTTP endpoints.
+            select other.id from endpoints other
+            where request.holds_transport and other.credential is not null and other.removed_at is null
+              and other.transport = e.transport and other.other_transport is not distinct from e.other_transport
+        ) held
+        group by held.id);
+    skipped := locked_by_apply(array(select h.endpoint_id from unnest(holds) h where h.endpoint_id <> all (p_endpoints)));
+    return array(select h from unnest(holds) h where h.endpoint_id <> all (skipped));
+end $$;
+
+-- Store holds, and return their endpoints. A longer hold is kept. The caller must have locked the endpoints' states.
+create or replace function hold_endpoints(p_holds endpoint_hold[]) returns uuid[] language plpgsql as $$
+declare
+    hold endpoint_hold;
+    ends_at timestamptz;
+    held uuid[] := '{}';
+begin
+    foreach hold in array p_holds loop
+        ends_at := now() + hold.seconds * interval '1 second';
+        update endpoint_state s
+        set held_until = greatest(s.held_until, ends_at),
+            held_reason = case when s.held_until >= ends_at then s.held_reason else 'retry_after' end
+        where s.endpoint_id = hold.endpoint_id;
+        held := held || hold.endpoint_id;
+    end loop;
+    return held;
+end $$;
