@@ -1,6 +1,6 @@
 -- The circuit breaker's state machine. Each function returns the endpoint's new state, and writes nothing.
 --
--- The claim makes an open breaker `half_open` when it sends a probe: see next_probe_at.
+-- The claim makes an open breaker `half_open` when it sends a probe: see probe.sql.
 -- tests/support/models/circuit_breaker.py mirrors these rules.
 
 -- Apply one attempt's signal. A response closes the breaker, and `threshold` consecutive failures open it.

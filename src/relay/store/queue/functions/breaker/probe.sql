@@ -1,6 +1,6 @@
 -- A circuit breaker's probe: whether a claim is one, which delivery it takes, and what it writes.
 --
--- A probe is a single request that tests whether the receiver has recovered. next_breaker_state applies its result.
+-- A probe is a single request that tests whether the receiver has recovered. breaker_after_probe applies its result.
 
 -- Return which deliveries an endpoint's circuit breaker lets a claim take: 'all', 'probe', 'first_attempts' or 'none'.
 --
