@@ -30,12 +30,6 @@ CLAIM = (
         "It picks every tenth delivery during a re-drive or an outage, when a fast claim declines. Any start will do.",
         lambda fast, _: fast["redrive_from"] is None,
     ),
-    Difference(
-        "endpoint_state",
-        "probe_search",
-        "Assigning null to one field of a null value makes a row of nulls, which reads the same.",
-        lambda fast, general: fast["probe_search"] is None and not any(general["probe_search"].values()),
-    ),
 )
 
 LEASE = (
