@@ -7,7 +7,6 @@ a 4xx is a failure. The database also exempts test events and canceled deliverie
 from __future__ import annotations
 
 from enum import StrEnum
-from http import HTTPStatus
 
 from relay.domain.delivery.attempt import AttemptRecord
 from relay.domain.delivery.lifecycle import DeadReason
@@ -53,7 +52,7 @@ def failure_cause(attempt: AttemptRecord) -> str | None:
         return None
     if _is_script_failure(attempt):
         return DeadReason.TRANSFORMATION_FAILED
-    if attempt.status_code is not None and attempt.status_code >= HTTPStatus.MULTIPLE_CHOICES:
+    if attempt.status_code is not None and attempt.status_code >= 300:
         return f"http_{attempt.status_code}"
     return attempt.error_class or "rejected"
 
@@ -62,7 +61,7 @@ def disable_reason(attempt: AttemptRecord) -> str | None:
     """Return why the attempt disables its endpoint, or None if it does not."""
     if attempt.endpoint_feedback is None or not attempt.endpoint_feedback.disable:
         return None
-    response = "410 Gone" if attempt.status_code == HTTPStatus.GONE else attempt.reason
+    response = "410 Gone" if attempt.status_code == 410 else attempt.reason
     return f"the endpoint returned {response or 'a permanent error'}"
 
 
