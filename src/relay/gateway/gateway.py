@@ -9,7 +9,8 @@ from starlette.types import ASGIApp
 from relay.domain.auth.vendor_sources import INGEST_PATH, PayloadLimit
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener
-from relay.gateway.append.appender import DEFAULT_TUNING, MAX_WAITING, Appender, AppendTuning
+from relay.gateway.append.appender import DEFAULT_TUNING, Appender, AppendTuning
+from relay.gateway.append.capacity import MAX_WAITING
 from relay.gateway.append.wakeups import DispatcherNotifier, LocalDispatcher
 from relay.gateway.publisher import JournalPublisher
 from relay.gateway.route_cache import RouteCache

@@ -25,9 +25,9 @@ from relay.gateway.append.appender import (
     MAX_BACKOFF_SECONDS,
     MIN_BACKOFF_SECONDS,
     RESPONSE_TIMEOUT_SECONDS,
-    RETRY_WINDOW_SECONDS,
     Appender,
 )
+from relay.gateway.append.retries import RETRY_WINDOW_SECONDS
 from relay.gateway.append.submission import Submission
 from relay.store.db.errors import StoreUnavailable
 from relay.store.journal.append import Journal

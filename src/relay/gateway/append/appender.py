@@ -16,59 +16,40 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import partial
 
-from relay.domain import fair_share, ids
 from relay.domain.auth.credentials import CredentialSet
 from relay.domain.delivery.backoff import exponential_delay
-from relay.domain.delivery.lifecycle import DeadReason
-from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import (
-    AppendCommitted,
-    DeadLettered,
-    EventsAccepted,
-    JournalCouldNotWrite,
     Listener,
     QuorumFailed,
-    ReceiptsClosed,
 )
+from relay.gateway.append.capacity import MAX_WAITING_BYTES, QueueCapacity
 from relay.gateway.append.confirmation import QUORUM_UNAVAILABLE, VOID_SECONDS, QuorumConfirmer
 from relay.gateway.append.groups import (
     MAX_ROWS,
-    NO_ENDPOINT,
     AppendGroup,
-    GroupMember,
     Selection,
     Unfilterable,
     build_group,
     is_large,
-    outcomes,
     select_events,
 )
+from relay.gateway.append.problems import BUSY, OVERLOADED, STALE, TOO_COMPLEX, UNAVAILABLE, append_outage
+from relay.gateway.append.responder import Responder
+from relay.gateway.append.retries import RETRY_WINDOW_SECONDS, AppendRetries
 from relay.gateway.append.submission import DRAINING, Submission, resolve_all
-from relay.gateway.append.tenant_limits import BlockedTenants, QueueUsage
+from relay.gateway.append.tenant_limits import BlockedTenants
 from relay.gateway.append.wakeups import DispatcherNotifier
 from relay.gateway.append.writers import MAX_DELAY_SECONDS, SLOW_APPEND_SECONDS, AppendPacer, Writer
 from relay.gateway.revalidation import Revalidator
 from relay.gateway.route_cache import RoutingTable
 from relay.gateway.validation import PayloadValidator
-from relay.portability.resources import buffer_limit, is_memory_scarce
-from relay.store.db.errors import CannotWrite, DataRejected, DiskFull, StoreBusy, StoreUnavailable, WriteRejected
+from relay.store.db.errors import DiskFull, StoreBusy, StoreUnavailable, WriteRejected
 from relay.store.journal import payload_memory
-from relay.store.journal.append import Appended, AppendResult, CustomersChanged, Journal, StaleSnapshot
+from relay.store.journal.append import CustomersChanged, Journal, StaleSnapshot
 from relay.store.replication.barrier import Barrier
 from relay.web.auth.caller import CUSTOMER_CHANGED, CredentialCache
-from relay.web.outages import outage_problem
-from relay.web.problems import INTERNAL_ERROR, ErrorCode, Problem
-
-MAX_WAITING = 10_000
-MAX_WAITING_BYTES = buffer_limit(128 * 1024 * 1024)
-"""Limits on the queue of events waiting to be appended. `fair_share` decides which events a full queue rejects."""
-
-_COUNTS_LARGE_APPEND = is_memory_scarce()
-"""Whether a large request still counts toward `MAX_WAITING_BYTES` while it is appended."""
-
-RETRY_WINDOW_SECONDS = 5.0
-"""How long to keep retrying an event after a failed append."""
+from relay.web.problems import INTERNAL_ERROR, Problem
 
 APPEND_SECONDS = 4.0
 """The query timeout for appending events and reading the routing rules."""
@@ -84,29 +65,6 @@ MAX_BACKOFF_SECONDS = 0.5
 """Minimum and maximum delay before retrying an append after a database lock conflict."""
 
 _MAX_SNAPSHOT_READS = 4
-
-_STORED = (AppendResult.APPENDED, AppendResult.REVIVED)
-
-OVERLOADED = Problem(
-    ErrorCode.OVERLOADED, "Too many events are waiting to be stored. Send the event again in a moment."
-)
-_SEND_AGAIN = "Send the event again with the same Idempotency-Key to avoid a duplicate."
-UNAVAILABLE = outage_problem(StoreUnavailable(), _SEND_AGAIN)
-STALE = Problem(
-    ErrorCode.DATABASE_UNAVAILABLE,
-    "The event could not be routed because the configuration kept changing. Send it again.",
-)
-BUSY = Problem(
-    ErrorCode.DATABASE_UNAVAILABLE,
-    "The event could not be stored because of lock contention in the database. Send it again.",
-)
-UNSTORABLE = Problem(
-    ErrorCode.UNSTORABLE, "The event contains data that the database cannot store. It was not accepted."
-)
-TOO_COMPLEX = Problem(
-    ErrorCode.UNSTORABLE,
-    "The payload has too many values for the endpoints' filters to examine. Send less, or give Relay more memory.",
-)
 
 logger = logging.getLogger(__name__)
 
@@ -147,10 +105,17 @@ class Appender:
         self._runtime = runtime
         self._emit = emit
         self._barrier = barrier
+        self._blocked = BlockedTenants()
+        self._retries = AppendRetries(
+            journal=journal, runtime=runtime, emit=emit, window_seconds=tuning.retry_window_seconds
+        )
+        self._responder = Responder(
+            wakeups=wakeups, blocked=self._blocked, put_back=self._put_back, runtime=runtime, emit=emit
+        )
         self._confirmer = QuorumConfirmer(
             journal=journal,
             barrier=barrier,
-            finish=self._finish,
+            finish=self._responder.finish,
             runtime=runtime,
             emit=emit,
             void_seconds=tuning.void_seconds,
@@ -158,15 +123,15 @@ class Appender:
         self._main, self._large = Writer(AppendPacer(tuning.pacing_seconds)), Writer(AppendPacer())
         requeue = partial(self._enqueue, self._main)
         self._revalidator = Revalidator(validator=validator, runtime=runtime, requeue=requeue)
-        self._max_waiting = max_waiting
-        self._max_waiting_bytes = tuning.waiting_bytes
-        self._retry_window_seconds = tuning.retry_window_seconds
+        self._capacity = QueueCapacity(
+            (self._main, self._large),
+            self._confirmer,
+            self._revalidator,
+            max_events=max_waiting,
+            max_bytes=tuning.waiting_bytes,
+        )
         self._draining = False
         self._abandoned = 0
-        self._large_append_bytes = 0
-        self._blocked = BlockedTenants()
-        # Counted only while the queue is full, and at most once per append.
-        self._usage: QueueUsage | None = None
 
     @property
     def queued(self) -> int:
@@ -233,25 +198,7 @@ class Appender:
         if self._barrier.missing is not None:
             self._emit(QuorumFailed(count))
             return QUORUM_UNAVAILABLE
-        # An empty queue accepts any request. The per-request limits have already been checked.
-        waiting = self.queued + self._confirmer.waiting + self._revalidator.waiting
-        waiting_bytes = self._main.queue.payload_bytes + self._large.queue.payload_bytes + self._confirmer.payload_bytes
-        waiting_bytes += self._large_append_bytes
-        is_empty = not (waiting or waiting_bytes)
-        if is_empty or (waiting + count <= self._max_waiting and waiting_bytes + size <= self._max_waiting_bytes):
-            self._usage = None
-            return None
-        if self._usage is None:
-            queued = [*self._main.queue, *self._large.queue]
-            self._usage = QueueUsage([*queued, *self._confirmer.submissions, *self._revalidator.submissions])
-        held = self._usage
-        if not (
-            fair_share.fits(count, held=held.events[tenant], total=waiting, limit=self._max_waiting)
-            and fair_share.fits(size, held=held.bytes[tenant], total=waiting_bytes, limit=self._max_waiting_bytes)
-        ):
-            return OVERLOADED
-        held.add(tenant, count, size)
-        return None
+        return None if self._capacity.admit(tenant, count, size) else OVERLOADED
 
     def _ensure_running(self, writer: Writer) -> None:
         if writer.task is None and writer.queue:
@@ -285,13 +232,13 @@ class Appender:
             writer.was_stale = True
             if routes is not None:
                 self._route_cache.invalidate(routes)
-            self._retry_or_fail(writer, _affected(writer, selection), STALE)
+            self._retries.retry_or_fail(writer, _affected(writer, selection), STALE)
         except StoreBusy:
             writer.lock_failures += 1
-            self._retry_or_fail(writer, _affected(writer, selection), BUSY)
+            self._retries.retry_or_fail(writer, _affected(writer, selection), BUSY)
         except StoreUnavailable as error:
-            self._log_failure(error)
-            problem = outage_problem(error, _SEND_AGAIN)
+            self._retries.log_failure(error)
+            problem = append_outage(error)
             resolve_all(_affected(writer, selection), problem)
             # Also fail the queued requests that cannot wait for another append to time out.
             cutoff = self._runtime.monotonic() - (RESPONSE_TIMEOUT_SECONDS - APPEND_SECONDS)
@@ -307,18 +254,16 @@ class Appender:
         # A retry does not pause, or frequent configuration changes could make a large request stale every time.
         in_turns, writer.was_stale = not writer.was_stale, False
         size = sum(len(each.envelope.payload) for each in selection.submissions) if writer is self._large else 0
-        counted = size if _COUNTS_LARGE_APPEND else 0
-        self._large_append_bytes += counted
         try:
-            async with payload_memory.turn("", size):
-                group = await build_group(selection, routes, self._barrier.durability, self._runtime, in_turns=in_turns)
-                await self._append(writer, routes, group)
+            with self._capacity.appending_large(size):
+                async with payload_memory.turn("", size):
+                    durability = self._barrier.durability
+                    group = await build_group(selection, routes, durability, self._runtime, in_turns=in_turns)
+                    await self._append(writer, routes, group)
         except Unfilterable as error:
             error.submission.resolve(TOO_COMPLEX)
             others = [each for each in selection.submissions if each is not error.submission]
-            self._retry_or_fail(writer, others, OVERLOADED)
-        finally:
-            self._large_append_bytes -= counted
+            self._retries.retry_or_fail(writer, others, OVERLOADED)
 
     def _divert(self, writer: Writer, routes: RoutingTable) -> None:
         """Pass on the events that need another validation, and the requests that are too large for the main writer."""
@@ -332,15 +277,11 @@ class Appender:
             writer.queue.interleave_tenants()
         recheck_caller = partial(self._credential_cache.recheck, credentials)
         selection = select_events(writer.queue, routes, recheck_caller, one_request=writer is self._large)
-        writer.is_backlogged, self._usage = bool(writer.queue), None
+        writer.is_backlogged = bool(writer.queue)
+        self._capacity.forget_usage()
         for submission, rejection in selection.rejected:
             submission.resolve(rejection)
         return selection
-
-    def _log_failure(self, error: StoreUnavailable) -> None:
-        logger.warning("append_failed", extra={"fields": {"detail": str(error)}})
-        if isinstance(error, CannotWrite):
-            self._emit(JournalCouldNotWrite())
 
     async def _consistent_snapshot(self) -> tuple[RoutingTable, CredentialSet]:
         """Load the routing rules and the credentials, retrying until they agree on the credentials version."""
@@ -372,18 +313,18 @@ class Appender:
                 are_repeats=all(member.submission.is_repeat for member in group.members),
             )
         except DiskFull as error:
-            await self._retry_repeats(writer, group, error)
+            await self._retries.retry_repeats(writer, group, error)
         except StoreBusy:
             if not (contended := await self._journal.contended_tenants(events)):
                 raise
-            self._let_others_pass(writer, group, contended)
+            self._retries.let_others_pass(writer, group, contended)
         except CustomersChanged as changed:
             writer.queue.put_back([each for each in group.submissions if each.caller.customer not in changed.customers])
             resolve_all(
                 [each for each in group.submissions if each.caller.customer in changed.customers], CUSTOMER_CHANGED
             )
         except WriteRejected as error:
-            self._bisect(writer, group, error)
+            self._retries.bisect(writer, group, error)
         else:
             writer.pacer.record_append(started, self._runtime.monotonic(), group.requests)
             if appended and appended[0].has_newer_rules:
@@ -391,7 +332,7 @@ class Appender:
             if self._barrier.standbys_needed or any(result.timeline for result in appended):
                 self._confirmer.submit(group, appended)
             else:
-                self._finish(group, appended, is_leased=offer is not None and offer.is_fulfilled)
+                self._responder.finish(group, appended, is_leased=offer is not None and offer.is_fulfilled)
         finally:
             writer.was_slow = self._runtime.monotonic() - started >= SLOW_APPEND_SECONDS
             if offer is not None:
@@ -410,61 +351,15 @@ class Appender:
             writer.queue.append(submission)
         self._ensure_running(writer)
 
+    def _put_back(self, submissions: Sequence[Submission]) -> None:
+        self._main.queue.put_back(submissions)
+        self._ensure_running(self._main)
+
     def _reject_waiting(self, writer: Writer) -> None:
         """Fail all queued events because too few database replicas are available."""
         waiting = writer.queue.take_all()
         self._emit(QuorumFailed(len(waiting)))
         resolve_all(waiting, QUORUM_UNAVAILABLE)
-
-    def _retry_or_fail(self, writer: Writer, submissions: Sequence[Submission], problem: Problem) -> None:
-        """Requeue the submissions for another attempt. Fail those past the retry time limit with `problem`."""
-        accepted_after = self._runtime.monotonic() - self._retry_window_seconds
-        writer.queue.put_back([each for each in submissions if each.accepted_at > accepted_after])
-        resolve_all([each for each in submissions if each.accepted_at <= accepted_after], problem)
-
-    async def _retry_repeats(self, writer: Writer, group: AppendGroup, error: DiskFull) -> None:
-        """Reject the new events of an append that does not fit, and retry those that are already stored."""
-        members = group.members
-        if all(member.submission.is_repeat for member in members):
-            raise error
-        found = [members[index] for index in await self._journal.find_repeats([each.event for each in members])]
-        for member in found:
-            for submission in (member.submission, *member.followers):
-                submission.is_repeat, submission.max_group_size = True, len(found)
-        problem = outage_problem(error, _SEND_AGAIN)
-        if new := [each for each in group.submissions if not each.is_repeat]:
-            self._log_failure(error)
-            resolve_all(new, problem)
-        self._retry_or_fail(writer, [each for each in group.submissions if each.is_repeat], problem)
-
-    def _let_others_pass(self, writer: Writer, group: AppendGroup, contended: set[str]) -> None:
-        """Move the contended tenants' requests to the back of the queue, and retry the others on their own."""
-        for submission in group.submissions:
-            submission.max_group_size = len(group.members)
-        self._retry_or_fail(writer, group.submissions, BUSY)
-        for submission in writer.queue.take_requests(
-            lambda request: any(each.envelope.tenant in contended for each in request)
-        ):
-            submission.max_group_size = None
-            writer.queue.append(submission)
-
-    def _bisect(self, writer: Writer, group: AppendGroup, error: WriteRejected) -> None:
-        """Retry a rejected append in two halves, to find the event that the database rejects.
-
-        Once an append of a single event is rejected, that event fails. Finding one bad event among n takes about 2 log
-        n appends.
-        """
-        retries = group.submissions
-        if len(group.members) == 1:
-            leader = group.members[0].submission
-            # Retry later requests with the same idempotency key, because their content may differ.
-            retries = [*group.members[0].followers, *group.missing_endpoint]
-            fields = {"receipt_id": ids.write(ids.RECEIPT, leader.envelope.receipt_id), "detail": str(error)}
-            logger.error("event_refused_by_database", extra={"fields": fields})
-            leader.resolve(UNSTORABLE if isinstance(error, DataRejected) else INTERNAL_ERROR)
-        for submission in retries:
-            submission.max_group_size = (len(group.members) + 1) // 2
-        self._retry_or_fail(writer, retries, OVERLOADED)
 
     def _abandon(self, writer: Writer, selection: Selection | None) -> None:
         """Fail all unfinished events at shutdown. The events in `selection` may already have been stored."""
@@ -473,48 +368,6 @@ class Appender:
         self._abandoned += len(in_progress) + len(waiting)
         resolve_all(in_progress, UNAVAILABLE)
         resolve_all(waiting, DRAINING)
-
-    def _finish(self, group: AppendGroup, appended: Sequence[Appended], *, is_leased: bool = False) -> None:
-        new = [member for member, each in zip(group.members, appended, strict=True) if each.result in _STORED]
-        # Wake the dispatchers before responding, so that they work in the meantime.
-        for member in new:
-            if not is_leased and (fan_out := member.event.fan_out):
-                self._wakeups.notify([endpoint for _, endpoint in fan_out])
-        closed = 0
-        retries: list[Submission] = []
-        for member, result in zip(group.members, appended, strict=True):
-            if result.result in _STORED:
-                closed += result.is_closed
-            elif result.result is AppendResult.RATE_LIMITED:
-                self._blocked.block(member.event.envelope.tenant, result.wait_seconds, self._runtime.monotonic())
-            for submission, outcome in outcomes(member, result):
-                if outcome is None:
-                    retries.append(submission)
-                else:
-                    submission.resolve(outcome)
-        if retries:
-            self._main.queue.put_back(retries)
-            self._ensure_running(self._main)
-        # Report an endpoint as removed only now, because only a successful append proves that the routing rules were
-        # current.
-        resolve_all(group.missing_endpoint, NO_ENDPOINT)
-        if new:
-            self._emit_stored(new, closed)
-
-    def _emit_stored(self, new: Sequence[GroupMember], closed: int) -> None:
-        """Emit telemetry for new events. `closed` counts the events that closed as `no_subscribers`."""
-        fan_outs = [member.event.fan_out for member in new]
-        deliveries = sum(map(len, fan_outs))
-        now = self._runtime.monotonic()
-        unrouted = fan_outs.count(()) - closed
-        self._emit(
-            AppendCommitted(len(new), deliveries, tuple([now - member.submission.accepted_at for member in new]))
-        )
-        self._emit(EventsAccepted(len(new), deliveries, unrouted))
-        if unrouted:
-            self._emit(DeadLettered("", DeadReason.NO_ROUTE, unrouted))
-        if closed:
-            self._emit(ReceiptsClosed(ReceiptOutcome.NO_SUBSCRIBERS, closed))
 
 
 def _affected(writer: Writer, selection: Selection | None) -> Sequence[Submission]:

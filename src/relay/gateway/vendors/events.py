@@ -28,8 +28,8 @@ from relay.domain.vendors.original import original_as_headers
 from relay.domain.vendors.outcomes import Outcome, Rejection, VendorEvent
 from relay.domain.vendors.receive import read_event, receive
 from relay.domain.vendors.request import VendorRequest
-from relay.gateway.append.appender import STALE
 from relay.gateway.append.groups import KEY_REUSED
+from relay.gateway.append.problems import STALE
 from relay.gateway.append.submission import NOT_VALIDATED, Replayed, Submission
 from relay.gateway.parsing.envelope import PostedEvent, RequestInfo, build_submission
 from relay.gateway.parsing.headers import (

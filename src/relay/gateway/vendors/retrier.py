@@ -15,7 +15,7 @@ from relay.domain.vendors.outcomes import Outcome, Rejection, Reply
 from relay.domain.vendors.rejections import KeptRequest, Retried
 from relay.domain.vendors.repeats import Copy, event_headers, fingerprint, shown_cause
 from relay.domain.vendors.request import VendorRequest
-from relay.gateway.append.appender import STALE
+from relay.gateway.append.problems import STALE
 from relay.gateway.parsing.headers import read_headers
 from relay.gateway.vendors.events import MAX_TRIES, Arrival, VendorEvents
 from relay.gateway.vendors.responses import UNSUPPORTED_SOURCE

@@ -33,7 +33,7 @@ from relay.domain.vendors.rejections import (
     needed_headers,
 )
 from relay.domain.vendors.request import VendorRequest
-from relay.gateway.append.appender import STALE
+from relay.gateway.append.problems import STALE
 from relay.gateway.parsing.headers import Headers
 from relay.gateway.routes.handler import IngestDeps, IngestHandler
 from relay.gateway.routes.tracing import RequestTracer
