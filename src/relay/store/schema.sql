@@ -6,6 +6,17 @@ CREATE TYPE public.ack_mode AS ENUM (
     'explicit'
 );
 
+CREATE TYPE public.append_result AS (
+	ordinal integer,
+	result text,
+	number bigint,
+	is_closed boolean,
+	wait_ms bigint,
+	original_receipt uuid,
+	response_head bytea,
+	response_tail bytea
+);
+
 CREATE TYPE public.attempt_transition AS ENUM (
     'ack',
     'receive',
@@ -90,6 +101,13 @@ CREATE TYPE public.endpoint_status AS ENUM (
     'active',
     'paused',
     'disabled'
+);
+
+CREATE TYPE public.event_options AS (
+	subject_digest bytea,
+	has_unique_id boolean,
+	retention_seconds integer,
+	key_seconds double precision
 );
 
 CREATE TYPE public.health_signal AS ENUM (

@@ -8,6 +8,7 @@ from relay.store.db.database import Database
 from relay.store.db.errors import NotMigrated
 from relay.store.db.migrate import check_migrated, migrate, migrations
 from relay.store.db.migrate.access import closing_new_objects, describe_web_access, revoke_web_access
+from relay.store.db.migrate.functions import function_sources
 from tests.support.postgres import throwaway_server
 
 CATALOG = "select oid from pg_class union all select oid from pg_proc order by 1"
@@ -61,7 +62,10 @@ async def test_own_schema_and_overloads_work_but_a_later_conflict_is_named(empty
             create table schema_migrations (version text); create schema relay;
             create function replaced_append_events() returns int return 1;
             create function relay.is_customer(int, int) returns int return 2""")
-        await migrate(database, bundled=migrations()[:142])
+        # Other functions may take types that a later migration creates.
+        earlier, sources = migrations()[:142], function_sources()
+        needed = {"release_schema", "tags_of"}.union(*(each.functions for each in earlier))
+        await migrate(database, bundled=earlier, functions={name: sources[name] for name in needed & sources.keys()})
         await connection.execute("create table relay.search_blocks (id int)")
         with pytest.raises(NotMigrated, match="search_blocks"):
             await migrate(database)

@@ -23,7 +23,7 @@ SOURCES = function_sources()
 FUNCTIONS = {name: name for name in ("void_events", "ack_deliveries")} | {
     name: name for name in ("expire_dead_letters", "record_successes")
 }
-FUNCTIONS["append_events"] = "append_events_v2"
+FUNCTIONS["append_events"] = "insert_unordered_deliveries"
 FUNCTIONS["expire_deliveries"] = "expire_deliveries_after"
 FUNCTIONS["advance_pruning"] = "delete_receipts"
 

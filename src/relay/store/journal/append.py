@@ -11,6 +11,7 @@ from contextlib import asynccontextmanager
 from dataclasses import dataclass
 from datetime import date
 from enum import StrEnum
+from operator import itemgetter
 from typing import NamedTuple
 from uuid import UUID
 
@@ -176,36 +177,38 @@ class Journal:
         Nothing was stored if this raises `StaleSnapshot` (`versions` is outdated), `CustomersChanged`, `StoreBusy` or
         `WriteRejected`. After a plain `StoreUnavailable`, the outcome is unknown.
         """
-        lifetimes = [self._lifetime(event.key) for event in group if event.key is not None]
-        seconds = min(lifetimes, default=self._key_retention_seconds)
-        single: Sequence[asyncpg.Record] = ()
-        rows: Sequence[asyncpg.Record] = ()
-        needed = max((len(event.envelope.payload) for event in group), default=0) / MIN_BYTES_PER_SECOND
-        timeout = needed if needed > self._database.timeout else None
+        lifetimes = [self._lifetime(event.key) if event.key else None for event in group]
+        key_seconds = min((each for each in lifetimes if each is not None), default=self._key_retention_seconds)
+        shared = {
+            "rules_version": versions.rules,
+            "credentials_version": versions.credentials,
+            "schemas_version": versions.schemas,
+            "key_seconds": key_seconds,
+            "lock_timeout": lock_timeout,
+            "quorum": quorum,
+        }
+        timeout = self._longer_timeout(group)
         disk = self._database.disk
         space = UNGUARDED if disk is None or are_repeats else disk.writing(_stored_bytes(group))
         borrowed = self._database.long_transaction(timeout) if timeout else self._database.connection()
+        fast_rows: Sequence[asyncpg.Record] = ()
+        general_rows: Sequence[asyncpg.Record] = ()
         async with space, _release_if_unknown(offer, group), borrowed as connection:
             if len(group) == 1 and len(customers) <= 1 and _is_ordinary(group[0]):
-                arguments = _one_event_arguments(versions, group[0], customers, seconds)
-                arguments |= offer.arguments() if offer else {}
+                arguments = shared | _one_event_arguments(group[0], customers) | (offer.arguments() if offer else {})
                 name = "append_and_lease" if offer else "append_one_event"
-                one_event = statements.bind(name, **arguments, quorum=quorum, lock_timeout=lock_timeout)
-                single = await connection.fetch(*one_event, timeout=timeout)
-            if not single:
-                arguments = _batch_arguments(versions, group, customers, seconds)
-                longer = [each if each > seconds else None for each in lifetimes]
-                arguments["longer_key_seconds"] = longer if any(longer) else None
-                arguments |= {"quorum": quorum, "lock_timeout": lock_timeout, "rules_mark": rules_mark}
-                rows = await connection.fetch(*statements.bind("append_events", **arguments), timeout=timeout)
-        if single:
-            # The commit can come at the end of the block above, so the leases are valid only now.
-            if offer:
-                offer.accept(single, group[0].envelope.payload)
-            number, lsn_before, timeline = single[0][:3]
-            position = JournalPosition(group[0].partition, number)
-            return [Appended(AppendResult.APPENDED, position, None, None, lsn_before or 0, timeline or 0)]
-        return _batch_results(rows, group, customers)
+                fast_rows = await connection.fetch(*statements.bind(name, **arguments), timeout=timeout)
+            if not fast_rows:
+                arguments = shared | _batch_arguments(group, customers)
+                options = _event_options(group, lifetimes, key_seconds)
+                general = statements.bind("append_events", **arguments, options=options, rules_mark=rules_mark)
+                general_rows = await connection.fetch(*general, timeout=timeout)
+        if not fast_rows:
+            return _batch_results(general_rows[0], group, customers)
+        # The commit can come at the end of the block above, so the leases are valid only now.
+        if offer:
+            offer.accept(fast_rows, group[0].envelope.payload)
+        return [_one_event_result(fast_rows[0], group[0])]
 
     async def review_duplicate(
         self, key: tuple[str, str, str], first: UUID, *, has_subject: bool
@@ -228,6 +231,11 @@ class Journal:
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("find_repeated_keys"), *_key_columns(group))
         return [row["ordinal"] - 1 for row in rows]
+
+    def _longer_timeout(self, group: Sequence[NewEvent]) -> float | None:
+        """Return the time needed to store the largest payload, or None if the pool's time limit is enough."""
+        needed = max((len(event.envelope.payload) for event in group), default=0) / MIN_BYTES_PER_SECOND
+        return needed if needed > self._database.timeout else None
 
     def _lifetime(self, key: IdempotencyKey) -> float:
         if key.is_from_vendor:
@@ -278,7 +286,6 @@ class Journal:
 
 
 _RESULTS = {result.value: result for result in AppendResult}
-_CONFLICT = Appended(AppendResult.CONFLICT, None, None)
 
 
 def _key_columns(group: Sequence[NewEvent]) -> tuple[list[str], list[str], list[str | None]]:
@@ -293,40 +300,41 @@ def _stored_bytes(group: Sequence[NewEvent]) -> int:
     return sum(len(event.envelope.payload) + ROW_BYTES * (2 + len(event.fan_out)) for event in group)
 
 
-def _batch_results(
-    rows: Sequence[asyncpg.Record], group: Sequence[NewEvent], customers: Sequence[Customer]
-) -> list[Appended]:
-    if rows and rows[0]["ordinal"] == 0:
-        if rows[0]["result"] == "stale":
-            raise StaleSnapshot
-        raise CustomersChanged({customers[row["number"] - 1] for row in rows})
-    assert len(rows) == len(group), "an existing idempotency key stays locked until its row is read"
-    results = [_CONFLICT] * len(group)
-    for row in rows:
-        index = row["ordinal"] - 1
-        results[index] = _appended(row, group[index].partition)
-    return results
+def _one_event_result(row: asyncpg.Record, event: NewEvent) -> Appended:
+    position = JournalPosition(event.partition, row["number"])
+    return Appended(AppendResult.APPENDED, position, None, None, row["lsn_before"] or 0, row["timeline"] or 0)
 
 
-def _appended(row: asyncpg.Record, partition: int) -> Appended:
-    result, number = _RESULTS[row["result"]], row["number"]
+def _batch_results(batch: asyncpg.Record, group: Sequence[NewEvent], customers: Sequence[Customer]) -> list[Appended]:
+    """Return the results in the order of `group`, or raise if the whole batch was rejected."""
+    if batch["is_stale"]:
+        raise StaleSnapshot
+    if changed := batch["changed_customers"]:
+        raise CustomersChanged({customers[position - 1] for position in changed})
+    assert len(batch["results"]) == len(group), "an existing idempotency key stays locked until its row is read"
+    rows = sorted(batch["results"], key=itemgetter("ordinal"))
+    lsn_before, timeline, has_newer_rules = batch["lsn_before"] or 0, batch["timeline"] or 0, batch["has_newer_rules"]
+    return [
+        _appended(row, event.partition, lsn_before, timeline, has_newer_rules=has_newer_rules)
+        for row, event in zip(rows, group, strict=True)
+    ]
+
+
+def _appended(
+    row: asyncpg.Record, partition: int, lsn_before: int, timeline: int, *, has_newer_rules: bool
+) -> Appended:
+    """Convert a row of the SQL type `append_result`."""
+    _, name, number, is_closed, wait_ms, earlier, head, tail = row
+    result = _RESULTS[name]
     if result is AppendResult.CONFLICT:
-        return _CONFLICT
+        return Appended(result, None, None)
     if result is AppendResult.RATE_LIMITED:
-        return Appended(result, None, None, wait_seconds=number / 1000)
+        return Appended(result, None, None, wait_seconds=wait_ms / 1000)
     assert number is not None, "a journal partition is not dropped while an idempotency key refers to it"
     position = JournalPosition(partition, number)
-    head, tail = row["response_head"], row["response_tail"]
     response = None if head is None or tail is None else head + str(position).encode() + tail
     return Appended(
-        result,
-        position,
-        response,
-        row["receipt"],
-        row["lsn_before"] or 0,
-        row["timeline"] or 0,
-        bool(row["is_closed"]),
-        has_newer_rules=row["has_newer_rules"],
+        result, position, response, earlier, lsn_before, timeline, bool(is_closed), has_newer_rules=has_newer_rules
     )
 
 
@@ -372,9 +380,7 @@ def _event_fields(event: NewEvent, day: date) -> dict[str, object]:
     }
 
 
-def _one_event_arguments(
-    versions: Versions, event: NewEvent, customers: Sequence[Customer], key_seconds: float
-) -> dict[str, object]:
+def _one_event_arguments(event: NewEvent, customers: Sequence[Customer]) -> dict[str, object]:
     key, customer = event.key, customers[0] if customers else None
     deliveries, endpoints = zip(*event.fan_out, strict=True)
     return {
@@ -383,61 +389,62 @@ def _one_event_arguments(
         "retention": event.envelope.payload_retention_seconds,
         "deliveries": deliveries,
         "endpoints": endpoints,
-        "rules_version": versions.rules,
-        "credentials_version": versions.credentials,
-        "schemas_version": versions.schemas,
         "customer": customer and customer.id,
         "customer_uid": customer and customer.uid,
         "key": key and key.key,
         "fingerprint": key and key.fingerprint,
         "response_head": key and key.response_head,
         "response_tail": key and key.response_tail,
-        "key_seconds": key_seconds,
     }
 
 
-def _batch_arguments(
-    versions: Versions, group: Sequence[NewEvent], customers: Sequence[Customer], key_seconds: float
-) -> dict[str, object]:
+def _batch_arguments(group: Sequence[NewEvent], customers: Sequence[Customer]) -> dict[str, object]:
     events, deliveries, keys, endpoints = [], [], [], set()
     for ordinal, event in enumerate(group, 1):
-        receipt, tenant, source = event.envelope.receipt_id, event.envelope.tenant, event.envelope.source
+        receipt, tenant = event.envelope.receipt_id, event.envelope.tenant
         day = ids.day_of(receipt)
         events.append({"ordinal": ordinal, **_event_fields(event, day)})
         for delivery, endpoint in event.fan_out:
-            deliveries.append((ordinal, delivery, receipt, endpoint, tenant, day))
+            deliveries.append((ordinal, delivery, receipt, endpoint, tenant, day))  # The SQL type `new_delivery`.
             endpoints.add(endpoint)
-        if (k := event.key) is not None:
-            keys.append(
-                {
-                    "ordinal": ordinal,
-                    "tenant": tenant,
-                    "source": source,
-                    "key": k.key,
-                    "fingerprint": k.fingerprint,
-                    "receipt": receipt,
-                    "day": day,
-                    "answer_head": k.response_head,
-                    "answer_tail": k.response_tail,
-                }
-            )
-    envelopes = [event.envelope for event in group]
-    retentions = [e.payload_retention_seconds for e in envelopes]
-    subjects, unique = [e.subject_digest for e in envelopes], [e.has_unique_id for e in envelopes]
+        if event.key is not None:
+            keys.append(_key_fields(ordinal, event.envelope, event.key, day))
     return {
-        "rules_version": versions.rules,
-        "credentials_version": versions.credentials,
-        "schemas_version": versions.schemas,
-        "events": events,
-        "payloads": [e.payload for e in envelopes],
-        "deliveries": deliveries,
-        "tenants": list({e.tenant for e in envelopes}),
-        "endpoints": list(endpoints),
-        "keys": keys or None,
-        "key_seconds": key_seconds,
         "customers": [each.id for each in customers] or None,
         "customer_uids": [each.uid for each in customers] or None,
-        "subject_digests": subjects if any(subjects) else None,
-        "retentions": retentions if any(retentions) else None,
-        "has_unique_id": unique if any(unique) else None,
+        "tenants": list({event.envelope.tenant for event in group}),
+        "endpoints": list(endpoints),
+        "events": events,
+        "payloads": [event.envelope.payload for event in group],
+        "deliveries": deliveries,
+        "keys": keys or None,
     }
+
+
+def _key_fields(ordinal: int, envelope: Envelope, key: IdempotencyKey, day: date) -> dict[str, object]:
+    """Return the fields of the SQL type `new_key`."""
+    return {
+        "ordinal": ordinal,
+        "tenant": envelope.tenant,
+        "source": envelope.source,
+        "key": key.key,
+        "fingerprint": key.fingerprint,
+        "receipt": envelope.receipt_id,
+        "day": day,
+        "answer_head": key.response_head,
+        "answer_tail": key.response_tail,
+    }
+
+
+def _event_options(
+    group: Sequence[NewEvent], lifetimes: Sequence[float | None], key_seconds: float
+) -> list[tuple[object, ...]] | None:
+    """Return a row of the SQL type `event_options` for each event, or None if no event needs one."""
+    envelopes = [event.envelope for event in group]
+    has_options = any(e.subject_digest or e.has_unique_id or e.payload_retention_seconds for e in envelopes)
+    if not has_options and set(lifetimes) <= {None, key_seconds}:
+        return None
+    return [
+        (e.subject_digest, e.has_unique_id, e.payload_retention_seconds, lifetime)
+        for e, lifetime in zip(envelopes, lifetimes, strict=True)
+    ]

@@ -1,29 +1,23 @@
 -- Append events to the journal and read their payloads.
 
 -- name: append_events
--- parameters: rules_version, credentials_version, schemas_version, events new_event[], payloads,
---             deliveries new_delivery[], tenants, endpoints, keys new_key[] or null, key_seconds, customers or null,
---             customer_uids or null, subject_digests or null, has_unique_id boolean[] or null, quorum,
---             retentions integer[] or null, longer_key_seconds double precision[] or null, lock_timeout or null,
---             rules_mark or null
+-- parameters: rules_version, rules_mark or null, credentials_version, schemas_version, customers or null,
+--             customer_uids or null, tenants, endpoints, events new_event[], payloads,
+--             options event_options[] or null, deliveries new_delivery[], keys new_key[] or null, key_seconds,
+--             lock_timeout or null, quorum
 -- index: versions_pkey, idempotency_keys_pkey, deliveries_pkey, receipts_pkey, journal_heads_pkey, journal_pkey
--- See append_events_v2.sql. The subqueries run once, after the function has finished. `lsn_before` is a WAL
--- position before the commit. A quorum confirmation covers this append only if it has the same `timeline`.
-select a.ordinal, a.result, a.number, a.answer_head as response_head, a.answer_tail as response_tail, a.receipt,
-       a.is_closed, (select wal_position() where $quorum) as lsn_before,
-       (select case when $quorum then wal_timeline() else synchronous_epoch() end) as timeline,
-       (select v.rules <> $rules_version::bigint from versions v) as has_newer_rules,
-       (select set_message_retention($events, $retentions) where $retentions::integer[] is not null) as retained,
-       (select extend_keys($keys, $longer_key_seconds)
-        where $longer_key_seconds::double precision[] is not null) as extended
-from append_events_v2(
-    -- As part of an argument, this takes effect before the function starts.
-    p_rules => case when set_config('lock_timeout', $lock_timeout, true) is not null
-                    then equivalent_rules($rules_version, $rules_mark, $tenants) end,
-    p_credentials => $credentials_version, p_schemas => $schemas_version,
-    p_events => $events, p_payloads => $payloads, p_deliveries => $deliveries, p_tenants => $tenants,
-    p_endpoints => $endpoints, p_keys => $keys, p_key_seconds => $key_seconds, p_customers => $customers,
-    p_customer_uids => $customer_uids, p_subjects => $subject_digests, p_unique => $has_unique_id
+-- The general append: see functions/append/append_batch.sql. `lsn_before` is a WAL position after the writes and before
+-- the commit. A quorum confirmation covers this append only if it has the same `timeline`.
+/* append_events */
+select a.is_stale, a.changed_customers, a.has_newer_rules, a.results,
+       case when $quorum then wal_position() end as lsn_before,
+       case when $quorum then wal_timeline() else synchronous_epoch() end as timeline
+from append_batch(
+    p_rules => $rules_version, p_rules_mark => $rules_mark, p_credentials => $credentials_version,
+    p_schemas => $schemas_version, p_customers => $customers, p_customer_uids => $customer_uids,
+    p_tenants => $tenants, p_endpoints => $endpoints, p_events => $events, p_payloads => $payloads,
+    p_options => $options, p_deliveries => $deliveries, p_keys => $keys, p_key_seconds => $key_seconds,
+    p_lock_timeout => $lock_timeout
 ) a;
 
 -- name: append_one_event

@@ -1,6 +1,6 @@
 -- Return a key's first unfinished delivery: the one that has the turn, or else the one with the lowest journal number.
 --
--- Provisional numbers sort first (see provisional_numbers.sql). If the first delivery has one and waits, its event's
+-- Provisional numbers sort first (see provisional_numbers). If the first delivery has one and waits, its event's
 -- journal number decides between it and the first delivery with a real number.
 create or replace function first_in_order(p_endpoint uuid, p_key bigint)
 returns table (id uuid, receipt_id uuid, tenant text, status delivery_status, due_at timestamptz)

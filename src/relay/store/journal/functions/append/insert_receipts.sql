@@ -1,3 +1,17 @@
+-- Insert the events' receipts, and return the ids of those that closed at once.
+create or replace function insert_receipts(p_events new_event[], p_rules bigint) returns uuid[] language plpgsql as $$
+declare
+    routed integer;
+begin
+    insert into receipts (id, tenant, journal_day, event_id, type, rules_version, expected)
+    select e.receipt, e.tenant, e.day, e.event_id, e.type, p_rules, e.fan_out from unnest(p_events) e where e.fan_out > 0;
+    get diagnostics routed = row_count;
+    if routed = cardinality(p_events) then
+        return '{}';
+    end if;
+    return insert_unrouted_receipts(p_events, p_rules);
+end $$;
+
 -- Insert the receipts of the given events that have no deliveries, and return the ids of those that closed at once.
 --
 -- The others are dead letters, and count toward the dead-letter inflow signal. A gateway of 0.1.0 can list them
@@ -23,3 +37,11 @@ begin
     select array(select i.id from inserted i where i.outcome is not null) into closed;
     return closed;
 end $$;
+
+-- Return whether an event without deliveries closes as `no_subscribers` instead of becoming a dead letter.
+--
+-- `p_fanout` is 0 if no endpoint subscribes to the event's type. It is null if filters rejected the event, or if a
+-- vendor sent it.
+create or replace function closes_unrouted(p_tenant text, p_fanout integer) returns boolean language sql stable as $$
+    select p_fanout is null or exists (select from tenants t where t.id = p_tenant and t.unrouted = 'close')
+$$;

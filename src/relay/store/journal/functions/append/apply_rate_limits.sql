@@ -1,3 +1,11 @@
+-- Return the result `rate_limited` for each event that exceeds its tenant's rate limit.
+create or replace function apply_rate_limits(p_events new_event[], p_keys new_key[]) returns append_result[]
+language plpgsql as $$
+begin
+    return array(select event_result(l.ordinal, 'rate_limited', p_wait_ms => l.wait_ms)
+                 from take_event_tokens(p_events, p_keys) l);
+end $$;
+
 -- Take one token per new event from the bucket of each tenant that has a rate limit. Return the ordinal of each event
 -- that got no token, and the milliseconds until its tenant has one.
 --

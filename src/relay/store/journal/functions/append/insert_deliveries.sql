@@ -1,3 +1,15 @@
+-- The general append creates all its deliveries here, and sets their due times. Ordered deliveries need their events'
+-- journal numbers, so they are inserted separately.
+
+-- Insert the deliveries to all endpoints except `p_ordered_endpoints`. They are due immediately.
+create or replace function insert_unordered_deliveries(p_deliveries new_delivery[], p_ordered_endpoints uuid[])
+returns void language plpgsql as $$
+begin
+    insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at)
+    select d.id, d.receipt, d.endpoint, d.tenant, d.day, now()
+    from unnest(p_deliveries) d where d.endpoint <> all (p_ordered_endpoints);
+end $$;
+
 -- Insert the deliveries to the ordered endpoints `p_endpoints`, parked and marked for release_in_turns.
 --
 -- `p_numbers` has the events' journal numbers, by ordinal. Test events are not ordered.

@@ -2,6 +2,8 @@
 --
 -- append_events_v2 gives all keys of a batch the same expiry, but a vendor's keys last longer than others. A replayed
 -- key belongs to another receipt, and keeps its expiry.
+--
+-- Remove this when support for upgrades from 0.4.0 ends.
 create or replace function extend_keys(p_keys new_key[], p_seconds double precision[]) returns boolean
 language plpgsql as $$
 begin
