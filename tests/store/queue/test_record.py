@@ -500,3 +500,15 @@ async def test_closing_receipts_uses_hot_updates(harness: Harness) -> None:
         await connection.execute("select pg_stat_force_next_flush()")
     updates = await harness.sql("select n_tup_upd, n_tup_hot_upd from pg_stat_user_tables where relname = 'receipts'")
     assert tuple(updates[0]) == (300, 300)
+
+
+async def test_attempts_at_an_endpoint_that_an_apply_has_locked_are_postponed(harness: Harness) -> None:
+    locked, free = await harness.add_endpoints(2)
+    await harness.enqueue(1, locked, free)
+    claimed = {each.endpoint_id: each for each in (await harness.claim()).deliveries}
+    attempts = [attempt(each, DeliveryTransition.RETRY) for each in claimed.values()]
+    async with harness.database.transaction() as apply:
+        await apply.execute("select pg_advisory_xact_lock(hashtextextended($1, 1))", str(locked))
+        result = await harness.queue.record(attempts, may_postpone=True)
+    assert result.postponed == {(claimed[locked].id, claimed[locked].lease_token)}
+    assert await harness.statuses() == {"in_flight": 1, "pending": 1}
