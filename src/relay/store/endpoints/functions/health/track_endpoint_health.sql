@@ -4,8 +4,8 @@
 -- failure, including a 4xx. The third failure reports the endpoint as failing, unless check_failing_endpoints has done
 -- so. The next success then reports it as recovered.
 --
--- Health is `first_failed_at` and `last_error`. Unlike the period, it survives pausing, disabling and resuming, which
--- do not repair a receiver.
+-- Unlike the period, health survives pausing, disabling and resuming, which do not repair a receiver.
+-- docs/endpoint-state.md explains the columns.
 
 -- Apply successes and failures in the given order, and return the operational events. The caller must have locked the
 -- endpoints' states.
