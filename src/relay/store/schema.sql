@@ -53,7 +53,8 @@ CREATE TYPE public.breaker_status AS ENUM (
 CREATE TYPE public.breaker_transition AS (
 	endpoint_id uuid,
 	state public.breaker_status,
-	trips integer
+	trips integer,
+	cooldown_seconds double precision
 );
 
 CREATE TYPE public.receipt_outcome AS ENUM (

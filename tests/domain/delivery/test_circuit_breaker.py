@@ -11,14 +11,13 @@ from relay.domain.delivery.backoff import DEFAULT, next_retry_delay
 from relay.domain.delivery.circuit_breaker import (
     BreakerPolicy,
     BreakerState,
-    cooldown,
     free_attempt_policy,
     reduced_concurrency,
     slots_after_failure,
 )
 from relay.domain.delivery.request import ErrorClass, PhaseTimings, SendResult
 from scripts.docs.state_tables import BREAKER_TRANSITIONS
-from tests.support.models.circuit_breaker import Breaker, BreakerObservation, grant_probe, may_probe, observe
+from tests.support.models.circuit_breaker import Breaker, BreakerObservation, cooldown, grant_probe, may_probe, observe
 
 POLICY = BreakerPolicy()
 DEADLINE = 15.0

@@ -5,7 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass, field, replace
 from uuid import UUID
 
-from relay.domain.delivery.circuit_breaker import BreakerPolicy, BreakerState, cooldown
+from relay.domain.delivery.backoff import exponential_delay
+from relay.domain.delivery.circuit_breaker import BreakerPolicy, BreakerState
 from scripts.docs.state_tables import BREAKER_TRANSITIONS, BreakerTransition
 
 
@@ -88,3 +89,11 @@ def _transition_for(
     if observation.responded:
         return BreakerTransition.RESET
     return BreakerTransition.TRIP if breaker.failures + 1 >= policy.threshold else BreakerTransition.COUNT
+
+
+def cooldown(policy: BreakerPolicy, trips: int) -> float:
+    """Return the cooldown in seconds after the breaker has opened `trips` times in a row.
+
+    The default policy gives 30, 60, 120, 240 and then 300 seconds.
+    """
+    return exponential_delay(policy.cooldown_seconds, trips - 1, policy.max_cooldown_seconds)

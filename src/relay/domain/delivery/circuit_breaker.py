@@ -15,7 +15,7 @@ import math
 from dataclasses import dataclass, replace
 from enum import StrEnum
 
-from relay.domain.delivery.backoff import RetryPolicy, exponential_delay
+from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.delivery.internal_failure import MAX_LOST_RESULTS
 from relay.domain.delivery.request import ErrorClass, SendResult
 
@@ -56,14 +56,6 @@ class BreakerPolicy:
     threshold: int = 5
     cooldown_seconds: float = 30.0
     max_cooldown_seconds: float = 300.0
-
-
-def cooldown(policy: BreakerPolicy, trips: int) -> float:
-    """Return the cooldown in seconds after the breaker has opened `trips` times in a row.
-
-    The default policy gives 30, 60, 120, 240 and then 300 seconds.
-    """
-    return exponential_delay(policy.cooldown_seconds, trips - 1, policy.max_cooldown_seconds)
 
 
 def free_attempt_policy(retry: RetryPolicy) -> RetryPolicy:

@@ -52,7 +52,9 @@ create type breaker_policy as (
     is_enabled boolean, threshold integer, cooldown_seconds double precision, max_cooldown_seconds double precision
 );
 
-create type breaker_transition as (endpoint_id uuid, state breaker_status, trips integer);
+create type breaker_transition as (
+    endpoint_id uuid, state breaker_status, trips integer, cooldown_seconds double precision
+);
 
 create type closed_receipt as (receipt_id uuid, outcome receipt_outcome);
 

@@ -11,7 +11,7 @@ import asyncpg
 
 from relay.domain.delivery.attempt import AttemptRecord, for_full_disk
 from relay.domain.delivery.attempt_effects import breaker_signal, disable_reason, failure_cause, health_signal
-from relay.domain.delivery.circuit_breaker import BreakerPolicy, BreakerState, cooldown
+from relay.domain.delivery.circuit_breaker import BreakerPolicy, BreakerState
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.store.db import statements
@@ -147,7 +147,7 @@ async def _record_any(
     (result,) = await connection.fetch(statements.text("record_outcomes"), rows, _policy_row(policy), may_postpone)
     if result["is_postponed"]:
         return None
-    breakers = tuple(_transition(row, policy) for row in result["breakers"])
+    breakers = tuple(_transition(row) for row in result["breakers"])
     opened = (each.endpoint_id for each in breakers if each.state is BreakerState.OPEN)
     return RecordResult(
         lost=_leases(attempts, result["lost"]),
@@ -211,7 +211,5 @@ def _leases(attempts: Sequence[AttemptRecord], ordinals: Sequence[int]) -> froze
     return frozenset((attempts[each - 1].delivery_id, attempts[each - 1].lease_token) for each in ordinals)
 
 
-def _transition(row: asyncpg.Record, policy: BreakerPolicy | None) -> BreakerTransition:
-    state = BreakerState(row["state"])
-    seconds = 0.0 if policy is None or state is not BreakerState.OPEN else cooldown(policy, row["trips"])
-    return BreakerTransition(row["endpoint_id"], state, row["trips"], seconds)
+def _transition(row: asyncpg.Record) -> BreakerTransition:
+    return BreakerTransition(row["endpoint_id"], BreakerState(row["state"]), row["trips"], row["cooldown_seconds"])

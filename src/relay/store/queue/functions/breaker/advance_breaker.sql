@@ -63,19 +63,23 @@ begin
     return s;
 end $$;
 
--- Open the breaker. Each consecutive trip doubles the cooldown, up to the policy's maximum.
+-- Open the breaker, and start a cooldown.
 create or replace function trip_breaker(s endpoint_state, p_policy breaker_policy, p_now timestamptz)
 returns endpoint_state language plpgsql immutable as $$
-declare
-    -- A larger exponent would overflow.
-    doubled constant double precision := p_policy.cooldown_seconds * 2.0::double precision ^ least(s.trips, 1000);
 begin
     s.breaker := 'open';
     s.failures := 0;
     s.trips := s.trips + 1;
     s.opened_at := p_now;
-    s.cooldown_until := p_now + least(doubled, p_policy.max_cooldown_seconds) * interval '1 second';
+    s.cooldown_until := p_now + breaker_cooldown(s.trips, p_policy) * interval '1 second';
     s.probe_token := null;
     s.probe_until := null;
     return s;
 end $$;
+
+-- Return the cooldown in seconds after `p_trips` consecutive trips. Each doubles it, up to the policy's maximum.
+create or replace function breaker_cooldown(p_trips integer, p_policy breaker_policy) returns double precision
+language sql immutable as $$
+    -- The exponent is capped, so that the power cannot overflow.
+    select least(p_policy.cooldown_seconds * 2.0::double precision ^ least(p_trips - 1, 100), p_policy.max_cooldown_seconds)
+$$;

@@ -44,7 +44,10 @@ begin
         -- A failed early probe starts no cooldown, so there is nothing to report.
         continue when s.breaker = 'open' and s.cooldown_until = old_state.cooldown_until;
         if s.breaker <> old_state.breaker or s.opened_at is distinct from old_state.opened_at then
-            transitions := transitions || (s.endpoint_id, s.breaker, s.trips)::breaker_transition;
+            transitions := transitions || (
+                s.endpoint_id, s.breaker, s.trips,
+                case when s.breaker = 'open' then breaker_cooldown(s.trips, p_policy) else 0 end
+            )::breaker_transition;
         end if;
     end loop;
     return transitions;
