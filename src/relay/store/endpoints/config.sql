@@ -105,15 +105,16 @@ where e.tenant = $1 and e.removed_at is null and e.source = any ($2::text[]);
 -- parameters: tenant, before id, limit, state, search text, source
 -- index: endpoints_page
 -- A null state matches all states. A search for ASCII text uses the C collation, whose `lower` is much faster.
+-- With `tenant = $1`, PostgreSQL 15 takes the order from the primary key, and reads every tenant's endpoints.
 select e.*, e.block_reason, e.block_ends_at, e.health, e.has_vendor_source from endpoints e
-where e.tenant = $1 and e.id < $2 and e.removed_at is null and ($4::text is null or e.status::text = $4)
+where e.tenant between $1 and $1 and e.id < $2 and e.removed_at is null and ($4::text is null or e.status::text = $4)
   and ($5::text is null
        or case when (select octet_length($5::text) = length($5))
                then strpos(lower((e.name || ' ' || e.url || ' ' || coalesce(e.description, '')) collate "C"), (select lower($5)))
                else strpos(lower(e.name || ' ' || e.url || ' ' || coalesce(e.description, '')), (select lower($5))) end > 0
        or (select starts_with($5, 'ep_')) and starts_with('ep_' || replace(e.id::text, '-', ''), $5))
   and ($6::text is null or e.source = $6)
-order by e.id desc limit $3;
+order by e.tenant desc, e.id desc limit $3;
 
 -- name: list_endpoints_of_all
 -- parameters: organization, before id, limit, state, search text, source
