@@ -11,6 +11,9 @@ validation:
   omitted_files: warn
   unrecognized_links: warn
 
+hooks:
+  - scripts/docs/source_links.py
+
 markdown_extensions:
   - toc: { permalink: true }
   - pymdownx.highlight
@@ -98,10 +101,16 @@ nav:
       - reference/limits.md
       - performance.md
       - tested.md
-  - architecture.md
-  - endpoint-state.md
-  - sql.md
-  - migrations.md
+  - Internals:
+      - architecture.md
+      - internals/code-map.md
+      - internals/processes.md
+      - internals/shared-resources.md
+      - internals/database.md
+      - internals/states.md
+      - endpoint-state.md
+      - sql.md
+      - migrations.md
   - Decisions:
       - decisions/index.md
       - decisions/authentication.md

@@ -15,6 +15,7 @@ from relay.domain.auth.tenants import TenantConfig
 from relay.ui import snippets
 from scripts.docs import (
     api_examples,
+    diagrams,
     endpoint_options_table,
     errors_table,
     limits_page,
@@ -81,6 +82,12 @@ ENDPOINT_OPTIONS = GeneratedSection(
     lambda: endpoint_options_table.reference(openapi_document(__version__)),
 )
 LIMITS = GeneratedSection(DOCS / "reference/limits.md", "limits", limits_page.reference)
+DELIVERY_STATES = GeneratedSection(
+    DOCS / "internals/states.md", "delivery", lambda: diagrams.code_block(diagrams.delivery_diagram())
+)
+BREAKER_STATES = GeneratedSection(
+    DOCS / "internals/states.md", "breaker", lambda: diagrams.code_block(diagrams.breaker_diagram())
+)
 SECTIONS = (
     SETTINGS,
     METRICS,
@@ -96,6 +103,8 @@ SECTIONS = (
     PROVIDERS,
     ENDPOINT_OPTIONS,
     LIMITS,
+    DELIVERY_STATES,
+    BREAKER_STATES,
 )
 
 RECEIVERS = ROOT / "src" / "relay" / "ui" / "receivers"

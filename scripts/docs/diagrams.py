@@ -22,6 +22,11 @@ def diagram(start: State, moves: Mapping[tuple[State, Move], State]) -> str:
     return "\n".join(["stateDiagram-v2", f"    [*] --> {start}", *lines, ""])
 
 
+def code_block(mermaid: str) -> str:
+    """Wrap a diagram in a Markdown code block."""
+    return f"```mermaid\n{mermaid}```\n"
+
+
 def delivery_diagram() -> str:
     """Render the delivery lifecycle."""
     return diagram(lifecycle.DeliveryStatus.PENDING, DELIVERY_TRANSITIONS)

@@ -1,30 +1,30 @@
-"""Tests that the architecture page matches the code's state tables and packages."""
+"""Tests that the architecture tour and the contributors' reference match the code."""
 
 from __future__ import annotations
 
 import re
 import tomllib
-from collections.abc import Callable
 from pathlib import Path
 
 import pytest
 
 import relay
-from scripts.docs.diagrams import breaker_diagram, delivery_diagram
+from scripts.generate_docs import BREAKER_STATES, COMMAND, DELIVERY_STATES, DOCS, GeneratedSection
+from tests.docs.tree import ROOT, SOURCE
 
-ROOT = Path(__file__).parents[2]
-PAGE = ROOT / "docs" / "architecture.md"
-
-
-def block(name: str, text: str) -> str:
-    match = re.search(rf"<!-- generated: {name} -->\n```mermaid\n(.*?)```\n<!-- end -->", text, re.DOTALL)
-    assert match is not None, f"docs/architecture.md has no block {name}"
-    return match[1]
+CODE_MAP = DOCS / "internals/code-map.md"
 
 
-@pytest.mark.parametrize("draw", [delivery_diagram, breaker_diagram])
-def test_diagram_matches_state_table(draw: Callable[[], str]) -> None:
-    assert block(draw.__name__, PAGE.read_text(encoding="utf-8")).strip() == draw().strip()
+@pytest.mark.parametrize("section", [DELIVERY_STATES, BREAKER_STATES], ids=lambda section: section.name)
+def test_diagram_matches_state_table(section: GeneratedSection) -> None:
+    assert section.read() == section.make(), f"run `{COMMAND}`"
+
+
+def test_tour_names_existing_code() -> None:
+    sources = (path for path in SOURCE.rglob("*") if path.suffix in (".py", ".sql") and "migrations" not in path.parts)
+    words = {word for path in sources for word in re.findall(r"\w+", path.read_text(encoding="utf-8"))}
+    names = set(re.findall(r"`(\w+)`", (DOCS / "architecture.md").read_text(encoding="utf-8")))
+    assert names - words <= {"leases_lost"}  # A log event's name is derived from its class.
 
 
 def packages() -> set[str]:
@@ -34,7 +34,7 @@ def packages() -> set[str]:
 
 
 def test_every_package_is_described() -> None:
-    text = PAGE.read_text(encoding="utf-8")
+    text = CODE_MAP.read_text(encoding="utf-8")
     assert {name for name in packages() if f"| `{name}` |" not in text} == set()
 
 
@@ -48,7 +48,7 @@ def test_every_package_is_a_required_layer() -> None:
 
 
 def test_feature_map_names_existing_paths() -> None:
-    section = PAGE.read_text().split("### Features\n")[1].split("\n#")[0]
+    section = CODE_MAP.read_text().split("## Features\n")[1].split("\n#")[0]
     paths = set(re.findall(r"`([\w/.]+)`", section)) - {"src/relay"}
     assert paths
     assert [each for each in paths if not (ROOT / "src" / "relay" / each).exists()] == []
