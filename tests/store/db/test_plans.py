@@ -58,7 +58,7 @@ UNIQUE_ONLY = {"insert_endpoint", "insert_secret", "claim_request_key", "save_ve
     "add_commits", "add_acks", "aggregate_dead_letters", "save_oldest_open", "save_commit_day",
     "insert_routed_deliveries", "count_portal_request", "append_one_event", "insert_vendor_source",
 }  # fmt: skip
-CALLS = {"append_events", "record_outcomes", "void_events", "ack_deliveries", "ensure_partitions"} | {
+CALLS = {"append_events", "record_attempts", "void_events", "ack_deliveries", "ensure_partitions"} | {
     "expire_dead_letters", "advance_pruning", "group_dead_letters", "group_unrouted",
     "check_failing_endpoints", "expire_deliveries", "append_endpoint_event", "append_exhausted_events", "is_customer",
     "apply_order_change", "record_successes", "expire_successes", "pack_events",

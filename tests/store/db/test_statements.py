@@ -60,7 +60,7 @@ LOCKED_BY_UPDATE = {"record_successes"}
 
 def body(statement: Statement) -> str:
     """Return the statement's SQL, or the function that it calls."""
-    if statement.name == "record_outcomes":
+    if statement.name == "record_attempts":
         return SOURCES["check_leases"] + SOURCES["transition_deliveries"]
     if statement.name not in FUNCTIONS:
         return statement.text

@@ -26,7 +26,7 @@ _ALWAYS_REACHED = (
     ("claim_unblocked", "in_flight"),
     ("claim_deliveries", "in_flight"),
     ("record_successes", "delivered"),
-    ("record_outcomes", "delivered"),
+    ("record_attempts", "delivered"),
 )
 
 

@@ -144,7 +144,7 @@ async def _record_any(
 ) -> RecordResult | None:
     """Record all of the attempts, or return None to postpone them because of an apply."""
     rows = [_attempt_row(ordinal, each) for ordinal, each in enumerate(attempts, 1)]
-    (result,) = await connection.fetch(statements.text("record_outcomes"), rows, _policy_row(policy), may_postpone)
+    (result,) = await connection.fetch(statements.text("record_attempts"), rows, _policy_row(policy), may_postpone)
     if result["is_postponed"]:
         return None
     breakers = tuple(_transition(row) for row in result["breakers"])

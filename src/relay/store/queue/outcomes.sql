@@ -11,7 +11,7 @@ select * from record_successes(
     o_send_ms => $send_ms, o_first_byte_ms => $first_byte_ms, o_total_ms => $total_ms, p_endpoints => $endpoints
 );
 
--- name: record_outcomes
+-- name: record_attempts
 -- parameters: attempts finished_attempt[], policy breaker_policy, may_postpone
 -- index: deliveries_pkey, receipts_pkey, delivery_attempts_pkey, endpoint_state_pkey
 -- fenced: lease_token is compared in check_leases and transition_deliveries
