@@ -16,10 +16,10 @@ begin
             endpoint := event ->> 'endpoint_id';
             select s.withheld_event into withheld from endpoint_state s where s.endpoint_id = endpoint;
             if not keeps_history() then
+                -- Also date an event that is published now, so that a recovery in the same batch does not precede it.
+                event := event || jsonb_build_object('occurred_at', api_timestamp(clock_timestamp()));
                 -- Describe the delivery now, because pruning may delete it first.
-                update endpoint_state s
-                set withheld_event = event || describe_delivery((event ->> 'delivery_id')::uuid)
-                                     || jsonb_build_object('occurred_at', api_timestamp(clock_timestamp()))
+                update endpoint_state s set withheld_event = event || describe_delivery((event ->> 'delivery_id')::uuid)
                 where s.endpoint_id = endpoint;
                 continue when withheld is not null or event ->> 'type' = 'relay.endpoint.recovered';
             elsif withheld is not null then
