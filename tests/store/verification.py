@@ -183,9 +183,9 @@ async def _add_with_transitions(world: Harness, endpoints: tuple[UUID, ...], *tr
     return receipt
 
 
-async def redrive(world: Harness, receipt: UUID) -> None:
+async def redrive(world: Harness, receipt: UUID, tenant: str = TENANT) -> None:
     """Re-drive the receipt's unacknowledged deliveries."""
-    await perform(world, lambda change: change.receipt(receipt))
+    await perform(world, lambda change: change.receipt(receipt), tenant)
 
 
 async def discard(world: Harness) -> None:
@@ -193,10 +193,12 @@ async def discard(world: Harness) -> None:
     await perform(world, lambda change: change.bulk.discard(DeadLetterFilter()))
 
 
-async def perform(world: Harness, change: Callable[[RedriveTransaction], Awaitable[object]]) -> None:
+async def perform(
+    world: Harness, change: Callable[[RedriveTransaction], Awaitable[object]], tenant: str = TENANT
+) -> None:
 
     async def work(redrive: RedriveTransaction) -> StoredResponse:
         await change(redrive)
         return DONE
 
-    await RedriveStore(world.database, entropy=os.urandom, key_retention_seconds=3600.0).perform(TENANT, None, work)
+    await RedriveStore(world.database, entropy=os.urandom, key_retention_seconds=3600.0).perform(tenant, None, work)

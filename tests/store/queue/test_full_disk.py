@@ -1,9 +1,12 @@
 """On a full disk, deliveries add only the history and the operational events that have reserved space."""
 
 import json
+from collections import defaultdict
 from dataclasses import replace
 from datetime import timedelta
 from functools import partial
+from itertools import cycle
+from operator import attrgetter
 
 import pytest
 
@@ -16,7 +19,8 @@ from relay.store.journal.operational import append_exhausted_events
 from relay.store.maintenance.retention import DEFAULT_RETENTION
 from relay.store.queue.acks import AckStore
 from relay.store.queue.expiry import ExpiryStore
-from tests.store.harness import TENANT, UNLIMITED, attempt
+from tests.store.harness import TENANT, UNLIMITED, attempt, event
+from tests.store.search.support import add_customers
 from tests.store.verification import redrive
 from tests.support.volumes import simulated_volume
 
@@ -133,6 +137,63 @@ async def test_postponed_recovery_outlives_its_delivery(harness, volume, respond
     assert await reports(harness) == ["failing", "recovered"]
     payload = await harness.value("select payload from journal where type = 'relay.endpoint.recovered'")
     assert json.loads(payload)["event_type"] == "invoice.paid"
+
+
+async def test_postponed_recovery_does_not_precede_the_failure_in_its_batch(harness, volume):
+    await harness.enqueue(4, *await harness.add_endpoints(20))
+    claims = sorted((await harness.claim()).deliveries, key=attrgetter("endpoint_id"))
+    await subscribe(harness, "relay.endpoint.failing", "relay.endpoint.recovered")
+    volume.leave(74)
+    await harness.record(*map(attempt, claims, cycle([DeliveryTransition.RETRY] * 3 + [DeliveryTransition.ACK])))
+    volume.leave(76)
+    await ExpiryStore(harness.database).check_failing(batch=20)
+    times = defaultdict(list)
+    for (payload,) in await harness.sql(
+        "select payload from journal where source = 'relay:operations' order by number"
+    ):
+        times[json.loads(payload)["endpoint_id"]].append(json.loads(payload)["occurred_at"])
+    assert [failed <= recovered for failed, recovered in times.values()] == [True] * 20
+
+
+TRANSITIONS = {
+    "+": DeliveryTransition.ACK,
+    "?": DeliveryTransition.RECEIVE,
+    "-": DeliveryTransition.RETRY,
+    "x": DeliveryTransition.DEAD_LETTER,
+}
+
+
+@pytest.mark.parametrize("free", [76, 74])
+@pytest.mark.parametrize(
+    ("results", "expected"),
+    [
+        ("----+", [("failing", 504), ("recovered", 200)]),
+        ("----???", [("failing", 504), ("recovered", 200)]),
+        ("?--???", []),
+        ("----x?-??", [("failing", 504), ("recovered", 200)]),
+    ],
+)
+async def test_svix_attempt_events_do_not_depend_on_history(harness, volume, free, results, expected):
+    """`?` is a 2xx whose ack never comes, and `x` is a dead letter that a user re-drives."""
+    (customer,) = await add_customers(harness, 1)
+    endpoint = await harness.add_endpoint(tenant=customer)
+    await harness.append(event(to=[endpoint], tenant=customer))
+    alerts = await subscribe(harness, "relay.svix.message.attempt.failing", "relay.svix.message.attempt.recovered")
+    await harness.sql("update endpoints set status = 'paused' where id = $1", alerts)
+    volume.leave(free)
+    for result in results:
+        await harness.sql("update endpoint_state set breaker = 'closed', failures = 0")
+        claimed = await harness.claim_one()
+        finished = attempt(claimed, TRANSITIONS[result], dead=DeadReason.EXHAUSTED if result == "x" else None)
+        await harness.record(finished._replace(status_code=200 if result in "+?" else 500 + claimed.attempt))
+        await AckStore(harness.database).reconcile(batch=10, deadline_seconds=0, max_generations=10)
+        if result == "x":
+            await redrive(harness, claimed.receipt_id, customer)
+    rows = await harness.sql("select payload from journal where source = 'relay:operations' order by number")
+    assert [
+        (each["type"].removeprefix("message.attempt."), each["data"]["lastAttempt"]["responseStatusCode"])
+        for each in (json.loads(payload) for (payload,) in rows)
+    ] == expected
 
 
 @pytest.mark.parametrize(

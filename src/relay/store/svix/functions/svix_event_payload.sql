@@ -25,13 +25,15 @@ begin
     end if;
 
     select d0.* into d from deliveries d0 where d0.id = (p_event ->> 'delivery_id')::uuid;
-    select a0.* into a from all_attempts a0
-    where a0.delivery_id = d.id
-      and is_svix_attempt(a0.delivery_id, a0.at, a0.generation, a0.outcome_class, a0.status_code, a0.error_class)
-    order by a0.at desc limit 1;
-    if not found or name <> 'message.attempt.exhausted' and exists (
-        select from all_attempts a0 where a0.delivery_id = d.id and a0.outcome_class = 'success' and a0.at < a.at
-    ) then
+    a.at := (p_event ->> 'attempt_at')::timestamptz;
+    a.status_code := (p_event ->> 'status_code')::smallint;
+    if a.at is null then
+        select a0.* into a from all_attempts a0
+        where a0.delivery_id = d.id
+          and is_svix_attempt(a0.delivery_id, a0.at, a0.generation, a0.outcome_class, a0.status_code, a0.error_class)
+        order by a0.at desc limit 1;
+    end if;
+    if a.at is null or name <> 'message.attempt.exhausted' and succeeded_before(d, a.at) then
         return null;
     end if;
     return jsonb_build_object('type', name, 'data', data || jsonb_build_object(
@@ -41,4 +43,14 @@ begin
         'lastAttempt', jsonb_build_object(
             'id', encode_svix_id('atmpt_', attempt_id(d.id, a.at)::text),
             'responseStatusCode', coalesce(a.status_code, 0), 'timestamp', api_timestamp(a.at))));
+end $$;
+
+-- Return whether a delivery had a successful attempt before `p_at`, which is in its current generation.
+--
+-- A full disk may have omitted that attempt. A generation that no user started follows a missed ack, and so a success.
+create or replace function succeeded_before(d deliveries, p_at timestamptz) returns boolean language plpgsql stable as $$
+begin
+    return exists (select from all_attempts a where a.delivery_id = d.id and a.outcome_class = 'success' and a.at < p_at)
+        or d.has_omitted_history is true and d.generation > 0 and not exists (
+            select from past_generations g where g.delivery_id = d.id and g.generation = d.generation - 1 and g.on_demand);
 end $$;

@@ -16,6 +16,8 @@ begin
 end $$;
 
 -- Report a delivery whose fourth attempt fails, and report it again if it then succeeds, as Svix does.
+--
+-- Without keeps_history, the attempt may not be stored, so the event describes it for svix_event_payload.
 create or replace function svix_attempt_events(p_attempts finished_attempt[]) returns jsonb language plpgsql stable as $$
 declare
     failing_attempt constant integer := 4;
@@ -29,7 +31,9 @@ begin
             when a.outcome_class = 'success' and a.attempt > failing_attempt then 'relay.svix.message.attempt.recovered'
         end;
         continue when event_type is null;
-        events := events || jsonb_build_object('type', event_type, 'endpoint_id', a.endpoint_id, 'delivery_id', a.delivery_id);
+        events := events || jsonb_build_object(
+            'type', event_type, 'endpoint_id', a.endpoint_id, 'delivery_id', a.delivery_id, 'status_code', a.status_code,
+            'attempt_at', case when not keeps_history() then attempt_started_at(a.claimed_at, a.wait_ms) end);
     end loop;
     return to_jsonb(events);
 end $$;
