@@ -5,6 +5,7 @@
 --   preacked  was acked explicitly during the send    no              on time    yes             no
 --   stale     has another lease token, or none        no              late       no              no
 --
+-- On a full disk, store_attempts omits most attempts, including the late ones.
 -- A lease that has expired still counts until the reaper or another claim takes its token.
 -- The attempts of a repeated call are stale too, because the first call ended their leases.
 
