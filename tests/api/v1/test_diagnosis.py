@@ -1,6 +1,7 @@
 """A receipt's diagnosis is true in every state. The API and the dispatcher's queue bring about each one."""
 
 import asyncio
+import json
 from pathlib import Path
 
 import pytest
@@ -330,6 +331,16 @@ async def test_erasure_in_flight(harness, case, respond, code):
     await case.expect("erased")
     await respond(harness, claimed)
     await case.expect(code)
+
+
+async def test_erasure_during_a_canceling_script_does_not_claim_a_request(harness, case):
+    await case.start()
+    claimed = await harness.claim()
+    canceled = [{"generation": 0, "attempt": 1, "revision": 1, "result": "canceled"}]
+    await harness.sql("update deliveries set script_runs = $1::text::jsonb", json.dumps(canceled))
+    await case.erase()
+    await succeed(harness, claimed)
+    await case.expect("erased")
 
 
 async def test_wait_for_order_names_what_stops_the_line(harness, case):

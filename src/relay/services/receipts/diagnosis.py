@@ -219,7 +219,13 @@ def _may_have_arrived(delivery: DeliveryView, last: LastAttempt | None) -> bool:
         return delivery.attempts > 0 and not is_rejected and _error_code(error) in (None, *_RESULT_LOST)
     if last is None or last.number < delivery.attempts:
         return delivery.attempts > 0
-    return last.succeeded or last.error_class in _RESULT_LOST
+    return _was_received(delivery, last) or last.error_class in _RESULT_LOST
+
+
+def _was_received(delivery: DeliveryView, last: LastAttempt) -> bool:
+    """Return whether an attempt succeeded with a request. One that its script canceled succeeds without any."""
+    run = find_run(delivery.script_runs, generation=last.generation, attempt=last.number)
+    return last.succeeded and (run is None or run.result is not RunResult.CANCELED)
 
 
 def _examine(receipt: ReceiptView, delivery: DeliveryView, facts: DeliveryEvidence) -> _Finding:
@@ -233,7 +239,7 @@ def _examine(receipt: ReceiptView, delivery: DeliveryView, facts: DeliveryEviden
 
 
 def _erased(delivery: DeliveryView, last: LastAttempt | None) -> _Finding:
-    if last and last.succeeded and last.generation == delivery.generation:
+    if last and _was_received(delivery, last) and last.generation == delivery.generation:
         return _Finding(Code.ERASED_AFTER_SENDING, "the payload was erased after the request went out")
     return _Finding(Code.ERASED, "the payload was erased", "Relay will make no more attempts.")
 
@@ -366,8 +372,7 @@ def _result(delivery: DeliveryView, last: LastAttempt) -> str:
     if not last.succeeded:
         error = mask_error(last.reason, last.url) or last.status_code or last.error_class
         return f'failed with "{_shorten(str(error))}"' if error else "failed"
-    run = find_run(delivery.script_runs, generation=last.generation, attempt=last.number)
-    if run is not None and run.result is RunResult.CANCELED:
+    if not _was_received(delivery, last):
         return "was canceled by a transformation, so nothing was sent"
     result = f"returned {last.status_code}" if last.status_code else "was acknowledged"
     if delivery.awaits_ack or delivery.dead_reason is DeadReason.ERASED or last.was_acked:
