@@ -516,13 +516,6 @@ CREATE TABLE public.order_marks (
 )
 WITH (autovacuum_vacuum_scale_factor='0', autovacuum_vacuum_threshold='5000', autovacuum_vacuum_cost_delay='0', vacuum_truncate='false');
 
-CREATE TABLE public.acks_counted (
-    tenant text NOT NULL,
-    at timestamp with time zone NOT NULL,
-    acks bigint NOT NULL
-)
-WITH (fillfactor='50');
-
 CREATE TABLE public.deliveries (
     id uuid NOT NULL,
     receipt_id uuid NOT NULL,
@@ -580,6 +573,13 @@ CREATE TABLE public.deliveries (
     CONSTRAINT deliveries_check4 CHECK (((discarded_at IS NULL) OR (status = 'dead'::public.delivery_status)))
 )
 WITH (autovacuum_vacuum_scale_factor='0', autovacuum_vacuum_threshold='20000', autovacuum_vacuum_insert_scale_factor='0.2', autovacuum_vacuum_cost_delay='0', autovacuum_analyze_scale_factor='0.1', autovacuum_analyze_threshold='5000', fillfactor='95');
+
+CREATE TABLE public.acks_counted (
+    tenant text NOT NULL,
+    at timestamp with time zone NOT NULL,
+    acks bigint NOT NULL
+)
+WITH (fillfactor='50');
 
 CREATE TABLE public.delivery_attempts (
     delivery_id uuid NOT NULL,
