@@ -1,0 +1,26 @@
+"""A canceled delivery ends without being sent."""
+
+from __future__ import annotations
+
+from relay.domain.delivery.lifecycle import DeliveryTransition
+from tests.store.harness import Harness, attempt, new_id
+
+
+async def test_cancel_ends_only_pending_deliveries_and_closes_their_receipts(harness: Harness) -> None:
+    await harness.enqueue(1, endpoint := await harness.add_endpoint())
+    sent = await harness.claim_one()
+    await harness.record(attempt(sent, DeliveryTransition.ACK))
+    await harness.enqueue(2, endpoint)
+    first, second = [row["id"] for row in await harness.sql("select id from deliveries where status = 'pending'")]
+    newer = new_id()
+
+    await harness.sql("select cancel_deliveries($1, $2)", [first, sent.id], [newer, newer])
+    await harness.sql("select cancel_deliveries($1, null)", [second, first])
+
+    rows = await harness.sql(
+        "select id, canceled_at is not null, replaced_by from deliveries where acked_at is not null"
+    )
+    assert set(map(tuple, rows)) == {(sent.id, False, None), (first, True, newer), (second, True, None)}
+    assert [tuple(row) for row in await harness.sql("select acked, outcome::text from receipts")] == [
+        (1, "delivered")
+    ] * 3
