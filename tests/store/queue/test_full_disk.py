@@ -14,7 +14,7 @@ from relay.app.wiring.runtime import system_runtime
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.disk import DELIVERY_BYTES, OPERATIONAL_EVENT_WEIGHT
 from relay.store.db.errors import DiskFull
-from relay.store.disk.forecast import DiskForecast
+from relay.store.disk.forecast import BACKLOG_SECONDS, DiskForecast
 from relay.store.journal.operational import append_exhausted_events
 from relay.store.maintenance.retention import DEFAULT_RETENTION
 from relay.store.queue.acks import AckStore
@@ -206,6 +206,23 @@ async def test_backlog_keeps_the_space_for_its_operational_events(harness, volum
     await harness.sql("delete from deliveries where endpoint_id in (select id from endpoints where name = 'alerts')")
     status = await DiskForecast(harness.database, DEFAULT_RETENTION, system_runtime()).status()
     assert status.space.pending_deliveries == 3 + (3 * per_delivery + per_endpoint) * OPERATIONAL_EVENT_WEIGHT
+
+
+async def test_changes_within_the_reserve_leave_the_space_for_the_backlog(harness, volume):
+    """A bulk re-drive checks this before each step, so it waits for the deliveries that it has queued."""
+    now = 0.0
+    forecast = DiskForecast(harness.database, DEFAULT_RETENTION, replace(system_runtime(), monotonic=lambda: now))
+    await subscribe(harness, "relay.*")
+    await harness.enqueue(100, await harness.add_endpoint())
+    volume.leave(50.2)
+    await forecast.count_backlog()
+    with pytest.raises(DiskFull):
+        forecast.require_space_for_change()
+
+    await harness.sql("update deliveries set status = 'delivered', acked_at = now()")
+    now += BACKLOG_SECONDS
+    await forecast.count_backlog()
+    forecast.require_space_for_change()
 
 
 async def test_new_subscription_needs_the_space_for_the_backlogs_events(harness, volume):

@@ -29,13 +29,14 @@ SETTLE_SAMPLES = 30
 
 @asynccontextmanager
 async def monitor_disk(forecast: DiskForecast, runtime: Runtime, emit: Listener) -> AsyncIterator[None]:
-    async with background_task(_monitor(forecast, runtime, emit), name="measuring the disk"):
+    measuring = background_task(_monitor(forecast, runtime, emit), name="measuring the disk")
+    async with measuring, track_backlog(forecast, runtime):
         yield
 
 
 @asynccontextmanager
 async def track_backlog(forecast: DiskForecast, runtime: Runtime) -> AsyncIterator[None]:
-    """Keep the count of pending deliveries current in a process that does not monitor the disk."""
+    """Keep the count of pending deliveries current, including while re-drives use the reserve."""
     async with background_task(_track_backlog(forecast, runtime), name="counting the backlog"):
         yield
 

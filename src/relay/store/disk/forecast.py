@@ -44,7 +44,8 @@ class DiskForecast:
 
     async def status(self) -> DiskStatus | None:
         """Return None for an external database. A full volume needs no query, because its server may be down."""
-        await self.count_backlog()
+        if (disk := self._database.disk) is not None and (space := disk.measure()).free > space.reserve:
+            await self.count_backlog()
         status = self.cached_status()
         if status is None or not status.space.available or not self._is_outdated(status.space):
             return status
@@ -80,8 +81,8 @@ class DiskForecast:
     async def count_backlog(self) -> None:
         """Count the pending deliveries if the last count is old, or if the free space has changed by 2%."""
         disk, now = self._database.disk, self._runtime.monotonic()
-        if disk is None or (space := disk.measure()).free <= space.reserve:
-            return
+        if disk is None or (space := disk.measure()).free < space.reserve * CHANGE_SHARE:
+            return  # Nothing can add to the backlog.
         seconds = BACKLOG_SECONDS if space.backlog > space.available else GROWTH_SECONDS
         if now >= self._counted_at + seconds or abs(space.free - self._free_at_count) > space.free // 50:
             limit = space.free // DELIVERY_BYTES

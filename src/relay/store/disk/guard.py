@@ -68,9 +68,9 @@ class DiskGuard:
             raise DiskFull(AT_RESERVE)
 
     def check_reserve(self, share: float) -> None:
-        """Raise `DiskFull` unless this share of the reserve is free."""
+        """Raise `DiskFull` unless this share of the reserve is free, after the space that the backlog still needs."""
         space = self.measure()
-        if space.free < share * space.reserve:
+        if space.free - space.backlog < share * space.reserve:
             raise DiskFull(AT_RESERVE)
 
     def writing(self, size: int) -> AbstractAsyncContextManager[None]:
