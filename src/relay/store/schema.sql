@@ -108,7 +108,8 @@ CREATE TYPE public.event_options AS (
 	subject_digest bytea,
 	has_unique_id boolean,
 	retention_seconds integer,
-	key_seconds double precision
+	key_seconds double precision,
+	deliver_at timestamp with time zone
 );
 
 CREATE TYPE public.health_signal AS ENUM (
@@ -2211,6 +2212,10 @@ CREATE CONSTRAINT TRIGGER tenants_wait_for_appends AFTER UPDATE OF removed_at ON
 CREATE CONSTRAINT TRIGGER versions_credentials_logged AFTER UPDATE ON public.versions DEFERRABLE INITIALLY DEFERRED FOR EACH ROW WHEN ((new.credentials <> old.credentials)) EXECUTE FUNCTION public.log_cache_version('credentials');
 
 CREATE CONSTRAINT TRIGGER versions_schemas_logged AFTER UPDATE ON public.versions DEFERRABLE INITIALLY DEFERRED FOR EACH ROW WHEN ((new.schemas <> old.schemas)) EXECUTE FUNCTION public.log_cache_version('schemas');
+
+CREATE TRIGGER wait_is_kept AFTER UPDATE OF due_at ON public.deliveries FOR EACH ROW WHEN (((new.due_at < new.scheduled_for) AND (new.scheduled_for > now()))) EXECUTE FUNCTION public.keep_planned_wait();
+
+CREATE TRIGGER wait_is_planned BEFORE INSERT ON public.deliveries FOR EACH ROW WHEN ((new.redriven_at IS NOT NULL)) EXECUTE FUNCTION public.plan_wait();
 
 ALTER TABLE ONLY public.customer_deletions
     ADD CONSTRAINT customer_deletions_tenant_fkey FOREIGN KEY (tenant) REFERENCES public.tenants(id);

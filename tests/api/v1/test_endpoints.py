@@ -80,6 +80,8 @@ async def test_endpoint_needs_only_url(harness: Harness) -> None:
         "when_disabled": "hold",
         "ordering": "none",
         "on_dead_letter": "block",
+        "delay_seconds": None,
+        "latest_only": False,
         "adaptive_concurrency": False,
         "breaker_holds": "all",
         "vendor_rules": None,

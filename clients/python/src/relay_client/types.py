@@ -203,6 +203,8 @@ class EndpointNew(TypedDict):
     breaker_holds: NotRequired[BreakerHolds]
     ordering: NotRequired[Ordering]
     on_dead_letter: NotRequired[OnDeadLetter]
+    delay_seconds: NotRequired[int | None]
+    latest_only: NotRequired[bool]
     method: NotRequired[HttpMethod]
     event_id_header: NotRequired[str | None]
     event_type_header: NotRequired[str | None]
@@ -295,6 +297,8 @@ class EndpointCreated(TypedDict):
     breaker_holds: BreakerHolds
     ordering: Ordering
     on_dead_letter: OnDeadLetter
+    delay_seconds: int | None
+    latest_only: bool
     method: HttpMethod
     event_id_header: str | None
     event_type_header: str | None
@@ -355,6 +359,8 @@ class EndpointShown(TypedDict):
     breaker_holds: BreakerHolds
     ordering: Ordering
     on_dead_letter: OnDeadLetter
+    delay_seconds: int | None
+    latest_only: bool
     method: HttpMethod
     event_id_header: str | None
     event_type_header: str | None
@@ -415,6 +421,8 @@ class EndpointChange(TypedDict):
     breaker_holds: NotRequired[BreakerHolds]
     ordering: NotRequired[Ordering]
     on_dead_letter: NotRequired[OnDeadLetter]
+    delay_seconds: NotRequired[int | None]
+    latest_only: NotRequired[bool]
     method: NotRequired[HttpMethod]
     event_id_header: NotRequired[str | None]
     event_type_header: NotRequired[str | None]

@@ -14,6 +14,7 @@ from uuid import UUID
 
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.options import Option
+from relay.domain.events.deliver_at import MAX_WAIT_SECONDS
 from relay.domain.options import declared_options
 from relay.domain.transformations.script import Script
 
@@ -336,6 +337,28 @@ class EndpointConfig:
             ),
         ),
     ] = OnDeadLetter.BLOCK
+    delay_seconds: Annotated[
+        int | None,
+        Option(
+            flag="--delay",
+            label="Delay",
+            description="Wait this long before sending each new event.",
+            minimum=1,
+            maximum=MAX_WAIT_SECONDS,
+            api_note="If null, events are sent at once. A change does not affect the events that are already waiting.",
+        ),
+    ] = None
+    latest_only: Annotated[
+        bool,
+        Option(
+            flag="--latest-only",
+            label="Latest only",
+            description=(
+                "With ordering, send only the newest of the waiting events that have the same ordering key and type. "
+                "Events without a key are always sent."
+            ),
+        ),
+    ] = False
     success_statuses: tuple[int, ...] = ()
     method: Annotated[
         HttpMethod, Option(flag="--method", label="Method", description="The HTTP method of each request.")

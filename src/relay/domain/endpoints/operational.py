@@ -15,8 +15,8 @@ _OPERATIONAL_PATTERNS = frozenset(
 )
 
 _RECEIVER_DEFAULTS = frozenset({
-    "ack", "disable_after_seconds", "max_age_seconds", "method", "on_dead_letter", "ordering", "success_statuses",
-    "when_disabled",
+    "ack", "delay_seconds", "disable_after_seconds", "latest_only", "max_age_seconds", "method", "on_dead_letter",
+    "ordering", "success_statuses", "when_disabled",
 })  # fmt: skip
 """The defaults that describe a customer's receiver, or that could drop a notice or hold it behind another."""
 

@@ -100,6 +100,7 @@ class PortalCaps:
             "timeout_seconds": config.timeout_seconds or self.timeout_seconds,
             "retry.max_attempts": retry.max_attempts,
             "retry.window_seconds": retry.window_seconds,
+            "delay_seconds": config.delay_seconds or 0,
             "max_age_seconds": config.max_age_seconds or inf,
             "disable_after_seconds": config.disable_after_seconds or inf,
         }

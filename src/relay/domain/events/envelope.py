@@ -72,3 +72,4 @@ class Envelope(NamedTuple):
     has_unique_id: bool = False
     # The retention that a Svix message asked for.
     payload_retention_seconds: int | None = None
+    deliver_at: datetime | None = None

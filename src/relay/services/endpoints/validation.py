@@ -29,7 +29,7 @@ from relay.domain.delivery.pull import DEFAULT_MAX_AGE_SECONDS
 from relay.domain.egress.masking import MASK
 from relay.domain.egress.rejection import EgressRejection, EgressRejectionReason
 from relay.domain.egress.url import keep_literals
-from relay.domain.endpoints.config import EndpointConfig, SignatureProfile
+from relay.domain.endpoints.config import EndpointConfig, Ordering, SignatureProfile
 from relay.domain.endpoints.own_format import check_format, check_imported_secret
 from relay.domain.endpoints.signing import InvalidSecret
 from relay.domain.vendors.options import InvalidOption
@@ -178,6 +178,9 @@ def _check_config(config: EndpointConfig) -> None:
     """Check the rules that involve several fields."""
     if config.sign_as_vendor and config.source is None:
         raise invalid_field("sign_as_vendor", "Only an endpoint with a source can sign as its vendor. Set `source`.")
+    if config.latest_only and config.ordering is Ordering.NONE:
+        detail = "`latest_only` needs an ordered endpoint. Set `ordering` to `key`, or turn off `latest_only`."
+        raise invalid_field("latest_only", detail)
     check_authorization(config)
     _check_signature_headers(config)
     with format_errors():

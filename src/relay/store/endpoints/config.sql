@@ -10,14 +10,16 @@ with inserted as (
                            max_age_seconds, disable_after_seconds, when_disabled, channels, uid, svix_id,
                            public_only, portal_fields, ordering, on_dead_letter, adaptive_concurrency,
                            max_in_flight_is_explicit, breaker_holds, other_transport, credentials, public_key,
-                           source, sign_as_vendor, is_link_checked, hmac, event_id_header, event_type_header)
+                           source, sign_as_vendor, is_link_checked, hmac, event_id_header, event_type_header,
+                           delay_seconds, latest_only)
     select $1, $2, $4, $5, c.name, c.url, c.transport, c.event_types, c.rate_per_second, c.burst,
            c.max_in_flight, c.timeout_seconds, c.retry, c.ack, c.signature, c.headers, c.retry_on, c.success_statuses,
            c.method, c.description, c.metadata, c.tls, c.oauth2, c.filter, $6, true,
            c.max_age_seconds, c.disable_after_seconds, c.when_disabled, c.channels, c.uid, c.svix_id,
            c.public_only, c.portal_fields, c.ordering, c.on_dead_letter, c.adaptive_concurrency,
            c.max_in_flight_is_explicit, c.breaker_holds, c.other_transport, c.credentials, $7,
-           c.source, c.sign_as_vendor, true, c.hmac, c.event_id_header, c.event_type_header
+           c.source, c.sign_as_vendor, true, c.hmac, c.event_id_header, c.event_type_header,
+           c.delay_seconds, c.latest_only
     from jsonb_populate_record(null::endpoints, $3::text::jsonb) c
     returning *
 ), state as (
@@ -205,6 +207,7 @@ set name = c.name, url = c.url, event_types = c.event_types, rate_per_second = c
     breaker_holds = c.breaker_holds, source = c.source, sign_as_vendor = c.sign_as_vendor,
     omits_vendor_query = e.omits_vendor_query and c.sign_as_vendor,
     hmac = c.hmac, event_id_header = c.event_id_header, event_type_header = c.event_type_header,
+    delay_seconds = c.delay_seconds, latest_only = c.latest_only,
     config_secret_id = $4, is_masked = true,
     revision = e.revision + 1, updated_at = now()
 from jsonb_populate_record(null::endpoints, $3::text::jsonb) c

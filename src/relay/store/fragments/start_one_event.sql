@@ -4,7 +4,8 @@ with eligible as materialized (
     where v.rules = $rules_version and v.credentials = $credentials_version and v.schemas = $schemas_version
       and not exists (select from tenants t where t.id = $tenant and t.events_per_second is not null)
       and not exists (select from endpoints e
-                      where e.id = any ($endpoints::uuid[]) and e.ordering <> 'none' and e.removed_at is null)
+                      where e.id = any ($endpoints::uuid[]) and e.removed_at is null
+                        and (e.ordering <> 'none' or e.delay_seconds is not null))
       and ($customer::text is null or changed_customers(array[$customer], array[$customer_uid::text]) = '{}')
 ), claimed as (
     insert into idempotency_keys

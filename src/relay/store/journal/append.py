@@ -353,7 +353,8 @@ def _is_ordinary(event: NewEvent) -> bool:
     """Return whether `append_one_event` can store the event."""
     envelope = event.envelope
     is_small = len(envelope.payload) <= LARGE_PAYLOAD_BYTES
-    return bool(event.fan_out) and is_small and envelope.subject_digest is None and not envelope.has_unique_id
+    has_options = envelope.subject_digest or envelope.has_unique_id or envelope.deliver_at
+    return bool(event.fan_out) and is_small and not has_options
 
 
 def _event_fields(event: NewEvent, day: date) -> dict[str, object]:
@@ -441,10 +442,12 @@ def _event_options(
 ) -> list[tuple[object, ...]] | None:
     """Return a row of the SQL type `event_options` for each event, or None if no event needs one."""
     envelopes = [event.envelope for event in group]
-    has_options = any(e.subject_digest or e.has_unique_id or e.payload_retention_seconds for e in envelopes)
+    has_options = any(
+        e.subject_digest or e.has_unique_id or e.payload_retention_seconds or e.deliver_at for e in envelopes
+    )
     if not has_options and set(lifetimes) <= {None, key_seconds}:
         return None
     return [
-        (e.subject_digest, e.has_unique_id, e.payload_retention_seconds, lifetime)
+        (e.subject_digest, e.has_unique_id, e.payload_retention_seconds, lifetime, e.deliver_at)
         for e, lifetime in zip(envelopes, lifetimes, strict=True)
     ]

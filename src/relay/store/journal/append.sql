@@ -28,8 +28,8 @@ from append_batch(
 --             lock_timeout or null
 -- index: versions_pkey, idempotency_keys_pkey, deliveries_pkey, receipts_pkey, journal_heads_pkey, journal_pkey
 -- A cheaper form of append_events for the usual batch at light load: one new event that has deliveries. If anything
--- else needs handling (outdated caches, a rate limit, an ordered endpoint, a used key), write nothing and return no
--- row. `lock_timeout` applies only to the key. The first line labels the statement in pg_stat_activity.
+-- else needs handling (outdated caches, a rate limit, an ordered or delayed endpoint, a used key), write nothing and
+-- return no row. `lock_timeout` applies only to the key. The first line labels the statement in pg_stat_activity.
 /* append_events, one event */
 -- include: start_one_event
 , delivery as (

@@ -40,6 +40,7 @@ RETRY_LABELS = {
 
 _CHOICES: Mapping[str, Mapping[str, str]] = {
     "adaptive_concurrency": {"true": "On", "false": "Off"},
+    "latest_only": {"true": "On", "false": "Off"},
     "ack": {"response": "A 2xx response", "explicit": "A later API call"},
     "signature": {"standard": "Standard Webhooks", "github": "GitHub", "none": "No built-in signature"},
     "retry_on": {"transient": "Temporary failures", "any": "Any failure except 410", "all": "Any failure"},
@@ -48,7 +49,7 @@ _CHOICES: Mapping[str, Mapping[str, str]] = {
     "ordering": {"none": "Unordered", "key": "By ordering key", "endpoint": "All events in order"},
     "on_dead_letter": {"block": "Later events wait", "skip": "Later events continue"},
 }
-_UNSET = {"max_age_seconds": "No limit", "disable_after_seconds": "Never"}
+_UNSET = {"max_age_seconds": "No limit", "disable_after_seconds": "Never", "delay_seconds": "None"}
 
 
 class Setting(NamedTuple):

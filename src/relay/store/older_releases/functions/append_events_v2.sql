@@ -20,7 +20,7 @@ declare
     batch record;
 begin
     if p_subjects is not null or p_unique is not null then
-        options := array(select (p_subjects[n], p_unique[n], null, null)::event_options
+        options := array(select (p_subjects[n], p_unique[n], null, null, null)::event_options
                          from generate_subscripts(p_events, 1) n);
     end if;
     batch := append_batch(

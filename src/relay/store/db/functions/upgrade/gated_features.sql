@@ -86,6 +86,10 @@ language sql immutable as $$
         -- With these two profiles, the endpoint has a copy of the source's secret, which 0.4.0 signs with.
         ('0.5.0', 'sign_as_vendor', t = 'endpoints' and r ->> 'sign_as_vendor' = 'true'
             and r ->> 'signature' not in ('stripe', 'github')),
+        ('0.5.0', 'delay_seconds', t = 'endpoints' and r ->> 'delay_seconds' is not null),
+        ('0.5.0', 'latest_only', t = 'endpoints' and r ->> 'latest_only' = 'true'),
+        ('0.5.0', 'a default for delay_seconds or latest_only', t = 'tenants'
+            and r -> 'endpoint_defaults' ?| array['delay_seconds', 'latest_only']),
         -- The source's condition would take the stored filter over the limit.
         ('0.5.0', 'a source together with a filter of 64 conditions', null)
 $$;

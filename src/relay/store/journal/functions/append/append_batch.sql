@@ -62,5 +62,5 @@ begin
         p_deliveries := deliveries_except(p_deliveries, ordinals_of(skipped));
     end if;
     results := skipped || store_events(p_events, p_payloads, p_options, p_deliveries, config.rules,
-                                       config.ordered_endpoints);
+                                       config.ordered_endpoints, config.has_delays);
 end $$;

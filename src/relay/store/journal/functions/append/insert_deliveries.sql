@@ -10,25 +10,44 @@ begin
     from unnest(p_deliveries) d where d.endpoint <> all (p_ordered_endpoints);
 end $$;
 
+-- Do the same for a batch in which a delivery may have a planned wait. It is due when that wait ends.
+create or replace function insert_scheduled_deliveries(
+    p_events new_event[], p_options event_options[], p_deliveries new_delivery[], p_ordered_endpoints uuid[]
+) returns void language plpgsql as $$
+begin
+    insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at, scheduled_for)
+    select d.id, d.receipt, d.endpoint, d.tenant, d.day, coalesce(w.scheduled_for, now()), w.scheduled_for
+    from unnest(p_deliveries) d
+    join unnest(p_events) e on e.ordinal = d.ordinal
+    left join unnest(p_options) with ordinality o on o.ordinality = d.ordinal
+    left join lateral (
+        select wait_ends_at(now(), p.delay_seconds, o.deliver_at) as scheduled_for from endpoints p
+        where p.id = d.endpoint and not (is_test_event(e.source) or is_source_test(e.forwarded)) offset 0
+    ) w on true
+    where d.endpoint <> all (p_ordered_endpoints);
+end $$;
+
 -- Insert the deliveries to the ordered endpoints `p_endpoints`, parked and marked for release_in_turns.
 --
--- `p_numbers` has the events' journal numbers, by ordinal. Test events are not ordered.
-create or replace function insert_ordered_deliveries(
-    p_events new_event[], p_deliveries new_delivery[], p_numbers bigint[], p_endpoints uuid[]
+-- `p_numbers` has the events' journal numbers, by ordinal. Test events are neither ordered nor delayed.
+create or replace function insert_parked_deliveries(
+    p_events new_event[], p_options event_options[], p_deliveries new_delivery[], p_numbers bigint[], p_endpoints uuid[]
 ) returns void language plpgsql as $$
 begin
     with inserted as (
-        insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at, order_key, order_no)
+        insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at, scheduled_for, order_key, order_no)
         select d.id, d.receipt, d.endpoint, d.tenant, d.day,
-               case when k.order_key is null then now() else parked_at() end,
+               case when k.order_key is null then coalesce(k.scheduled_for, now()) else parked_at() end, k.scheduled_for,
                k.order_key, case when k.order_key is not null then p_numbers[d.ordinal] end
         from unnest(p_deliveries) d
         join unnest(p_events) e on e.ordinal = d.ordinal
-        cross join lateral (
-            select case when not (is_test_event(e.source) or is_source_test(e.forwarded))
-                        then order_key_for(p.ordering, e.forwarded) end as order_key
-            from endpoints p where p.id = d.endpoint offset 0
-        ) k
+        left join unnest(p_options) with ordinality o on o.ordinality = d.ordinal
+        left join lateral (
+            select order_key_for(p.ordering, e.forwarded) as order_key,
+                   wait_ends_at(now(), p.delay_seconds, o.deliver_at) as scheduled_for
+            from endpoints p
+            where p.id = d.endpoint and not (is_test_event(e.source) or is_source_test(e.forwarded)) offset 0
+        ) k on true
         where d.endpoint = any (p_endpoints)
         returning tenant, endpoint_id, order_key
     )

@@ -3,14 +3,19 @@
 -- `rules` is the version to store in the receipts. It is newer than `p_rules` if only other tenants' rules changed.
 create or replace function read_batch_config(
     p_rules bigint, p_rules_mark uuid, p_credentials bigint, p_schemas bigint, p_tenants text[], p_endpoints uuid[],
-    out is_current boolean, out rules bigint, out has_rate_limits boolean, out ordered_endpoints uuid[]
+    out is_current boolean, out rules bigint, out has_rate_limits boolean, out ordered_endpoints uuid[],
+    out has_delays boolean
 ) language plpgsql as $$
 begin
     rules := equivalent_rules(p_rules, p_rules_mark, p_tenants);
     select exists (select from tenants t where t.id = any (p_tenants) and t.events_per_second is not null),
-           array(select e.id from endpoints e
-                 where e.id = any (p_endpoints) and e.ordering <> 'none' and e.removed_at is null)
-    into has_rate_limits, ordered_endpoints
-    from versions v where v.rules = read_batch_config.rules and v.credentials = p_credentials and v.schemas = p_schemas;
+           coalesce(p.ordered, '{}'), p.delayed > 0
+    into has_rate_limits, ordered_endpoints, has_delays
+    from versions v, (
+        select array_agg(e.id) filter (where e.ordering <> 'none') as ordered, count(e.delay_seconds) as delayed
+        from endpoints e
+        where e.id = any (p_endpoints) and e.removed_at is null and (e.ordering <> 'none' or e.delay_seconds is not null)
+    ) p
+    where v.rules = read_batch_config.rules and v.credentials = p_credentials and v.schemas = p_schemas;
     is_current := found;
 end $$;

@@ -1,6 +1,6 @@
 -- Restore the void events among the given receipts, and return their ids.
 --
--- replay_keys calls this when a sender retries with the same idempotency key. The deliveries become due immediately.
+-- replay_keys calls this when a sender retries with the same idempotency key. The deliveries become due again.
 -- `owed_by` is set to this transaction, so dispatchers wait for it to reach the quorum before sending. The
 -- deliveries of an event that was erased while it was void are discarded instead.
 create or replace function revive_events(p_receipts uuid[]) returns uuid[] language plpgsql as $$

@@ -4,7 +4,7 @@
 -- before it, unless that work needs the journal numbers.
 create or replace function store_events(
     p_events new_event[], p_payloads bytea[], p_options event_options[], p_deliveries new_delivery[], p_rules bigint,
-    p_ordered_endpoints uuid[]
+    p_ordered_endpoints uuid[], p_has_delays boolean
 ) returns append_result[] language plpgsql as $$
 declare
     has_ordered constant boolean := cardinality(p_ordered_endpoints) > 0;
@@ -18,7 +18,11 @@ begin
     end if;
 
     -- 1. Write the rows that need no journal number.
-    perform insert_unordered_deliveries(p_deliveries, p_ordered_endpoints);
+    if p_has_delays or has_future_times(p_options) then
+        perform insert_scheduled_deliveries(p_events, p_options, p_deliveries, p_ordered_endpoints);
+    else
+        perform insert_unordered_deliveries(p_deliveries, p_ordered_endpoints);
+    end if;
     closed := insert_receipts(p_events, p_rules);
     if p_options is not null then
         perform store_event_options(p_events, p_options);
@@ -29,8 +33,8 @@ begin
     if is_large then
         perform wait_for_large_appends(p_events);
         if has_ordered then
-            perform insert_ordered_deliveries(p_events, p_deliveries, provisional_numbers(p_events),
-                                              p_ordered_endpoints);
+            perform insert_parked_deliveries(p_events, p_options, p_deliveries, provisional_numbers(p_events),
+                                             p_ordered_endpoints);
         end if;
     end if;
 
@@ -45,7 +49,7 @@ begin
         perform renumber_events(p_events, inserted_early, numbers);
     end if;
     if has_ordered and not is_large then
-        perform insert_ordered_deliveries(p_events, p_deliveries, numbers, p_ordered_endpoints);
+        perform insert_parked_deliveries(p_events, p_options, p_deliveries, numbers, p_ordered_endpoints);
     end if;
 
     return array(

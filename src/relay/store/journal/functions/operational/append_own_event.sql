@@ -1,7 +1,8 @@
 -- Append an operational event or a notice to the journal, with its receipt and deliveries, and return its receipt's ID.
 --
 -- IDs have millisecond precision, so `p_occurred` must too. An event that is urgent for a tenant goes ahead of its
--- subscribers' backlogs, up to ten times a minute for that tenant. This locks the head of the partition.
+-- subscribers' backlogs, up to ten times a minute for that tenant. It still waits for an endpoint's delay.
+-- This locks the head of the partition.
 create or replace function append_own_event(
     p_tenant text, p_type text, p_payload jsonb, p_subscribers uuid[], p_rules bigint, p_occurred timestamptz,
     p_urgent_for text
@@ -28,10 +29,13 @@ begin
         returning u.count <= 10 into is_urgent;
     end if;
 
-    insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at)
+    insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at, scheduled_for)
     select (left(receipt, 24) || lpad(to_hex(s.ordinal), 8, '0'))::uuid, receipt::uuid, s.id, p_tenant, event_day,
-           case when is_urgent then front_of_queue(s.id) else now() end
-    from unnest(p_subscribers) with ordinality as s (id, ordinal);
+           coalesce(w.scheduled_for, case when is_urgent then front_of_queue(s.id) else now() end), w.scheduled_for
+    from unnest(p_subscribers) with ordinality as s (id, ordinal)
+    left join lateral (
+        select wait_ends_at(now(), e.delay_seconds, null) as scheduled_for from endpoints e where e.id = s.id offset 0
+    ) w on true;
 
     insert into receipts (id, tenant, journal_day, event_id, type, rules_version, expected)
     values (receipt::uuid, p_tenant, event_day, 'evt_' || receipt, p_type, p_rules, cardinality(p_subscribers));
