@@ -2,6 +2,7 @@
 
 import sqlite3
 from contextlib import closing
+from datetime import UTC, datetime
 from decimal import Decimal
 
 import aiosqlite
@@ -32,6 +33,17 @@ async def test_an_event_is_recorded_alike_on_every_path():
         await outbox.create_table(connection)
         await outbox.enqueue(connection, "a", PAYLOAD, **OPTIONS)
         assert await read_outbox(connection) == [RECORDED]
+
+
+async def test_delivery_time_needs_a_time_zone():
+    single, batch, time = FakeRelay(), AsyncFakeRelay(), datetime(2026, 11, 30, 8, tzinfo=UTC)
+    single.send("a", 1, deliver_at=time)
+    await batch.send("a", 1, deliver_at="2026-11-30T09:00:00+01:00")
+    await batch.send_batch([Event("a", 1, deliver_at=time)])
+    assert [each.deliver_at for each in single.events + batch.events] == [time] * 3
+    for call in (single.send, Event):
+        with pytest.raises(ValueError, match="deliver_at"):
+            call("a", 1, deliver_at=time.replace(tzinfo=None))
 
 
 def test_a_failed_envelope_can_be_sent_again_with_the_same_bytes():

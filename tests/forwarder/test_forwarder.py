@@ -7,6 +7,7 @@ import resource
 import sys
 from base64 import urlsafe_b64decode
 from contextlib import AsyncExitStack, closing
+from datetime import UTC, datetime
 from types import SimpleNamespace
 
 import httpx
@@ -27,6 +28,7 @@ from relay.transports.aws.connector import identity
 from relay.transports.connector import SendFailed
 from tests.support.kafka_stub import AUTHENTICATE, HANDSHAKE, StubBroker
 
+NOW = datetime(2026, 11, 30, tzinfo=UTC)
 TOPIC = "kafka://127.0.0.1:1/events"
 AWS = {
     "AWS_ENDPOINT_URL": "http://127.0.0.1:1/",
@@ -37,7 +39,7 @@ AWS = {
 
 
 def event(message, **options):
-    (parsed,) = parse_batch(b"[%b]" % MessageFormat(**options).to_item(message).json, 1000)
+    (parsed,) = parse_batch(b"[%b]" % MessageFormat(**options).to_item(message).json, 1000, NOW)
     return parsed
 
 
@@ -287,3 +289,16 @@ async def test_msk_login_reports_missing_credentials(monkeypatch):
     async with StubBroker() as broker:
         with pytest.raises(BrokerError, match=r"NoCredentialsError$"):
             await write_to_msk(broker, {})
+
+
+@pytest.mark.parametrize(
+    ("body", "options", "day"),
+    [
+        (b"1", {"type": "a"}, 1),
+        (b'{"type":"a","payload":1}', {}, 1),
+        (b'{"type":"a","payload":1,"deliver_at":"2026-12-02T00:00:00Z"}', {}, 2),
+    ],
+)
+def test_header_is_the_default_delivery_time(body, options, day):
+    message = Message(None, body, None, (("Relay-Deliver-At", b"2026-12-01T00:00:00Z"),))
+    assert event(message, **options).deliver_at == datetime(2026, 12, day, tzinfo=UTC)

@@ -46,6 +46,7 @@ from relay.transports.kafka.url import KafkaUrl, parse_kafka_url
 from relay.web.problems import ProblemError
 from relay.web.source_types import read_source_type
 
+NOW = datetime(2026, 11, 30, tzinfo=UTC)
 MAX_PAYLOAD_BYTES = 1_000
 
 
@@ -105,7 +106,7 @@ def kafka_url(data):
 
 def batch(data):
     with suppress(ProblemError):
-        for event in parse_batch(data, MAX_PAYLOAD_BYTES):
+        for event in parse_batch(data, MAX_PAYLOAD_BYTES, NOW):
             if isinstance(event, BatchEvent):
                 assert event.payload in data
                 json.loads(event.payload.decode(errors="replace"), parse_int=str)

@@ -4,6 +4,7 @@ const SYNONYMS: Record<string, string[]> = {
   tenant: ["tenantId", "customer", "customerId", "customerUid"],
   idempotencyKey: ["eventId", "idempotency"],
   orderingKey: ["orderKey", "ordering"],
+  deliverAt: ["sendAt", "notBefore"],
   timeoutSeconds: ["timeout", "timeoutMs"],
   maxRetries: ["retries"],
   query: ["params"],

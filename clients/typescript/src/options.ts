@@ -27,6 +27,8 @@ export interface SendOptions extends CallOptions {
   envelope?: boolean;
   /** The time in the envelope. It is required with your own `idempotencyKey`, and otherwise defaults to now. */
   timestamp?: Date | string;
+  /** Hold the event until this time, up to 7 days ahead. A string needs a time zone. */
+  deliverAt?: Date | string;
 }
 
 export interface BatchEvent extends Omit<SendOptions, "signal" | "contentType"> {

@@ -50,6 +50,7 @@ export function encodeBatch(events: readonly Nullable<BatchEvent>[], encoder?: E
       event_id: event.idempotencyKey ?? crypto.randomUUID(),
       ordering_key: event.orderingKey ?? undefined,
       schema: event.schema ?? undefined,
+      deliver_at: deliveryTime(event),
     });
     if (payload === undefined) return fields; // Relay reports the missing payload in this event's result.
     warnIfEncoded(type, payload);
@@ -92,12 +93,19 @@ function envelopeTime({ envelope, timestamp, idempotencyKey }: Nullable<SendOpti
         "Pass the time of the event as `timestamp`.",
     );
   }
-  const time = timestamp ?? new Date();
+  return formatTime("timestamp", timestamp ?? new Date());
+}
+
+export function deliveryTime({ deliverAt }: Nullable<SendOptions>): string | undefined {
+  return deliverAt == null ? undefined : formatTime("deliverAt", deliverAt);
+}
+
+function formatTime(option: string, time: Date | string): string {
   const text = String(tagOf(time) === "Date" ? (time as Date).toJSON() : time);
   const day = ISO_TIME.exec(text)?.[1];
   // `Date` reads February 30 as a day in March.
   if (day && !Number.isNaN(Date.parse(text)) && new Date(day).toISOString().startsWith(day)) return text;
-  throw new TypeError("`timestamp` must be a valid Date, or ISO 8601 with a time zone, such as 2026-01-31T12:00:00Z.");
+  throw new TypeError(`\`${option}\` must be a valid Date, or ISO 8601 with a time zone, such as 2026-01-31T12:00:00Z.`);
 }
 
 function encodeText(text: string, contentType: string): Bytes {

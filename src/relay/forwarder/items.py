@@ -13,6 +13,7 @@ from uuid import uuid4
 
 import msgspec
 
+from relay.domain.events import deliver_at
 from relay.domain.events.idempotency import InvalidIdempotencyKey, check_key
 from relay.domain.events.lazy_json import child, open_container
 from relay.domain.events.ordering_key import nearest_ordering_key
@@ -48,6 +49,7 @@ class _Fields(msgspec.Struct):
     event_id: msgspec.Raw = _NULL
     ordering_key: msgspec.Raw = _NULL
     tenant: msgspec.Raw = _NULL
+    deliver_at: msgspec.Raw = _NULL
 
 
 _decode_fields = allow_lone_surrogates(msgspec.json.Decoder(_Fields).decode)
@@ -66,6 +68,8 @@ class MessageFormat:
         if not message.body:
             return Rejected(ErrorCode.MALFORMED, "The message is empty or a tombstone.")
         defaults = {"event_id": self._event_id(message), "ordering_key": nearest_ordering_key(message.key or b"")}
+        if times := [value for name, value in message.headers if name.lower() == deliver_at.HEADER]:
+            defaults["deliver_at"] = b", ".join(times).decode("latin-1")  # The gateway validates it.
         try:
             if self.type is None:
                 return _complete(message.body, defaults)

@@ -60,6 +60,7 @@ class JournalPublisher:
             ),
             subject_digest=subject_digest(subject) if subject else None,
             payload_retention_seconds=message.payload_retention_seconds,
+            deliver_at=message.deliver_at,
             channels=message.channels,
             has_unique_id=message.event_id is not None,
         )

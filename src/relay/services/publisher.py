@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from datetime import datetime
 from typing import NamedTuple, Protocol
 from uuid import UUID
 
@@ -51,6 +52,7 @@ class NewMessage(NamedTuple):
     payload_retention_seconds: int | None = None
     script_params: dict[str, object] | None = None
     tags: tuple[str, ...] = ()
+    deliver_at: datetime | None = None
 
 
 class Published(NamedTuple):

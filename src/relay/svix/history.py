@@ -122,6 +122,7 @@ def message_out(message: Message, payload: object = None) -> dict[str, Any]:
         "payload": _payload_out(message.payload) if payload is None else payload,
         "channels": message.channels or None,
         **({"tags": message.tags} if message.tags else {}),
+        **({"deliverAt": timestamps.write(message.deliver_at)} if message.deliver_at else {}),
         "id": ids.encode(ids.MESSAGE, message.id),
         "timestamp": id_time(message.id),
     }

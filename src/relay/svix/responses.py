@@ -81,6 +81,7 @@ class MessageOut(_Out):
     payload: dict[str, Any]
     channels: list[str] | None
     tags: list[str] | None = None
+    deliver_at: datetime | None = None
     timestamp: datetime
 
 

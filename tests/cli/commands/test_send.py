@@ -9,6 +9,7 @@ import subprocess
 import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 
@@ -167,3 +168,17 @@ def test_retry_advice_depends_on_key_option(offline: Shell) -> None:
     assert len(errors) == 2
     for error in errors:
         assert ("--key" in error, "database_unavailable" in error, "Idempotency-Key" in error) == (True, True, False)
+
+
+def test_deliver_at_takes_a_duration(relay: Service, shell: Shell) -> None:
+    shell.run_json("endpoints", "add", "http://127.0.0.1:9/", "--type", "later.on", "--name", "later")
+    before = datetime.now(UTC)
+    accepted = shell.run_json("send", "later.on", "--deliver-at", "2h")
+    shown = shell.run_json("events", "show", accepted["receipt_id"])
+    due = {datetime.fromisoformat(each["next_attempt_at"]) for each in shown["deliveries"]}
+    assert before <= min(due) - timedelta(hours=2) <= datetime.now(UTC)
+
+
+@pytest.mark.parametrize("time", ["2026-12-01", "2026-12-01T09:00:00", "8d"])
+def test_invalid_deliver_at_is_a_usage_error(shell: Shell, time: str) -> None:
+    assert shell.run("send", "later.on", "--deliver-at", time).returncode == 2

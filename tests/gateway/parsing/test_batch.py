@@ -7,6 +7,7 @@ import json
 import sys
 import tracemalloc
 from collections.abc import Callable
+from datetime import UTC, datetime
 from types import FrameType
 from typing import Any
 
@@ -18,6 +19,7 @@ from relay.gateway.parsing.batch import MAX_EVENTS, BatchEvent, parse_batch
 from relay.web.problems import ErrorCode, Problem, ProblemError
 from tests.gateway.parsing.test_payload import any_text, ignore_integer, json_values
 
+NOW = datetime(2026, 11, 30, tzinfo=UTC)
 LIMIT = 1000
 
 TraceFunction = Callable[[FrameType, str, Any], Any]
@@ -47,19 +49,19 @@ def payloads(elements: list[BatchEvent | Problem]) -> list[bytes]:
 
 
 def code_of(body: bytes, limit: int = LIMIT) -> ErrorCode | None:
-    (only,) = parse_batch(b"[%b]" % body, limit)
+    (only,) = parse_batch(b"[%b]" % body, limit, NOW)
     return only.code if isinstance(only, Problem) else None
 
 
 @pytest.mark.parametrize("payload", PAYLOADS.values(), ids=PAYLOADS)
 def test_payload_keeps_its_exact_bytes(payload: bytes) -> None:
-    assert payloads(parse_batch(b"[%b]" % element(payload), LIMIT)) == [payload]
+    assert payloads(parse_batch(b"[%b]" % element(payload), LIMIT, NOW)) == [payload]
 
 
 def test_all_payloads_in_array_keep_their_bytes() -> None:
     items = list(PAYLOADS.values())
     body = b" [\n" + b" ,\t".join(map(element, items)) + b"\r] "
-    assert payloads(parse_batch(body, LIMIT)) == items
+    assert payloads(parse_batch(body, LIMIT, NOW)) == items
 
 
 def test_payload_is_found_among_misleading_members() -> None:
@@ -70,28 +72,28 @@ def test_payload_is_found_among_misleading_members() -> None:
         element(surrogate, after=b',"payl\\u006fad":{"x":\\ud8ab}'),
     )
     with pytest.raises(ProblemError):
-        parse_batch(body, LIMIT)
+        parse_batch(body, LIMIT, NOW)
     body = b"[%b,%b]" % (
         element(surrogate, before=misleading),
         element(surrogate, after=b',"payl\\u006fad":{"x":"\\ud8ab"}'),
     )
-    assert payloads(parse_batch(body, LIMIT)) == [surrogate, b'{"x":"\\ud8ab"}']
+    assert payloads(parse_batch(body, LIMIT, NOW)) == [surrogate, b'{"x":"\\ud8ab"}']
 
 
 def test_lone_surrogate_does_not_affect_other_elements() -> None:
     body = b'[7,{"type":"\\ud800"},%b,%b]' % (element(b'"\\ud83d\\ude00"'), element(b'"\\ud800"'))
-    assert payloads(parse_batch(body, LIMIT)) == [b"malformed", b"malformed", b'"\\ud83d\\ude00"', b'"\\ud800"']
+    assert payloads(parse_batch(body, LIMIT, NOW)) == [b"malformed", b"malformed", b'"\\ud83d\\ude00"', b'"\\ud800"']
 
 
 def test_huge_integer_next_to_lone_surrogate_is_kept() -> None:
     payload = b'["\\ud800",%b]' % (b"9" * 6000)
-    assert payloads(parse_batch(b"[%b]" % element(payload), 10_000)) == [payload]
+    assert payloads(parse_batch(b"[%b]" % element(payload), 10_000, NOW)) == [payload]
 
 
 def test_element_has_type_event_id_and_payload() -> None:
-    read = parse_batch(b'[{"payload":{"type":"b"},"event_id":"order-17","type":"a"}]', LIMIT)
+    read = parse_batch(b'[{"payload":{"type":"b"},"event_id":"order-17","type":"a"}]', LIMIT, NOW)
     assert read == [BatchEvent("a", "order-17", b'{"type":"b"}')]
-    assert parse_batch(b'[{"type":"a","payload":1}]', LIMIT) == [BatchEvent("a", None, b"1")]
+    assert parse_batch(b'[{"type":"a","payload":1}]', LIMIT, NOW) == [BatchEvent("a", None, b"1")]
 
 
 @pytest.mark.parametrize(
@@ -122,7 +124,7 @@ def test_element_has_type_event_id_and_payload() -> None:
     ],
 )
 def test_invalid_element_fails_alone(body: bytes, code: str) -> None:
-    first, bad, last = parse_batch(b"[%b,%b,%b]" % (element(b"1"), body, element(b"2")), LIMIT)
+    first, bad, last = parse_batch(b"[%b,%b,%b]" % (element(b"1"), body, element(b"2")), LIMIT, NOW)
     assert isinstance(bad, Problem)
     assert bad.code == code
     assert bad.detail.isprintable()
@@ -130,7 +132,7 @@ def test_invalid_element_fails_alone(body: bytes, code: str) -> None:
 
 
 def test_unknown_member_is_named() -> None:
-    (bad,) = parse_batch(b'[{"type":"a","payload":1,"idempotency_key":"x"}]', LIMIT)
+    (bad,) = parse_batch(b'[{"type":"a","payload":1,"idempotency_key":"x"}]', LIMIT, NOW)
     assert isinstance(bad, Problem)
     assert "'idempotency_key'" in bad.detail
 
@@ -145,14 +147,14 @@ def test_event_id_and_payload_at_limit_are_accepted() -> None:
 )
 def test_non_array_body_is_malformed(body: bytes) -> None:
     with pytest.raises(ProblemError) as raised:
-        parse_batch(body, LIMIT)
+        parse_batch(body, LIMIT, NOW)
     assert raised.value.problem.code is ErrorCode.MALFORMED
 
 
 def test_event_count_limit_is_exact() -> None:
-    assert len(parse_batch(b"[%b]" % b",".join([element(b"1")] * MAX_EVENTS), LIMIT)) == MAX_EVENTS
+    assert len(parse_batch(b"[%b]" % b",".join([element(b"1")] * MAX_EVENTS), LIMIT, NOW)) == MAX_EVENTS
     with pytest.raises(ProblemError) as raised:
-        parse_batch(b"[%b]" % b",".join([b"1"] * (MAX_EVENTS + 1)), LIMIT)
+        parse_batch(b"[%b]" % b",".join([b"1"] * (MAX_EVENTS + 1)), LIMIT, NOW)
     assert raised.value.problem.code is ErrorCode.PAYLOAD_TOO_LARGE
     assert raised.value.problem.extra == {"limit_events": MAX_EVENTS}
 
@@ -162,7 +164,7 @@ def test_huge_array_is_rejected_with_bounded_memory() -> None:
     tracemalloc.start()
     try:
         with pytest.raises(ProblemError) as raised:
-            parse_batch(body, LIMIT)
+            parse_batch(body, LIMIT, NOW)
         _, peak = tracemalloc.get_traced_memory()
     finally:
         tracemalloc.stop()
@@ -193,7 +195,7 @@ def test_whitespace_is_skipped_in_bulk(body: bytes) -> None:
     traced = sys.gettrace()
     sys.settrace(count)
     try:
-        elements = parse_batch(body, LIMIT)
+        elements = parse_batch(body, LIMIT, NOW)
     finally:
         sys.settrace(traced)
     assert 0 < lines < len(BLANKS) // 10
@@ -201,26 +203,26 @@ def test_whitespace_is_skipped_in_bulk(body: bytes) -> None:
 
 
 def test_empty_array_has_no_elements() -> None:
-    assert parse_batch(b" [ ] ", LIMIT) == []
+    assert parse_batch(b" [ ] ", LIMIT, NOW) == []
 
 
 @given(st.lists(st.tuples(json_values, st.booleans()), max_size=5))
 def test_any_json_value_keeps_its_bytes(values: list[tuple[object, bool]]) -> None:
     encoded = [json.dumps(value, indent=2 if wide else None).encode() for value, wide in values]
     body = b"[%b]" % b",".join(map(element, encoded))
-    assert payloads(parse_batch(body, 10_000)) == encoded
+    assert payloads(parse_batch(body, 10_000, NOW)) == encoded
 
 
 @settings(max_examples=30)
 @given(st.lists(st.dictionaries(any_text | st.sampled_from(["type", "event_id", "payload"]), json_values, max_size=4)))
 def test_any_object_yields_event_or_problem(objects: list[dict[str, object]]) -> None:
-    assert len(parse_batch(json.dumps(objects).encode(), LIMIT)) == len(objects)
+    assert len(parse_batch(json.dumps(objects).encode(), LIMIT, NOW)) == len(objects)
 
 
 @given(st.binary(max_size=200) | st.binary(max_size=60).map(lambda tail: b'[{"type":"a","payload":"\\ud800' + tail))
 def test_any_bytes_parse_or_are_rejected(body: bytes) -> None:
     with contextlib.suppress(ProblemError):
-        parse_batch(body, LIMIT)
+        parse_batch(body, LIMIT, NOW)
 
 
 values = st.sampled_from([b"12", b"1", b"null", b'"a"', b'"\\ud800"', b'"\\ud801"', b'["\\ud800"]', b'[["\\ud800"],1]'])
@@ -234,7 +236,7 @@ def test_last_duplicate_payload_wins(repeated: list[list[tuple[bytes, bytes]]], 
         return b"{%b}" % b" ,".join([*parts, b'"type":"a"'] if last else [b'"type":"a"', *parts])
 
     body = b"[%b]" % b",".join(map(encoded, repeated))
-    assert payloads(parse_batch(body, LIMIT)) == [items[-1][1] for items in repeated]
+    assert payloads(parse_batch(body, LIMIT, NOW)) == [items[-1][1] for items in repeated]
 
 
 names = st.sampled_from([b"type", b"t\\u0079pe", b"event_id"])
@@ -249,7 +251,7 @@ def test_last_duplicate_member_wins(members: list[tuple[bytes, bytes]]) -> None:
     """The type and event ID match those that Python's `json` module reads."""
     body = b"{%b}" % b",".join(b'"%b": %b' % each for each in [*members, (b"payload", b"{}")])
     read = json.loads(body, parse_int=ignore_integer)
-    (found,) = parse_batch(b"[%b]" % body, LIMIT)
+    (found,) = parse_batch(b"[%b]" % body, LIMIT, NOW)
     if read.get("type") in ("a", "b") and read.get("event_id") in ("a", "b", None):
         assert found == BatchEvent(read["type"], read.get("event_id"), b"{}")
     else:
@@ -262,4 +264,4 @@ def test_last_duplicate_member_wins(members: list[tuple[bytes, bytes]]) -> None:
 def test_null_in_an_optional_field_means_absent(field: bytes) -> None:
     for repeated in (b"", b'"type":5,'):
         body = b'[{%b"type":"a","payload":null,"%b": null }]' % (repeated, field)
-        assert parse_batch(body, LIMIT) == [BatchEvent("a", None, b"null")]
+        assert parse_batch(body, LIMIT, NOW) == [BatchEvent("a", None, b"null")]

@@ -2,6 +2,7 @@
 
 import asyncio
 import hmac
+from datetime import UTC, datetime, timedelta
 
 import pytest
 
@@ -29,6 +30,13 @@ async def test_event_is_stored_once_and_gets_the_vendors_response(harness, provi
     (delivery,) = await harness.sql("select receipt_id from deliveries")
     last = await vendor.last("event")
     assert (last["type"], last["receipt_id"]) == (SAMPLE_TYPES[provider], str(delivery["receipt_id"]))
+
+
+async def test_vendor_cannot_schedule_its_event(harness):
+    vendor = await Vendor.create(harness)
+    tomorrow = (datetime.now(UTC) + timedelta(days=1)).isoformat()
+    assert (await vendor.send(headers={"Relay-Deliver-At": tomorrow})).status == 200
+    assert await harness.count("receipts where deliver_at is null") == 1
 
 
 async def test_redeliveries_with_other_bytes_keep_the_first_event(harness):

@@ -8,6 +8,7 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import asynccontextmanager, contextmanager
+from datetime import UTC, datetime, timedelta
 from uuid import uuid4
 
 import asyncpg
@@ -216,6 +217,32 @@ async def test_rollback_delivers_the_backlog_of_this_version_and_can_go_forward(
     installation.dispatcher()
     await wait_for_open_receipts(installation)
     assert set(receiver.bodies()) == set(statuses)
+
+
+@pytest.mark.slow
+@from_release("0.4.0")
+async def test_old_processes_send_no_scheduled_event_early(old, installation, receiver):
+    old_gateway, old_dispatcher = installation.services
+    assert installation.run("migrate").returncode == 0
+    gateway, due = installation.gateway(), datetime.now(UTC) + timedelta(seconds=5)
+    with api(gateway) as client, api(old_gateway) as old_client:
+        for ordering in ("none", "endpoint"):
+            add_endpoint(gateway, receiver.url(), event_types=["routed"], ordering=ordering)
+        for name in ("routed", "unrouted"):
+            response = client.post("/v1/events", json={"type": name}, headers={"Relay-Deliver-At": due.isoformat()})
+            for each in response.raise_for_status().json()["deliveries"]:
+                retry_503(lambda each=each: old_client.post(f"/v1/deliveries/{each['id']}/redrive"))
+        for ordering in ("none", "endpoint"):
+            add_endpoint(gateway, receiver.url(), event_types=["unrouted"], ordering=ordering)
+        retry_503(lambda: old_client.post(f"{receipt_path(response)}/redrive"))
+        for option in ({"delay_seconds": 1}, {"ordering": "key", "latest_only": True}):
+            assert client.post("/v1/endpoints", json={"url": receiver.url(), **option}).status_code == 409
+    closed = "select bool_and(outcome is not null) from receipts"
+    await eventually(lambda: installation.value(closed), TIMEOUT_SECONDS, "every receipt is closed")
+    assert await installation.value("select count(*) from deliveries where claimed_at >= $1", due) == 4
+    assert len(receiver.bodies()) == 4
+    assert await installation.value("select oldest_schema from upgrade_fence") <= old.release.schema
+    assert "loop_crashed" not in old_dispatcher.log.read_text()
 
 
 @pytest.mark.slow

@@ -77,11 +77,13 @@ class Relay:
         schema: str | None = None,
         envelope: bool = False,
         timestamp: datetime | str | None = None,
+        deliver_at: datetime | str | None = None,
     ) -> Accepted:
         """Publish an event. The payload is serialized as JSON, unless it is bytes, or text of another `content_type`.
 
         `envelope` sends `{"type", "timestamp", "data"}`, so that the signature covers the type. With your own
         `idempotency_key`, it needs `timestamp`. `schema` selects a version, such as `invoice.paid/v1`.
+        `deliver_at` holds the event until that time. It needs a time zone, and can be up to 7 days ahead.
 
         Every retry sends the same bytes with the same idempotency key, which is generated if you omit it.
         """
@@ -96,6 +98,7 @@ class Relay:
             schema=schema,
             envelope=envelope,
             timestamp=timestamp,
+            deliver_at=deliver_at,
         )
         return self._run(operation)
 
@@ -250,6 +253,7 @@ class AsyncRelay:
         schema: str | None = None,
         envelope: bool = False,
         timestamp: datetime | str | None = None,
+        deliver_at: datetime | str | None = None,
     ) -> Accepted:
         operation = self._operations.send(
             type,
@@ -262,6 +266,7 @@ class AsyncRelay:
             schema=schema,
             envelope=envelope,
             timestamp=timestamp,
+            deliver_at=deliver_at,
         )
         return await self._run(operation)
 

@@ -9,7 +9,7 @@ from datetime import datetime
 from typing import Any
 from uuid import uuid4
 
-from relay_client._payload import envelope_time
+from relay_client._payload import envelope_time, to_utc
 
 
 class _GeneratedKey(str):
@@ -36,11 +36,14 @@ class Event:
     schema: str | None = None
     envelope: bool = False
     timestamp: datetime | str | None = None
+    deliver_at: datetime | str | None = None
 
     def __post_init__(self) -> None:
         has_own_key = not isinstance(self.idempotency_key, _GeneratedKey)
         time = envelope_time(envelope=self.envelope, timestamp=self.timestamp, has_own_key=has_own_key)
         object.__setattr__(self, "timestamp", time)
+        if self.deliver_at is not None:
+            object.__setattr__(self, "deliver_at", to_utc("deliver_at", self.deliver_at))
         if not has_own_key:
             object.__setattr__(self, "idempotency_key", str(self.idempotency_key))
 

@@ -24,7 +24,7 @@ import httpx
 from relay_client._errors import APIConnectionError, APIError, RelayError, api_error
 from relay_client._json import Encoder
 from relay_client._models import Accepted, Event, Message, new_key
-from relay_client._payload import encode, encode_payload, envelope_time
+from relay_client._payload import encode, encode_payload, envelope_time, to_utc
 from relay_client._recognition import PROBE_PATH, has_field, recognize, to_error
 
 T = TypeVar("T")
@@ -80,6 +80,7 @@ class Operations:
         schema: str | None,
         envelope: bool,
         timestamp: datetime | str | None,
+        deliver_at: datetime | str | None,
     ) -> Operation[Accepted]:
         timestamp = envelope_time(envelope=envelope, timestamp=timestamp, has_own_key=key is not None)
         content = encode_payload(
@@ -91,6 +92,7 @@ class Operations:
         headers = {
             "Content-Type": content_type,
             "Idempotency-Key": header,
+            "Relay-Deliver-At": _deliver_at(deliver_at),
             "Relay-Event-Type": event_type or "",
             "Relay-Ordering-Key": ordering_key,
             "Relay-Schema": schema,
@@ -250,6 +252,10 @@ def _retry_after(header: str) -> float | None:
     return max(0.0, mktime_tz(date) - time.time()) if date and date[0] <= 9999 else None
 
 
+def _deliver_at(time: datetime | str | None) -> str | None:
+    return None if time is None else to_utc("deliver_at", time).isoformat()
+
+
 def _batch_item(event: Event, encoder: Encoder | None) -> bytes:
     if not hasattr(event, "payload"):
         raise TypeError(f"A batch takes `Event` objects, not {type(event).__name__}. Use `Event(type, payload)`.")
@@ -260,6 +266,7 @@ def _batch_item(event: Event, encoder: Encoder | None) -> bytes:
         "ordering_key": event.ordering_key,
         "subject": event.subject,
         "schema": event.schema,
+        "deliver_at": _deliver_at(event.deliver_at),
     }
     if fields["event_id"] is None:
         raise ValueError("An event's `idempotency_key` must be a string. Omit it to generate one.")

@@ -71,11 +71,16 @@ def envelope_time(*, envelope: bool, timestamp: datetime | str | None, has_own_k
                 "Pass the time of the event as `timestamp`."
             )
         return datetime.now(UTC)
-    time: object = datetime.fromisoformat(timestamp) if isinstance(timestamp, str) else timestamp
+    return to_utc("timestamp", timestamp)
+
+
+def to_utc(name: str, value: datetime | str) -> datetime:
+    """Return the time in the argument `name`, which must have a time zone."""
+    time: object = datetime.fromisoformat(value) if isinstance(value, str) else value
     if not isinstance(time, datetime):
-        raise TypeError("`timestamp` must be a datetime or an ISO 8601 string.")
+        raise TypeError(f"`{name}` must be a datetime or an ISO 8601 string.")
     if time.utcoffset() is None:
-        raise ValueError("`timestamp` needs a time zone, as in `datetime.now(UTC)`.")
+        raise ValueError(f"`{name}` needs a time zone, as in `datetime.now(UTC)`.")
     return time.astimezone(UTC)
 
 

@@ -117,8 +117,10 @@ def enqueue(  # noqa: PLR0913 - the options of `Relay.send`
 ) -> object:
     """Insert an event in the current transaction, and return its idempotency key, which becomes the event's ID.
 
-    `payload` is serialized as JSON, unless it is bytes that already are JSON. The options are those of `Relay.send`.
-    An event that Relay would always reject raises `TypeError` or `ValueError`, which leaves the transaction usable.
+    `payload` is serialized as JSON, unless it is bytes that already are JSON. The options are those of `Relay.send`,
+    except `deliver_at`. An event that Relay would always reject raises `TypeError` or `ValueError`, which leaves the
+    transaction usable.
+
     A SQLAlchemy session is flushed first if there is an `ordering_key`, or if the payload contains one of its rows.
     """
     key = new_key() if idempotency_key is None else idempotency_key

@@ -64,6 +64,10 @@ _HEADERS: Mapping[str, Header] = {
         "Ordered endpoints receive events with the same key one at a time. In a batch, it is the default key.",
         "order-4711",
     ),
+    "Relay-Deliver-At": (
+        "Send no delivery before this RFC 3339 time, up to 7 days ahead. In a batch, it is the default for all events.",
+        "2026-11-30T09:00:00+01:00",
+    ),
     "Relay-Subject": (
         "The person or record that the event is about, for erasure. In a batch, it is the default for all events.",
         "user_4711",
@@ -207,6 +211,10 @@ def _batch_event() -> dict[str, Any]:
                 minLength=1,
                 maxLength=255,
                 description="The person or record that the event is about, for erasure.",
+            ),
+            "deliver_at": _optional_text(
+                format="date-time",
+                description="Send no delivery before this time, up to 7 days ahead. A past time means now.",
             ),
             "schema": _optional_text(
                 description="The schema to validate the payload against. Defaults to the event type's newest one.",

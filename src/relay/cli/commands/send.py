@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import contextmanager
+from datetime import UTC, datetime, timedelta
 
 import click
 
@@ -16,6 +17,8 @@ from relay.cli.input.settings import read_settings
 from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
+from relay.domain.durations import parse_duration
+from relay.domain.events.deliver_at import MAX_WAIT_SECONDS, InvalidDeliverAt, parse_deliver_at
 from relay.domain.events.ordering_key import InvalidOrderingKey, check_ordering_key
 from relay.domain.events.subject import InvalidSubject, check_subject
 from relay.domain.files.json_text import decode_batch
@@ -30,6 +33,7 @@ _MAY_BE_STORED_CODES = ("database_unavailable", "journal_quorum")
         "relay send invoice.paid invoice.json",
         "echo '{\"amount\": 12}' | relay send invoice.paid --key invoice-4711",
         "relay send invoice.paid invoice.json --schema v3",
+        "relay send trial.ending trial.json --deliver-at 2h",
         "relay send --batch events.ndjson",
     ),
 )
@@ -47,12 +51,17 @@ _MAY_BE_STORED_CODES = ("database_unavailable", "journal_quorum")
     "--subject", metavar="TEXT", help="The person or record that the event is about, for `relay events erase`."
 )
 @click.option(
+    "--deliver-at",
+    metavar="TIME",
+    help="Hold the event until an RFC 3339 time with an offset, or for a duration such as 2h. The limit is 7 days.",
+)
+@click.option(
     "--batch",
     type=click.Path(allow_dash=True),
     metavar="FILE|-",
     help=(
-        'Send a JSON array or a sequence of {"type", "event_id"?, "ordering_key"?, "subject"?, "payload"} objects. '
-        "Omit TYPE."
+        'Send a JSON array or a sequence of {"type", "event_id"?, "ordering_key"?, "subject"?, "deliver_at"?, '
+        '"payload"} objects. Omit TYPE.'
     ),
 )
 @json_option
@@ -67,6 +76,7 @@ def command(  # noqa: PLR0913 - one parameter per option
     schema: str | None,
     ordering_key: str | None,
     subject: str | None,
+    deliver_at: str | None,
     batch: str | None,
 ) -> None:
     """Send an event of TYPE with the contents of FILE as its payload.
@@ -81,7 +91,7 @@ def command(  # noqa: PLR0913 - one parameter per option
     With --batch, sends many events in as few requests as possible, and exits with 1 if any event is rejected.
     """
     if batch is not None:
-        if event_type or key or content_type or schema or subject is not None or ordering_key is not None:
+        if event_type or key or content_type or schema or (subject, ordering_key, deliver_at) != (None, None, None):
             raise click.UsageError(
                 "Each event in a batch has its own type and event_id. Omit TYPE and the other options."
             )
@@ -100,6 +110,8 @@ def command(  # noqa: PLR0913 - one parameter per option
     if schema is not None:
         headers["relay-schema"] = _header_value(schema if "/" in schema else f"{event_type}/{schema}", "--schema")
     headers |= _label_headers(ordering_key, subject)
+    if deliver_at is not None:
+        headers["relay-deliver-at"] = _delivery_time(deliver_at, datetime.now(UTC))
     with connect(read_settings()) as relay, _cli_errors(streams, has_key=key is not None):
         response = relay.send("POST", "/v1/events", content=payload.body, headers=headers)
     receipt = response.json()
@@ -144,6 +156,18 @@ def _label_headers(ordering_key: str | None, subject: str | None) -> dict[str, s
         except InvalidSubject as error:
             raise click.UsageError(f"Invalid --subject. {error}.") from None
     return headers
+
+
+def _delivery_time(text: str, now: datetime) -> str:
+    """Return the value of `Relay-Deliver-At` for a time, or for a duration from `now`."""
+    if (seconds := parse_duration(text)) is not None:
+        # The cap avoids an overflow, and is still rejected below.
+        text = (now + timedelta(seconds=min(seconds, 2 * MAX_WAIT_SECONDS))).isoformat()
+    try:
+        parse_deliver_at(text, now)
+    except InvalidDeliverAt as error:
+        raise click.UsageError(f"Invalid --deliver-at. {error}.") from None
+    return text
 
 
 def _header_value(text: str, option: str) -> str:

@@ -72,4 +72,5 @@ class Envelope(NamedTuple):
     has_unique_id: bool = False
     # The retention that a Svix message asked for.
     payload_retention_seconds: int | None = None
+    # The time before which no delivery is sent, unless it had passed on arrival.
     deliver_at: datetime | None = None

@@ -8,11 +8,13 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
+from datetime import datetime
 from typing import Any, NamedTuple
 
 import msgspec
 
 from relay.domain.events.cloudevents import CloudEvent
+from relay.domain.events.deliver_at import InvalidDeliverAt, parse_deliver_at
 from relay.domain.events.idempotency import MAX_KEY_CHARACTERS, InvalidIdempotencyKey, check_key
 from relay.domain.events.ordering_key import InvalidOrderingKey, check_ordering_key
 from relay.domain.events.routing import InvalidEventType, check_event_type
@@ -33,7 +35,7 @@ _BETWEEN_ELEMENTS = re.compile(rb"[ \t\n\r,]*")
 
 _FORMAT_HINT = (
     'Each event must be an object with "type", "payload" and optionally "event_id", "ordering_key", "schema", '
-    '"subject" and "tenant".'
+    '"subject", "deliver_at" and "tenant".'
 )
 _NO_TYPE = Problem(ErrorCode.TYPE_MISSING, "The event has no type. Add a string `type` next to its `payload`.")
 _NO_PAYLOAD = Problem(ErrorCode.MALFORMED, f"The event has no payload. {_FORMAT_HINT}")
@@ -44,11 +46,15 @@ _BAD_ID = Problem(
         "spaces."
     ),
 )
+_FIELD_OF_ERROR = {InvalidSubject: "subject", InvalidOrderingKey: "ordering_key", InvalidDeliverAt: "deliver_at"}
 _BAD_TENANT = Problem(ErrorCode.MALFORMED, "`tenant` must be a string: a tenant's id or a customer's uid.")
 
 
 class BatchEvent(NamedTuple):
-    """One event in a batch. `tenant` is an id or uid that overrides the request's tenant."""
+    """One event in a batch. `tenant` is an id or uid that overrides the request's tenant.
+
+    A `deliver_at` that has passed is None, but still overrides the request's time, because `has_deliver_at` is true.
+    """
 
     type: str
     event_id: str | None
@@ -57,6 +63,8 @@ class BatchEvent(NamedTuple):
     subject_digest: bytes | None = None
     ordering_key: str | None = None
     schema: SchemaName | None = None
+    deliver_at: datetime | None = None
+    has_deliver_at: bool = False
 
 
 class BatchCloudEvent(NamedTuple):
@@ -74,6 +82,7 @@ class _EventFields(msgspec.Struct, forbid_unknown_fields=True):
     subject: msgspec.Raw = _NULL
     ordering_key: msgspec.Raw = _NULL
     schema: msgspec.Raw = _NULL
+    deliver_at: msgspec.Raw = _NULL
 
 
 class _RawEventFields(msgspec.Struct, forbid_unknown_fields=True):
@@ -84,6 +93,7 @@ class _RawEventFields(msgspec.Struct, forbid_unknown_fields=True):
     subject: msgspec.Raw = _NULL
     ordering_key: msgspec.Raw = _NULL
     schema: msgspec.Raw = _NULL
+    deliver_at: msgspec.Raw = _NULL
 
 
 # Decoding a list would allocate an object for each of possibly millions of elements before the length could be checked.
@@ -108,14 +118,14 @@ UTF-8 never contains these last bytes, and the decoder does not check the encodi
 """
 
 
-def parse_batch(body: bytes, max_payload_bytes: int) -> list[BatchEvent | Problem]:
+def parse_batch(body: bytes, max_payload_bytes: int, now: datetime) -> list[BatchEvent | Problem]:
     """Return an event or a problem for each element, in order.
 
     Raises `ProblemError` (`malformed`, `payload_too_large`) unless the body is an array of at most `MAX_EVENTS`
     elements.
     """
     decoded, raw = _read_array(body, _FORMAT_HINT)
-    elements = [_parse_event(each, max_payload_bytes) for each in raw]
+    elements = [_parse_event(each, max_payload_bytes, now) for each in raw]
     if decoded is not body:
         _restore_payloads(elements, raw, body)
     return elements
@@ -165,7 +175,7 @@ def _split(text: bytes) -> tuple[bytes, list[msgspec.Raw]]:
     return text, [each for each in msgspec.structs.astuple(_array.decode(text)) if each is not _ABSENT]
 
 
-def _parse_event(raw: msgspec.Raw, max_payload_bytes: int) -> BatchEvent | Problem:
+def _parse_event(raw: msgspec.Raw, max_payload_bytes: int, now: datetime) -> BatchEvent | Problem:
     try:
         members = _members.decode(raw)
     except msgspec.ValidationError:
@@ -174,7 +184,7 @@ def _parse_event(raw: msgspec.Raw, max_payload_bytes: int) -> BatchEvent | Probl
             return fields
         members = fields
     payload = bytes(members.payload)
-    event_id = members.event_id
+    event_id, has_time = members.event_id, members.deliver_at != _NULL
     if members.type is msgspec.UNSET or not members.type:
         return _NO_TYPE
     try:
@@ -184,9 +194,9 @@ def _parse_event(raw: msgspec.Raw, max_payload_bytes: int) -> BatchEvent | Probl
         subject = None if members.subject == _NULL else subject_digest(decode_string(members.subject) or "")
         key = None if members.ordering_key == _NULL else check_ordering_key(decode_string(members.ordering_key) or "")
         schema = None if members.schema == _NULL else parse_schema_name(decode_string(members.schema) or "")
-    except (InvalidSubject, InvalidOrderingKey) as error:
-        name = "subject" if isinstance(error, InvalidSubject) else "ordering_key"
-        return Problem(ErrorCode.MALFORMED, f"Invalid `{name}`. {error}.")
+        deliver_at = parse_deliver_at(decode_string(members.deliver_at), now) if has_time else None
+    except (InvalidSubject, InvalidOrderingKey, InvalidDeliverAt) as error:
+        return Problem(ErrorCode.MALFORMED, f"Invalid `{_FIELD_OF_ERROR[type(error)]}`. {error}.")
     except (InvalidEventType, InvalidSchemaName) as error:
         name = "type" if isinstance(error, InvalidEventType) else "`schema`"
         return Problem(ErrorCode.MALFORMED, f"Invalid {name}: {error}.")
@@ -197,7 +207,7 @@ def _parse_event(raw: msgspec.Raw, max_payload_bytes: int) -> BatchEvent | Probl
     if len(payload) > max_payload_bytes:
         return _too_large(max_payload_bytes)
     tenant = None if members.tenant is msgspec.UNSET else members.tenant
-    return BatchEvent(members.type, event_id, payload, tenant, subject, key, schema)
+    return BatchEvent(members.type, event_id, payload, tenant, subject, key, schema, deliver_at, has_time)
 
 
 def _parse_with_duplicates(raw: msgspec.Raw) -> _EventFields | Problem:
@@ -225,6 +235,7 @@ def _parse_with_duplicates(raw: msgspec.Raw) -> _EventFields | Problem:
         members.subject,
         members.ordering_key,
         members.schema,
+        members.deliver_at,
     )
 
 

@@ -43,6 +43,7 @@ class PostedEvent(Struct, frozen=True):
     forwarded: Forwarded
     requested_schema: SchemaName | None = None
     subject_digest: bytes | None = None
+    deliver_at: datetime | None = None
     channels: tuple[str, ...] = ()
     has_unique_id: bool = False
     payload_retention_seconds: int | None = None
@@ -78,6 +79,7 @@ def build_submission(
         posted.channels,
         posted.has_unique_id,
         posted.payload_retention_seconds,
+        posted.deliver_at,
     )
     key = posted.key
     return Submission(

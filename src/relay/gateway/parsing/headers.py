@@ -8,10 +8,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Mapping
+from datetime import datetime
 
 from msgspec import Struct
 
 from relay.domain.delivery.trace_context import parse_traceparent
+from relay.domain.events.deliver_at import InvalidDeliverAt, parse_deliver_at
 from relay.domain.events.idempotency import InvalidIdempotencyKey, parse_key
 from relay.domain.events.ordering_key import InvalidOrderingKey, check_ordering_key
 from relay.domain.events.subject import InvalidSubject, subject_digest
@@ -26,6 +28,7 @@ CONTENT_LENGTH = b"content-length"
 CONTENT_DIGEST = b"relay-content-digest"
 CONTENT_ENCODING = b"content-encoding"
 TRANSFER_ENCODING = b"transfer-encoding"
+DELIVER_AT = b"relay-deliver-at"
 EVENT_TYPE = b"relay-event-type"
 HOPS = b"relay-hops"
 IDEMPOTENCY_KEY = b"idempotency-key"
@@ -51,6 +54,7 @@ _INGEST_HEADERS = frozenset(
         CONTENT_DIGEST,
         CONTENT_ENCODING,
         TRANSFER_ENCODING,
+        DELIVER_AT,
         EVENT_TYPE,
         HOPS,
         IDEMPOTENCY_KEY,
@@ -89,9 +93,10 @@ class EventOptions(Struct, frozen=True):
     subject_digest: bytes | None = None
     ordering_key: str | None = None
     trace_context: Forwarded = ()
+    deliver_at: datetime | None = None
 
 
-_OPTION_HEADERS = frozenset({HOPS, SCHEMA, SUBJECT, ORDERING_KEY, TRACEPARENT})
+_OPTION_HEADERS = frozenset({HOPS, SCHEMA, SUBJECT, ORDERING_KEY, TRACEPARENT, DELIVER_AT})
 _NO_OPTIONS = EventOptions()
 
 
@@ -138,7 +143,7 @@ def read_any_content_type(headers: Headers) -> str:
     return value.decode("ascii").strip() or DEFAULT_CONTENT_TYPE
 
 
-def read_options(headers: Headers) -> EventOptions:
+def read_options(headers: Headers, now: datetime) -> EventOptions:
     if _OPTION_HEADERS.isdisjoint(headers):
         return _NO_OPTIONS
     return EventOptions(
@@ -147,6 +152,7 @@ def read_options(headers: Headers) -> EventOptions:
         read_subject(headers),
         read_ordering_key(headers),
         read_trace_context(headers),
+        read_deliver_at(headers, now),
     )
 
 
@@ -205,6 +211,16 @@ def read_ordering_key(headers: Headers) -> str | None:
         return check_ordering_key(value.strip(b" \t").decode("latin-1"))
     except InvalidOrderingKey as error:
         raise reject(ErrorCode.MALFORMED, f"Invalid Relay-Ordering-Key header. {error}. Send it once.") from None
+
+
+def read_deliver_at(headers: Headers, now: datetime) -> datetime | None:
+    value = headers.get(DELIVER_AT)
+    if value is None:
+        return None
+    try:
+        return parse_deliver_at(value.strip(b" \t").decode("latin-1"), now)
+    except InvalidDeliverAt as error:
+        raise reject(ErrorCode.MALFORMED, f"Invalid Relay-Deliver-At header. {error}.") from None
 
 
 def read_trace_context(headers: Headers) -> Forwarded:

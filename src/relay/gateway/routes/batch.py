@@ -30,6 +30,7 @@ from relay.gateway.parsing.headers import (
     EVENT_TYPE,
     IDEMPOTENCY_KEY,
     SCHEMA,
+    EventOptions,
     Forwarded,
     Headers,
     read_json_content_type,
@@ -77,18 +78,15 @@ class BatchHandler(IngestHandler):
         authenticated = await self._authenticate(scope, headers, request_body)
         is_cloudevents = is_cloudevents_batch(headers)
         _check_headers(headers, is_cloudevents=is_cloudevents)
-        options, is_atomic = read_options(headers), _is_atomic(scope["query_string"])
+        options, is_atomic = read_options(headers, now), _is_atomic(scope["query_string"])
         body = authenticated.body
         if body is None:
             body = check_digest(headers, await self._body_reader.read(request_body))
         limit, sleep = self._max_payload_bytes, self._runtime.sleep
-        elements = await read_cloudevents(body, limit, sleep) if is_cloudevents else parse_batch(body, limit)
+        elements = await read_cloudevents(body, limit, sleep) if is_cloudevents else parse_batch(body, limit, now)
         del body
         context = options.trace_context if trace is None else trace.forwarded_context(options.trace_context)
-        posted = [
-            _posted_event(authenticated, each, index, context, options.subject_digest, options.ordering_key)
-            for index, each in enumerate(elements)
-        ]
+        posted = [_posted_event(authenticated, each, index, context, options) for index, each in enumerate(elements)]
         if is_atomic:
             posted = [_require_id(each) for each in posted]
         selected, callers = await self._callers(authenticated.caller, headers, elements)
@@ -223,8 +221,7 @@ def _posted_event(
     element: BatchEvent | BatchCloudEvent | Problem,
     index: int,
     forwarded: Forwarded,
-    subject: bytes | None,
-    ordering_key: str | None,
+    defaults: EventOptions,
 ) -> PostedEvent | Problem:
     if isinstance(element, BatchEvent):
         key = effective_key(authenticated, element.event_id, index)
@@ -234,14 +231,22 @@ def _posted_event(
             key,
             "application/json",
             element.payload,
-            with_ordering_key(forwarded, element.ordering_key or ordering_key),
+            with_ordering_key(forwarded, element.ordering_key or defaults.ordering_key),
             requested_schema=element.schema,
-            subject_digest=element.subject_digest or subject,
+            subject_digest=element.subject_digest or defaults.subject_digest,
+            deliver_at=element.deliver_at if element.has_deliver_at else defaults.deliver_at,
         )
     if isinstance(element, BatchCloudEvent):
-        event, forwarded = element.event, with_ordering_key(forwarded, ordering_key)
+        event, forwarded = element.event, with_ordering_key(forwarded, defaults.ordering_key)
         return PostedEvent(
-            event.type, event.id, event.key, STRUCTURED_CONTENT_TYPE, element.payload, forwarded, subject_digest=subject
+            event.type,
+            event.id,
+            event.key,
+            STRUCTURED_CONTENT_TYPE,
+            element.payload,
+            forwarded,
+            subject_digest=defaults.subject_digest,
+            deliver_at=defaults.deliver_at,
         )
     return element
 

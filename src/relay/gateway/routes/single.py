@@ -99,7 +99,7 @@ class EventHandler(IngestHandler):
         content_type = (
             read_content_type(headers, type_from) if mode is None else read_cloudevents_content_type(mode, headers)
         )
-        options = read_options(headers)
+        options = read_options(headers, request.received_at)
         key = event_id = read_idempotency_key(headers)
         if request.payload is None:
             request.payload = check_digest(headers, await self._body_reader.read(request.body))
@@ -118,7 +118,15 @@ class EventHandler(IngestHandler):
             event_type = read_source_type(type_from, request.raw_headers, payload)
         key, forwarded = effective_key(authenticated, key), with_ordering_key(forwarded, options.ordering_key)
         posted = PostedEvent(
-            event_type, event_id, key, content_type, payload, forwarded, options.schema, options.subject_digest
+            event_type,
+            event_id,
+            key,
+            content_type,
+            payload,
+            forwarded,
+            options.schema,
+            options.subject_digest,
+            options.deliver_at,
         )
         return posted, options.hops
 

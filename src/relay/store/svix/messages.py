@@ -62,6 +62,7 @@ class Message(NamedTuple):
     status: str | None = None
     next_attempt: datetime | None = None
     tags: Sequence[str] | None = None
+    deliver_at: datetime | None = None
 
 
 class MessageStore:

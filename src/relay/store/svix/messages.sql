@@ -78,15 +78,15 @@ select (select s.receipt_id from seen s where s.scan_order = $window::bigint) as
 -- index: receipts_pkey, journal_pkey, deliveries_pkey
 -- Return messages in the given order until their payloads reach the size limit. `found` counts those beyond the limit
 -- too. With an endpoint, also return the state of the delivery to it.
-select m.found, m.id, m.event_id, m.type, m.channels, tags_of(m.forwarded) as tags,
+select m.found, m.id, m.event_id, m.type, m.channels, tags_of(m.forwarded) as tags, m.deliver_at,
        case when $3::bigint is not null then m.payload end as payload, d.status::text,
        case when d.status = 'pending' then nullif(d.due_at, parked_at()) end as next_attempt
 from (
-    select w.ordinal, w.id, j.*, count(*) over () as found,
+    select w.ordinal, w.id, r.deliver_at, j.*, count(*) over () as found,
            sum(octet_length(j.payload)) over (order by w.ordinal) - octet_length(j.payload) as bytes_before
     from unnest($2::uuid[]) with ordinality as w (id, ordinal)
     cross join lateral (
-        select r0.journal_day from receipts r0
+        select r0.journal_day, r0.deliver_at from receipts r0
         where r0.id = w.id and r0.tenant is not distinct from $1 and r0.void_at is null offset 0
     ) r
     cross join lateral (

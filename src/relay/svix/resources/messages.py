@@ -6,6 +6,7 @@ decodes the payload.
 
 from __future__ import annotations
 
+from datetime import datetime
 from typing import Annotated, Any, TypedDict
 
 import msgspec
@@ -13,6 +14,7 @@ from pydantic import AfterValidator, AliasChoices, ConfigDict, Field, PlainValid
 
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.tenants import MAX_PAYLOAD_RETENTION_SECONDS
+from relay.domain.events.deliver_at import InvalidDeliverAt, parse_deliver_at
 from relay.domain.events.routing import check_event_type
 from relay.domain.events.unicode import replace_lone_surrogates
 from relay.domain.svix import ids
@@ -75,6 +77,7 @@ class MessageIn(Body):
     tags: Annotated[tuple[str, ...], PlainValidator(lambda raw: read_tags(msgspec.json.encode(raw)), Any)] = ()
     payload_retention_period: Annotated[int, Field(ge=5, le=90)] | None = None
     payload_retention_hours: Any = None
+    deliver_at: Annotated[object, PlainValidator(lambda value: value, datetime | None)] = None
     transformations_params: _TransformationsParams | None = None
     application: ApplicationIn | None = None
 
@@ -148,6 +151,7 @@ async def create_message(request: Request) -> HttpResponse:
         given.retention_seconds,
         script_params if script_params and await deps.messages.may_store_script_params(arrived) else None,
         given.tags,
+        _read_deliver_at(request, given),
     )
     try:
         client, published = await _publish(request, new, given.application)
@@ -160,9 +164,25 @@ async def create_message(request: Request) -> HttpResponse:
             raise not_found("message")
         return respond(message_out(earlier), 202)
     payload = new.payload if with_content else None
-    message = Message(published.receipt_id, new.event_id, new.type, new.channels, payload, tags=new.tags)
+    message = Message(
+        published.receipt_id, new.event_id, new.type, new.channels, payload, tags=new.tags, deliver_at=new.deliver_at
+    )
     is_checked = with_content and raw_payload is None
     return respond(message_out(message, msgspec.Raw(new.payload) if is_checked else None), 202)
+
+
+def _read_deliver_at(request: Request, given: MessageIn) -> datetime | None:
+    """Return the time in `deliverAt`, or else in the `Relay-Deliver-At` header, unless it has passed."""
+    location, text = ("body", "deliverAt"), given.deliver_at
+    if text is None:
+        header = request.headers.get(b"relay-deliver-at")
+        if header is None:
+            return None
+        location, text = ("header", "Relay-Deliver-At"), header.decode("latin-1")
+    try:
+        return parse_deliver_at(text, request.client.deps.runtime.now())
+    except InvalidDeliverAt as failure:
+        raise invalid(location, str(failure)) from None
 
 
 async def _publish(request: Request, new: NewMessage, application: ApplicationIn | None) -> tuple[Client, Published]:

@@ -90,6 +90,14 @@ test("null options are absent, except a batch event's tenant", async () => {
   assert.deepEqual(results.map((each) => each.error.code), ["malformed", "malformed"]);
 });
 
+test("a delivery time reaches Relay, and needs a time zone", async () => {
+  await assertSentAs(1, "1", { deliverAt: new Date(Date.now() + 60_000) });
+  const deliverAt = "9000-01-01T00:00:00+01:00";
+  await assert.rejects(relay.send("a", 1, { deliverAt }), { code: "malformed" });
+  assert.equal((await relay.sendBatch([{ type: "a", payload: 1, deliverAt }]))[0].error.code, "malformed");
+  await assert.rejects(relay.send("a", 1, { deliverAt: "2026-01-01T00:00:00" }), TypeError);
+});
+
 test("an envelope has repeatable bytes", async () => {
   const expected = '{"type":"a","timestamp":"1970-01-01T00:00:00.000Z","data":1}';
   await assertSentAs(1, expected, { envelope: true, timestamp: new Date(0) });

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Coroutine
 from dataclasses import KW_ONLY, dataclass, fields
+from datetime import datetime
 from typing import Any, overload
 
 from relay_client._database import AsyncConnection
@@ -25,6 +26,7 @@ class RecordedEvent:
     subject: str | None = None
     schema: str | None = None
     content_type: str = "application/json"
+    deliver_at: datetime | None = None
 
     def json(self, **options: Any) -> Any:
         """Parse the payload. `options` are those of `json.loads`, such as `parse_float=Decimal`."""

@@ -88,7 +88,12 @@ def _single_event(request: httpx.Request) -> RecordedEvent:
         subject=headers.get("Relay-Subject"),
         schema=headers.get("Relay-Schema"),
         content_type=headers["Content-Type"],
+        deliver_at=_time(headers.get("Relay-Deliver-At")),
     )
+
+
+def _time(text: str | None) -> datetime | None:
+    return None if text is None else datetime.fromisoformat(text)
 
 
 def _batch_events(request: httpx.Request) -> Iterator[RecordedEvent]:
@@ -97,6 +102,7 @@ def _batch_events(request: httpx.Request) -> Iterator[RecordedEvent]:
     while start < len(text):
         item, end = decoder.raw_decode(text, start)
         item["payload"] = text[start : end - 1].partition(',"payload":')[2].strip().encode()
+        item["deliver_at"] = _time(item.get("deliver_at"))
         item.setdefault("tenant", request.headers.get("Relay-Tenant"))
         yield RecordedEvent(item.pop("type", None), idempotency_key=item.pop("event_id", str(uuid4())), **item)
         start = end + 1
