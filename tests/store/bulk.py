@@ -52,9 +52,10 @@ select b.receipt, 'acct_default', (b.due_at at time zone 'UTC')::date, 'evt_' ||
 from bulk_events b
 """
 _DELIVERIES = """
-insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at)
+insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at, scheduled_for)
 select overlay(b.receipt::text placing '1' from 36)::uuid, b.receipt, l.id, 'acct_default',
-       (b.due_at at time zone 'UTC')::date, b.due_at
+       (b.due_at at time zone 'UTC')::date,
+       case when $3 then parked_at() else coalesce(b.due_at + $2::interval, b.due_at) end, b.due_at + $2::interval
 from bulk_events b
 join unnest($1::uuid[]) with ordinality as l (id, place) on l.place = b.target
 """
@@ -75,11 +76,13 @@ async def enqueue(
     payload: bytes = b"x" * 300,
     since: timedelta = timedelta(hours=1),
     spacing: timedelta = timedelta(milliseconds=1),
+    wait: timedelta | None = None,
+    is_parked: bool = False,
 ) -> None:
     """Append `rows` events with one delivery each, assigned to the endpoints in turn.
 
     The oldest `last_endpoint_share` of them go to the last endpoint. The first was due `since` ago, and the rest follow
-    `spacing` apart.
+    `spacing` apart. `wait` is a planned wait after those times.
     """
     async with connection.transaction():
         await connection.execute(
@@ -88,7 +91,7 @@ async def enqueue(
         await connection.execute(_JOURNAL, payload, timeout=_TIMEOUT_SECONDS)
         await connection.execute(_HEAD, rows)
         await connection.execute(_RECEIPTS, timeout=_TIMEOUT_SECONDS)
-        await connection.execute(_DELIVERIES, endpoints, timeout=_TIMEOUT_SECONDS)
+        await connection.execute(_DELIVERIES, endpoints, wait, is_parked, timeout=_TIMEOUT_SECONDS)
 
 
 async def analyze(connection: Connection) -> None:

@@ -494,29 +494,6 @@ CREATE TABLE public.sources (
     CONSTRAINT sources_secret_sha256_check CHECK ((octet_length(secret_sha256) = 32))
 );
 
-CREATE TABLE public.disabled_periods (
-    endpoint_id uuid NOT NULL,
-    disabled_at timestamp with time zone NOT NULL,
-    enabled_at timestamp with time zone,
-    cause text NOT NULL,
-    reason text,
-    skips boolean NOT NULL,
-    is_confirmed boolean DEFAULT false NOT NULL,
-    rules_versions int8range NOT NULL,
-    CONSTRAINT disabled_periods_cause_check CHECK ((cause = ANY (ARRAY['manual'::text, 'failing'::text, 'gone'::text])))
-);
-
-CREATE TABLE public.order_marks (
-    id bigint NOT NULL,
-    endpoint_id uuid NOT NULL,
-    order_key bigint NOT NULL,
-    held_until timestamp with time zone,
-    held_by uuid,
-    tenant text DEFAULT 'unknown'::text NOT NULL,
-    is_range boolean DEFAULT false NOT NULL
-)
-WITH (autovacuum_vacuum_scale_factor='0', autovacuum_vacuum_threshold='5000', autovacuum_vacuum_cost_delay='0', vacuum_truncate='false');
-
 CREATE TABLE public.deliveries (
     id uuid NOT NULL,
     receipt_id uuid NOT NULL,
@@ -574,6 +551,29 @@ CREATE TABLE public.deliveries (
     CONSTRAINT deliveries_check4 CHECK (((discarded_at IS NULL) OR (status = 'dead'::public.delivery_status)))
 )
 WITH (autovacuum_vacuum_scale_factor='0', autovacuum_vacuum_threshold='20000', autovacuum_vacuum_insert_scale_factor='0.2', autovacuum_vacuum_cost_delay='0', autovacuum_analyze_scale_factor='0.1', autovacuum_analyze_threshold='5000', fillfactor='95');
+
+CREATE TABLE public.disabled_periods (
+    endpoint_id uuid NOT NULL,
+    disabled_at timestamp with time zone NOT NULL,
+    enabled_at timestamp with time zone,
+    cause text NOT NULL,
+    reason text,
+    skips boolean NOT NULL,
+    is_confirmed boolean DEFAULT false NOT NULL,
+    rules_versions int8range NOT NULL,
+    CONSTRAINT disabled_periods_cause_check CHECK ((cause = ANY (ARRAY['manual'::text, 'failing'::text, 'gone'::text])))
+);
+
+CREATE TABLE public.order_marks (
+    id bigint NOT NULL,
+    endpoint_id uuid NOT NULL,
+    order_key bigint NOT NULL,
+    held_until timestamp with time zone,
+    held_by uuid,
+    tenant text DEFAULT 'unknown'::text NOT NULL,
+    is_range boolean DEFAULT false NOT NULL
+)
+WITH (autovacuum_vacuum_scale_factor='0', autovacuum_vacuum_threshold='5000', autovacuum_vacuum_cost_delay='0', vacuum_truncate='false');
 
 CREATE TABLE public.acks_counted (
     tenant text NOT NULL,
@@ -1744,9 +1744,15 @@ CREATE INDEX deliveries_to_dead ON public.deliveries USING btree (endpoint_id, i
 
 CREATE INDEX deliveries_to_delivered ON public.deliveries USING btree (endpoint_id, id) WHERE ((status = 'delivered'::public.delivery_status) AND (endpoint_id IS NOT NULL));
 
-CREATE INDEX deliveries_to_pending ON public.deliveries USING btree (endpoint_id, id) WHERE ((status = 'pending'::public.delivery_status) AND (endpoint_id IS NOT NULL));
+CREATE INDEX deliveries_to_scheduled ON public.deliveries USING btree (endpoint_id, id) WHERE ((status = 'pending'::public.delivery_status) AND (scheduled_for IS NOT NULL) AND (endpoint_id IS NOT NULL));
+
+CREATE INDEX deliveries_to_unscheduled ON public.deliveries USING btree (endpoint_id, id) WHERE ((status = 'pending'::public.delivery_status) AND (scheduled_for IS NULL) AND (endpoint_id IS NOT NULL));
 
 CREATE INDEX deliveries_troubled ON public.deliveries USING btree (endpoint_id, claimed_at) WHERE ((attempts > 1) OR ((attempts = 1) AND (status = ANY (ARRAY['pending'::public.delivery_status, 'dead'::public.delivery_status]))));
+
+CREATE INDEX deliveries_wait_ends ON public.deliveries USING btree (endpoint_id, scheduled_for) WHERE ((status = 'pending'::public.delivery_status) AND (scheduled_for IS NOT NULL) AND (endpoint_id IS NOT NULL));
+
+CREATE INDEX deliveries_wait_ends_of_all ON public.deliveries USING btree (scheduled_for) INCLUDE (endpoint_id) WHERE ((status = 'pending'::public.delivery_status) AND (scheduled_for IS NOT NULL));
 
 CREATE INDEX delivery_attempts_delayed ON ONLY public.delivery_attempts USING btree (at) WHERE (wait_ms > (60000)::double precision);
 

@@ -150,6 +150,8 @@ def delivery_status(delivery: DeliveryShown | DeliveryDetail) -> Status:
     if will_retry:
         plan = "We will try again automatically." if has_failed(delivery) else "This event is queued to be resent."
         return Status("Failed, will retry", "warn", waiting or plan)
+    if delivery.waiting_for == "scheduled":
+        return Status("Scheduled", "wait", "This event is scheduled for later.")
     return Status("Pending", "wait", waiting or "This event is queued to be sent.")
 
 

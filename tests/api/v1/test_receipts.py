@@ -51,6 +51,7 @@ async def test_receipt_has_envelope_and_deliveries(harness: Harness) -> None:
     (delivery,) = view.pop("deliveries")
     assert TIMESTAMP.fullmatch(delivery.pop("next_attempt_at"))
     assert delivery == {
+        "scheduled_for": None,
         "canceled": False,
         "history_omitted": False,
         "id": accepted["deliveries"][0]["id"],
@@ -77,6 +78,7 @@ async def test_receipt_has_envelope_and_deliveries(harness: Harness) -> None:
     assert view.pop("query") is None
     body = b'{"type": "invoice.paid"}'
     assert view == {
+        "deliver_at": None,
         "match": None,
         "receipt_id": accepted["receipt_id"],
         "event_id": "order-17",

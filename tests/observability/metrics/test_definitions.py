@@ -28,6 +28,7 @@ DISPATCHER = {
     "relay_emails_failed_total",
     "relay_queue_depth{status}",
     "relay_queue_oldest_pending_age_seconds",
+    "relay_scheduled_deliveries",
     "relay_delivery_attempts_total{outcome}",
     "relay_deliveries_deferred_total{reason}",
     "relay_deliveries_handed_back_total{reason}",

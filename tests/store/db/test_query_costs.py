@@ -26,6 +26,7 @@ from relay.store.db.filters import DeadLetterFilter, ReceiptFilter
 from relay.store.dead_letters.listing import DeadLetters
 from relay.store.history.listing import NEWEST, History
 from relay.store.queue.claims import MAX_ENDPOINTS_PER_CLAIM
+from relay.store.queue.scans import FIRST_ENDPOINT
 from tests.store import bulk
 from tests.store.harness import TENANT, Harness, attempt, event, idempotency_key, new_id, single_connection
 from tests.support.database import TEMPLATE, Server
@@ -297,3 +298,72 @@ async def test_receipt_detail_cost_is_flat(small: ProfiledSession, deep: Profile
         assert len(await session.harness.receipts.attempts(view.deliveries[0])) == 1
         costs.append(session.blocks)
     assert costs[0] <= MAX_RATIO * costs[1]
+
+
+SCHEDULED = 200_000
+MAX_RATIO_SCHEDULED = 1.1
+INDEX_LEVELS = 3
+"""The most blocks that a lookup in a full index costs beyond one in an empty index."""
+
+RETRY_AND_ACK = (1800.0, 259200.0, 300.0)
+PERIODIC = {
+    "scan_queue": (FIRST_ENDPOINT, 512, True),
+    "find_ready": (FIRST_ENDPOINT, 64, True, 64, "dispatcher", 30.0, None),
+    "find_pending_work": (),
+    "measure_queue": RETRY_AND_ACK,
+    "measure_lag": (FIRST_ENDPOINT, 20_000),
+    "measure_backlogs": (1_000, 100, 60.0),
+    "busy_customers": (),
+    "expire_deliveries": (BATCH, FIRST_ENDPOINT),
+    "find_suspects": (timedelta(days=1), timedelta(minutes=15), [TENANT]),
+    "find_expired_payloads": (BATCH,),
+}
+
+
+async def periodic_blocks(session: ProfiledSession) -> dict[str, int]:
+    """Return the blocks of each statement that an idle installation repeats, once its plan is cached."""
+    blocks = {}
+    for name, arguments in PERIODIC.items():
+        for _ in range(2):
+            await session.harness.database.fetch(name, *arguments)
+            blocks[name] = session.blocks
+    return blocks
+
+
+@pytest.mark.parametrize(("spread", "is_parked"), [(1, False), (10_000, False), (10_000, True)])
+async def test_scheduled_deliveries_cost_nothing_while_they_wait(
+    database_server: Server, spread: int, is_parked: bool
+) -> None:
+    async with database_server.copy_of(TEMPLATE) as dsn:
+        filler = await asyncpg.connect(dsn)
+        endpoints = await bulk.add_endpoints(filler, 10 + spread)
+        await filler.execute("update endpoints set max_age_seconds = 60")
+        await bulk.analyze(filler)
+        async with profiled_session(dsn) as session:
+            idle = await periodic_blocks(session)
+        await bulk.enqueue(
+            filler, SCHEDULED, endpoints[10:], payload=b"{}", wait=timedelta(days=1), is_parked=is_parked
+        )
+        await bulk.analyze(filler)
+        await filler.close()
+        async with profiled_session(dsn) as session:
+            waiting = await periodic_blocks(session)
+    assert sum(waiting.values()) <= MAX_RATIO_SCHEDULED * sum(idle.values())
+    # No statement makes more than five lookups in the queue's indexes.
+    assert {name: blocks for name, blocks in waiting.items() if blocks > idle[name] + 5 * INDEX_LEVELS} == {}
+
+
+@each_cost
+async def test_scheduled_deliveries_do_not_slow_other_events(
+    filled: Server, deep: ProfiledSession, costs: Callable[[ProfiledSession], Awaitable[float]]
+) -> None:
+    async with filled.copy_of(DEEP.name) as dsn:
+        filler = await asyncpg.connect(dsn)
+        endpoints = [row["id"] for row in await filler.fetch("select id from endpoints")]
+        await bulk.enqueue(
+            filler, SCHEDULED, endpoints, payload=b"{}", since=timedelta(hours=2), wait=timedelta(days=1)
+        )
+        await bulk.analyze(filler)
+        await filler.close()
+        async with profiled_session(dsn) as session:
+            assert await costs(session) <= MAX_RATIO_SCHEDULED * await costs(deep)

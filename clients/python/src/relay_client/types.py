@@ -594,6 +594,7 @@ class DeliveryShown(TypedDict):
     generation: int
     acked_at: str | None
     next_attempt_at: str | None
+    scheduled_for: NotRequired[str | None]
     waiting_for: str | None
     waiting_for_event: NotRequired[AwaitedEventShown | None]
     reason: DeadReason | None
@@ -661,6 +662,7 @@ DiagnosisCode: TypeAlias = Literal[
     "awaiting_ack",
     "queued",
     "sending",
+    "scheduled",
     "erased",
     "expired",
     "discarded",
@@ -687,6 +689,7 @@ class ReceiptDetail(TypedDict):
     source: str
     test: bool
     received_at: str
+    deliver_at: NotRequired[str | None]
     journal_pos: str
     content_type: str
     payload_sha256: str
@@ -730,6 +733,7 @@ class ReceiptShown(TypedDict):
     source: str
     test: bool
     received_at: str
+    deliver_at: NotRequired[str | None]
     journal_pos: str
     content_type: str
     payload_sha256: str

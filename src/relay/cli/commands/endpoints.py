@@ -222,6 +222,8 @@ def show_one(relay: ApiClient, streams: Streams, endpoint: str) -> None:
     may_be_blocked = shown.get("health") == "failing" or shown.get("ordering", "none") != "none"
     health = relay.call("GET", f"{path}/health") if may_be_blocked and not streams.json else {}
     backlog = {name: health[name] for name in ("pending", "next_attempt_at") if name in health}
+    if health.get("scheduled"):
+        backlog["scheduled"] = health["scheduled"]
     if detail := health.get("last_error_detail"):
         shown["last_error"] = f"{health['last_error']}: {detail}"
     show_endpoint(shown | backlog, streams)

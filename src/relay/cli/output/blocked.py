@@ -22,7 +22,7 @@ from relay.web.wording.stages import has_no_endpoint, is_outstanding
 MAX_ENDPOINTS = 5
 """The maximum number of endpoints to fetch when explaining why deliveries are waiting."""
 
-_UNBLOCKED_REASONS = (None, "retry", "ack")
+_UNBLOCKED_REASONS = (None, "scheduled", "retry", "ack")
 _HELD_STATES = {DiagnosisCode.PAUSED: PAUSED, DiagnosisCode.HELD_WHILE_DISABLED: DISABLED}
 
 

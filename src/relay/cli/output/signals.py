@@ -100,11 +100,10 @@ def _customers(customers: Json) -> RenderableType:
 
 def _backlog(totals: Json) -> Iterator[RenderableType]:
     depth = totals["depth"]
-    pending, dead = (f"{depth[name]:,}{'+' * (depth[name] >= depth['counted_up_to'])}" for name in ("pending", "dead"))
+    names = ("pending", "scheduled", "dead") if depth.get("scheduled") else ("pending", "dead")
+    counts = ", ".join(f"{depth[name]:,}{'+' * (depth[name] >= depth['counted_up_to'])} {name}" for name in names)
     new = sum(totals["customers"]["new_dead_letters"].values())
-    yield escaped_text(
-        f"Including customers: {pending} pending, {dead} dead, {totals['open_breaker_count']:,} open circuit breakers"
-    )
+    yield escaped_text(f"Including customers: {counts}, {totals['open_breaker_count']:,} open circuit breakers")
     oldest = wording.format_seconds(totals["oldest_open_receipt"]["seconds"]).replace("\N{NARROW NO-BREAK SPACE}", ",")
     yield escaped_text(f"Oldest open receipt including customers: {oldest}")
     yield escaped_text(f"Customers' dead letters in 15 min: {new:,}")

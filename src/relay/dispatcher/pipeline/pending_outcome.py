@@ -110,7 +110,7 @@ def build_outcome(
         response_headers.to_text(result.header_lines) if result.header_lines else None,
         claimed.is_free,
     )
-    age_at_claim = (claimed.claimed_at - claimed.received_at).total_seconds()
+    age_at_claim = (claimed.claimed_at - (claimed.scheduled_for or claimed.received_at)).total_seconds()
     return PendingOutcome(
         record,
         decision,

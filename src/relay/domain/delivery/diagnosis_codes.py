@@ -40,6 +40,7 @@ class DiagnosisCode(StrEnum):
     AWAITING_ACK = "awaiting_ack"
     QUEUED = "queued"
     SENDING = "sending"
+    SCHEDULED = "scheduled"
 
     # No delivery is outstanding.
     ERASED = "erased"

@@ -12,6 +12,7 @@ from typing import NamedTuple
 from uuid import UUID
 
 from relay.domain.events.envelope import JournalPosition
+from relay.domain.ids import unix_ms
 
 
 class DeliveryStatus(StrEnum):
@@ -99,3 +100,12 @@ class ClaimedDelivery(NamedTuple):
     is_free: bool = False
     is_breaker_open: bool = False
     source: str = ""
+    # The end of the planned wait, if there was one.
+    scheduled_for: datetime | None = None
+
+
+def delivery_seconds(receipt_id: UUID, scheduled_for: datetime | None, acked_at: datetime) -> float:
+    """Return a delivery's latency. It counts from the end of the planned wait, or else from the event."""
+    if scheduled_for is None:
+        return acked_at.timestamp() - unix_ms(receipt_id) / 1000
+    return max((acked_at - scheduled_for).total_seconds(), 0.0)

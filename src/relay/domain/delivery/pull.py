@@ -76,6 +76,7 @@ class LeasedDelivery:
     is_from_vendor: bool = False
     is_source_test: bool = False
     is_in_batch: bool = False
+    scheduled_for: datetime | None = None
     batch_expiries: int = 0
     """The number of this generation's earlier attempts that expired in a batch."""
     batch_expiry_seconds: float = 0.0

@@ -61,6 +61,8 @@ class QueueMeasured(TelemetryEvent):
     active_customers: int = 0
     failing_customers: int = 0
     widespread_failures: int = 0
+    # Deliveries whose planned wait has not ended. `pending` omits them.
+    scheduled: int = 0
 
 
 @telemetry_event(INFO)

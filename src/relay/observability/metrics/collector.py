@@ -152,6 +152,7 @@ class MetricsListener:
         self._set(definitions.QUEUE_DEPTH, event.pending, ("pending",))
         self._set(definitions.QUEUE_DEPTH, event.in_flight, ("in_flight",))
         self._set(definitions.QUEUE_DEPTH, event.dead, ("dead",))
+        self._set(definitions.SCHEDULED, event.scheduled)
         self._set(definitions.QUEUE_AGE, event.oldest_pending_age)
         self._set(definitions.RECEIPTS_OPEN_AGE, event.oldest_open_receipt_age, ("max",))
         self._set(definitions.LEASES_EXPIRED, event.leases_expired)

@@ -208,8 +208,12 @@ IDEMPOTENT_REPLAYS = _counter(
 
 QUEUE_DEPTH = _reported_gauge(
     "relay_queue_depth",
-    "Deliveries by status, excluding delivered ones",
+    "Deliveries by status, excluding delivered and scheduled ones",
     _enum_label("status", (DeliveryStatus.PENDING, DeliveryStatus.IN_FLIGHT, DeliveryStatus.DEAD)),
+)
+SCHEDULED = _reported_gauge(
+    "relay_scheduled_deliveries",
+    "Deliveries whose delay or delivery time is still ahead; above 2,000, the count can be several minutes old",
 )
 QUEUE_AGE = Metric(
     "relay_queue_oldest_pending_age_seconds",
@@ -250,8 +254,8 @@ DELIVERY = _histogram(
     _BOTH,
     _DELIVERY,
     (
-        "Time from accepting an event until its delivery was acknowledged; acknowledgments made through the API "
-        "are reported by the gateway"
+        "Time from accepting an event, or from the end of its planned wait, until its delivery was acknowledged; "
+        "acknowledgments made through the API are reported by the gateway"
     ),
 )
 SEND = _histogram("relay_send_seconds", _DISPATCHER, _SEND, "Duration of outgoing requests")
@@ -448,8 +452,8 @@ CUSTOMER_DLQ_INFLOW = Metric(
 RECEIPTS_OPEN_AGE = _reported_gauge(
     "receipts_open_age_seconds",
     (
-        "Age of the oldest receipt that is still waiting for a delivery to an active endpoint; deliveries "
-        "past their retry period or acknowledgment deadline are ignored"
+        "Age of the oldest receipt that is still waiting for a delivery to an active endpoint, not "
+        "counting a planned wait; deliveries past their retry period or acknowledgment deadline are ignored"
     ),
     _enum_label("stat", ("max",)),
 )

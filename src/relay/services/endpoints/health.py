@@ -56,6 +56,8 @@ HOUR_SECONDS = 3_600.0
 
 _NEXT_ATTEMPT = "When Relay next tries to send. Null if nothing is scheduled, as for a paused or pull endpoint."
 _COUNTED = f"Capped at {MAX_COUNTED:,}."
+_PENDING = f"Waiting deliveries, except scheduled ones. {_COUNTED}"
+_SCHEDULED = f"Deliveries whose `scheduled_for` is still ahead. {_COUNTED}"
 
 
 class EndpointHealthListed(ResponseModel):
@@ -69,7 +71,8 @@ class EndpointHealthListed(ResponseModel):
     last_error: str | None = Field(description=LAST_ERROR_HELP)
     next_attempt_at: Timestamp | None = Field(description=_NEXT_ATTEMPT)
     breaker: BreakerState
-    pending: int = Field(description=_COUNTED, examples=[2])
+    pending: int = Field(description=_PENDING, examples=[2])
+    scheduled: int = Field(0, description=_SCHEDULED)
     in_flight: int = Field(description=_COUNTED, examples=[1])
     dead: int = Field(description=f"Dead letters that have not been discarded. {_COUNTED}")
     attempts: int = Field(
@@ -197,7 +200,8 @@ class EndpointHealthShown(ResponseModel):
     next_attempt_at: Timestamp | None = Field(description=_NEXT_ATTEMPT)
     closed_by: str | None = Field(description=CLOSED_BY_HELP)
     opens_at: Timestamp | None = Field(description=OPENS_AT_HELP)
-    pending: int = Field(description=_COUNTED, examples=[2])
+    pending: int = Field(description=_PENDING, examples=[2])
+    scheduled: int = Field(0, description=_SCHEDULED)
     in_flight: int = Field(description=_COUNTED, examples=[1])
     dead: int = Field(description=f"Dead letters that have not been discarded. {_COUNTED}")
     breaker: BreakerShown
@@ -226,6 +230,7 @@ def _summary(endpoint: Endpoint, health: EndpointHealth) -> EndpointHealthListed
         next_attempt_at=timestamps.write_optional(queue.next_attempt_at),
         breaker=queue.breaker,
         pending=queue.pending,
+        scheduled=queue.scheduled,
         in_flight=queue.in_flight,
         dead=queue.dead,
         attempts=counted.attempts,
@@ -254,6 +259,7 @@ def _detail(
         closed_by=endpoint.closed_by,
         opens_at=timestamps.write_optional(endpoint.opens_at),
         pending=queue.pending,
+        scheduled=queue.scheduled,
         in_flight=queue.in_flight,
         dead=queue.dead,
         breaker=_breaker(queue),

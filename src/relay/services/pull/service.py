@@ -12,11 +12,10 @@ from uuid import UUID
 
 from relay.domain.auth.credentials import Scope
 from relay.domain.delivery.attempt import AckTelemetry
-from relay.domain.delivery.lifecycle import DeadReason
+from relay.domain.delivery.lifecycle import DeadReason, delivery_seconds
 from relay.domain.delivery.pull import Lease, acked_attempt, isolate_after, nacked_attempt
 from relay.domain.endpoints.config import Endpoint, Ordering
 from relay.domain.endpoints.source_link import OTHER_SOURCE, may_receive
-from relay.domain.ids import unix_ms
 from relay.domain.telemetry.events import DeadLettered, DeliveriesAcked, ReceiptsClosed
 from relay.services.context import Context, command
 from relay.services.endpoints.service import load_endpoint
@@ -98,9 +97,15 @@ async def ack(ctx: Context, endpoint_id: UUID, given: LeasesGiven) -> LeasesAppl
     unchanged = result.lost | result.acked_concurrently
     acked = [each for each in leased if each.lease not in unchanged]
     if acked:
-        now = deps.runtime.now().timestamp()
+        now = deps.runtime.now()
         telemetry = (
-            AckTelemetry(each.id, each.receipt_id, ctx.tenant, each.consumer, now - unix_ms(each.receipt_id) / 1000)
+            AckTelemetry(
+                each.id,
+                each.receipt_id,
+                ctx.tenant,
+                each.consumer,
+                delivery_seconds(each.receipt_id, each.scheduled_for, now),
+            )
             for each in acked
         )
         deps.emit(DeliveriesAcked(tuple(telemetry)))

@@ -11,8 +11,8 @@ import asyncio
 from collections import Counter
 from collections.abc import Sequence
 
-from relay.domain import ids
 from relay.domain.delivery.attempt import AckTelemetry
+from relay.domain.delivery.lifecycle import delivery_seconds
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import DeliveriesAcked, Listener, ReceiptsClosed
 from relay.store.db.errors import StoreBusy, StoreUnavailable
@@ -95,7 +95,7 @@ class AckBatcher:
 
 
 def _telemetry(ack: Ack) -> AckTelemetry:
-    seconds = ack.acked_at.timestamp() - ids.unix_ms(ack.receipt_id) / 1000
+    seconds = delivery_seconds(ack.receipt_id, ack.scheduled_for, ack.acked_at)
     return AckTelemetry(ack.delivery_id, ack.receipt_id, ack.tenant, ack.consumer, seconds)
 
 

@@ -20,7 +20,7 @@ from relay.domain.endpoints.source_link import OTHER_SOURCE
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.transformations.runs import RunResult, find_run
 from relay.services.receipts.models import Diagnosis
-from relay.services.receipts.views import next_attempt_at
+from relay.services.receipts.views import WAITS_FOR_SCHEDULE, next_attempt_at, waiting_for
 from relay.store.history.evidence import DeliveryEvidence, Evidence, LastAttempt, SkippedEndpoint
 from relay.store.history.receipts import DeliveryView, ReceiptView
 from relay.web.wording.durations import format_duration, format_timestamp, milliseconds_between
@@ -204,6 +204,8 @@ def _explain(receipt: ReceiptView, delivery: DeliveryView, facts: DeliveryEviden
         verdict = "Received by {}"
     elif any(each.acked_at for each in receipt.past if each.delivery_id == delivery.id):
         verdict = "Delivered to {} earlier, but the resend is not complete"
+    elif finding.code is Code.SCHEDULED:
+        verdict = "Not sent to {} yet"
     elif delivery.status is DeliveryStatus.IN_FLIGHT or _may_have_arrived(delivery, facts.last_attempt):
         verdict = "Not confirmed by {}"
     else:
@@ -287,6 +289,9 @@ def _stopped_endpoint(delivery: DeliveryView, facts: DeliveryEvidence) -> _Findi
         return _Finding(Code.PAUSED, "the endpoint is paused", resume)
     if delivery.endpoint_state is EndpointState.DISABLED:
         code, next_step = (Code.ENDPOINT_DISABLED, dying) if facts.skips else (Code.HELD_WHILE_DISABLED, resume)
+        if facts.skips and (at := _wait_ends(delivery)):
+            code = Code.HELD_WHILE_DISABLED
+            next_step = f"Resume the endpoint before {at}, or the delivery moves to the dead-letter queue."
         return _Finding(code, f"the endpoint is disabled{_aside(facts.state_reason)}", next_step)
     return None
 
@@ -300,12 +305,23 @@ def _out_of_turn(delivery: DeliveryView, facts: DeliveryEvidence) -> _Finding | 
     cause = f"the endpoint receives events in order, and {event} is ahead"
     if facts.awaits_dead_letter:
         return _Finding(Code.BEHIND_DEAD_LETTER, cause, "That event is a dead letter. Resend or discard it.")
-    return _Finding(Code.ORDER, cause)
+    ahead = facts.awaited_until and f"That event is scheduled for {format_timestamp(facts.awaited_until.isoformat())}."
+    own = _wait_ends(delivery)
+    return _Finding(Code.ORDER, cause, _join(ahead or "", own and f"This event is not sent before {own}."))
+
+
+def _wait_ends(delivery: DeliveryView) -> str:
+    """Return when the delivery's planned wait ends, or an empty string if it is not scheduled."""
+    at = delivery.scheduled_for
+    return format_timestamp(at.isoformat()) if at and delivery.is_scheduled else ""
 
 
 def _waiting(delivery: DeliveryView, facts: DeliveryEvidence) -> _Finding:
     """Examine a pending delivery to an active endpoint. Of its own delay and a limit, the longer one is the cause."""
     at = format_timestamp((next_attempt_at(delivery) or delivery.due_at).isoformat())
+    if waiting_for(delivery) == WAITS_FOR_SCHEDULE:
+        action = "A pull consumer can receive it from" if facts.is_pull else "It will be sent at"
+        return _Finding(Code.SCHEDULED, "it is scheduled for later", f"{action} {at}.")
     limit, until = delivery.held_reason, delivery.held_until
     if not facts.is_due and (until is None or until <= delivery.due_at):
         code, cause = (

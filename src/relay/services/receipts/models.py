@@ -32,6 +32,7 @@ EndpointNow = Literal["active", "paused", "disabled", "removed"]
 
 _CANCELED_HELP = "Whether a transformation canceled the delivery. Its status is then `delivered`, but nothing was sent."
 _OMITTED_HELP = "Whether some of the delivery's attempts or waits were not stored, because Relay's disk was full."
+_SCHEDULED_HELP = "When the wait for the endpoint's delay and the event's `deliver_at` ends. Null if there was none."
 _AWAITED_HELP = "The event that has the turn on this delivery's ordering key. Null unless `waiting_for` is `order`."
 
 
@@ -62,10 +63,11 @@ class DeliveryShown(ResponseModel):
             "will be available."
         )
     )
+    scheduled_for: Timestamp | None = Field(None, description=_SCHEDULED_HELP)
     waiting_for: str | None = Field(
         description=(
-            "What the delivery is waiting for: `retry`, `ack`, `order`, or the name of the limit that blocks it. Null "
-            "if it is not waiting."
+            "What the delivery is waiting for: `scheduled`, `retry`, `ack`, `order`, or the name of the limit that "
+            "blocks it. Null if it is not waiting."
         )
     )
     waiting_for_event: AwaitedEventShown | None = Field(None, description=_AWAITED_HELP)
@@ -139,6 +141,9 @@ class ReceiptShown(ResponseModel):
     source: str = Field(examples=["anonymous"])
     test: bool = Field(description="Whether this is a test of a source or an endpoint.", examples=[False])
     received_at: Timestamp
+    deliver_at: Timestamp | None = Field(
+        None, description="The time before which the event is not delivered. Null if it had none, or a past one."
+    )
     journal_pos: str = Field(examples=["p06:18442913"])
     content_type: str = Field(examples=["application/json"])
     payload_sha256: str = Field(examples=["9b1d5c1f0a7e4c3b..."])
@@ -352,6 +357,7 @@ class DeliveryDetail(ResponseModel):
     generation: int
     acked_at: Timestamp | None = Field(examples=["2026-11-30T09:05:00.164Z"])
     next_attempt_at: Timestamp | None
+    scheduled_for: Timestamp | None = Field(None, description=_SCHEDULED_HELP)
     waiting_for: str | None
     waiting_for_event: AwaitedEventShown | None = Field(None, description=_AWAITED_HELP)
     reason: DeadReason | None

@@ -33,6 +33,7 @@ WAITS_FOR_CAPACITY = "dispatcher_capacity"
 WAITS_FOR_RETRY = "retry"
 WAITS_FOR_ACK = "ack"
 WAITS_FOR_ORDER = "order"
+WAITS_FOR_SCHEDULE = "scheduled"
 
 
 def show_receipt(view: ReceiptView, *, confirmed_by_commit: bool) -> ReceiptShown:
@@ -50,6 +51,7 @@ def show_receipt(view: ReceiptView, *, confirmed_by_commit: bool) -> ReceiptShow
         source=view.source,
         test=view.is_test,
         received_at=timestamps.write(view.received_at),
+        deliver_at=timestamps.write_optional(view.deliver_at),
         journal_pos=str(view.position),
         content_type=view.content_type,
         payload_sha256=view.payload_sha256.hex(),
@@ -118,6 +120,8 @@ def waiting_for(view: DeliveryView) -> str | None:
     if view.endpoint_state is not EndpointState.ACTIVE:
         # A disabled endpoint is treated as paused: both hold deliveries until they are resumed.
         return DeferralReason.PAUSED
+    if view.is_scheduled and next_attempt_at(view) == view.scheduled_for:
+        return WAITS_FOR_SCHEDULE
     if view.held_reason is not None and (view.held_until is None or view.held_until > view.due_at):
         return view.held_reason
     # Resending a successful delivery clears its last error.
@@ -129,6 +133,8 @@ def next_attempt_at(view: DeliveryView) -> datetime | None:
     """Return when the delivery can next be sent, or None if no attempt is scheduled or the time is unknown."""
     if view.status is not DeliveryStatus.PENDING or view.endpoint_state is not EndpointState.ACTIVE or view.awaited:
         return None
+    if view.is_scheduled:
+        return max(filter(None, (view.scheduled_for, view.held_until)))
     if view.held_reason in (DeferralReason.ENDPOINT_CONCURRENCY, WAITS_FOR_CAPACITY):
         return None
     return max(view.due_at, view.held_until or view.due_at)
@@ -151,6 +157,7 @@ def _delivery_fields(view: DeliveryView) -> dict[str, Any]:
         "generation": view.generation,
         "acked_at": timestamps.write_optional(view.acked_at),
         "next_attempt_at": timestamps.write_optional(next_attempt_at(view)),
+        "scheduled_for": timestamps.write_optional(view.scheduled_for),
         "waiting_for": waiting_for(view),
         "waiting_for_event": view.awaited and _awaited_event(view.awaited),
         "reason": view.dead_reason,

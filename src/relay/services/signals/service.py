@@ -142,7 +142,8 @@ class ThroughputShown(ResponseModel):
 class DepthShown(ResponseModel):
     """The number of deliveries by status."""
 
-    pending: int = Field(examples=[12])
+    pending: int = Field(description="Waiting deliveries, except scheduled ones.", examples=[12])
+    scheduled: int = Field(0, description="Deliveries whose `scheduled_for` is still ahead.")
     in_flight: int = Field(examples=[9])
     dead: int = Field(description="Deliveries in the dead-letter queue.", examples=[17])
     counted_up_to: int = Field(description="Counts are capped at this value.", examples=[10000])
@@ -314,6 +315,7 @@ class SignalsShown(ResponseModel):
             late_seconds=read.queues.late_seconds,
             depth=DepthShown(
                 pending=read.depth.pending,
+                scheduled=read.depth.scheduled,
                 in_flight=read.depth.in_flight,
                 dead=read.depth.dead,
                 counted_up_to=MAX_COUNTED,

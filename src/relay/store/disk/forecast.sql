@@ -1,6 +1,6 @@
 -- name: count_pending_for_disk
 -- parameters: limit bigint, weight of an operational event integer
--- index: deliveries_pending or deliveries_to_pending, endpoints_pkey, tenants_pkey
+-- index: deliveries_pending or deliveries_to_unscheduled, endpoints_pkey, tenants_pkey
 -- Count the pending deliveries. Each also counts for the operational events that it can still cause, once per subscriber.
 -- Svix's format reports the fourth failure, and then either the last failure or the success.
 -- Each of their endpoints can also be reported as failing and as disabled, once. See damp_health_events.

@@ -60,6 +60,7 @@ class EndpointQueueHealth:
     held_reason: str | None
     next_attempt_at: datetime | None
     pending: int
+    scheduled: int
     in_flight: int
     dead: int
 

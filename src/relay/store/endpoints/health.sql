@@ -2,7 +2,7 @@
 
 -- name: endpoint_queues
 -- parameters: tenant, endpoints uuid[], max counted
--- index: endpoints_pkey or endpoints_page, endpoint_state_pkey, deliveries_pending or deliveries_to_pending, deliveries_leased, deliveries_dead_endpoint
+-- index: endpoints_pkey or endpoints_page, endpoint_state_pkey, deliveries_pending or deliveries_to_unscheduled, deliveries_leased, deliveries_dead_endpoint
 select e.id as endpoint_id, now() as at, e.burst, e.rate_per_second, available_tokens(e, s, now()) as tokens,
        s.breaker::text as breaker, s.failures, s.trips, s.opened_at, s.cooldown_until, s.probe_until,
        case when s.held_until > now() then s.held_until end as held_until,
@@ -11,7 +11,7 @@ select e.id as endpoint_id, now() as at, e.burst, e.rate_per_second, available_t
         where d.endpoint_id = e.id and d.status = 'pending' and d.due_at < parked_at()
           and e.status = 'active' and not is_pulled(e.transport)
         order by d.due_at limit 1) as next_attempt_at,
-       (select count(*) from (select from deliveries_to(e.id, 'pending') limit $3) c) as pending,
+       p.pending, p.scheduled,
        (select count(*) from (select from deliveries_to(e.id, 'in_flight') limit $3) c) as in_flight,
        (select count(*) from (
            select from deliveries d
@@ -22,14 +22,15 @@ from unnest($2::uuid[]) as w (id)
 cross join lateral (
     select * from endpoints e0 where e0.id = w.id and e0.tenant = $1 and e0.removed_at is null offset 0
 ) e
-cross join lateral (select * from endpoint_state s0 where s0.endpoint_id = e.id offset 0) s;
+cross join lateral (select * from endpoint_state s0 where s0.endpoint_id = e.id offset 0) s
+cross join lateral count_pending(e.id, $3) p;
 
 -- name: endpoint_summaries
 -- parameters: tenant, names text[], endpoints uuid[], max counted
--- index: endpoints_name or endpoints_every_name, endpoints_pkey, tenants_pkey, endpoint_state_pkey, deliveries_pending or deliveries_to_pending, deliveries_dead_endpoint
+-- index: endpoints_name or endpoints_every_name, endpoints_pkey, tenants_pkey, endpoint_state_pkey, deliveries_pending or deliveries_to_unscheduled, deliveries_dead_endpoint
 select e.id, e.name, e.description, e.url, e.tenant, t.name as tenant_name, e.status::text as state,
        unhealthy_since(s) as failing_since, s.last_error, s.breaker <> 'closed' as has_open_breaker,
-       (select count(*) from (select from deliveries_to(e.id, 'pending') limit $4) c) as pending,
+       (select p.pending from count_pending(e.id, $4) p) as pending,
        (select count(*) from (
            select from deliveries d
            where d.endpoint_id = e.id and d.status = 'dead' and d.discarded_at is null

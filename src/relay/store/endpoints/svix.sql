@@ -33,7 +33,7 @@ order by e.id desc limit $4;
 
 -- name: count_attempts
 -- parameters: tenant, endpoint, lowest delivery, delivery to stop before, deliveries of each status
--- index: deliveries_to_pending, deliveries_leased, deliveries_to_delivered, deliveries_to_dead, delivery_attempts_pkey
+-- index: deliveries_to_unscheduled, deliveries_leased, deliveries_to_delivered, deliveries_to_dead, delivery_attempts_pkey
 -- Count the attempts of a batch of the endpoint's newest deliveries. `floor` is the lowest one, or null at the end.
 -- Most succeed at once, and their attempts are not read.
 -- The hour before the journal day allows for a gateway whose clock is ahead.

@@ -1,11 +1,8 @@
--- Find the endpoints that have pending deliveries, with a skip scan that reads one index entry for each.
-with recursive pending_queue as (
-    (select d.endpoint_id from deliveries d where d.status = 'pending' order by d.endpoint_id, d.due_at limit 1)
+-- Find the endpoints that may have a backlog, with a skip scan that reads one index entry for each.
+with recursive past_wait as materialized (
+    select endpoints_past_wait() as endpoints
+), pending_queue as (
+    select n.endpoint_id from past_wait w, next_backlog('00000000-0000-0000-0000-000000000000', w.endpoints) n
     union all
-    select n.endpoint_id
-    from pending_queue q cross join lateral (
-        select d.endpoint_id from deliveries d
-        where d.status = 'pending' and d.endpoint_id > q.endpoint_id
-        order by d.endpoint_id, d.due_at limit 1
-    ) n
+    select n.endpoint_id from pending_queue q, past_wait w, next_backlog(q.endpoint_id, w.endpoints) n
 )

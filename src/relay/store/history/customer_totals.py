@@ -7,7 +7,7 @@ queue metrics measures it and stores the result. Large organizations take turns.
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 import msgspec
 
@@ -16,7 +16,7 @@ from relay.domain.telemetry.measuring_turns import MeasuringTurns
 from relay.store.auth.small_organizations import MAX_CUSTOMERS, customers_if_few
 from relay.store.db.calls import Connection, on
 from relay.store.db.database import transaction
-from relay.store.history.workload import BusyTenants, Workload, read_busy_workload, read_workload
+from relay.store.history.workload import MAX_COUNTED, BusyTenants, Workload, read_busy_workload, read_workload
 from relay.store.maintenance.health import MEASUREMENT_TIMEOUT_SECONDS, DeliveryDeadlines, QueueReporter
 from relay.store.stats.activity import read_customer_activity
 
@@ -59,7 +59,9 @@ class CustomerTotalsRecorder:
         due = self._turns.due(large, self._monotonic())
         workloads = await self._read_workloads(connection, due) if due else {}
         for organization, workload in workloads.items():
-            totals = msgspec.json.encode(CustomerTotals(activity[organization], workload))
+            # A customer that has only scheduled deliveries is not among the busy ones.
+            depth = replace(workload.depth, scheduled=min(reporter.scheduled.get(organization, 0), MAX_COUNTED))
+            totals = msgspec.json.encode(CustomerTotals(activity[organization], replace(workload, depth=depth)))
             await on(connection).execute("save_customer_totals", organization, totals.decode())
         await on(connection).execute("prune_customer_totals", large)
         return len(large)

@@ -18,7 +18,7 @@ with ack_window (since, until) as not materialized (
     select date_bin('10 seconds', now(), 'epoch') - interval '80 seconds',
            date_bin('10 seconds', now(), 'epoch') - interval '20 seconds'
 ), backlogged_endpoints (id) as (
-    select d.endpoint_id from deliveries d where d.status = 'pending' group by d.endpoint_id
+    select b.endpoint_id from all_backlogs() b group by b.endpoint_id
     union select d.endpoint_id from deliveries d where d.status = 'in_flight'
     union select s.endpoint_id from endpoint_state s where s.breaker <> 'closed'
 ), backlogged (tenant) as (

@@ -46,6 +46,7 @@ class DeliveryEvidence:
         skips: Whether the endpoint's `when_disabled` is `skip`.
         failed_internally: Whether the latest try failed inside Relay, which may leave no attempt on record.
         awaits_dead_letter: Whether a dead letter has the turn on the delivery's ordering key.
+        awaited_until: The end of the planned wait of the delivery that has that turn, if it is still ahead.
         awaits_recovery: Whether a recovery holds the endpoint's ordered deliveries.
     """
 
@@ -57,6 +58,7 @@ class DeliveryEvidence:
     is_lease_expired: bool
     failed_internally: bool
     awaits_dead_letter: bool
+    awaited_until: datetime | None
     awaits_recovery: bool
     has_dispatcher: bool
     last_attempt: LastAttempt | None

@@ -34,7 +34,7 @@ order by w.n, e.name, e.id limit $4;
 
 -- name: export_deliveries
 -- parameters: endpoints uuid[], after id, from id, before id, claimed since, claimed until, limit
--- index: deliveries_to_pending, deliveries_leased, deliveries_to_delivered, deliveries_to_dead, deliveries_troubled, deliveries_late, deliveries_acked_unsent
+-- index: deliveries_to_unscheduled, deliveries_leased, deliveries_to_delivered, deliveries_to_dead, deliveries_troubled, deliveries_late, deliveries_acked_unsent
 -- Return the deliveries of the period's events, and the older ones that may have an attempt in the period.
 -- One statement reads all statuses, so a delivery whose status changes is neither skipped nor repeated.
 select w.n, d.id from unnest($1::uuid[]) with ordinality as w (id, n)

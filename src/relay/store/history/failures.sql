@@ -2,7 +2,7 @@
 
 -- name: walk_failed_deliveries
 -- parameters: endpoint, before id, window, limit
--- index: deliveries_to_pending, deliveries_leased, deliveries_to_dead, deliveries_pkey
+-- index: deliveries_to_unscheduled, deliveries_leased, deliveries_to_dead, deliveries_pkey
 -- Examine the newest undelivered deliveries. `floor` is null if there are no older ones.
 with examined as materialized (
     select d.id, s.status, d.last_error, d.received_at
@@ -23,6 +23,7 @@ select (select e.id from examined e order by e.id desc offset $3 - 1) as floor,
 -- parameters: tenant, deliveries uuid[]
 -- index: deliveries_pkey, receipts_pkey
 select d.*, event_id_of(d.receipt_id, r.event_id) as event_id, r.type as event_type,
+       -- include: planned_wait
        -- include: history_omitted
 from shown_deliveries d
 cross join lateral (select r0.event_id, r0.type from receipts r0 where r0.id = d.receipt_id offset 0) r

@@ -71,7 +71,7 @@ select (select f.id from floor f) as floor,
 
 -- name: walk_receipts_of_consumer
 -- parameters: tenant, before_id, from_id, window, limit, open, exact_type, type_like, endpoints, last_delivery
--- index: deliveries_to_pending, deliveries_leased, deliveries_to_delivered, deliveries_to_dead, receipts_pkey
+-- index: deliveries_to_unscheduled, deliveries_leased, deliveries_to_delivered, deliveries_to_dead, receipts_pkey
 -- Scan deliveries. A delivery id differs from its receipt id only in the last eight hex digits, so a window that is
 -- aligned to a receipt's first possible delivery id includes all of its deliveries.
 with endpoint_queue as (
@@ -156,7 +156,7 @@ from floor f;
 -- parameters: tenants text[], receipts uuid[]
 -- index: receipts_pkey, journal_pkey
 select r.id, r.rules_version, r.expected, r.acked, r.discarded, r.redriven, r.reason::text as reason,
-       r.outcome::text as outcome, r.closed_at, r.unrouted_at, r.routed_at, j.event_id, j.type, j.schema, j.tenant,
+       r.outcome::text as outcome, r.closed_at, r.unrouted_at, r.routed_at, r.deliver_at, j.event_id, j.type, j.schema, j.tenant,
        shown_source(j.type, j.source) as source, is_test_event(j.source) or is_source_test(j.forwarded) as is_test,
        j.received_at, j.partition, j.number, j.content_type, j.payload_sha256,
        octet_length(j.payload) as payload_bytes, j.checked_us, j.assigned_us, j.committed_at, j.erased_at
@@ -170,6 +170,7 @@ order by r.id desc;
 -- parameters: tenants text[], receipts uuid[], max per receipt
 -- index: deliveries_pkey
 select d.*,
+       -- include: planned_wait
        -- include: history_omitted
 from unnest($2::uuid[]) as r (id)
 cross join lateral (
@@ -183,7 +184,7 @@ order by d.id;
 
 -- name: list_endpoint_deliveries
 -- parameters: tenant, endpoint, before id, limit, statuses text[]
--- index: deliveries_to_pending, deliveries_leased, deliveries_to_delivered, deliveries_to_dead, deliveries_pkey, receipts_pkey
+-- index: deliveries_to_unscheduled, deliveries_leased, deliveries_to_delivered, deliveries_to_dead, deliveries_pkey, receipts_pkey
 with chosen as materialized (
     select d.id from unnest($5::text[]::delivery_status[]) as s (status)
     cross join lateral (
@@ -193,6 +194,7 @@ with chosen as materialized (
     order by d.id desc limit $4
 )
 select d.*, event_id_of(d.receipt_id, r.event_id) as event_id, r.type as event_type,
+       -- include: planned_wait
        -- include: history_omitted
 from shown_deliveries d
 cross join lateral (select r0.event_id, r0.type from receipts r0 where r0.id = d.receipt_id offset 0) r

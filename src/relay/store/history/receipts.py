@@ -47,6 +47,7 @@ class DeliveryView:
         was_received: Whether the endpoint returned a 2xx that did not count as an ack. A re-drive resets this.
         held_reason: Why sending to the endpoint is blocked, or None if it is not.
         held_until: When that block ends.
+        is_scheduled: Whether it is pending and `scheduled_for`, the end of its planned wait, is still ahead.
         event_id: The event's id. Like `event_type`, it is set only in the list of an endpoint's deliveries.
     """
 
@@ -72,6 +73,8 @@ class DeliveryView:
     held_until: datetime | None
     event_id: str | None = None
     event_type: str | None = None
+    scheduled_for: datetime | None = None
+    is_scheduled: bool = False
     awaited: AwaitedEvent | None = None
     script_runs: tuple[ScriptRun, ...] = ()
     history_omitted: bool = False
@@ -136,6 +139,7 @@ class ReceiptView:
     deliveries: tuple[DeliveryView, ...]
     past: tuple[PastGeneration, ...] = ()
     erased_at: datetime | None = None
+    deliver_at: datetime | None = None
     evidence: Evidence | None = None
     query: str | None = None
     is_test: bool = False
@@ -262,6 +266,7 @@ def delivery_views(rows: Sequence[asyncpg.Record]) -> tuple[DeliveryView, ...]:
 
 def _computed_fields(row: asyncpg.Record) -> dict[str, object]:
     awaited = row["awaited"]
+    scheduled_for, is_scheduled = row["planned_wait"]
     # The SQL function `shown_reason` has the same rule.
     has_other_source = row["dead_reason"] == DeadReason.ENDPOINT_REMOVED and not row["endpoint_removed"]
     reason = DeadReason.SOURCE_CHANGED if has_other_source else row["dead_reason"]
@@ -270,6 +275,8 @@ def _computed_fields(row: asyncpg.Record) -> dict[str, object]:
         "awaits_ack": row["received_at"] is not None and row["status"] == DeliveryStatus.IN_FLIGHT,
         "was_received": row["received_at"] is not None,
         "endpoint_state": row["endpoint_status"],
+        "scheduled_for": scheduled_for,
+        "is_scheduled": bool(is_scheduled),
         "event_id": row.get("event_id"),
         "event_type": row.get("event_type"),
         "awaited": awaited and _awaited_event(UUID(awaited[0]), UUID(awaited[1]), awaited[2]),

@@ -5,7 +5,7 @@
 -- parameters: tenant, id, journal day
 -- index: receipts_pkey or receipts_page, journal_pkey
 select r.id, r.rules_version, r.expected, r.acked, r.discarded, r.redriven, r.reason::text as reason,
-       r.outcome::text as outcome, r.closed_at, r.unrouted_at, r.routed_at, j.event_id, j.type, j.schema, j.tenant,
+       r.outcome::text as outcome, r.closed_at, r.unrouted_at, r.routed_at, r.deliver_at, j.event_id, j.type, j.schema, j.tenant,
        shown_source(j.type, j.source) as source, is_test_event(j.source) or is_source_test(j.forwarded) as is_test,
        j.received_at, j.partition, j.number, j.content_type, j.payload_sha256, octet_length(j.payload) as payload_bytes, j.checked_us, j.assigned_us,
        j.committed_at, j.erased_at,
@@ -17,6 +17,7 @@ where r.tenant = $1 and r.id = $2 and r.void_at is null;
 -- parameters: tenant, receipt, first delivery id, last delivery id
 -- index: deliveries_pkey
 select d.*,
+       -- include: planned_wait
        -- include: history_omitted
 from shown_deliveries d
 where d.tenant = $1 and d.id between $3 and $4 and d.receipt_id = $2
@@ -26,6 +27,7 @@ order by d.id;
 -- parameters: tenant, id
 -- index: deliveries_pkey
 select d.*,
+       -- include: planned_wait
        -- include: history_omitted
 from shown_deliveries d where d.tenant = $1 and d.id = $2;
 

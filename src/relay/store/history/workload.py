@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import astuple, dataclass
 from datetime import datetime, timedelta
+from operator import add
 from uuid import UUID
 
 import asyncpg
@@ -84,9 +85,11 @@ class QueueDepth:
     pending: int
     in_flight: int
     dead: int
+    scheduled: int = 0
+    """The totals that 0.4.0 stores lack this."""
 
     def __add__(self, other: QueueDepth) -> QueueDepth:
-        return _capped_depth(self.pending + other.pending, self.in_flight + other.in_flight, self.dead + other.dead)
+        return _capped_depth(*map(add, astuple(self), astuple(other)))
 
 
 @dataclass(frozen=True, slots=True)

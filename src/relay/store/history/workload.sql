@@ -2,7 +2,7 @@
 
 -- name: oldest_open
 -- parameters: tenants text[], retry window seconds, window seconds of the preset, ack seconds
--- index: endpoints_page or endpoints_name or endpoints_every_name, deliveries_to_pending, deliveries_leased, journal_pkey
+-- index: endpoints_page or endpoints_name or endpoints_every_name, deliveries_to_unscheduled, deliveries_leased, journal_pkey
 -- Return the oldest open receipt among the active endpoints. See oldest_open_delivery.sql.
 select extract(epoch from now() - d.committed_at)::double precision as age, d.receipt_id, e.tenant
 from endpoints_of($1) e
@@ -80,11 +80,11 @@ from (
 
 -- name: tenant_queue_depth
 -- parameters: tenants text[], max integer
--- index: endpoints_page or endpoints_name or endpoints_every_name, deliveries_pending or deliveries_to_pending, deliveries_leased, deliveries_dead, receipts_unrouted
--- Count pending deliveries, in-flight deliveries and dead letters (including unrouted events), each up to the limit.
+-- index: endpoints_page or endpoints_name or endpoints_every_name, deliveries_pending or deliveries_to_unscheduled, deliveries_leased, deliveries_dead, receipts_unrouted
+-- Count the backlog, in-flight deliveries, dead letters (including unrouted events) and scheduled deliveries, each up
+-- to the limit.
 select (select count(*) from (
-            select from endpoints_of($1) e cross join lateral (
-                select from deliveries d where d.endpoint_id = e.id and d.status = 'pending' limit $2) d
+            select from endpoints_of($1) e cross join lateral oldest_backlog(e.id, $2) d
             limit $2) p) as pending,
        (select count(*) from (
             select from endpoints_of($1) e cross join lateral (
@@ -99,7 +99,11 @@ select (select count(*) from (
             select from unnest($1::text[]) as t (id) cross join lateral (
                 select from receipts r where r.tenant = t.id and r.unrouted_at is not null
                 order by r.unrouted_at limit $2) r
-            limit $2) p) as dead;
+            limit $2) p) as dead,
+       (select count(*) from (
+            select from endpoints_of($1) e cross join lateral (
+                select from scheduled_deliveries(e.id, now(), 'infinity') d order by d.endpoint_id, d.scheduled_for limit $2) d
+            limit $2) p) as scheduled;
 
 -- name: count_new_dead_letters
 -- parameters: tenants text[]

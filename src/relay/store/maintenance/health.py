@@ -86,6 +86,9 @@ _PROBE_KILOBYTES = 1000
 """Amount of test data written to detect a full disk. It exceeds what PostgreSQL allocates at once to extend a table."""
 
 
+SCHEDULED_PER_MEASUREMENT, MAX_SKIPPED_COUNTS = 2_000, 60
+"""After counting the scheduled deliveries, the reporter skips one count for every so many of them."""
+
 LAG_SCAN_SIZE = 20_000
 """Number of endpoints whose delivery lag is measured in one query. Such a query takes about 200 ms on the server."""
 
@@ -116,6 +119,9 @@ class QueueReporter:
         self._lag_scan_size = lag_scan_size
         self._lost = asyncio.Event()
         self._oldest_open: dict[str, float] = {}
+        self._counts_to_skip = 0
+        self.scheduled: Mapping[str | None, int] = {}
+        """The scheduled deliveries of each organization's customers, and of all other tenants under None."""
         self.activity: Mapping[str, CustomerActivity] = {}
         """Each organization's customers, as of the last measurement."""
         self.backlog = 0
@@ -147,6 +153,7 @@ class QueueReporter:
         self._oldest_open = {tenant: max(age, 0.0) for tenant, (age, _) in ages.items()}
         return QueueMeasured(
             pending=row["pending"],
+            scheduled=await self._count_scheduled(),
             in_flight=row["in_flight"],
             leases_expired=row["leases_expired"],
             dead=row["dead"],
@@ -166,6 +173,15 @@ class QueueReporter:
             failing_customers=customers.total.failing,
             widespread_failures=customers.widespread_failures,
         )
+
+    async def _count_scheduled(self) -> int:
+        if self._counts_to_skip:
+            self._counts_to_skip -= 1
+        else:
+            rows = await on(self.connection).fetch("count_scheduled", timeout=self._measuring_seconds)
+            self.scheduled = {row["organization"]: row["scheduled"] for row in rows}
+            self._counts_to_skip = min(sum(self.scheduled.values()) // SCHEDULED_PER_MEASUREMENT, MAX_SKIPPED_COUNTS)
+        return sum(self.scheduled.values())
 
     async def save_oldest_open(self) -> None:
         """Store the age of each tenant's oldest open receipt, as of the last measurement."""

@@ -110,14 +110,14 @@ select (select count(*) from deliveries where status = 'pending')
 
 -- name: measure_queue
 -- parameters: retry window seconds, window seconds of the preset, ack seconds
--- index: deliveries_pending, deliveries_leased, deliveries_dead or deliveries_dead_reason or deliveries_dead_endpoint or deliveries_dead_group, deliveries_to_pending, endpoints_pkey or endpoints_page or endpoints_name or endpoints_every_name, journal_pkey
+-- index: deliveries_pending, deliveries_leased, deliveries_dead or deliveries_dead_reason or deliveries_dead_endpoint or deliveries_dead_group, deliveries_to_unscheduled, deliveries_wait_ends, deliveries_wait_ends_of_all, endpoints_pkey or endpoints_page or endpoints_name or endpoints_every_name, journal_pkey
 -- Measure the queue for the gauges. Each count is an index-only scan for one status, because `in ('pending',
--- 'in_flight')` would match no partial index.
+-- 'in_flight')` would match no partial index. `pending` omits the scheduled deliveries.
 --
 -- A tenant's oldest open receipt considers only active endpoints, because a paused endpoint would keep the alert firing
 -- forever. See oldest_open_delivery.sql for the deliveries that count.
 --
--- Idle endpoints are skipped. Those with pending deliveries are found by a skip scan at about 25 µs each. Those with
+-- Idle endpoints are skipped. Those with a backlog are found by a skip scan at about 25 µs each. Those with
 -- in-flight deliveries are found while counting these deliveries.
 -- include: pending_queue
 , held as materialized (
@@ -128,7 +128,7 @@ select (select count(*) from deliveries where status = 'pending')
     union all
     select h.endpoint_id, 'in_flight'::delivery_status from held h
 )
-select (select count(d.due_at) from deliveries d where d.status = 'pending') as pending,
+select (select count(*) from all_backlogs()) as pending,
        (select coalesce(sum(h.rows), 0)::bigint from held h) as in_flight,
        (select coalesce(sum(h.expired), 0)::bigint from held h) as leases_expired,
        (select count(*) from deliveries where status = 'dead' and discarded_at is null) as dead,
@@ -146,6 +146,22 @@ select (select count(d.due_at) from deliveries d where d.status = 'pending') as 
        days_ahead('journal') as journal_days_ahead, days_ahead('delivery_attempts') as attempt_days_ahead,
        (select v.unaccounted from last_verification v) as unaccounted;
 
+-- name: count_scheduled
+-- parameters:
+-- index: deliveries_wait_ends_of_all
+-- Count the scheduled deliveries of each organization's customers. The row without an organization has all others.
+select (select t.parent from tenants t where t.id = (select e.tenant from endpoints e where e.id = c.endpoint_id))
+           as organization,
+       sum(c.scheduled)::bigint as scheduled
+from (
+    select w.endpoint_id, count(*) as scheduled from (
+        select d.endpoint_id from deliveries d where d.status = 'pending' and d.scheduled_for > now()
+        order by d.scheduled_for
+    ) w
+    group by w.endpoint_id
+) c
+group by 1;
+
 -- name: measure_lag
 -- parameters: after endpoint uuid, max endpoints integer
 -- index: deliveries_pending, endpoints_pkey, endpoint_state_pkey
@@ -156,16 +172,13 @@ select (select count(d.due_at) from deliveries d where d.status = 'pending') as 
 -- endpoint or a customer's failing endpoint.
 --
 -- The skip scan costs about 8 µs per endpoint with a backlog, regardless of its size.
-with recursive endpoint_queue as (
-    (select d.endpoint_id, d.due_at, 1 as visits from deliveries d where d.status = 'pending' and d.endpoint_id > $1
-     order by d.endpoint_id, d.due_at limit 1)
+with recursive past_wait as materialized (
+    select endpoints_past_wait() as endpoints
+), endpoint_queue as (
+    select n.endpoint_id, n.due_at, 1 as visits from past_wait w, next_backlog($1, w.endpoints) n
     union all
     select n.endpoint_id, n.due_at, l.visits + 1
-    from endpoint_queue l cross join lateral (
-        select d.endpoint_id, d.due_at from deliveries d
-        where d.status = 'pending' and d.endpoint_id > l.endpoint_id
-        order by d.endpoint_id, d.due_at limit 1
-    ) n
+    from endpoint_queue l, past_wait w, next_backlog(l.endpoint_id, w.endpoints) n
     where l.visits < $2::integer
 )
 select extract(epoch from now() - min(g.lag_since))::double precision as late,

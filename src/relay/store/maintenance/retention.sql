@@ -82,7 +82,7 @@ select (select count(*) from partitions_of('delivery_attempts') p
 
 -- name: detach_endpoint_secrets
 -- parameters: batch integer, grace seconds
--- index: deliveries_pending or deliveries_to_pending, deliveries_leased
+-- index: deliveries_pending or deliveries_to_unscheduled, deliveries_leased
 -- Detach expired previous secrets, and all secrets of a removed endpoint with no backlog. If a revived event later
 -- adds a delivery for that endpoint, the reaper dead-letters it without sending.
 with obsolete as materialized (

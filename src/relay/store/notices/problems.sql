@@ -86,7 +86,7 @@ where k.revoked_at is null and (k.expires_at is null or k.expires_at > now()) an
 select v.id, (
     select count(*) from (
         select from deliveries d where d.endpoint_id = v.id and d.status = 'in_flight'
-        union all select from deliveries d where d.endpoint_id = v.id and d.status = 'pending'
+        union all select from oldest_backlog(v.id, $2)
         limit $2
     ) w
 ) as waiting, (
@@ -107,10 +107,12 @@ select count(*) from (select from receipts r where r.tenant = $1 and r.unrouted_
 -- Count the customers' deliveries of events since the given time that wait or are dead letters, up to the limit.
 select count(*) from (
     select from tenants t cross join lateral (
-        select from deliveries d
+        select d.id from deliveries d
         where d.tenant = t.id and d.id >= first_id_at($2) and d.status in ('pending', 'in_flight', 'dead')
           and d.discarded_at is null and d.lease_token is null
         offset 0
     ) d
-    where t.parent = $1 and t.parent <> '' and t.removed_at is null limit $3
+    where t.parent = $1 and t.parent <> '' and t.removed_at is null
+      and (select w.scheduled_for > now() from deliveries w where w.id = d.id) is not true
+    limit $3
 ) c;

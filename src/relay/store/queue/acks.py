@@ -46,6 +46,7 @@ class Ack:
     is_new: bool
     outcome: ReceiptOutcome | None
     closed: bool
+    scheduled_for: datetime | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,7 +80,8 @@ class AckStore:
         results: list[Ack | None] = [None] * len(requests)
         seen: set[UUID] = set()
         closed: set[UUID] = set()
-        for ordinal, delivery, endpoint, consumer, acked_at, is_new, outcome, closes in sorted(rows, key=itemgetter(0)):
+        for row in sorted(rows, key=itemgetter(0)):
+            ordinal, delivery, endpoint, consumer, acked_at, is_new, outcome, closes, scheduled_for = row
             receipt = requests[ordinal - 1].receipt_id
             results[ordinal - 1] = Ack(
                 tenant=requests[ordinal - 1].tenant,
@@ -91,6 +93,7 @@ class AckStore:
                 is_new=is_new and delivery not in seen,
                 outcome=None if outcome is None else ReceiptOutcome(outcome),
                 closed=closes and receipt not in closed,
+                scheduled_for=scheduled_for,
             )
             seen.add(delivery)
             if closes:

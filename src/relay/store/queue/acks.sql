@@ -4,7 +4,8 @@
 -- parameters: tenants text[], receipts uuid[], deliveries uuid[], consumers text[]
 -- index: deliveries_pkey, deliveries_to_delivered, endpoints_every_name, receipts_pkey
 -- See ack_deliveries.sql.
-select * from ack_deliveries($1, $2, $3, $4);
+select a.*, (select d.scheduled_for from deliveries d where d.id = a.delivery_id) as scheduled_for
+from ack_deliveries($1, $2, $3, $4) a;
 
 -- name: reconcile
 -- parameters: batch integer, deadline seconds, max generations, last_error text

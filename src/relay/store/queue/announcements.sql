@@ -18,7 +18,9 @@ select case when pg_try_advisory_lock($1) then set_config('idle_session_timeout'
 -- endpoints are limited by their rate limit tokens and by twice their concurrency limit per running dispatcher.
 -- `block_marker` changes whenever the endpoint has been blocked, however briefly, and with each claim that passes its
 -- open circuit breaker. `is_unmarked` flags a block that no claim has recorded yet.
-with recursive dispatchers as materialized (
+with recursive past_wait as materialized (
+    select endpoints_past_wait() as endpoints
+), dispatchers as materialized (
     select greatest(count(*), 1) as size from heartbeats
     where kind = $5 and reported_at > now() - $6 * interval '1 second'
 ), endpoint_queue as (
@@ -29,11 +31,8 @@ with recursive dispatchers as materialized (
            g.block_marker, coalesce(g.tenant, ''), l.visits + 1,
            l.ready_count + case when g.capacity > 0 and g.standing = 0 then 1 else 0 end
     from endpoint_queue l
-    cross join lateral (
-        select d.endpoint_id, d.due_at from deliveries d
-        where d.status = 'pending' and d.endpoint_id > coalesce(($7::uuid[])[l.visits + 1], l.endpoint_id)
-        order by d.endpoint_id, d.due_at limit 1
-    ) n
+    cross join past_wait w
+    cross join lateral next_backlog(coalesce(($7::uuid[])[l.visits + 1], l.endpoint_id), w.endpoints) n
     left join lateral (
         select case when f.blocked_by is not null then 0
                     when d.standing > 0 then 1

@@ -370,4 +370,5 @@ def _claimed(row: asyncpg.Record, event: asyncpg.Record, payload: bytes, token: 
         row.get("is_free_probe") or False,
         row.get("is_breaker_open") or False,
         event["source"],
+        row.get("scheduled_for"),
     )

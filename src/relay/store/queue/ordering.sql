@@ -17,5 +17,5 @@ insert into order_changes (tenant, endpoint_id) select e.tenant, e.id from endpo
 
 -- name: apply_order_change
 -- parameters: endpoint, batch integer
--- index: order_changes_pkey, deliveries_to_pending, deliveries_pkey
+-- index: order_changes_pkey, deliveries_to_unscheduled, deliveries_pkey
 select apply_order_change($1, $2);

@@ -75,7 +75,7 @@ where e.status is null
 -- parameters: endpoint uuid, deliveries uuid[], tokens uuid[], reason of a batch expiry text, with origin boolean
 -- index: deliveries_pkey, endpoints_pkey, delivery_attempts_pkey
 -- Return the endpoint's deliveries that still have these leases. The origin is in the journal, so it is optional.
-select d.id, d.lease_token as token, d.receipt_id, d.endpoint_id, e.name as consumer, e.is_customer,
+select d.id, d.lease_token as token, d.receipt_id, d.endpoint_id, e.name as consumer, e.is_customer, d.scheduled_for,
        d.claimed_at, d.attempts as attempt, d.generation, d.generation_attempts as generation_attempt,
        extract(epoch from now() - d.generation_started_at)::double precision as generation_age,
        extract(epoch from now() - d.claimed_at)::double precision as held_seconds, d.lease_until <= now() as is_expired,

@@ -6,16 +6,14 @@
 -- name: scan_queue
 -- parameters: after_endpoint uuid, limit integer, breaker boolean
 -- index: deliveries_pending, endpoints_pkey, endpoint_state_pkey
--- Return the next endpoints that have pending deliveries, with the seconds until a claim should visit each one.
-with recursive pending as (
+-- Return the next endpoints that may have a backlog, with the seconds until a claim should visit each one.
+with recursive past_wait as materialized (
+    select endpoints_past_wait() as endpoints
+), pending as (
     select $1::uuid as endpoint_id, null::timestamptz as due_at, 0 as visits
     union all
     select n.endpoint_id, n.due_at, p.visits + 1
-    from pending p cross join lateral (
-        select d.endpoint_id, d.due_at from deliveries d
-        where d.status = 'pending' and d.endpoint_id > p.endpoint_id
-        order by d.endpoint_id, d.due_at limit 1
-    ) n
+    from pending p, past_wait w, next_backlog(p.endpoint_id, w.endpoints) n
     where p.visits < $2
 )
 select p.endpoint_id, extract(epoch from q.claimable_at - now())::double precision as seconds, q.missed_from,

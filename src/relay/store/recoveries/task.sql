@@ -48,7 +48,7 @@ from (select min(p.disabled_at) as began, max(coalesce(p.enabled_at, now())) as 
 
 -- name: list_recovery_events
 -- parameters: task, tenant, endpoint, since, after, before, skipped_from, skipped_before, limit
--- index: deliveries_to_dead, deliveries_to_pending, receipts_page, journal_pkey
+-- index: deliveries_to_dead, deliveries_to_unscheduled, receipts_page, journal_pkey
 -- Add the next candidates to the task's list: dead letters, failed pending deliveries and skipped events. A delivery's
 -- id starts like its receipt's, so one cursor serves all three scans. select_recoverable decides later, under locks.
 with page as materialized (

@@ -24,13 +24,13 @@ where p.id = $2;
 
 -- name: receipts_to_replay
 -- parameters: tenant, undelivered_to, after, last, limit
--- index: receipts_page, deliveries_to_pending, deliveries_leased, deliveries_to_dead
+-- index: receipts_page, deliveries_to_unscheduled, deliveries_leased, deliveries_to_dead
 -- include: replay_candidates
 select c.id, c.type from candidates c order by c.id;
 
 -- name: list_replay_events
 -- parameters: tenant, undelivered_to, after, last, limit, replay
--- index: receipts_page, deliveries_to_pending, deliveries_leased, deliveries_to_dead, journal_pkey, replays_pkey
+-- index: receipts_page, deliveries_to_unscheduled, deliveries_leased, deliveries_to_dead, journal_pkey, replays_pkey
 -- Copy the next receipts to the replay's list, and return whether the list is complete.
 -- include: replay_candidates
 , copied as (

@@ -39,7 +39,7 @@ select (select s.id from seen s where s.scan_order = $window::bigint) as reached
 
 -- name: walk_endpoint_messages
 -- parameters: tenant, low_id, high_id, is_ascending, window, limit, types, channel, tag, endpoint, statuses
--- index: deliveries_to_pending, deliveries_leased, deliveries_to_delivered, deliveries_to_dead, journal_pkey, delivery_attempts_pkey
+-- index: deliveries_to_unscheduled, deliveries_leased, deliveries_to_delivered, deliveries_to_dead, journal_pkey, delivery_attempts_pkey
 -- A delivery id differs from its receipt id only in the last eight hex digits. Deliveries without an attempt are
 -- omitted.
 with seen as materialized (
@@ -80,7 +80,7 @@ select (select s.receipt_id from seen s where s.scan_order = $window::bigint) as
 -- too. With an endpoint, also return the state of the delivery to it.
 select m.found, m.id, m.event_id, m.type, m.channels, tags_of(m.forwarded) as tags, m.deliver_at,
        case when $3::bigint is not null then m.payload end as payload, d.status::text,
-       case when d.status = 'pending' then nullif(d.due_at, parked_at()) end as next_attempt
+       planned_attempt(d.status, d.due_at, d.scheduled_for) as next_attempt
 from (
     select w.ordinal, w.id, r.deliver_at, j.*, count(*) over () as found,
            sum(octet_length(j.payload)) over (order by w.ordinal) - octet_length(j.payload) as bytes_before
@@ -95,7 +95,7 @@ from (
     ) j
 ) m
 left join lateral (
-    select d0.status, d0.due_at from deliveries d0
+    select d0.status, d0.due_at, d0.scheduled_for from deliveries d0
     where $4::uuid is not null
       and d0.id between overlay(m.id::text placing '00000000' from 29)::uuid
                     and overlay(m.id::text placing 'ffffffff' from 29)::uuid

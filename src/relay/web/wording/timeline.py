@@ -239,7 +239,8 @@ def _current_wait(delivery: Json, last: Step, received_at: datetime, now: dateti
         line = Interval.AWAITING_ACK if awaits else Interval.IN_PROGRESS
         yield Step(last.end, here, line, Milestone.NOW, Interval.NOTHING, (text,))
     elif delivery["status"] == "pending":
-        line = {"retry": Interval.BACKOFF, None: Interval.IN_PROGRESS}.get(delivery["waiting_for"], Interval.BLOCKED)
+        lines = {"scheduled": Interval.BACKOFF, "retry": Interval.BACKOFF, None: Interval.IN_PROGRESS}
+        line = lines.get(delivery["waiting_for"], Interval.BLOCKED)
         why = wait_reason(delivery) or "due"
         at = delivery["next_attempt_at"]
         if at is None:

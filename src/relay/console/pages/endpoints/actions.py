@@ -264,7 +264,7 @@ async def show_remove(visit: PageVisit) -> Response:
     confirmation = Confirmation(
         "Delete endpoint",
         (
-            backlog_warning(health.pending + health.in_flight),
+            backlog_warning(health.pending + health.scheduled + health.in_flight),
             "The delivery history is kept. You cannot restore a deleted endpoint.",
         ),
         danger=True,

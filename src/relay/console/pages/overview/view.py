@@ -228,7 +228,7 @@ def _backup_alerts(status: BackupStatus | None) -> Iterator[Alert]:
 
 def _process_alerts(signals: SignalsShown) -> Iterator[Alert]:
     depth, check = signals.depth, "Check that a dispatcher is running."
-    if not signals.processes.dispatchers and depth.pending + depth.in_flight:
+    if not signals.processes.dispatchers and depth.pending + depth.scheduled + depth.in_flight:
         yield Alert("dispatcher", "bad", "No dispatcher is running", _PROCESSES, "Start one to resume deliveries.")
     if signals.customers_unmeasured:
         yield Alert("totals", "warn", "Your customers are not in these totals yet", _PROCESSES, check)
@@ -307,6 +307,7 @@ def _backlog(signals: SignalsShown) -> list[Statistic]:
     sending = f"and {_capped(depth.in_flight, signals)} being sent" if depth.in_flight else ""
     return [
         Statistic("Pending", _capped(depth.pending, signals), sending),
+        *([Statistic("Scheduled", _capped(depth.scheduled, signals), "not due yet")] if depth.scheduled else []),
         Statistic("Dead letters", _capped(depth.dead, signals), url=DEAD_LETTERS if depth.dead else ""),
         Statistic("Lag", format_seconds(round(signals.late_seconds, 1)), "behind schedule"),
         Statistic("Accepted", f"{throughput.accepted_per_second:.1f}", "per second"),

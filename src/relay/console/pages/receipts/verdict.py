@@ -28,7 +28,7 @@ _CAUSES = {
 }
 """Plainer replacements for the diagnosis's causes."""
 
-_SCHEDULED = (Code.RETRY, Code.BREAKER, Code.RETRY_AFTER, Code.RATE_LIMIT, Code.QUEUED)
+_SCHEDULED = (Code.SCHEDULED, Code.RETRY, Code.BREAKER, Code.RETRY_AFTER, Code.RATE_LIMIT, Code.QUEUED)
 
 _EVENT_STATES = {
     Code.DELIVERED: Status("Delivered", "good"),

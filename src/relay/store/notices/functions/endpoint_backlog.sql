@@ -1,5 +1,6 @@
 -- Return since when an endpoint's deliveries wait for their turn, and whether their number grows. Return null if none has
--- waited for a minute. Only a backlog of `p_min_age` can count as growing.
+-- waited for a minute. Only a backlog of `p_min_age` can count as growing. A delivery with a planned wait arrives when
+-- that ends.
 --
 -- It grows if the deliveries that arrived within `p_window` and still wait outnumber that window's attempts, or if there
 -- were no attempts. For a busy endpoint, only a part of the window is counted.
@@ -17,8 +18,7 @@ declare
 begin
     since := least(
         (select min(d.due_at) from deliveries d where d.status = 'pending' and d.endpoint_id = p_endpoint),
-        (select min(to_timestamp(('x' || left(replace(o.id::text, '-', ''), 12))::bit(48)::bigint / 1000.0))
-         from (select o0.* from deliveries_to(p_endpoint, 'pending') o0 order by o0.endpoint_id, o0.id limit 100) o
+        (select min(coalesce(o.scheduled_for, time_in_id(o.id))) from oldest_backlog(p_endpoint, 100) o
          where o.due_at = parked_at() and o.is_replayed is not true and o.attempts = 0));
     if since is null or since > now() - interval '1 minute' then
         return null;
@@ -27,13 +27,11 @@ begin
     elsif (select is_pulled(e.transport) from endpoints e where e.id = p_endpoint) then
         select greatest(count(*), 1), case when count(*) = max_counted then min(a.at) else now() - p_window end
         into arrived, counted_from from (
-            select to_timestamp(('x' || left(replace(d.id::text, '-', ''), 12))::bit(48)::bigint / 1000.0) as at
-            from deliveries_to(p_endpoint, 'pending') d where d.id >= first_id_at(now() - p_window)
-            order by d.endpoint_id desc, d.id desc limit max_counted
+            select b.at from backlog_since(p_endpoint, now() - p_window, max_counted) b order by b.at desc limit max_counted
         ) a;
         select max(c.acks) into departed from unnest(array[
             'ffffffff-ffff-ffff-ffff-ffffffffffff',
-            (select d.id from deliveries_to(p_endpoint, 'pending') d order by d.endpoint_id, d.id limit 1)
+            (select d.id from oldest_backlog(p_endpoint, 1) d order by d.id limit 1)
         ]) as v (below) cross join lateral (
             select count(*) as acks from (
                 select d.acked_at from deliveries d
@@ -44,10 +42,7 @@ begin
         return jsonb_build_object('since', since, 'is_growing', departed < arrived);
     end if;
     select coalesce(sum(r.attempts), 0) into departed from recent_attempts_of(p_endpoint, now() - p_window) r;
-    select count(*) into arrived from (
-        select from deliveries_to(p_endpoint, 'pending') d
-        where d.id >= first_id_at(now() - p_window * least(1, max_counted::float / greatest(departed, 1)))
-        order by d.endpoint_id, d.id limit least(departed, max_counted) + 1
-    ) a;
+    counted_from := now() - p_window * least(1, max_counted::float / greatest(departed, 1));
+    select count(*) into arrived from backlog_since(p_endpoint, counted_from, least(departed, max_counted) + 1);
     return jsonb_build_object('since', since, 'is_growing', departed = 0 or arrived > least(departed, max_counted));
 end $$;

@@ -1,12 +1,14 @@
 -- Return the delivery to an endpoint that has been failing for longest and is still retried, or null.
 --
--- Such a delivery is among the oldest, so only the first hundred pending and leased ones are checked.
+-- Such a delivery is among the oldest, so only the start of the backlog and the first hundred leased ones are checked.
 create or replace function oldest_failing_event(p_endpoint uuid) returns jsonb language plpgsql stable as $$ begin
     return (
         select jsonb_build_object('receipt_id', d.receipt_id, 'since', d.generation_started_at,
                                   'last_tried_at', coalesce(d.claimed_at, d.generation_started_at))
-        from unnest('{pending, in_flight}'::delivery_status[]) as s (status)
-        cross join lateral (select o0.* from deliveries_to(p_endpoint, s.status) o0 order by o0.endpoint_id, o0.id limit 100) o
+        from (select b.id, b.last_error, b.generation_started_at from oldest_backlog(p_endpoint, 100) b
+              union all
+              (select l.id, l.last_error, l.generation_started_at from deliveries_to(p_endpoint, 'in_flight') l
+               order by l.endpoint_id, l.id limit 100)) o
         cross join lateral (select * from deliveries d0 where d0.id = o.id offset 0) d
         where o.last_error is not null and o.generation_started_at is not null
         order by d.generation_started_at limit 1);

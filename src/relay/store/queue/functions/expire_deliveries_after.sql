@@ -5,6 +5,8 @@
 -- A delivery's age counts from its event, whose time is in its id, or else from its last re-drive. If it was queued
 -- later than its event (`owed_by`), the age counts from its first attempt, or from its due time until then.
 --
+-- A scheduled delivery is left alone until its planned wait ends, and its age never counts from before then.
+--
 -- A replayed delivery yields to live events, so its age counts from its first attempt. It expires without one only if its
 -- endpoint has been stalled for the maximum age.
 --
@@ -18,6 +20,7 @@ declare
     endpoint record;
     next_id uuid := p_after;
     done_id uuid := next_id;
+    past_wait uuid[] := endpoints_past_wait();
     remaining integer := p_batch;
     cutoff timestamptz;
     is_stalled boolean;
@@ -31,17 +34,21 @@ begin
           and (e.max_age_seconds is not null or e.status = 'disabled' and e.when_disabled = 'skip')
         order by e.id limit 1;
         exit when not found;
-        select d.endpoint_id into next_id from deliveries d
-        where d.status = 'pending' and d.endpoint_id >= endpoint.id order by d.endpoint_id, d.due_at limit 1;
-        exit when not found;
-        continue when next_id <> endpoint.id;
+        next_id := endpoint.id;
         done_id := endpoint.id;
+        if not exists (select from oldest_backlog(endpoint.id, 1)) then
+            select n.endpoint_id into next_id from next_backlog(endpoint.id, past_wait) n;
+            exit when not found;
+            continue;
+        end if;
 
         if endpoint.skips then
             reason := 'endpoint_disabled';
             expired := array(
-                select d.id from deliveries d where d.status = 'pending' and d.endpoint_id = endpoint.id
-                order by d.due_at limit remaining for no key update skip locked);
+                select l.id from backlog_before(endpoint.id, 'infinity') o cross join lateral (
+                    select d.id from deliveries d where d.id = o.id and d.status::text = 'pending'
+                    for no key update skip locked
+                ) l limit remaining);
         else
             reason := 'too_old';
             cutoff := now() - endpoint.max_age_seconds * interval '1 second';
@@ -49,14 +56,15 @@ begin
                    or is_pulled(e.transport) and is_last_response_stale(s, cutoff)
             into is_stalled from endpoints e cross join lateral state_of(e.id) s where e.id = endpoint.id;
             expired := array(
-                select d.id from deliveries d
-                where d.endpoint_id = endpoint.id and d.status = 'pending'
-                  and d.id < rpad(lpad(to_hex((extract(epoch from cutoff) * 1000)::bigint), 12, '0'), 32, '0')::uuid
-                  and (d.redriven_at is null or d.redriven_at < cutoff)
-                  and (d.redriven_at is not null or d.owed_by is null
-                       or coalesce(d.generation_started_at, d.due_at) < cutoff)
-                  and (d.is_replayed is not true or coalesce(d.generation_started_at < cutoff, is_stalled))
-                order by d.id limit remaining for no key update skip locked);
+                select l.id from backlog_before(endpoint.id, cutoff) o cross join lateral (
+                    select d.id from deliveries d
+                    where d.id = o.id and d.status::text = 'pending'
+                      and (d.redriven_at is null or d.redriven_at < cutoff)
+                      and (d.redriven_at is not null or d.owed_by is null
+                           or coalesce(d.generation_started_at, d.due_at) < cutoff)
+                      and (d.is_replayed is not true or coalesce(d.generation_started_at < cutoff, is_stalled))
+                    for no key update skip locked
+                ) l limit remaining);
             events := events || to_jsonb(array(
                 select exhausted_event(endpoint.id, x.id, 'too_old') from unnest(expired) as x (id)));
         end if;

@@ -1,0 +1,1 @@
+drop index concurrently if exists deliveries_to_pending;

@@ -1,0 +1,108 @@
+-- Tell an endpoint's backlog from its scheduled deliveries.
+--
+-- A pending delivery is scheduled until its `scheduled_for`. From then on, or from its event if it has no planned wait,
+-- it is in the backlog. These functions read only the kind that they return. The planner inlines those written in SQL.
+
+-- Return the time in a UUIDv7. It comes from the gateway's clock.
+create or replace function time_in_id(p_id uuid) returns timestamptz language sql stable as $$
+    select to_timestamp(('x' || left(replace(p_id::text, '-', ''), 12))::bit(48)::bigint / 1000.0)
+$$;
+
+-- Return an endpoint's pending deliveries that have no planned wait. Order them by `endpoint_id` and `id`.
+create or replace function unscheduled_deliveries(p_endpoint uuid) returns setof deliveries language sql stable as $$
+    select * from deliveries d
+    where d.status = 'pending' and d.scheduled_for is null and d.endpoint_id = any (array[p_endpoint])
+$$;
+
+-- Return an endpoint's pending deliveries whose planned wait ends in a period. Order them by `endpoint_id` and
+-- `scheduled_for`.
+create or replace function scheduled_deliveries(p_endpoint uuid, p_after timestamptz, p_until timestamptz)
+returns setof deliveries language sql stable as $$
+    select * from deliveries d
+    where d.status = 'pending' and d.scheduled_for > p_after and d.scheduled_for <= p_until
+      and d.endpoint_id = any (array[p_endpoint])
+$$;
+
+-- Return the endpoint of each delivery in any backlog.
+create or replace function all_backlogs() returns table (endpoint_id uuid) language sql stable as $$
+    (select d.endpoint_id from deliveries d
+     where d.status = 'pending' and d.scheduled_for is null and d.endpoint_id > '00000000-0000-0000-0000-000000000000'
+     order by d.endpoint_id, d.id)
+    union all
+    (select d.endpoint_id from deliveries d where d.status = 'pending' and d.scheduled_for <= now() order by d.scheduled_for)
+$$;
+
+-- Return the oldest part of an endpoint's backlog: up to `p_limit` deliveries with a planned wait, and as many without.
+create or replace function oldest_backlog(p_endpoint uuid, p_limit bigint) returns setof deliveries
+language sql stable as $$
+    (select * from unscheduled_deliveries(p_endpoint) d order by d.endpoint_id, d.id limit p_limit)
+    union all
+    (select * from scheduled_deliveries(p_endpoint, '-infinity', now()) d
+     order by d.endpoint_id, d.scheduled_for limit p_limit)
+$$;
+
+-- Return the deliveries that joined an endpoint's backlog before a time, which can be `infinity`.
+create or replace function backlog_before(p_endpoint uuid, p_before timestamptz) returns table (id uuid)
+language sql stable as $$
+    (select d.id from unscheduled_deliveries(p_endpoint) d
+     where d.id < case when isfinite(p_before) then first_id_at(p_before) else 'ffffffff-ffff-ffff-ffff-ffffffffffff' end
+     order by d.endpoint_id, d.id)
+    union all
+    (select d.id from scheduled_deliveries(p_endpoint, '-infinity', least(p_before, now())) d
+     order by d.endpoint_id, d.scheduled_for)
+$$;
+
+-- Return when deliveries joined an endpoint's backlog since a time: the latest `p_limit` with a planned wait, and as
+-- many without.
+create or replace function backlog_since(p_endpoint uuid, p_since timestamptz, p_limit bigint)
+returns table (at timestamptz) language sql stable as $$
+    (select time_in_id(d.id) from unscheduled_deliveries(p_endpoint) d where d.id >= first_id_at(p_since)
+     order by d.endpoint_id desc, d.id desc limit p_limit)
+    union all
+    (select d.scheduled_for from scheduled_deliveries(p_endpoint, p_since, now()) d
+     order by d.endpoint_id desc, d.scheduled_for desc limit p_limit)
+$$;
+
+-- Count an endpoint's backlog and its scheduled deliveries, each up to `p_limit`.
+create or replace function count_pending(p_endpoint uuid, p_limit bigint) returns table (pending bigint, scheduled bigint)
+language sql stable as $$
+    select (select count(*) from (select from oldest_backlog(p_endpoint, p_limit) limit p_limit) c),
+           (select count(*) from (
+               select from scheduled_deliveries(p_endpoint, now(), 'infinity') d
+               order by d.endpoint_id, d.scheduled_for limit p_limit) c)
+$$;
+
+-- Return the endpoints that have a pending delivery whose planned wait is over or about to end, in order.
+--
+-- Return null if next_backlog should visit every endpoint with pending deliveries instead. That is cheaper if no
+-- planned wait ends later, or if very many are over.
+create or replace function endpoints_past_wait() returns uuid[] language plpgsql stable as $$
+declare
+    max_read constant integer := 2000;
+    -- Several scans of the queue, so that a dispatcher can set a timer for the exact time.
+    horizon constant timestamptz := now() + interval '5 seconds';
+begin
+    perform from deliveries d where d.status = 'pending' and d.scheduled_for > horizon order by d.scheduled_for limit 1;
+    if not found then
+        return null;
+    end if;
+    return (
+        select case when count(*) < max_read then coalesce(array_agg(distinct w.endpoint_id order by w.endpoint_id), '{}') end
+        from (select d.endpoint_id from deliveries d where d.status = 'pending' and d.scheduled_for <= horizon
+              order by d.scheduled_for limit max_read) w);
+end $$;
+
+-- Return the next endpoint after `p_after` that may have a backlog, with its first due time.
+--
+-- `p_past_wait` is the result of endpoints_past_wait. The cost does not depend on the number of endpoints skipped.
+create or replace function next_backlog(p_after uuid, p_past_wait uuid[])
+returns table (endpoint_id uuid, due_at timestamptz) language sql stable as $$
+    select d.endpoint_id, d.due_at from deliveries d
+    where d.status = 'pending' and d.endpoint_id > p_after
+      and d.endpoint_id >= case when p_past_wait is null then p_after else least(
+          p_past_wait[width_bucket(p_after, p_past_wait) + 1],
+          (select u.endpoint_id from deliveries u
+           where u.status = 'pending' and u.scheduled_for is null and u.endpoint_id > p_after
+           order by u.endpoint_id, u.id limit 1)) end
+    order by d.endpoint_id, d.due_at limit 1
+$$;
