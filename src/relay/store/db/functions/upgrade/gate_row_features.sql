@@ -4,11 +4,11 @@ declare
     old_row jsonb := to_jsonb(old);
     new_row jsonb := to_jsonb(new);
 begin
-    perform require_release(f.release, string_agg(f.feature, ' or '))
-    from gated_features(tg_table_name::text, new_row) f
-    where f.is_used
-      and (tg_op = 'INSERT'  -- An insert has no old row, and evaluating the list is a large part of its cost.
-           or f.feature not in (select o.feature from gated_features(tg_table_name::text, old_row) o where o.is_used))
+    perform require_release(f.release, string_agg(f.feature, ' or ' order by f.feature))
+    from (select n.release, n.feature from gated_features(tg_table_name::text, new_row) n where n.is_used
+          except
+          select o.release, o.feature from gated_features(tg_table_name::text, old_row) o
+          where tg_op = 'UPDATE' and o.is_used) f
     group by f.release;
     return null;
 end $$;
