@@ -160,3 +160,18 @@ def test_failures_are_reported_in_svixs_format(api, app, organization, receiver)
         }
     assert datetime.fromisoformat(events["endpoint.disabled"]["failSince"]) < datetime.now(UTC)
     assert not any("svix" in each.header("relay-event-type") for each in receiver.received("/ok/native"))
+
+
+def test_canceled_delivery_is_not_a_success(api, organization, receiver):
+    create(api, receiver.url("/status/503"))
+    change_natively(organization, retry={"base_seconds": 600, "max_seconds": 600})
+    post_event(organization)
+    eventually(lambda: api.get(f"{ENDPOINT}/stats").json()["fail"])
+    native, tenant = organization.native, {"relay-tenant": "ada"}
+    (delivery,) = native.get("/receipts", headers=tenant).json()["data"][0]["deliveries"]
+    eventually(lambda: native.post(f"/deliveries/{delivery['id']}/cancel", headers=tenant).is_success)
+
+    stats = api.get(f"{ENDPOINT}/stats").json()
+    assert (stats["success"], stats["canceled"]) == (0, 1)
+    listed = [api.get(f"{ENDPOINT}/msg{query}").json()["data"] for query in ("", "?status=4", "?status=0")]
+    assert [[each["status"] for each in page] for page in listed] == [[4], [4], []]

@@ -63,7 +63,9 @@ class Group(click.Group):
         # `deliveries` is both a group and a released command, which keeps every command line that it accepts.
         if command and name in self._old and name in self.current_names and not _accepts(command, ctx, rest):
             group = self.current_command(name)
-            if isinstance(group, Group) and (not rest or rest[0] in (*GUESSED_VERBS, *ctx.help_option_names)):
+            if isinstance(group, Group) and (
+                not rest or rest[0] in (*group.current_names, *GUESSED_VERBS, *ctx.help_option_names)
+            ):
                 return name, group, rest
         return name, command, rest
 

@@ -51,6 +51,9 @@ NOTICES: Mapping[str, str] = {
     "nothing_discarded": "Nothing was discarded. The dead letters were already resent, acknowledged or discarded.",
     "payload_erased": "Payload erased. The event cannot be sent again.",
     "acked": "Delivery acknowledged.",
+    "delivery_canceled": "Delivery canceled.",
+    "delivery_due": "Delivery queued to be sent now.",
+    "delivery_still_waits": "Delivery queued. It still waits for its endpoint or for an earlier event.",
 }
 
 

@@ -11,7 +11,7 @@ from datetime import datetime
 from itertools import pairwise
 from typing import NamedTuple
 
-from relay.domain.delivery.lifecycle import DeadReason
+from relay.domain.delivery.lifecycle import CanceledBy, DeadReason
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.delivery.results import SERVICE_ERRORS
 from relay.domain.endpoints import error_labels
@@ -133,6 +133,10 @@ def is_our_error(endpoint: EndpointShown) -> bool:
 
 
 def delivery_status(delivery: DeliveryShown | DeliveryDetail) -> Status:
+    if delivery.canceled_by is CanceledBy.NEWER_EVENT:
+        return Status("Replaced", "wait", "A newer event replaced this one.")
+    if delivery.canceled_by is CanceledBy.USER:
+        return Status("Canceled", "wait", "This delivery was canceled while it was waiting.")
     if delivery.canceled:
         return Status("Not sent", "wait", "The endpoint's transformation canceled this delivery.")
     if delivery.status == "delivered":

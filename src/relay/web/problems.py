@@ -48,6 +48,7 @@ class ErrorCode(StrEnum):
     BODY_TIMEOUT = "body_timeout"
     IDEMPOTENCY_KEY_REUSED = "idempotency_key_reused"
     NOT_REDRIVABLE = "not_redrivable"
+    NOT_WAITING = "not_waiting"
     SCHEMA_EXISTS = "schema_exists"
     FIRST_KEY = "first_key"
     LAST_KEY = "last_key"
@@ -162,6 +163,11 @@ ERRORS: Mapping[ErrorCode, ErrorKind] = {
             "The delivery is in flight, its payload was erased, its endpoint was removed, or the endpoint does not "
             "subscribe to the event's type. See `detail` for the reason."
         ),
+    ),
+    ErrorCode.NOT_WAITING: ErrorKind(
+        409,
+        "Delivery is not waiting",
+        "Only a pending delivery can be canceled or sent now. This one is in flight or has finished.",
     ),
     ErrorCode.SCHEMA_EXISTS: ErrorKind(
         409,

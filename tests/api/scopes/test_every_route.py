@@ -22,6 +22,7 @@ def valid_fields(site, route):
         r"GET .*/wait": {"timeout": 0},
         r"POST .*/replays": {"mode": "all"},
         r"POST .*/send-example": {"eventType": "invoice.paid"},
+        r"POST /console/.*/send-now": {"delivery_id": str(site.ids["deliveries"])},
         r"POST /console/dead-letters/redrive": {"as_of": site.since},
     }
     return {name: each[name] for pattern, each in needed.items() if re.fullmatch(pattern, route) for name in each}

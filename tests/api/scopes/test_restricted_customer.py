@@ -22,6 +22,7 @@ NEVER_SERVED = {
     r"POST /console/settings/sources/\{id\}/change": 422,  # This form is not for a vendor source.
     r"POST /v1/listen/sign": 422,  # The event is not a vendor's. test_listen.py tries one with a restricted key.
     r"POST /console/start": 422,  # A customer has no first run.
+    r"POST /console/receipts/\{id\}/(cancel|send-now)": 409,  # The sweep has already acknowledged the delivery.
     # The sweep has already deleted the resource through another route.
     r"DELETE /v1/(keys|endpoints)/\{id\}|POST .*/(endpoints|sources)/\{id\}/(remove|delete)": 404,
 }
@@ -59,7 +60,7 @@ async def sweep_fields(site, who, route):
         r"POST .*/notices(/recipients)?(/remove)?": {"target": f"{URL}/{route.split('/')[1]}"},
         r".*/filter/test": {"filter": {}},
         r"POST /v1/(listen|.*/transformation/test)": {"receipt_id": site.ids["receipts"]},
-        r"POST .*/receipts/.*/acks?": {"delivery_id": str(site.ids["deliveries"])},
+        r"POST .*/receipts/.*/(acks?|cancel|send-now)": {"delivery_id": str(site.ids["deliveries"])},
         r"POST .*/endpoint(s|s/new)?": {"url": URL},
         r"PUT .*/endpoint/\{endpoint\}": {"url": URL, "uid": "shop"},
         r"P.*/headers": {"headers": {"X-Own": "1"}},

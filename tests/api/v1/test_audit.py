@@ -99,6 +99,12 @@ async def receipt_case(harness: Harness) -> Change:
     return Change(f"/v1/receipts/{receipt}/redrive", "receipt.redrive", receipt)
 
 
+async def waiting_case(harness: Harness, verb: str) -> Change:
+    await harness.create()
+    delivery = (await harness.post_event())["deliveries"][0]["id"]
+    return Change(f"/v1/deliveries/{delivery}/{verb}", f"delivery.{verb.replace('-', '_')}", delivery)
+
+
 async def delivery_case(harness: Harness) -> Change:
     delivery = (await create_dead_letter(harness))["deliveries"][0]["id"]
     return Change(f"/v1/deliveries/{delivery}/redrive", "delivery.redrive", delivery)
@@ -201,6 +207,8 @@ CASES: dict[tuple[str, str], Case] = {
     ),
     ("POST", "/v1/receipts/{id}/redrive"): receipt_case,
     ("POST", "/v1/deliveries/{id}/redrive"): delivery_case,
+    ("POST", "/v1/deliveries/{id}/cancel"): lambda harness: waiting_case(harness, "cancel"),
+    ("POST", "/v1/deliveries/{id}/send-now"): lambda harness: waiting_case(harness, "send-now"),
     ("POST", "/v1/dead-letters/redrive"): dead_letters_case("redrive"),
     ("POST", "/v1/dead-letters/discard"): dead_letters_case("discard"),
     ("PUT", "/v1/event-types/{type:path}"): plain_case(

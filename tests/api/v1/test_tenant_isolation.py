@@ -54,6 +54,8 @@ BY_ID: dict[str, tuple[str, object]] = {
     "redrive_receipt": ("receipt", {}),
     "get_delivery": ("delivery", None),
     "redrive_delivery": ("delivery", None),
+    "cancel_delivery": ("delivery", None),
+    "send_delivery_now": ("delivery", None),
     "get_schema": ("schema", None),
     "withdraw_schema": ("schema", None),
     "get_event_type": ("schema", None),

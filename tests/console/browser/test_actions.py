@@ -245,6 +245,32 @@ async def ack_event(user: User) -> None:
     assert receipt(user.relay, "by-hand")[1]["payouts"]["acked_at"]
 
 
+async def change_waiting(user: User, action: str) -> dict:
+    """Use an action of a delivery to a paused endpoint, and return the delivery."""
+    name = new_name("waiting")
+    endpoint = user.relay.call(
+        "POST", "/v1/endpoints", {"name": name, "transport": "pull", "event_types": [f"{name}.made"]}
+    )
+    user.relay.call("POST", f"/v1/endpoints/{endpoint['id']}/pause")
+    user.relay.receipts[name] = user.relay.send(f"{name}.made")
+    path, _ = receipt(user.relay, name)
+    await user.open(f"{path}?consumer={name}")
+    await user.page.locator(".page-header summary").click()
+    await user.page.locator(f'a[href="{path}/{action}?consumer={name}"]').click()
+    await user.page.locator("main form button").click()
+    await user.page.wait_for_url(f"**{path}?*")
+    return receipt(user.relay, name)[1][name]
+
+
+async def cancel_delivery(user: User) -> None:
+    assert (await change_waiting(user, "cancel"))["canceled_by"] == "user"
+
+
+async def send_delivery_now(user: User) -> None:
+    assert (await change_waiting(user, "send-now"))["waiting_for"] == "paused"
+    assert user.relay.call("GET", "/v1/audit?action=delivery.send_now")["data"]
+
+
 async def discard_event(user: User) -> None:
     user.relay.receipts["given-up"] = user.relay.send("order.shipped")
     await user.relay.until(user.relay.receipts["given-up"], lambda each: each["warehouse"]["status"] == "dead", "dead")
@@ -428,6 +454,8 @@ ACTIONS: Mapping[str, Action] = {
     f"{SETTINGS}/tenants/{{id}}/remove": remove_tenant,
     "/console/receipts/{id}/redrive": redrive_event,
     "/console/receipts/{id}/ack": ack_event,
+    "/console/receipts/{id}/cancel": cancel_delivery,
+    "/console/receipts/{id}/send-now": send_delivery_now,
     "/console/receipts/{id}/discard": discard_event,
     "/console/receipts/{id}/resend": resend_event,
     "/console/receipts/{id}/erase": erase_payload,

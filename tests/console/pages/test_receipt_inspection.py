@@ -10,6 +10,7 @@ from relay.console.feeds import Feeds, ended_stream
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.ui import wording
+from tests.api.v1.test_cancel import replace
 from tests.console.pages.test_endpoint_forms import form_fields
 from tests.console.pages.test_receipts import dead_event, partly_dead_event, path, pending_event, why
 
@@ -131,3 +132,26 @@ async def test_confirmed_resend_from_the_panel_returns_to_the_list(harness, brow
     confirmation = await browser.get(next(each for each in panel.values("href") if "/resend" in each))
     done = await browser.post(f"{path(accepted)}/resend", form_fields(confirmation))
     assert done.location == "/console/events?type=a&said=resent"
+
+
+async def test_waiting_delivery_is_sent_now_or_canceled_once_per_form(harness, browser):
+    await harness.relay.create(name="ledger")
+    url = path(await harness.relay.post_event())
+    await harness.relay.attempt(DeliveryTransition.RETRY, OutcomeClass.RETRYABLE, delay_seconds=600)
+    for action, effect in (("send-now", "due_at <= now()"), ("cancel", "canceled_at is not null")):
+        link = f"{url}/{action}?consumer=ledger"
+        assert link in (await browser.get(url)).values("href")
+        fields = form_fields(await browser.get(link)) | {"once": action}
+        assert [(await browser.post(f"{url}/{action}", fields)).status for _ in range(2)] == [303, 303]
+        assert await harness.relay.count(f"deliveries where {effect}") == 1
+    assert (await browser.get(url)).values("data-diagnosis") == ["canceled"]
+    assert not (await browser.get(link)).values("data-affected")
+
+
+async def test_replaced_event_links_to_the_newer_one(harness, browser):
+    await harness.relay.create(name="ledger")
+    older, newer = await harness.relay.post_event(), await harness.relay.post_event()
+    await replace(harness.relay, older, newer)
+    page = await browser.get(path(older))
+    assert page.values("data-diagnosis") == ["superseded"]
+    assert path(newer) in page.values("href")

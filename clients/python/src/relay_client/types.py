@@ -572,6 +572,8 @@ DeadReason: TypeAlias = Literal[
     "source_changed",
 ]
 
+CanceledBy: TypeAlias = Literal["transformation", "user", "newer_event"]
+
 
 class AwaitedEventShown(TypedDict):
     event_id: str
@@ -589,6 +591,9 @@ class DeliveryShown(TypedDict):
     endpoint_state: Literal["active", "paused", "disabled", "removed"]
     status: Literal["pending", "in_flight", "delivered", "dead"]
     canceled: NotRequired[bool]
+    canceled_by: NotRequired[CanceledBy | None]
+    replaced_by: NotRequired[str | None]
+    replaced_by_event_id: NotRequired[str | None]
     history_omitted: NotRequired[bool]
     attempts: int
     generation: int
@@ -615,6 +620,8 @@ TimelineWhat: TypeAlias = Literal[
     "dead_lettered",
     "redriven",
     "closed",
+    "canceled",
+    "replaced",
 ]
 
 
@@ -670,6 +677,7 @@ DiagnosisCode: TypeAlias = Literal[
     "skipped_while_disabled",
     "no_route",
     "no_subscribers",
+    "superseded",
     "canceled",
     "delivered",
 ]

@@ -255,6 +255,40 @@ async def redrive_delivery(client: ApiClient, delivery_id: DeliveryId, key: Idem
     return _accepted(await redrive.redrive_delivery(client, delivery_id, key))
 
 
+@_redrive_operation(
+    "cancel_delivery",
+    "/deliveries/{id}/cancel",
+    redrive.cancel_delivery.permission,
+    DeliveryListed,
+    ErrorCode.NOT_FOUND,
+    ErrorCode.NOT_WAITING,
+)
+async def cancel_delivery(client: ApiClient, delivery_id: DeliveryId, key: IdempotencyKey) -> Response:
+    """Cancel a pending delivery. Relay makes no more attempts, and the next event of its ordering key can be sent.
+
+    The delivery ends with the status `delivered` and `canceled: true`. Recoveries and replays skip it. To send it after
+    all, resend the delivery.
+    """
+    return _accepted(await redrive.cancel_delivery(client, delivery_id, key))
+
+
+@_redrive_operation(
+    "send_delivery_now",
+    "/deliveries/{id}/send-now",
+    redrive.send_delivery_now.permission,
+    DeliveryListed,
+    ErrorCode.NOT_FOUND,
+    ErrorCode.NOT_WAITING,
+)
+async def send_delivery_now(client: ApiClient, delivery_id: DeliveryId, key: IdempotencyKey) -> Response:
+    """Send a pending delivery now, without waiting for its scheduled time or its next retry.
+
+    It still waits for earlier events of its ordering key, for a paused endpoint and for the endpoint's limits. The
+    response's `waiting_for` names the cause.
+    """
+    return _accepted(await redrive.send_delivery_now(client, delivery_id, key))
+
+
 # The bulk operations require a body, so that a lost body does not select every dead letter.
 @_redrive_operation(
     "redrive_dead_letters",

@@ -1,4 +1,4 @@
-"""`relay deliveries`: list an endpoint's deliveries, and show one delivery with its attempts."""
+"""`relay deliveries`: list an endpoint's deliveries, show one with its attempts, cancel it or send it now."""
 
 from __future__ import annotations
 
@@ -11,12 +11,15 @@ from rich.console import RenderableType
 from relay.api_client import ApiClient
 from relay.cli.api.command import api_command
 from relay.cli.api.customers import include_customers
+from relay.cli.api.idempotency import post_idempotent
 from relay.cli.api.lookup import DELIVERY_ID, locate_endpoint
 from relay.cli.groups import Group
 from relay.cli.input.listing import fetch_list, limit_options
 from relay.cli.input.options import example
+from relay.cli.output.blocked import best_effort, blocked_notes
 from relay.cli.output.receipts import status
 from relay.cli.output.streams import Streams
+from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import Columns, escaped_text, key_values, show, show_list, table
 from relay.command_errors import CommandFailed
 from relay.web.wording.disk import HISTORY_OMITTED
@@ -30,6 +33,8 @@ _OUTCOME_STYLES = {"success": "green", "permanent": "red", "retryable": "yellow"
 _MISSING_ARGUMENT = {
     "list": "Add --endpoint ID|NAME. To see all endpoints together, run `relay events list`.",
     "show": "Add the delivery's ID: relay deliveries show ID",
+    "cancel": "Add the delivery's ID: relay deliveries cancel ID",
+    "send-now": "Add the delivery's ID: relay deliveries send-now ID",
 }
 """The released command reads a verb without its argument as an endpoint's name."""
 
@@ -56,7 +61,7 @@ _status_option = click.option(
 
 @click.group("deliveries", Group, epilog=example("relay deliveries list --endpoint ledger"))
 def command() -> None:
-    """List an endpoint's deliveries, and show their attempts."""
+    """List an endpoint's deliveries, show their attempts, and cancel or send waiting ones."""
 
 
 @api_command(command, "list", "relay deliveries list --endpoint ledger --status failed", all_tenants=True)
@@ -73,10 +78,39 @@ def list_all(relay: ApiClient, streams: Streams, endpoint: str, wanted: str | No
 @click.argument("delivery_id", metavar="ID")
 def show_one(relay: ApiClient, streams: Streams, delivery_id: str) -> None:
     """Show a delivery with its attempts. ID is the UUID in the Relay-Delivery-Id header."""
-    if not DELIVERY_ID.fullmatch(delivery_id):
-        raise click.UsageError("A delivery ID is a UUID. For an event, use `relay events show`.")
+    path = _path(delivery_id)
     include_customers(relay)
-    _show(relay.call("GET", relay.scoped(f"/v1/deliveries/{delivery_id}")), streams)
+    _show(relay.call("GET", relay.scoped(path)), streams)
+
+
+@api_command(command, "cancel", "relay deliveries cancel 0198c0de-4b5e-7a3c-9f10-d2b4a6c8e0f1")
+@click.argument("delivery_id", metavar="ID")
+def cancel(relay: ApiClient, streams: Streams, delivery_id: str) -> None:
+    """Cancel a waiting delivery. The next event of its ordering key can then be sent."""
+    delivery = post_idempotent(relay, f"{_path(delivery_id)}/cancel", None)
+    streams.mark_done("the delivery was canceled")
+    streams.result(delivery, f"Canceled. To send it after all, run: {suggest('events', 'resend', delivery_id)}")
+
+
+@api_command(command, "send-now", "relay deliveries send-now 0198c0de-4b5e-7a3c-9f10-d2b4a6c8e0f1")
+@click.argument("delivery_id", metavar="ID")
+def send_now(relay: ApiClient, streams: Streams, delivery_id: str) -> None:
+    """Send a waiting delivery now, before its scheduled time or its next retry."""
+    delivery = post_idempotent(relay, f"{_path(delivery_id)}/send-now", None)
+    streams.mark_done("the delivery's wait was ended")
+    if awaited := delivery.get("waiting_for_event"):
+        streams.note(f"It still waits for the earlier delivery {awaited['delivery_id']}. Send or cancel that one.")
+    with best_effort(streams):
+        for note in blocked_notes(relay, [delivery]):
+            streams.note(note)
+    watch_command = suggest("events", "show", delivery["receipt_id"], "--watch")
+    streams.result(delivery, f"Queued to be sent. Follow it with: {watch_command}")
+
+
+def _path(delivery_id: str) -> str:
+    if not DELIVERY_ID.fullmatch(delivery_id):
+        raise click.UsageError("A delivery ID is a UUID. To see an event's deliveries, use `relay events show`.")
+    return f"/v1/deliveries/{delivery_id}"
 
 
 @api_command(None, "deliveries", "relay deliveries list --endpoint ledger", all_tenants=True)

@@ -21,6 +21,7 @@ from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import show, table
 from relay.command_errors import CommandFailed
+from relay.web.wording.stages import is_canceled_by_script
 
 
 @api_command(None, "redrive", "relay events resend rcp_0198c0de4b5e7a3c9f10d2b4a6c8e0f1 --endpoint ledger")
@@ -113,7 +114,10 @@ def _print_notes(
 
 
 _SKIP_REASONS: Mapping[str, Callable[[Mapping[str, Any]], bool]] = {
-    "canceled by its script, not sent. To run it again, pass its delivery ID.": lambda each: bool(each.get("canceled")),
+    "canceled by its script, not sent. To run it again, pass its delivery ID.": is_canceled_by_script,
+    "canceled or replaced. To send it after all, pass its delivery ID.": lambda each: (
+        bool(each.get("canceled")) and not is_canceled_by_script(each)
+    ),
     "already acknowledged. To resend it, pass its delivery ID.": lambda each: (
         each["status"] == "delivered" and not each.get("canceled")
     ),

@@ -13,7 +13,7 @@ from rich.text import Text
 
 from relay.cli.output.tables import Columns, escaped_text
 from relay.web.wording.limits import PAUSED, wait_reason
-from relay.web.wording.stages import entry_labels, is_dead, is_failed, outcome_text
+from relay.web.wording.stages import cancellation_text, entry_labels, is_dead, is_failed, outcome_text
 
 Receipt = Mapping[str, Any]
 
@@ -25,7 +25,7 @@ _STYLES = {"delivered": "green", "dead": "red", "in_flight": "yellow", "pending"
 def status(delivery: Mapping[str, Any]) -> Text:
     """Return a delivery's colored status, marking dead letters that were discarded."""
     if delivery.get("canceled"):
-        return escaped_text("canceled, not sent", "")
+        return escaped_text(cancellation_text(delivery), "")
     text = "dead, discarded" if delivery.get("discarded_at") else delivery["status"]
     return escaped_text(text, _STYLES.get(delivery["status"], ""))
 

@@ -57,6 +57,8 @@ class AuditAction(StrEnum):
     REPLAY_CREATE = "replay.create"
     REPLAY_CANCEL = "replay.cancel"
     DELIVERY_REDRIVE = "delivery.redrive"
+    DELIVERY_CANCEL = "delivery.cancel"
+    DELIVERY_SEND_NOW = "delivery.send_now"
     DEAD_LETTERS_REDRIVE = "dead_letters.redrive"
     DEAD_LETTERS_DISCARD = "dead_letters.discard"
 

@@ -50,5 +50,6 @@ class DiagnosisCode(StrEnum):
     SKIPPED_WHILE_DISABLED = "skipped_while_disabled"
     NO_ROUTE = "no_route"
     NO_SUBSCRIBERS = "no_subscribers"
+    SUPERSEDED = "superseded"
     CANCELED = "canceled"
     DELIVERED = "delivered"

@@ -45,6 +45,14 @@ class DeliveryTransition(StrEnum):
     REVIVE = "revive"
 
 
+class CanceledBy(StrEnum):
+    """What ended a delivery without an acknowledgment. Its status is then `delivered`."""
+
+    TRANSFORMATION = "transformation"
+    USER = "user"
+    NEWER_EVENT = "newer_event"
+
+
 class DeadReason(StrEnum):
     """The reason why a delivery is in the dead-letter queue."""
 

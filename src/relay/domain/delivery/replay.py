@@ -18,6 +18,8 @@ class DeliveryHistory(StrEnum):
     FAILED = "failed"
     """The delivery is dead, or is waiting for a retry."""
     DELIVERED = "delivered"
+    CANCELED = "canceled"
+    """A user canceled the delivery, or a newer event replaced it. No replay sends it."""
     IN_PROGRESS = "in_progress"
 
 
@@ -30,7 +32,7 @@ class ReplayMode(StrEnum):
 
     def sends(self, history: DeliveryHistory) -> bool:
         if self is ReplayMode.ALL:
-            return history is not DeliveryHistory.IN_PROGRESS
+            return history not in (DeliveryHistory.IN_PROGRESS, DeliveryHistory.CANCELED)
         return history is (DeliveryHistory.MISSING if self is ReplayMode.MISSING else DeliveryHistory.FAILED)
 
 

@@ -51,6 +51,9 @@ class TimelineWhat(StrEnum):
     DEAD_LETTERED = "dead_lettered"
     REDRIVEN = "redriven"
     CLOSED = "closed"
+    # A user canceled a delivery, or a newer event replaced it. A cancellation by a script is listed as `acked`.
+    CANCELED = "canceled"
+    REPLACED = "replaced"
 
 
 STAGE_BY_STEP: dict[TimelineWhat, Boundary] = {
@@ -64,6 +67,8 @@ STAGE_BY_STEP: dict[TimelineWhat, Boundary] = {
     TimelineWhat.DEAD_LETTERED: Boundary.B3,
     TimelineWhat.REDRIVEN: Boundary.B4,
     TimelineWhat.CLOSED: Boundary.B4,
+    TimelineWhat.CANCELED: Boundary.B3,
+    TimelineWhat.REPLACED: Boundary.B3,
 }
 
 _INGEST_STEPS = tuple(TimelineWhat)[: tuple(TimelineWhat).index(TimelineWhat.ROUTED) + 1]

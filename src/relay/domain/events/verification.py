@@ -129,6 +129,8 @@ class VerificationCounts:
     discarded: int = 0
     # Events that matched no endpoint.
     no_route: int = 0
+    # The part of `delivered` that was canceled or replaced.
+    canceled: int = 0
 
     def __add__(self, other: VerificationCounts) -> VerificationCounts:
         return VerificationCounts(
@@ -140,6 +142,7 @@ class VerificationCounts:
             self.dead + other.dead,
             self.discarded + other.discarded,
             self.no_route + other.no_route,
+            self.canceled + other.canceled,
         )
 
     @property

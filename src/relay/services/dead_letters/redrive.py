@@ -1,4 +1,4 @@
-"""Re-drive receipts, deliveries and dead letters, and discard dead letters.
+"""Re-drive receipts, deliveries and dead letters, discard dead letters, and cancel a delivery or send it now.
 
 Each call runs in one transaction, and at most once per idempotency key. Dispatchers are woken and telemetry is emitted
 only after the commit.
@@ -28,6 +28,8 @@ from relay.services.receipts.views import list_delivery
 from relay.store.db.errors import StoreBusy
 from relay.store.dead_letters.idempotency import RequestInProgress, RequestKey, RequestKeyReused, StoredResponse
 from relay.store.dead_letters.redrive import NotRedrivable, OtherSource, RedriveResult, RedriveTransaction
+from relay.store.history.receipts import DeliveryView
+from relay.store.queue.waiting import NotWaiting
 from relay.web import timestamps
 from relay.web.problems import ErrorCode, reject
 
@@ -85,8 +87,26 @@ async def redrive_receipt(
 async def redrive_delivery(
     ctx: Context, delivery_id: UUID, key: RequestKey | None = None
 ) -> Idempotent[DeliveryListed]:
+    return await _change_delivery(ctx, key, lambda redrive: redrive.delivery(delivery_id))
+
+
+@command(is_repair=True)
+async def cancel_delivery(ctx: Context, delivery_id: UUID, key: RequestKey | None = None) -> Idempotent[DeliveryListed]:
+    return await _change_delivery(ctx, key, lambda redrive: redrive.cancel(delivery_id))
+
+
+@command(Scope.ADMIN, Scope.SUPPORT)
+async def send_delivery_now(
+    ctx: Context, delivery_id: UUID, key: RequestKey | None = None
+) -> Idempotent[DeliveryListed]:
+    return await _change_delivery(ctx, key, lambda redrive: redrive.send_now(delivery_id))
+
+
+async def _change_delivery(
+    ctx: Context, key: RequestKey | None, change: Callable[[RedriveTransaction], Awaitable[DeliveryView | None]]
+) -> Idempotent[DeliveryListed]:
     async def work(redrive: RedriveTransaction) -> DeliveryListed:
-        delivery = await redrive.delivery(delivery_id)
+        delivery = await change(redrive)
         if delivery is None:
             raise not_found("delivery")
         return list_delivery(delivery)
@@ -166,6 +186,8 @@ async def _run_once(
         raise reject(ErrorCode.IDEMPOTENCY_KEY_REUSED, detail) from None
     except NotRedrivable as error:
         raise reject(ErrorCode.NOT_REDRIVABLE, str(error)) from None
+    except NotWaiting as error:
+        raise reject(ErrorCode.NOT_WAITING, str(error)) from None
     if performed.replayed:
         ctx.deps.emit(IdempotentReplay())
     if performed.effect.has_new_deliveries:

@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from relay.domain import ids
 from relay.domain.delivery.diagnosis_codes import DiagnosisCode as Code
-from relay.domain.delivery.lifecycle import DeadReason, DeliveryStatus
+from relay.domain.delivery.lifecycle import CanceledBy, DeadReason, DeliveryStatus
 from relay.domain.delivery.request import ErrorClass
 from relay.domain.egress.masking import mask_error
 from relay.domain.endpoints.config import EndpointState
@@ -22,7 +22,7 @@ from relay.domain.transformations.runs import RunResult, find_run
 from relay.services.receipts.models import Diagnosis
 from relay.services.receipts.views import WAITS_FOR_SCHEDULE, next_attempt_at, waiting_for
 from relay.store.history.evidence import DeliveryEvidence, Evidence, LastAttempt, SkippedEndpoint
-from relay.store.history.receipts import DeliveryView, ReceiptView
+from relay.store.history.receipts import Cancellation, DeliveryView, ReceiptView
 from relay.web.wording.durations import format_duration, format_timestamp, milliseconds_between
 from relay.web.wording.limits import describe_limit
 
@@ -101,14 +101,14 @@ def _join(*sentences: str) -> str:
 
 
 def _completed(receipt: ReceiptView, skipped: str) -> Diagnosis:
-    sent = [each for each in receipt.deliveries if not each.is_canceled]
-    canceled = [each for each in receipt.deliveries if each.is_canceled]
-    code = Code.DELIVERED if sent else Code.CANCELED
+    sent = [each for each in receipt.deliveries if each.canceled_by is None]
+    canceled = {by: [each for each in receipt.deliveries if each.canceled_by is by] for by in reversed(CanceledBy)}
+    code = Code.DELIVERED if sent else Code.SUPERSEDED if canceled[CanceledBy.NEWER_EVENT] else Code.CANCELED
     return _diagnosis(
         Code.SKIPPED_WHILE_DISABLED if skipped else code,
         skipped,
         _delivered(receipt, sent) if sent else "",
-        _canceled(canceled) if canceled else "",
+        *(_canceled(deliveries) for deliveries in canceled.values() if deliveries),
         "The payload was erased." if receipt.erased_at else "",
     )
 
@@ -123,8 +123,23 @@ def _delivered(receipt: ReceiptView, deliveries: Sequence[DeliveryView]) -> str:
 
 
 def _canceled(deliveries: Sequence[DeliveryView]) -> str:
-    when = " on the last attempt" if any(each.attempts > 1 for each in deliveries) else ""
-    return f"Nothing was sent to {_recipients(deliveries)}{when}: a transformation canceled the delivery."
+    """Describe deliveries that were canceled in the same way. An earlier attempt may have reached its endpoint."""
+    recipients, attempts = _recipients(deliveries), max(each.attempts for each in deliveries)
+    if (cancellation := deliveries[0].cancellation) is None:
+        when = " on the last attempt" if attempts > 1 else ""
+        return f"Nothing was sent to {recipients}{when}: a transformation canceled the delivery."
+    if attempts:
+        return f"Nothing more was sent to {recipients} after attempt {attempts}: {_cause_of(cancellation)}."
+    return f"Nothing was sent to {recipients}: {_cause_of(cancellation)}."
+
+
+def _cause_of(cancellation: Cancellation) -> str:
+    if cancellation.replaced_by is None:
+        return "a user canceled the delivery"
+    newer = ids.write(ids.RECEIPT, cancellation.replaced_by)
+    if cancellation.newer_event_id is None:
+        return f"a newer event ({newer}) replaced it, and is no longer stored"
+    return f"the newer event {_shorten(cancellation.newer_event_id)} ({newer}) replaced it"
 
 
 def _recipients(deliveries: Sequence[DeliveryView]) -> str:
@@ -190,11 +205,12 @@ def explain_deliveries(receipt: ReceiptView, evidence: Evidence) -> list[tuple[D
 def _unacknowledged(receipt: ReceiptView, evidence: Evidence) -> tuple[Code, str]:
     explained, total = explain_deliveries(receipt, evidence), len(receipt.deliveries)
     delivery, worst = explained[0]
+    acked = total - len(explained) - sum(each.canceled_by is not None for each in receipt.deliveries)
     return worst.code, _join(
         f"{worst.verdict.format(delivery.consumer)}: {worst.cause}.",
         worst.last_try,
         worst.next_step,
-        f"Acknowledged deliveries: {total - len(explained)} of {total}." if total > 1 else "",
+        f"Acknowledged deliveries: {acked} of {total}." if total > 1 else "",
     )
 
 

@@ -7,7 +7,7 @@ from typing import Literal, Self
 from pydantic import Field, field_validator, model_validator
 
 from relay.domain.delivery.diagnosis_codes import DiagnosisCode
-from relay.domain.delivery.lifecycle import DeadReason
+from relay.domain.delivery.lifecycle import CanceledBy, DeadReason
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.events.receipt import Boundary, ReceiptOutcome, TimelineWhat
 from relay.domain.transformations.runs import RunResult
@@ -30,7 +30,13 @@ Status = Literal["pending", "in_flight", "delivered", "dead"]
 EndpointNow = Literal["active", "paused", "disabled", "removed"]
 
 
-_CANCELED_HELP = "Whether a transformation canceled the delivery. Its status is then `delivered`, but nothing was sent."
+_CANCELED_HELP = (
+    "Whether the delivery was canceled or replaced. Its status is then `delivered` and `acked_at` is when it ended, "
+    "but the endpoint did not acknowledge it."
+)
+_CANCELED_BY_HELP = "What canceled the delivery. Null unless `canceled` is true."
+_REPLACED_BY_HELP = "The receipt of the newer event that replaced this one at a `latest_only` endpoint."
+_NEWER_EVENT_HELP = "The ID of that newer event. Null if there is none, or if it is no longer stored."
 _OMITTED_HELP = "Whether some of the delivery's attempts or waits were not stored, because Relay's disk was full."
 _SCHEDULED_HELP = "When the wait for the endpoint's delay and the event's `deliver_at` ends. Null if there was none."
 _AWAITED_HELP = "The event that has the turn on this delivery's ordering key. Null unless `waiting_for` is `order`."
@@ -53,6 +59,9 @@ class DeliveryShown(ResponseModel):
     endpoint_state: EndpointNow
     status: Status = Field(examples=["delivered"])
     canceled: bool = Field(False, description=_CANCELED_HELP)
+    canceled_by: CanceledBy | None = Field(None, description=_CANCELED_BY_HELP)
+    replaced_by: ReceiptText | None = Field(None, description=_REPLACED_BY_HELP)
+    replaced_by_event_id: str | None = Field(None, description=_NEWER_EVENT_HELP)
     history_omitted: bool = Field(False, description=_OMITTED_HELP)
     attempts: int = Field(description="The total number of attempts, including those before a resend.", examples=[1])
     generation: int
@@ -257,7 +266,8 @@ class AckShown(ResponseModel):
     delivery_id: DeliveryText
     endpoint_id: EndpointText
     consumer: str = Field(examples=["ledger"])
-    acked_at: Timestamp = Field(description="When the delivery was first acknowledged.")
+    acked_at: Timestamp = Field(description="When the delivery was first acknowledged, or canceled.")
+    canceled: bool = Field(False, description="Whether the delivery had been canceled or replaced. It stays so.")
     state: Literal["open", "closed"] = Field(examples=["closed"])
     outcome: ReceiptOutcome | None = Field(examples=["delivered"])
 
@@ -352,6 +362,9 @@ class DeliveryDetail(ResponseModel):
     endpoint_state: EndpointNow
     status: Status = Field(examples=["delivered"])
     canceled: bool = Field(False, description=_CANCELED_HELP)
+    canceled_by: CanceledBy | None = Field(None, description=_CANCELED_BY_HELP)
+    replaced_by: ReceiptText | None = Field(None, description=_REPLACED_BY_HELP)
+    replaced_by_event_id: str | None = Field(None, description=_NEWER_EVENT_HELP)
     history_omitted: bool = Field(False, description=_OMITTED_HELP)
     attempt_count: int = Field(examples=[1])
     generation: int

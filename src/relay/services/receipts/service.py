@@ -62,7 +62,8 @@ class ReceiptQuery(PageQuery):
         description=(
             "Filter by state. `failed` selects the open receipts that have a dead letter or a delivery whose last "
             "attempt failed. `pending` selects those with a delivery that is queued or in flight. `delivered` selects "
-            "the closed receipts whose deliveries were all acknowledged."
+            "the closed receipts whose deliveries were all acknowledged or canceled, unless users or newer events "
+            "canceled all of them."
         ),
         json_schema_extra={"example": "open"},
     )
@@ -255,6 +256,7 @@ async def acknowledge(ctx: Context, receipt_id: UUID, given: AckGiven) -> AckSho
         endpoint_id=ids.write(ids.ENDPOINT, ack.endpoint_id),
         consumer=ack.consumer,
         acked_at=timestamps.write(ack.acked_at),
+        canceled=ack.is_canceled,
         state="open" if ack.outcome is None else "closed",
         outcome=ack.outcome,
     )

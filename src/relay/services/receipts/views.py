@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from datetime import datetime
 from typing import Any
+from uuid import UUID
 
 from relay.domain import ids
 from relay.domain.delivery import response_headers
@@ -142,17 +143,22 @@ def next_attempt_at(view: DeliveryView) -> datetime | None:
 
 def boundary(view: DeliveryView) -> Boundary:
     """Return the delivery's stage: B3 (Sent) until the endpoint receives the event, then B4 (Confirmed)."""
-    return Boundary.B4 if view.status is DeliveryStatus.DELIVERED or view.was_received else Boundary.B3
+    is_confirmed = view.status is DeliveryStatus.DELIVERED and view.cancellation is None
+    return Boundary.B4 if is_confirmed or view.was_received else Boundary.B3
 
 
 def _delivery_fields(view: DeliveryView) -> dict[str, Any]:
+    newer = view.cancellation.replaced_by if view.cancellation else None
     return {
         "id": str(view.id),
         "endpoint_id": ids.write(ids.ENDPOINT, view.endpoint_id),
         "consumer": view.consumer,
         "endpoint_state": "removed" if view.endpoint_removed else view.endpoint_state.value,
         "status": view.status.value,
-        "canceled": view.is_canceled,
+        "canceled": view.canceled_by is not None,
+        "canceled_by": view.canceled_by,
+        "replaced_by": newer and ids.write(ids.RECEIPT, newer),
+        "replaced_by_event_id": view.cancellation and view.cancellation.newer_event_id,
         "history_omitted": view.history_omitted,
         "generation": view.generation,
         "acked_at": timestamps.write_optional(view.acked_at),
@@ -204,7 +210,9 @@ def _timeline_events(view: ReceiptView, *, confirmed_by_commit: bool) -> Iterato
         # Skip the latest re-drive if it was already listed with the delivery's earlier history.
         if delivery.redriven_at is not None and delivery.redriven_at not in reported:
             yield receipt.TimelineEvent(TimelineWhat.REDRIVEN, delivery.redriven_at, delivery.consumer, delivery.id)
-        if delivery.acked_at is not None:
+        if canceled := delivery.cancellation:
+            yield receipt.TimelineEvent(_ending(canceled.replaced_by), canceled.at, delivery.consumer, delivery.id)
+        elif delivery.acked_at is not None:
             yield receipt.TimelineEvent(TimelineWhat.ACKED, delivery.acked_at, delivery.consumer, delivery.id)
         if delivery.dead_at is not None:
             yield receipt.TimelineEvent(TimelineWhat.DEAD_LETTERED, delivery.dead_at, delivery.consumer, delivery.id)
@@ -212,8 +220,12 @@ def _timeline_events(view: ReceiptView, *, confirmed_by_commit: bool) -> Iterato
         yield receipt.TimelineEvent(TimelineWhat.CLOSED, view.closed_at)
 
 
+def _ending(replaced_by: UUID | None) -> TimelineWhat:
+    return TimelineWhat.REPLACED if replaced_by else TimelineWhat.CANCELED
+
+
 def _past_redrives(view: ReceiptView) -> Iterator[receipt.TimelineEvent]:
-    """Yield each past re-drive of a delivery, and the dead letter or acknowledgment that preceded it."""
+    """Yield each past re-drive of a delivery, and the dead letter, acknowledgment or cancellation that preceded it."""
     consumers = {delivery.id: delivery.consumer for delivery in view.deliveries}
     for ended in view.past:
         consumer = consumers[ended.delivery_id]
@@ -221,6 +233,8 @@ def _past_redrives(view: ReceiptView) -> Iterator[receipt.TimelineEvent]:
             yield receipt.TimelineEvent(TimelineWhat.DEAD_LETTERED, ended.dead_at, consumer, ended.delivery_id)
         if ended.acked_at is not None:
             yield receipt.TimelineEvent(TimelineWhat.ACKED, ended.acked_at, consumer, ended.delivery_id)
+        if ended.canceled_at is not None:
+            yield receipt.TimelineEvent(_ending(ended.replaced_by), ended.canceled_at, consumer, ended.delivery_id)
         yield receipt.TimelineEvent(TimelineWhat.REDRIVEN, ended.redriven_at, consumer, ended.delivery_id)
 
 

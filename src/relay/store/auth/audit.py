@@ -81,6 +81,7 @@ _UNKNOWN_TO_0_4 = {
     AuditAction.SOURCE_TEST: AuditAction.SOURCE_CHANGE,
     AuditAction.SOURCE_READ_SECRET: AuditAction.SOURCE_CHANGE,
     AuditAction.NOTICE_TEST: AuditAction.TENANT_CHANGE,
+    AuditAction.DELIVERY_SEND_NOW: AuditAction.DELIVERY_REDRIVE,
 }
 """Likewise, but with the real action in `details.operation`, because 0.4.0 fails on an unknown `details.action`."""
 

@@ -1,4 +1,4 @@
-"""Run a request to re-drive or discard, and re-drive a single receipt or delivery.
+"""Run a request to re-drive or discard, re-drive a single receipt or delivery, or change a waiting delivery.
 
 Each request's changes and its idempotency key are written in one transaction. A delivery that is being sent is never
 re-driven. A receipt stays open until all of its deliveries are acknowledged or discarded.
@@ -31,6 +31,7 @@ from relay.store.dead_letters.requeue import RedriveEffect, Requeuer
 from relay.store.dead_letters.unrouted import current_rules, route_again
 from relay.store.history.receipts import DeliveryView, delivery_views
 from relay.store.jobs.steps import Entropy
+from relay.store.queue import waiting
 from relay.store.queue.probes import request_probes
 
 _TEST = "a test goes only to the endpoints that it was first sent to; send a new test"
@@ -140,10 +141,31 @@ class RedriveTransaction:
         if not redriven:
             raise NotRedrivable("the payload was just erased, or the endpoint removed")
         await request_probes(self._connection, self._tenant, {each.endpoint_id: each.id for each in redriven})
+        return await self._report(AuditAction.DELIVERY_REDRIVE, delivery)
+
+    async def cancel(self, delivery: UUID) -> DeliveryView | None:
+        """Cancel a pending delivery. Return its new state, or None if it does not exist. Can raise `NotWaiting`."""
+        if await waiting.lock_waiting(self._connection, self._tenant, delivery) is None:
+            return None
+        if outcome := await waiting.cancel(self._connection, self._tenant, delivery):
+            self._requeuer.closed[outcome] += 1
+        self._requeuer.has_new_deliveries = True  # The next delivery of its ordering key may be ready.
+        return await self._report(AuditAction.DELIVERY_CANCEL, delivery)
+
+    async def send_now(self, delivery: UUID) -> DeliveryView | None:
+        """End a delivery's wait. Return its new state, or None if it does not exist. Can raise `NotWaiting`."""
+        if (endpoint := await waiting.lock_waiting(self._connection, self._tenant, delivery)) is None:
+            return None
+        await waiting.send_now(self._connection, self._tenant, delivery, endpoint)
+        self._requeuer.has_new_deliveries = True
+        return await self._report(AuditAction.DELIVERY_SEND_NOW, delivery)
+
+    async def _report(self, action: AuditAction, delivery: UUID) -> DeliveryView:
+        """Add the audit entry for a change to a locked delivery, and return its new state."""
         row = await on(self._connection).fetch_one("get_delivery", self._tenant, delivery)
         assert row is not None, "the row is locked"
         (view,) = delivery_views([row])
-        await self._audit(AuditAction.DELIVERY_REDRIVE, str(delivery), {"consumer": view.consumer})
+        await self._audit(action, str(delivery), {"consumer": view.consumer})
         return view
 
     async def send_to(self, receipt: UUID, endpoint: UUID, source: str | None = None) -> bool:

@@ -56,7 +56,7 @@ order by d.id for no key update of d;
 -- Deliveries to removed endpoints are skipped. If an endpoint is removed concurrently, the reaper dead-letters its
 -- deliveries again. The event must still exist, and the delivery's lock keeps it from being pruned.
 with held as materialized (
-    select d.id, d.acked_at, d.dead_at, d.discarded_at is not null as discarded
+    select d.id, d.acked_at, d.dead_at, d.canceled_at, d.replaced_by, d.discarded_at is not null as discarded
     from deliveries d join endpoints e on e.id = d.endpoint_id
     where d.tenant = $1 and d.id = any ($2::uuid[]) and d.lease_token is null and d.status <> 'void'
       and e.removed_at is null
@@ -76,12 +76,16 @@ with held as materialized (
         due_at = case when d.status = 'pending' and d.due_at = parked_at() then d.due_at else now() end,
         generation_started_at = null, redriven_at = now(), received_at = null, acked_at = null, dead_reason = null,
         dead_at = null, discarded_at = null, internal_failures = null, cut_short_tries = null,
+        canceled_at = null, replaced_by = null,
         last_error = case when d.status <> 'delivered' then d.last_error end
     from held h where d.id = h.id
-    returning d.id, d.receipt_id, d.endpoint_id, d.generation, h.acked_at, h.dead_at, h.discarded
+    returning d.id, d.receipt_id, d.endpoint_id, d.generation, h.acked_at, h.dead_at, h.canceled_at, h.replaced_by,
+              h.discarded
 ), ended as (
-    insert into past_generations (delivery_id, generation, acked_at, dead_at, on_demand)
-    select m.id, m.generation - 1, m.acked_at, m.dead_at, true from moved m
+    insert into past_generations (delivery_id, generation, acked_at, dead_at, canceled_at, replaced_by, on_demand)
+    select m.id, m.generation - 1, case when m.canceled_at is null then m.acked_at end, m.dead_at, m.canceled_at,
+           m.replaced_by, true
+    from moved m
 )
 select m.id, m.receipt_id, m.endpoint_id, e.name as consumer, m.generation, m.acked_at is not null as acked, m.discarded
 from moved m join endpoints e on e.id = m.endpoint_id

@@ -49,15 +49,16 @@ select (select f.id from floor f) as floor,
        coalesce(sum(case when d.succeeded_at_once then 1 else a.succeeded end), 0)::bigint as success,
        count(*) filter (where s.status = 'pending' and d.attempts = 0) as pending,
        count(*) filter (where s.status = 'in_flight') as sending,
-       coalesce(sum(a.failed), 0)::bigint as fail
+       coalesce(sum(a.failed), 0)::bigint as fail,
+       count(*) filter (where d.is_canceled) as canceled
 from unnest(array['pending', 'in_flight', 'delivered', 'dead']::delivery_status[]) as s (status)
 cross join lateral (
-    (select d0.id, d0.tenant, d0.attempts, d0.journal_day, false as succeeded_at_once
+    (select d0.id, d0.tenant, d0.attempts, d0.journal_day, false as is_canceled, false as succeeded_at_once
      from deliveries_to($2::uuid, s.status) d0
      where s.status <> 'delivered' and d0.id >= coalesce((select f.id from floor f), $3) and d0.id < $4
      order by d0.endpoint_id desc, d0.id desc limit $5)
     union all
-    (select d0.id, d0.tenant, d0.attempts, d0.journal_day,
+    (select d0.id, d0.tenant, d0.attempts, d0.journal_day, d0.canceled_at is not null,
             d0.attempts = 1 and not may_have_failed(d0.last_error, d0.acked_token, d0.dead_at, d0.due_at, d0.claimed_at)
      from deliveries d0
      where s.status = 'delivered' and d0.status = 'delivered' and d0.endpoint_id = any (array[$2])

@@ -24,6 +24,7 @@ select (select e.id from examined e order by e.id desc offset $3 - 1) as floor,
 -- index: deliveries_pkey, receipts_pkey
 select d.*, event_id_of(d.receipt_id, r.event_id) as event_id, r.type as event_type,
        -- include: planned_wait
+       -- include: cancellation
        -- include: history_omitted
 from shown_deliveries d
 cross join lateral (select r0.event_id, r0.type from receipts r0 where r0.id = d.receipt_id offset 0) r

@@ -171,6 +171,7 @@ order by r.id desc;
 -- index: deliveries_pkey
 select d.*,
        -- include: planned_wait
+       -- include: cancellation
        -- include: history_omitted
 from unnest($2::uuid[]) as r (id)
 cross join lateral (
@@ -195,6 +196,7 @@ with chosen as materialized (
 )
 select d.*, event_id_of(d.receipt_id, r.event_id) as event_id, r.type as event_type,
        -- include: planned_wait
+       -- include: cancellation
        -- include: history_omitted
 from shown_deliveries d
 cross join lateral (select r0.event_id, r0.type from receipts r0 where r0.id = d.receipt_id offset 0) r
@@ -229,7 +231,13 @@ order by w.n;
 -- The cast of the status rules out the indexes of all pending deliveries.
 select w.id from unnest($1::uuid[]) with ordinality as w (id, n)
 where case $2::text
-    when 'delivered' then (select r.outcome in ('delivered', 'delivered_after_redrive') from receipts r where r.id = w.id)
+    when 'delivered' then (
+        select r.outcome in ('delivered', 'delivered_after_redrive') and (r.had_cancellation is null or exists (
+            select from deliveries d
+            where d.id between overlay(w.id::text placing '00000000' from 29)::uuid
+                           and overlay(w.id::text placing 'ffffffff' from 29)::uuid
+              and d.receipt_id = w.id and not ended_unsent(d) offset 0))
+        from receipts r where r.id = w.id)
     else (select true from deliveries d
           where d.id between overlay(w.id::text placing '00000000' from 29)::uuid
                          and overlay(w.id::text placing 'ffffffff' from 29)::uuid

@@ -14,7 +14,7 @@ from uuid import UUID
 import asyncpg
 
 from relay.domain import ids
-from relay.domain.delivery.lifecycle import DeadReason, DeliveryStatus
+from relay.domain.delivery.lifecycle import CanceledBy, DeadReason, DeliveryStatus
 from relay.domain.endpoints.config import EndpointState
 from relay.domain.events.envelope import JournalPosition
 from relay.domain.events.receipt import ReceiptOutcome
@@ -36,6 +36,15 @@ class AwaitedEvent:
     delivery_id: UUID
     receipt_id: UUID
     event_id: str
+
+
+@dataclass(frozen=True, slots=True)
+class Cancellation:
+    """A user's cancellation of a delivery, or its replacement. `newer_event_id` is None once that event is pruned."""
+
+    at: datetime
+    replaced_by: UUID | None
+    newer_event_id: str | None
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,12 +87,16 @@ class DeliveryView:
     awaited: AwaitedEvent | None = None
     script_runs: tuple[ScriptRun, ...] = ()
     history_omitted: bool = False
+    cancellation: Cancellation | None = None
 
     @property
-    def is_canceled(self) -> bool:
-        """Whether the endpoint's script completed the delivery without sending it."""
+    def canceled_by(self) -> CanceledBy | None:
+        """What completed the delivery without sending it. The SQL function `ended_unsent` has the same rule."""
+        if self.cancellation:
+            return CanceledBy.NEWER_EVENT if self.cancellation.replaced_by else CanceledBy.USER
         run = find_run(self.script_runs, generation=self.generation, attempt=self.attempts)
-        return self.status is DeliveryStatus.DELIVERED and run is not None and run.result is RunResult.CANCELED
+        is_canceled = self.status is DeliveryStatus.DELIVERED and run is not None and run.result is RunResult.CANCELED
+        return CanceledBy.TRANSFORMATION if is_canceled else None
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,6 +107,8 @@ class PastGeneration:
     redriven_at: datetime
     acked_at: datetime | None
     dead_at: datetime | None
+    canceled_at: datetime | None
+    replaced_by: UUID | None
 
 
 @dataclass(frozen=True, slots=True)
@@ -281,7 +296,12 @@ def _computed_fields(row: asyncpg.Record) -> dict[str, object]:
         "event_type": row.get("event_type"),
         "awaited": awaited and _awaited_event(UUID(awaited[0]), UUID(awaited[1]), awaited[2]),
         "script_runs": parse_runs(row["script_runs"]),
+        "cancellation": row["cancellation"] and _cancellation(*row["cancellation"]),
     }
+
+
+def _cancellation(at: datetime, newer: UUID | None, is_stored: bool, stored_event_id: str | None) -> Cancellation:
+    return Cancellation(at, newer, (stored_event_id or ids.write(ids.EVENT, newer)) if newer and is_stored else None)
 
 
 def _awaited_event(delivery: UUID, receipt: UUID, stored_event_id: str | None) -> AwaitedEvent:

@@ -18,6 +18,7 @@ where r.tenant = $1 and r.id = $2 and r.void_at is null;
 -- index: deliveries_pkey
 select d.*,
        -- include: planned_wait
+       -- include: cancellation
        -- include: history_omitted
 from shown_deliveries d
 where d.tenant = $1 and d.id between $3 and $4 and d.receipt_id = $2
@@ -28,6 +29,7 @@ order by d.id;
 -- index: deliveries_pkey
 select d.*,
        -- include: planned_wait
+       -- include: cancellation
        -- include: history_omitted
 from shown_deliveries d where d.tenant = $1 and d.id = $2;
 
@@ -36,7 +38,7 @@ from shown_deliveries d where d.tenant = $1 and d.id = $2;
 -- index: past_generations_pkey
 -- Return the generations that a re-drive ended. The caller has checked the deliveries' tenant.
 -- A delivery that was re-driven very often shows its latest ones.
-select g.delivery_id, g.redriven_at, g.acked_at, g.dead_at
+select g.delivery_id, g.redriven_at, g.acked_at, g.dead_at, g.canceled_at, g.replaced_by
 from unnest($1::uuid[]) as d (id)
 cross join lateral (
     select * from past_generations g0 where g0.delivery_id = d.id order by g0.generation desc limit 10000

@@ -22,8 +22,9 @@ class EventStatus:
     last_error: str | None
     reason: str | None
     outcome: str | None
-    # How many of the `acked` deliveries a script canceled.
+    # How many of the `acked` deliveries a script, a user or a newer event canceled.
     canceled: int
+    had_cancellation: bool = False
 
     @property
     def is_canceled(self) -> bool:

@@ -3,10 +3,11 @@
 -- name: summarize_receipts
 -- parameters: tenants text[], receipts uuid[]
 -- index: receipts_pkey, deliveries_pkey
--- Summarize each receipt's progress. For a closed receipt, read no deliveries if its tenant never had a script.
+-- Summarize each receipt's progress. For a closed receipt, read deliveries only if some may be canceled.
 select r.id, r.expected, r.acked, r.reason::text as reason, r.outcome::text as outcome,
        d.dead, d.received, d.retrying, coalesce(d.dead_error, d.retry_error) as last_error,
-       case when r.acked > 0 and r.tenant = any (array(
+       r.had_cancellation is true as had_cancellation,
+       case when r.had_cancellation or r.acked > 0 and r.tenant = any (array(
            select t.id from unnest($1::text[]) as t (id)
            where (select max(e.transformation_revision) from endpoints e where e.tenant = t.id) > 0
        )) then (
@@ -14,7 +15,7 @@ select r.id, r.expected, r.acked, r.reason::text as reason, r.outcome::text as o
            where c.receipt_id = r.id
              and c.id between overlay(r.id::text placing '00000000' from 29)::uuid
                           and overlay(r.id::text placing 'ffffffff' from 29)::uuid
-             and c.acked_at is not null and is_canceled(c.script_runs, c.generation)
+             and ended_unsent(c)
        ) else 0 end as canceled
 from unnest($2::uuid[]) as w (id)
 cross join lateral (select * from receipts r0 where r0.id = w.id offset 0) r

@@ -130,16 +130,18 @@ with event as materialized (
     from event e full join receipt r on r.id = e.id
 ), delivery as materialized (
     select d.id, d.receipt_id, d.endpoint_id, d.tenant, d.journal_day, d.status, d.discarded_at is not null as discarded,
+           ended_unsent(d) as canceled,
            substr(uuid_send(d.id), 1, 12) <> substr(uuid_send(d.receipt_id), 1, 12) as misplaced,
            -- A dead letter that is acknowledged later keeps its dead_at, which the receipt shows.
            (d.lease_token is null) <> (d.lease_until is null) or d.status = 'dead' and d.dead_at is null
                or d.dead_at is not null and d.status not in ('dead', 'delivered') or not isfinite(d.due_at) or d.attempts < 0 or d.generation_attempts not between 0 and d.attempts
+               or d.canceled_at is not null and d.status <> 'delivered' or d.replaced_by is not null and d.canceled_at is null
                as impossible
     from deliveries d where d.id between $1 and $2
 ), endpoint as materialized (
     select e.id, e.tenant from endpoints e where e.id = any (array(select distinct d.endpoint_id from delivery d))
 ), paired as materialized (
-    select d.id, d.receipt_id, d.status, d.discarded,
+    select d.id, d.receipt_id, d.status, d.discarded, d.canceled,
            case when s.id is null then 'delivery_without_receipt'
                 when not s.has_receipt then null
                 when d.tenant <> s.tenant or d.journal_day <> s.day then 'delivery_differs'
@@ -153,12 +155,13 @@ with event as materialized (
     select * from paired p where p.id is not null
 ), fan_out as materialized (
     select o.receipt_id, count(*) as created, count(*) filter (where o.status = 'delivered') as delivered,
+           count(*) filter (where o.canceled) as canceled,
            count(*) filter (where o.status in ('pending', 'in_flight')) as waiting,
            count(*) filter (where o.status = 'dead') as dead, count(*) filter (where o.discarded) as discarded
     from stored_delivery o group by o.receipt_id
 ), whole as materialized (
     select s.*, coalesce(f.created, 0) as created, coalesce(f.delivered, 0) as delivered,
-           coalesce(f.waiting, 0) as waiting,
+           coalesce(f.canceled, 0) as canceled, coalesce(f.waiting, 0) as waiting,
            coalesce(f.dead, 0) as dead, coalesce(f.discarded, 0) as discarded_deliveries,
            s.has_event and s.has_receipt and not s.void and s.expected = coalesce(f.created, 0) as complete,
            case when s.outcome = 'no_subscribers' then s.expected else greatest(s.expected, 1) end as required,
@@ -217,6 +220,7 @@ cross join (
     select count(*) filter (where not w.void) as events, count(*) filter (where w.void) as void,
            coalesce(sum(w.expected) filter (where not w.void), 0) as matched,
            coalesce(sum(w.delivered) filter (where not w.void), 0)::bigint as delivered,
+           coalesce(sum(w.canceled) filter (where not w.void), 0)::bigint as canceled,
            coalesce(sum(w.waiting) filter (where not w.void), 0)::bigint as waiting,
            coalesce(sum(w.dead) filter (where not w.void), 0)::bigint as dead,
            coalesce(sum(w.discarded_deliveries) filter (where not w.void), 0)::bigint as discarded,

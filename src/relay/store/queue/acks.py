@@ -35,6 +35,7 @@ class Ack:
     """An acknowledged delivery. `is_new` means that this request acknowledged it.
 
     `outcome` is the receipt's outcome, or None while it is open. `closed` means that this request closed it.
+    `is_canceled` means that the delivery had been canceled, which an ack does not change.
     """
 
     tenant: str
@@ -47,6 +48,7 @@ class Ack:
     outcome: ReceiptOutcome | None
     closed: bool
     scheduled_for: datetime | None = None
+    is_canceled: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -77,6 +79,9 @@ class AckStore:
             [each.delivery_id for each in requests],
             [each.consumer for each in requests],
         )
+        # A separate statement sees a cancellation that the ack's lock waited for.
+        finished = [row["delivery_id"] for row in rows if not row["is_new"]]
+        canceled = {row[0] for row in await self._database.fetch("canceled_among", finished)} if finished else set()
         results: list[Ack | None] = [None] * len(requests)
         seen: set[UUID] = set()
         closed: set[UUID] = set()
@@ -94,6 +99,7 @@ class AckStore:
                 outcome=None if outcome is None else ReceiptOutcome(outcome),
                 closed=closes and receipt not in closed,
                 scheduled_for=scheduled_for,
+                is_canceled=delivery in canceled,
             )
             seen.add(delivery)
             if closes:

@@ -7,6 +7,11 @@
 select a.*, (select d.scheduled_for from deliveries d where d.id = a.delivery_id) as scheduled_for
 from ack_deliveries($1, $2, $3, $4) a;
 
+-- name: canceled_among
+-- parameters: deliveries uuid[]
+-- index: deliveries_pkey
+select d.id from deliveries d where d.id = any ($1::uuid[]) and ended_unsent(d);
+
 -- name: reconcile
 -- parameters: batch integer, deadline seconds, max generations, last_error text
 -- index: deliveries_received, deliveries_pkey, past_generations_pkey, endpoints_pkey, receipts_pkey

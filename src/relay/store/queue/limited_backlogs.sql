@@ -76,6 +76,7 @@ cross join lateral (
     -- The latest 100 deliveries are the sample.
     from (select n0.id from deliveries_to(l.endpoint, 'delivered') n0 order by n0.endpoint_id desc, n0.id desc limit 100) n
     cross join lateral (select * from deliveries d0 where d0.id = n.id offset 0) d
+    where d.canceled_at is null
 ) t
 where t.lease_seconds is not null;
 

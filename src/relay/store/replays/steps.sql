@@ -87,6 +87,7 @@ order by d.id for no key update;
 -- tests and notices that were not sent to this endpoint, and events from outside the endpoint's source.
 select w.receipt as receipt_id, d.id, j.erased_at is not null as is_erased, d.lease_token is not null as is_leased,
        case when d.id is null then 'missing'
+            when d.canceled_at is not null then 'canceled'
             when d.status = 'delivered' then 'delivered'
             when d.status = 'dead' or d.status = 'pending' and d.generation_attempts > 0 then 'failed'
             else 'in_progress' end as history,
@@ -101,7 +102,8 @@ cross join lateral (
     where j.day = w.day and j.receipt_id = w.receipt offset 0
 ) j
 left join lateral (
-    select d0.id, d0.status, d0.generation_attempts, d0.discarded_at, d0.last_error, d0.received_at, d0.lease_token
+    select d0.id, d0.status, d0.generation_attempts, d0.discarded_at, d0.last_error, d0.received_at, d0.lease_token,
+           d0.canceled_at
     from deliveries d0
     where d0.id between overlay(w.receipt::text placing '00000000' from 29)::uuid
                     and overlay(w.receipt::text placing 'ffffffff' from 29)::uuid

@@ -28,7 +28,7 @@ UPGRADE_CHECK_SECONDS = 1.0
 
 FIRST_ID, LAST_ID = UUID(int=0), UUID(int=(1 << 128) - 1)
 
-ALL_STATUSES = ("pending", "in_flight", "delivered", "dead")
+ALL_STATUSES = ("pending", "in_flight", "delivered", "canceled", "dead")
 
 
 @dataclass(frozen=True, slots=True)

@@ -41,10 +41,11 @@ select (select s.id from seen s where s.scan_order = $window::bigint) as reached
 -- parameters: tenant, low_id, high_id, is_ascending, window, limit, types, channel, tag, endpoint, statuses
 -- index: deliveries_to_unscheduled, deliveries_leased, deliveries_to_delivered, deliveries_to_dead, journal_pkey, delivery_attempts_pkey
 -- A delivery id differs from its receipt id only in the last eight hex digits. Deliveries without an attempt are
--- omitted.
+-- omitted. The status `canceled` selects those that a user or a newer event ended, which are stored as `delivered`.
 with seen as materialized (
-    select d.*, row_number() over (order by case when $is_ascending::boolean then d.id end, d.id desc) as scan_order
-    from unnest($statuses::text[]::delivery_status[]) as s (status)
+    select d.*, s.status,
+           row_number() over (order by case when $is_ascending::boolean then d.id end, d.id desc) as scan_order
+    from (select distinct unnest(array_replace($statuses::text[], 'canceled', 'delivered'))::delivery_status) as s (status)
     cross join lateral (
         (select d.id, d.receipt_id, d.journal_day from deliveries_to($endpoint::uuid, s.status) d
          where $is_ascending and d.id > overlay($low_id::uuid::text placing 'ffffffff' from 29)::uuid
@@ -69,6 +70,9 @@ select (select s.receipt_id from seen s where s.scan_order = $window::bigint) as
                  where a.delivery_id = s.id and a.at >= s.journal_day - 2 and a.outcome_class <> 'deferred' limit 1
              ) a
              where j.tenant = $tenant and j.type <> 'relay.notice' and ($types::text[] is null or j.type = any ($types))
+               and (s.status <> 'delivered' or (
+                   select case when c.canceled_at is null then 'delivered' else 'canceled' end
+                   from deliveries c where c.id = s.id) = any ($statuses))
                and ($channel::text is null or $channel = any (j.channels))
                and ($tag::text is null or has_tag(j.forwarded, $tag))
              order by s.scan_order limit $limit) as found;
@@ -79,7 +83,8 @@ select (select s.receipt_id from seen s where s.scan_order = $window::bigint) as
 -- Return messages in the given order until their payloads reach the size limit. `found` counts those beyond the limit
 -- too. With an endpoint, also return the state of the delivery to it.
 select m.found, m.id, m.event_id, m.type, m.channels, tags_of(m.forwarded) as tags, m.deliver_at,
-       case when $3::bigint is not null then m.payload end as payload, d.status::text,
+       case when $3::bigint is not null then m.payload end as payload,
+       case when d.canceled_at is null then d.status::text else 'canceled' end as status,
        planned_attempt(d.status, d.due_at, d.scheduled_for) as next_attempt
 from (
     select w.ordinal, w.id, r.deliver_at, j.*, count(*) over () as found,
@@ -95,7 +100,7 @@ from (
     ) j
 ) m
 left join lateral (
-    select d0.status, d0.due_at, d0.scheduled_for from deliveries d0
+    select d0.status, d0.due_at, d0.scheduled_for, d0.canceled_at from deliveries d0
     where $4::uuid is not null
       and d0.id between overlay(m.id::text placing '00000000' from 29)::uuid
                     and overlay(m.id::text placing 'ffffffff' from 29)::uuid

@@ -59,6 +59,7 @@ class _StatusClass(IntEnum):
 
 _DELIVERY_STATUSES = {
     "delivered": Status.SUCCESS,
+    "canceled": Status.CANCELED,
     "dead": Status.FAIL,
     "pending": Status.SENDING,
     "in_flight": Status.SENDING,

@@ -44,7 +44,7 @@ async def get_stats(request: Request) -> HttpResponse:
         raise error(400, "`until` cannot be in the future.", "invalid_range")
     if until - since > STATS_PERIOD + CLOCK_TOLERANCE:
         raise error(400, f"`since` can be at most {STATS_PERIOD.days} days before `until`.", "invalid_range")
-    return respond({**await endpoints.count_attempts(client, endpoint.id, since, until), "canceled": 0})
+    return respond(await endpoints.count_attempts(client, endpoint.id, since, until))
 
 
 @router.operation(f"POST {ENDPOINT}/send-example", Scope.ADMIN, Scope.SUPPORT)

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from enum import Enum, auto
 from typing import Any
 
+from relay.domain.delivery.lifecycle import CanceledBy
 from relay.web.wording.durations import format_duration
 
 Json = Mapping[str, Any]
@@ -101,14 +102,29 @@ def outcome_text(receipt: Json) -> str:
     outcome, canceled = str(receipt["outcome"] or ""), _count_canceled(receipt)
     if not outcome or not canceled:
         return outcome
-    return "canceled, not sent" if canceled == receipt["delivery_count"] else f"{outcome}, {canceled} canceled"
+    if canceled < receipt["delivery_count"]:
+        return f"{outcome}, {canceled} canceled"
+    labels = set(map(cancellation_text, receipt["deliveries"]))
+    return labels.pop() if len(labels) == 1 else "canceled"
+
+
+def is_canceled_by_script(delivery: Json) -> bool:
+    """Return whether a script canceled the delivery. Older gateways omit `canceled_by`."""
+    return bool(delivery.get("canceled")) and delivery.get("canceled_by") in (None, CanceledBy.TRANSFORMATION)
+
+
+def cancellation_text(delivery: Json) -> str:
+    """Return the status of a canceled delivery."""
+    if is_canceled_by_script(delivery):
+        return "canceled, not sent"
+    return "replaced" if delivery["replaced_by"] else "canceled"
 
 
 def entry_labels(receipt: Json) -> list[str]:
-    """Return a label for each timeline entry. The API lists a cancellation as its delivery's last `acked` entry."""
+    """Return a label for each timeline entry. A script's cancellation is its delivery's last `acked` entry."""
     entries = receipt["timeline"]
     last_acks = {each.get("delivery_id"): index for index, each in enumerate(entries) if each["what"] == "acked"}
-    canceled = {last_acks.get(each["id"]) for each in receipt["deliveries"] if each.get("canceled")}
+    canceled = {last_acks.get(each["id"]) for each in receipt["deliveries"] if is_canceled_by_script(each)}
     return [
         "canceled, not sent" if index in canceled else str(each["what"]).replace("_", " ")
         for index, each in enumerate(entries)

@@ -14,6 +14,7 @@ from typing import Any
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.web.wording.durations import format_duration, milliseconds_between, parse_timestamp
 from relay.web.wording.limits import PAUSED, deferral_reason, wait_reason
+from relay.web.wording.stages import is_canceled_by_script
 
 Json = Mapping[str, Any]
 
@@ -42,7 +43,14 @@ class Milestone(StrEnum):
 
 
 _WAITS = (Interval.BACKOFF, Interval.BLOCKED, Interval.AWAITING_ACK)
-_MARKS = {"acked": Milestone.ACKED, "dead_lettered": Milestone.DEAD, "redriven": Milestone.REDRIVEN}
+_MARKS = {
+    "acked": Milestone.ACKED,
+    "dead_lettered": Milestone.DEAD,
+    "redriven": Milestone.REDRIVEN,
+    "canceled": Milestone.CANCELED,
+    "replaced": Milestone.CANCELED,
+}
+_CANCELLATIONS = {"canceled": "canceled by a user", "replaced": "replaced by a newer event"}
 _AFTER = {
     Milestone.ACKED: Interval.NOTHING,
     Milestone.CANCELED: Interval.NOTHING,
@@ -80,7 +88,7 @@ def steps(receipt: Json, delivery: Json, attempts: Iterable[Json], now: datetime
     received_at = parse_timestamp(receipt["received_at"])
     attempts = list(attempts)
     canceled = {each["generation"] for each in attempts if is_cancellation(each)}
-    if delivery.get("canceled"):
+    if is_canceled_by_script(delivery):
         canceled.add(delivery["generation"])
     attempts = [each for each in attempts if not is_cancellation(each)]
     milestones = list(_milestones(receipt, delivery, canceled))
@@ -189,6 +197,8 @@ def _milestones(receipt: Json, delivery: Json, canceled_generations: set[int]) -
         elif mark is Milestone.ACKED and generation in canceled_generations:
             mark = Milestone.CANCELED
         text = f"resend #{generation}" if mark is Milestone.REDRIVEN else mark.value
+        if entry["what"] in _CANCELLATIONS:
+            text = _CANCELLATIONS[entry["what"]]
         yield generation, Step(entry["at_ms"], entry["at_ms"], Interval.NOTHING, mark, _AFTER[mark], (text,))
 
 

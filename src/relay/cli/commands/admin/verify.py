@@ -79,6 +79,7 @@ def document(report: VerificationReport) -> dict[str, Any]:
         "unaccounted": report.unaccounted,
         "matched": counts.matched,
         "delivered": counts.delivered,
+        "canceled": counts.canceled,
         "waiting": counts.waiting,
         "dead": counts.dead,
         "discarded": counts.discarded,
@@ -92,6 +93,9 @@ def document(report: VerificationReport) -> dict[str, Any]:
 def _show(report: VerificationReport, streams: Streams) -> None:
     counts = report.tally
     dead = f"{counts.dead:,} dead" + (f" ({counts.discarded:,} discarded)" if counts.discarded else "")
+    finished = f"{counts.delivered - counts.canceled:,} delivered"
+    if counts.canceled:
+        finished += f" + {counts.canceled:,} canceled"
     pruned = sum(each.pruned for each in report.partitions)
     rows = [
         (
@@ -101,7 +105,7 @@ def _show(report: VerificationReport, streams: Streams) -> None:
         ),
         ("positions", _positions(report) + (f"; {pruned:,} deleted by retention or with a customer" if pruned else "")),
         ("payloads", _pluralize(report.count(ViolationKind.HASH_MISMATCH), "hash mismatch", "hash mismatches")),
-        ("deliveries", f"{counts.matched:,} = {counts.delivered:,} delivered + {counts.waiting:,} waiting + {dead}"),
+        ("deliveries", f"{counts.matched:,} = {finished} + {counts.waiting:,} waiting + {dead}"),
         ("unaccounted", f"{report.unaccounted:,}"),
         *(("restores", describe_restore(each)) for each in report.restores),
     ]

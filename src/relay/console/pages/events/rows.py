@@ -86,7 +86,7 @@ async def event_rows(visit: PageVisit, receipts: Sequence[ReceiptShown]) -> list
 
 def _status(status: EventStatus, limits: Collection[str], *, is_erased: bool) -> Status:
     if status.is_canceled:
-        return Status("Not sent", "wait", "Canceled by a script")
+        return Status("Not sent", "wait", "Canceled or replaced" if status.had_cancellation else "Canceled by a script")
     if is_erased and not 0 < status.acked == status.expected:
         return wording.ERASED
     if status.outcome is not None:

@@ -1,4 +1,4 @@
-"""Re-drive or resend an event, discard its dead letters or acknowledge a delivery.
+"""Re-drive or resend an event, discard its dead letters, or acknowledge, cancel or send one delivery.
 
 Each action has a confirmation page that lists the affected deliveries, although resending a failed event needs none. A
 discard skips dead letters created after that page was rendered. Submitting a form twice has no further effect.
@@ -6,12 +6,12 @@ discard skips dead letters created after that page was rendered. Submitting a fo
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from urllib.parse import quote
 from uuid import UUID
 
-from pydantic import BaseModel
+from pydantic import BaseModel, RootModel
 from starlette.responses import Response
 from starlette.routing import Route
 
@@ -27,8 +27,15 @@ from relay.domain import ids
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.references import ALL_TENANTS
 from relay.services.dead_letters.models import MAX_LIMIT, DeadLettersWanted
-from relay.services.dead_letters.redrive import discard_dead_letters, redrive_delivery, redrive_receipt, request_key
-from relay.services.parsing import parse_body, parse_filter
+from relay.services.dead_letters.redrive import (
+    cancel_delivery,
+    discard_dead_letters,
+    redrive_delivery,
+    redrive_receipt,
+    request_key,
+    send_delivery_now,
+)
+from relay.services.parsing import parse_body, parse_delivery_id, parse_filter
 from relay.services.receipts.models import AckGiven, DeliveryShown, ReceiptShown, ReceiptToRedrive
 from relay.services.receipts.service import acknowledge, get_receipt
 from relay.store.dead_letters.idempotency import RequestKey
@@ -36,11 +43,18 @@ from relay.ui import wording
 from relay.ui.rendering import as_json
 from relay.web.auth.caller import require_scope
 from relay.web.wording.limits import describe_limit
-from relay.web.wording.stages import has_no_endpoint, is_dead
+from relay.web.wording.stages import cancellation_text, has_no_endpoint, is_dead
 
 MAX_LISTED = 50
 
-_TITLES = {"redrive": "Resend", "resend": "Resend", "discard": "Discard", "ack": "Acknowledge"}
+_TITLES = {
+    "redrive": "Resend",
+    "resend": "Resend",
+    "discard": "Discard",
+    "ack": "Acknowledge",
+    "cancel": "Cancel delivery",
+    "send-now": "Send now",
+}
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,7 +76,7 @@ class ActionPreview:
 
 
 def _completion(delivery: DeliveryShown) -> str:
-    return "canceled, not sent" if delivery.canceled else "already acknowledged"
+    return cancellation_text(as_json(delivery)) if delivery.canceled else "already acknowledged"
 
 
 def redrive_plan(receipt: ReceiptShown, consumer: str | None, limits: Mapping[str, str | None]) -> ActionPreview:
@@ -244,6 +258,54 @@ async def ack(visit: PageVisit) -> Response:
     return visit.redirect_with_notice(_return_url(visit, result.receipt_id), "acked")
 
 
+def _waiting_plan(receipt: ReceiptShown, consumer: str | None, effect: Callable[[DeliveryShown], str]) -> ActionPreview:
+    """Preview an action on the pending delivery to one endpoint. A removed endpoint may have had the same name."""
+    pending = [each for each in receipt.deliveries if each.consumer == consumer and each.status == "pending"]
+    selected = sorted(pending, key=lambda each: has_no_endpoint(as_json(each)))[:1]
+    unaffected = [
+        DeliveryEffect(each, "not waiting" if each.status != "pending" else "not selected")
+        for each in receipt.deliveries
+        if each not in selected
+    ]
+    return _plan([DeliveryEffect(each, effect(each)) for each in selected], unaffected)
+
+
+async def confirm_cancel(visit: PageVisit) -> Response:
+    require_scope(visit.caller, Scope.ADMIN)
+    receipt, consumer = await _load_selection(visit)
+    plan = _waiting_plan(receipt, consumer, lambda _: "no more attempts")
+    return await _confirm(visit, receipt, consumer, "cancel", plan)
+
+
+async def cancel(visit: PageVisit) -> Response:
+    result = (await cancel_delivery(visit.client, *_chosen_delivery(visit))).result
+    return visit.redirect_with_notice(_return_url(visit, result.receipt_id), "delivery_canceled")
+
+
+def _send_now_effect(delivery: DeliveryShown) -> str:
+    if delivery.waiting_for_event:
+        return "sent after the earlier events of its ordering key"
+    return _send_time(delivery, delivery.waiting_for)
+
+
+async def confirm_send_now(visit: PageVisit) -> Response:
+    require_scope(visit.caller, Scope.SUPPORT)
+    receipt, consumer = await _load_selection(visit)
+    return await _confirm(visit, receipt, consumer, "send-now", _waiting_plan(receipt, consumer, _send_now_effect))
+
+
+async def send_now(visit: PageVisit) -> Response:
+    result = (await send_delivery_now(visit.client, *_chosen_delivery(visit))).result
+    notice = "delivery_due" if result.waiting_for in (None, "retry") else "delivery_still_waits"
+    return visit.redirect_with_notice(_return_url(visit, result.receipt_id), notice)
+
+
+def _chosen_delivery(visit: PageVisit) -> tuple[UUID, RequestKey]:
+    """Return the form's delivery and idempotency key."""
+    delivery = parse_delivery_id(visit.form.text("delivery_id"))
+    return delivery, _idempotency_key(visit, RootModel[UUID](delivery))
+
+
 async def _confirm(
     visit: PageVisit, receipt: ReceiptShown, consumer: str | None, action: str, plan: ActionPreview, until: str = ""
 ) -> Response:
@@ -260,7 +322,8 @@ async def _confirm(
         label=lambda delivery: endpoint_label(delivery, endpoints),
         plan=plan,
         until=until,
-        is_unrouted=not receipt.deliveries and action != "resend" and (action == "redrive" or receipt.state == "open"),
+        is_unrouted=not receipt.deliveries
+        and (action == "redrive" or (action == "discard" and receipt.state == "open")),
         once=new_token(visit.deps),
     )
 
@@ -300,4 +363,8 @@ routes = [
     Route(f"{PATH}/discard", page_endpoint(discard), methods=["POST"]),
     Route(f"{PATH}/ack", page_endpoint(confirm_ack, "consumer", BACK), methods=["GET"]),
     Route(f"{PATH}/ack", page_endpoint(ack, form_scope=Scope.INGEST), methods=["POST"]),
+    Route(f"{PATH}/cancel", page_endpoint(confirm_cancel, "consumer", BACK), methods=["GET"]),
+    Route(f"{PATH}/cancel", page_endpoint(cancel), methods=["POST"]),
+    Route(f"{PATH}/send-now", page_endpoint(confirm_send_now, "consumer", BACK), methods=["GET"]),
+    Route(f"{PATH}/send-now", page_endpoint(send_now, form_scope=Scope.SUPPORT), methods=["POST"]),
 ]

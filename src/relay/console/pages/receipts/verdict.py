@@ -33,6 +33,7 @@ _SCHEDULED = (Code.SCHEDULED, Code.RETRY, Code.BREAKER, Code.RETRY_AFTER, Code.R
 _EVENT_STATES = {
     Code.DELIVERED: Status("Delivered", "good"),
     Code.CANCELED: Status("Not sent", "wait"),
+    Code.SUPERSEDED: Status("Replaced", "wait"),
     Code.NO_SUBSCRIBERS: Status("No subscribers", "wait"),
     Code.SKIPPED_WHILE_DISABLED: Status("Skipped an endpoint", "warn"),
     Code.NO_ROUTE: Status("Failed", "bad"),
@@ -115,7 +116,7 @@ def _about_event(snapshot: ReceiptSnapshot) -> Verdict:
     diagnosis, deliveries = snapshot.receipt.diagnosis, snapshot.receipt.deliveries
     first, _, rest = escape_controls(diagnosis.text).partition(". ")
     headline, _, cause = first.removesuffix(".").partition(": ")
-    if len(deliveries) == 1 and diagnosis.code in (Code.DELIVERED, Code.CANCELED):
+    if len(deliveries) == 1 and diagnosis.code in (Code.DELIVERED, Code.CANCELED, Code.SUPERSEDED):
         before, _, after = first.removesuffix(".").partition(f" to {escape_controls(deliveries[0].consumer)}")
         suffix, _, cause = after.partition(": ")
         headline = f"{before} to {snapshot.label(deliveries[0])}{suffix}"
@@ -159,7 +160,8 @@ def actions(snapshot: ReceiptSnapshot, subject: DeliveryShown | None, url: str) 
     others: list[Action] = []
     if any(can_resend(receipt, each) for each in receipt.deliveries):
         is_only_one = not main and not snapshot.explanations
-        label = "Resend" if is_only_one else "Resend successful deliveries"
+        kind = "finished" if any(each.canceled for each in receipt.deliveries) else "successful"
+        label = "Resend" if is_only_one else f"Resend {kind} deliveries"
         (main if is_only_one else others).append(Action(label, f"{url}/resend", Scope.SUPPORT))
     if selected is not None:
         others += _delivery_actions(snapshot, selected, url)
@@ -197,6 +199,10 @@ def _delivery_actions(snapshot: ReceiptSnapshot, delivery: DeliveryShown, url: s
         yield Action(f"Resend only to {label}", f"{url}/redrive", Scope.SUPPORT, only, _is_safe_to_resend(delivery))
     if can_resend(receipt, delivery) and len(receipt.deliveries) > 1:
         yield Action(f"Resend only to {label}", f"{url}/resend", Scope.SUPPORT, only)
+    if delivery.status == "pending":
+        only_for = f" for {label}" if len(receipt.deliveries) > 1 else ""
+        yield Action(f"Send now{only_for}", f"{url}/send-now", Scope.SUPPORT, only)
+        yield Action(f"Cancel delivery{only_for}", f"{url}/cancel", Scope.ADMIN, only)
     if delivery.status != "delivered" and delivery.waiting_for == "ack":
         yield Action("Acknowledge", f"{url}/ack", Scope.INGEST, only)
     if is_dead(as_json(delivery)) and sum(is_dead(as_json(each)) for each in receipt.deliveries) > 1:

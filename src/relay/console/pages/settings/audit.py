@@ -47,6 +47,7 @@ _VERBS = {
     "withdraw": "Withdrew {}",
     "erase": "Erased {}",
     "redrive": "Resent {}",
+    "send_now": "Sent {} now",
     "cancel": "Canceled {}",
     "discard": "Discarded {}",
 }

@@ -6,6 +6,7 @@ create or replace function cancel_deliveries(p_deliveries uuid[], p_replaced_by 
 language plpgsql as $$
 declare
     receipt_ids uuid[];
+    closed closed_receipt[];
 begin
     with canceled as (
         update deliveries d
@@ -19,5 +20,7 @@ begin
         returning d.receipt_id
     )
     select coalesce(array_agg(c.receipt_id), '{}') into receipt_ids from canceled c;
-    return add_acks_to_receipts(receipt_ids);
+    closed := add_acks_to_receipts(receipt_ids);
+    update receipts r set had_cancellation = true where r.id = any (receipt_ids) and r.had_cancellation is null;
+    return closed;
 end $$;

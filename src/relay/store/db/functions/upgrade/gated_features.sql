@@ -95,7 +95,9 @@ language sql immutable as $$
     select * from (values
         -- A gateway fails to list an audit log that has an action which it does not know.
         ('0.2.0', 'this operation', r ->> 'action'
-            ~ '^(erasure|event_type|payload|portal_session|replay|response)\.|^endpoint\.(disable|read_secret)$')
+            ~ '^(erasure|event_type|payload|portal_session|replay|response)\.|^endpoint\.(disable|read_secret)$'),
+        -- Version 0.4.0 would report the delivery as acknowledged, and a replay of all events would send it.
+        ('0.5.0', 'canceling a delivery', r ->> 'action' = 'delivery.cancel')
     ) f where t = 'audit' or t is null
     union all
     select * from (values

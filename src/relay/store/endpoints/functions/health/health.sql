@@ -11,7 +11,7 @@ begin
         when e.status = 'disabled' then 'unknown'
         when s.answered_at is not null then 'ok'
         -- A late acknowledgment or a throttled success leaves `answered_at` null. A new URL sets `opened_at`.
-        when (select case when not is_canceled(d.script_runs, d.generation) then d.acked_at end
+        when (select case when not ended_unsent(d) then d.acked_at end
               from deliveries d where d.endpoint_id = any (array[e.id]) and d.status = 'delivered'
               order by d.endpoint_id desc, d.id desc limit 1) > coalesce(s.opened_at, '-infinity') then 'ok'
         else 'unknown' end);
