@@ -101,6 +101,7 @@ class EndpointSummary:
     last_error: str | None
     has_open_breaker: bool
     pending: int
+    scheduled: int
     dead: int
 
 

@@ -30,7 +30,7 @@ cross join lateral count_pending(e.id, $3) p;
 -- index: endpoints_name or endpoints_every_name, endpoints_pkey, tenants_pkey, endpoint_state_pkey, deliveries_pending or deliveries_to_unscheduled, deliveries_dead_endpoint
 select e.id, e.name, e.description, e.url, e.tenant, t.name as tenant_name, e.status::text as state,
        unhealthy_since(s) as failing_since, s.last_error, s.breaker <> 'closed' as has_open_breaker,
-       (select p.pending from count_pending(e.id, $4) p) as pending,
+       p.pending, p.scheduled,
        (select count(*) from (
            select from deliveries d
            where d.endpoint_id = e.id and d.status = 'dead' and d.discarded_at is null
@@ -47,6 +47,7 @@ from (
 cross join lateral (select * from endpoints e0 where e0.id = w.id offset 0) e
 cross join lateral (select t0.id, t0.name, t0.parent, t0.removed_at from tenants t0 where t0.id = e.tenant offset 0) t
 cross join lateral state_of(e.id) s
+cross join lateral count_pending(e.id, $4) p
 where e.removed_at is null and t.removed_at is null and $1 in (t.id, t.parent);
 
 -- name: recent_attempts
