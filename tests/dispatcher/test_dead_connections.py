@@ -34,7 +34,7 @@ STATEMENTS = {
     Loop.REAPER: b"reaped as (",
     Loop.RECONCILER: b"with late as materialized",
     Loop.EXPIRER: b"expire_deliveries",
-    Loop.SEQUENCER: b"release_in_turns",
+    Loop.SEQUENCER: b"advance_order_keys",
     Loop.REPLAYER: statements.text("any_due_in_replays").encode(),
     Loop.HEARTBEAT: b"insert into heartbeats",
     Loop.MAINTAINER: b"ensure_day_partitions",

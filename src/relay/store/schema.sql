@@ -436,6 +436,8 @@ CREATE TABLE public.deliveries (
     scheduled_for timestamp with time zone,
     canceled_at timestamp with time zone,
     replaced_by uuid,
+    series bigint,
+    turns_lost smallint,
     CONSTRAINT deliveries_check CHECK (((status <> 'in_flight'::public.delivery_status) OR (lease_token IS NOT NULL) OR (received_at IS NOT NULL))),
     CONSTRAINT deliveries_check1 CHECK (((status = 'in_flight'::public.delivery_status) OR (lease_token IS NULL))),
     CONSTRAINT deliveries_check2 CHECK (((status = 'delivered'::public.delivery_status) = (acked_at IS NOT NULL))),
@@ -1027,6 +1029,14 @@ ALTER TABLE public.order_marks ALTER COLUMN id ADD GENERATED ALWAYS AS IDENTITY 
     CACHE 1
 );
 
+CREATE TABLE public.order_timers (
+    endpoint_id uuid NOT NULL,
+    order_key bigint NOT NULL,
+    tenant text NOT NULL,
+    wake_at timestamp with time zone NOT NULL
+)
+WITH (autovacuum_vacuum_scale_factor='0', autovacuum_vacuum_threshold='5000', autovacuum_vacuum_cost_delay='0', vacuum_truncate='false');
+
 CREATE TABLE public.past_generations (
     delivery_id uuid NOT NULL,
     generation integer NOT NULL,
@@ -1560,6 +1570,9 @@ ALTER TABLE ONLY public.order_changes
 ALTER TABLE ONLY public.order_marks
     ADD CONSTRAINT order_marks_pkey PRIMARY KEY (id);
 
+ALTER TABLE ONLY public.order_timers
+    ADD CONSTRAINT order_timers_pkey PRIMARY KEY (endpoint_id, order_key);
+
 ALTER TABLE ONLY public.past_generations
     ADD CONSTRAINT past_generations_pkey PRIMARY KEY (delivery_id, generation);
 
@@ -1727,6 +1740,8 @@ END;
 
 CREATE INDEX deliveries_in_order ON public.deliveries USING btree (endpoint_id, order_key, (((status = 'dead'::public.delivery_status) OR (due_at = public.parked_at()))), order_no) WHERE ((order_key IS NOT NULL) AND (status = ANY (ARRAY['pending'::public.delivery_status, 'in_flight'::public.delivery_status, 'dead'::public.delivery_status])));
 
+CREATE INDEX deliveries_in_series ON public.deliveries USING btree (endpoint_id, series, order_no) WHERE ((series IS NOT NULL) AND (((status = 'pending'::public.delivery_status) AND (redriven_at IS NULL)) IS TRUE));
+
 CREATE INDEX deliveries_late ON public.deliveries USING btree (endpoint_id, COALESCE(success_at, claimed_at)) WHERE 
 CASE
     WHEN ((status = 'delivered'::public.delivery_status) AND (attempts = 1)) THEN (public.may_have_failed(last_error, acked_token, dead_at, due_at, claimed_at) OR public.is_claimed_late(id, COALESCE(success_at, claimed_at)))
@@ -1834,6 +1849,8 @@ CREATE INDEX order_changes_of_tenant ON public.order_changes USING btree (tenant
 CREATE INDEX order_marks_held ON public.order_marks USING btree (endpoint_id, order_key) WHERE (held_until IS NOT NULL);
 
 CREATE INDEX order_marks_of_tenant ON public.order_marks USING btree (tenant, id);
+
+CREATE INDEX order_timers_due ON public.order_timers USING btree (wake_at);
 
 CREATE INDEX payload_expiries_deadline ON public.payload_expiries USING btree (deadline);
 
@@ -2190,7 +2207,7 @@ CREATE TRIGGER keys_truncated AFTER TRUNCATE ON public.keys FOR EACH STATEMENT E
 
 CREATE TRIGGER order_is_kept AFTER UPDATE OF status, discarded_at ON public.deliveries FOR EACH ROW WHEN (
         CASE
-            WHEN (new.status = 'pending'::public.delivery_status) THEN (old.status = ANY (ARRAY['delivered'::public.delivery_status, 'dead'::public.delivery_status, 'void'::public.delivery_status]))
+            WHEN (new.status = 'pending'::public.delivery_status) THEN ((old.status = ANY (ARRAY['delivered'::public.delivery_status, 'dead'::public.delivery_status, 'void'::public.delivery_status])) OR ((old.status = 'in_flight'::public.delivery_status) AND (new.series IS NOT NULL)))
             ELSE ((new.order_key IS NOT NULL) AND (new.status <> 'in_flight'::public.delivery_status))
         END) EXECUTE FUNCTION public.keep_order();
 

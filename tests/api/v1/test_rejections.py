@@ -24,6 +24,7 @@ from tests.api.v1.test_vendor_sources import get, rotate, sql
 from tests.support.asgi import call
 from tests.support.credentials import bearer
 from tests.support.installation import eventually
+from tests.support.latest_only import LatestOnly
 from tests.support.vendor_requests import SAMPLE_TYPES, signed_request, source_fields, vendor_secret
 
 TENANT = "/v1/tenants/acct_default"
@@ -101,6 +102,17 @@ async def test_a_request_before_the_secret_is_verified_as_of_its_arrival(harness
     assert await retry(harness, source) == {"accepted": 1, "rejected": 1}
     assert await payloads(harness) == [b"[1]"]
     assert [each["cause"] for each in (await listed(harness, source))["data"]] == ["timestamp_stale"]
+
+
+async def test_a_retried_request_replaces_no_newer_event(harness):
+    latest = await LatestOnly.create(harness, event_types=["*"])
+    source = await mistyped(harness, ordering_key_from="body:id")
+    assert await send(harness, source, b'{"id": "k", "n": 1}', event_id="old") == 401
+    await fix(harness, source)
+    for name in ("newer", "newest"):
+        assert await send(harness, source, b'{"id": "k", "n": "%s"}' % name.encode(), event_id=name) == 200
+    assert await retry(harness, source) == {"accepted": 1}
+    assert await latest.drain() == ["newest", "old"]
 
 
 async def test_a_wrong_header_name_can_be_fixed_too(harness):

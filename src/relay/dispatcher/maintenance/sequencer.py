@@ -1,8 +1,9 @@
 """Make each ordering key's next delivery due once the previous one has finished.
 
-The loop runs when events arrive and when this process records outcomes. Explicit acks, discards and erasures send no
-notification, so it also polls: often after a release, and less often the longer nothing happens. If no endpoint is
-ordered, it leaves polling to the poller, and follows notifications only a few times a second.
+The loop runs when events arrive, when this process records outcomes, and when a key's timer is due. Explicit acks,
+discards and erasures send no notification, so it also polls: often after a release, and less often the longer nothing
+happens. If no endpoint is ordered, it leaves polling to the poller, and follows notifications only a few
+times a second.
 """
 
 from __future__ import annotations
@@ -60,6 +61,8 @@ class Sequencer:
             release = await self._store.release()
             self.is_used = release.is_used
             self._emit(LoopSucceeded(Loop.SEQUENCER, release.released))
+            for closed in release.closed:
+                self._emit(closed)
             if release.released:
                 released_at = self._runtime.monotonic()
                 self._announce(release.endpoints)
@@ -68,7 +71,10 @@ class Sequencer:
                 continue
             if self.is_used:
                 idle_seconds = self._runtime.monotonic() - released_at
-                await self._wakeup.wait(min(idle_seconds * POLL_FRACTION, self._poll_seconds))
+                seconds = min(idle_seconds * POLL_FRACTION, self._poll_seconds)
+                if release.next_timer_seconds is not None:
+                    seconds = min(seconds, max(release.next_timer_seconds, 0.0))
+                await self._wakeup.wait(seconds)
             else:
                 await self._wait_while_unused()
 

@@ -27,6 +27,7 @@ from relay.domain.vendors.compression import ExpandsTooFar
 from relay.domain.vendors.original import original_as_headers
 from relay.domain.vendors.outcomes import Outcome, Rejection, VendorEvent
 from relay.domain.vendors.receive import read_event, receive
+from relay.domain.vendors.rejections import RETRIED_MARK
 from relay.domain.vendors.request import VendorRequest
 from relay.gateway.append.groups import KEY_REUSED
 from relay.gateway.append.problems import STALE
@@ -190,6 +191,8 @@ class VendorEvents:
         )
         if (limit := self.size_limit(source)) > self._deps.max_payload_bytes:
             forwarded += size_limit_as_headers(limit)
+        if arrival.retry_key is not None:
+            forwarded += (RETRIED_MARK,)
         subject = None if event.subject is None else subject_digest(event.subject)
         return PostedEvent(event.type, event.id, None, content_type, event.payload, forwarded, subject_digest=subject)
 

@@ -44,7 +44,8 @@ async def receive(
         while True:
             endpoint = await _require_pull_endpoint(ctx, endpoint_id)
             if endpoint.config.ordering is not Ordering.NONE:
-                await ctx.deps.pull.release_ordered()
+                for closed in (await ctx.deps.pull.release_ordered()).closed:
+                    ctx.deps.emit(closed)
             token = ctx.new_id()
             pulled = await _lease(ctx, endpoint, options, token)
             if pulled and poll.is_abandoned:

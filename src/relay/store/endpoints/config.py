@@ -294,7 +294,7 @@ class EndpointStore:
                 row = await self._rotate(connection, row, rotation)
                 changes.append(FieldChange("secret", hidden=True))
             await bump_version(lambda: on(connection).execute("bump_rules", endpoint_id))
-            is_reordered = (config.ordering, config.on_dead_letter) != (old.ordering, old.on_dead_letter)
+            is_reordered = any(change.field in ("ordering", "on_dead_letter", "latest_only") for change in changes)
             if is_reordered:
                 await on(connection).execute("add_order_change", tenant, endpoint_id)
             if changes:

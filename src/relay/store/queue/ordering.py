@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass
 from uuid import UUID
 
 import asyncpg
 
+from relay.domain.events.receipt import ReceiptOutcome
+from relay.domain.telemetry.events import ReceiptsClosed
 from relay.store.db import statements
 from relay.store.db.calls import Connection, on
 from relay.store.db.database import Database
@@ -30,12 +33,16 @@ class Release:
         endpoints: Their endpoints.
         has_more: Whether marks may be left, for example because another process was releasing deliveries.
         is_used: Whether any endpoint is ordered.
+        closed: The telemetry for the receipts that replacements closed.
+        next_timer_seconds: The time until the next key with `latest_only` is due, if there is one.
     """
 
     released: int
     endpoints: Sequence[UUID]
     has_more: bool
     is_used: bool
+    closed: Sequence[ReceiptsClosed]
+    next_timer_seconds: float | None
 
 
 class OrderingStore:
@@ -50,7 +57,11 @@ class OrderingStore:
         async with self._releases.connection() as connection:
             (row,) = await connection.fetch(statements.text("release_ordered"), batch, self._next_tenant)
         self._next_tenant = row["resume_from"]
-        return Release(row["released"], row["endpoints"], row["has_more"], row["is_used"])
+        outcomes = Counter(ReceiptOutcome(outcome) for _, outcome in row["closed"])
+        closed = [ReceiptsClosed(outcome, count) for outcome, count in outcomes.items()]
+        return Release(
+            row["released"], row["endpoints"], row["has_more"], row["is_used"], closed, row["next_timer_seconds"]
+        )
 
 
 class OrderChangeSteps(JobSteps):

@@ -17,7 +17,7 @@ from relay.domain.delivery.pull import BATCH_EXPIRED, Lease, LeasedDelivery
 from relay.domain.telemetry.events import DeadLettered
 from relay.store.db.database import Database
 from relay.store.journal import payload_memory
-from relay.store.queue.ordering import OrderingStore
+from relay.store.queue.ordering import OrderingStore, Release
 from relay.store.queue.outcomes import RecordResult
 from relay.store.queue.sweep import Sweep
 
@@ -72,9 +72,9 @@ class PullQueue:
         missing = [Lease(row["id"], token) for row in rows if row["event_id"] is None]
         return [_pulled(row) for row in rows if row["event_id"] is not None], missing
 
-    async def release_ordered(self) -> None:
+    async def release_ordered(self) -> Release:
         """Make the ordered deliveries due whose turn has come, without waiting for a dispatcher to do so."""
-        await OrderingStore(self._database).release()
+        return await OrderingStore(self._database).release()
 
     async def ready_among(self, endpoints: Collection[UUID]) -> set[UUID]:
         """Return the endpoints that have a due delivery or no longer exist."""

@@ -28,11 +28,12 @@ begin
     from deliveries d
     where d.id = any (p_deliveries) and d.order_key is not null;
     update deliveries d
-    set last_error = null, order_key = null, order_no = null, success_snippet = null, success_headers = null,
+    set last_error = null, order_key = null, order_no = null, series = null, success_snippet = null,
+        success_headers = null,
         script_runs = (select jsonb_agg(r.run - 'sha256' order by r.ordinal)
                        from jsonb_array_elements(d.script_runs) with ordinality as r (run, ordinal))
     where d.id = any (p_deliveries)
-      and num_nonnulls(d.last_error, d.order_key, d.success_snippet, d.success_headers, d.script_runs) > 0;
+      and num_nonnulls(d.last_error, d.order_key, d.series, d.success_snippet, d.success_headers, d.script_runs) > 0;
     -- The stored response to a delivery's re-drive includes `last_error`.
     update request_keys k
     set answer = convert_to(jsonb_set(convert_from(k.answer, 'UTF8')::jsonb, '{last_error}', 'null')::text, 'UTF8')

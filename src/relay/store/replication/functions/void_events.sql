@@ -44,7 +44,9 @@ begin
             select r.id from receipts r
             where r.id = any (p_receipts) and (r.outcome is null or r.outcome = 'no_subscribers') and r.routed_at is null
             except
-            select d.receipt_id from deliveries d where d.id = any (delivery_ids) and d.status in ('delivered', 'dead')
+            -- An event that has replaced others stays, because they would be lost with it.
+            select d.receipt_id from deliveries d
+            where d.id = any (delivery_ids) and (d.status in ('delivered', 'dead') or d.turns_lost is not null)
         );
         update deliveries d
         set status = 'void', lease_token = null, lease_until = null, attempts = 0, generation_attempts = 0,

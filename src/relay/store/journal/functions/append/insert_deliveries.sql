@@ -27,7 +27,7 @@ begin
     where d.endpoint <> all (p_ordered_endpoints);
 end $$;
 
--- Insert the deliveries to the ordered endpoints `p_endpoints`, parked and marked for release_in_turns.
+-- Insert the deliveries to the ordered endpoints `p_endpoints`, parked and marked for advance_order_keys.
 --
 -- `p_numbers` has the events' journal numbers, by ordinal. Test events are neither ordered nor delayed.
 create or replace function insert_parked_deliveries(
@@ -35,15 +35,17 @@ create or replace function insert_parked_deliveries(
 ) returns void language plpgsql as $$
 begin
     with inserted as (
-        insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at, scheduled_for, order_key, order_no)
+        insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at, scheduled_for, order_key, order_no,
+                                series)
         select d.id, d.receipt, d.endpoint, d.tenant, d.day,
                case when k.order_key is null then coalesce(k.scheduled_for, now()) else parked_at() end, k.scheduled_for,
-               k.order_key, case when k.order_key is not null then p_numbers[d.ordinal] end
+               k.order_key, case when k.order_key is not null then p_numbers[d.ordinal] end, k.series
         from unnest(p_deliveries) d
         join unnest(p_events) e on e.ordinal = d.ordinal
         left join unnest(p_options) with ordinality o on o.ordinality = d.ordinal
         left join lateral (
             select order_key_for(p.ordering, e.forwarded) as order_key,
+                   series_for(p.latest_only, e.forwarded, e.type) as series,
                    wait_ends_at(now(), p.delay_seconds, o.deliver_at) as scheduled_for
             from endpoints p
             where p.id = d.endpoint and not (is_test_event(e.source) or is_source_test(e.forwarded)) offset 0

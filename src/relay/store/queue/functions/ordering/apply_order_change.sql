@@ -1,4 +1,4 @@
--- Apply a change of `ordering` or `on_dead_letter` to the next `p_batch` deliveries of an endpoint's backlog.
+-- Apply a change of an endpoint's ordering options to the next `p_batch` deliveries of its backlog.
 --
 -- None of the endpoint's keys is released until the last batch, which marks them all. Dispatchers of 0.3.0 and earlier
 -- pass a null `p_endpoint`, which selects the oldest change.

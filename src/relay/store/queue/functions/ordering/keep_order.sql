@@ -1,6 +1,8 @@
 -- Park a finished delivery that becomes pending again, or mark the key of an ordered delivery that has finished.
+--
+-- Also mark the key when a delivery of a series is pending again after a claim, because it can then be replaced.
 create or replace function keep_order() returns trigger language plpgsql as $$ begin
-    if new.status = 'pending' then
+    if new.status = 'pending' and old.status <> 'in_flight' then
         if new.order_key is not null
            or exists (select from endpoints e where e.id = new.endpoint_id and e.ordering <> 'none') then
             perform order_deliveries(array[new.id]);
@@ -8,11 +10,12 @@ create or replace function keep_order() returns trigger language plpgsql as $$ b
         return null;
     end if;
     if new.status = 'dead' then
-        update deliveries d set order_key = null, order_no = null
+        update deliveries d set order_key = null, order_no = null, series = null
         where d.id = new.id
           and not (select blocks_key(e.on_dead_letter, new.dead_reason, new.discarded_at)
                    from endpoints e where e.id = new.endpoint_id);
     end if;
-    insert into order_marks (tenant, endpoint_id, order_key) values (new.tenant, new.endpoint_id, new.order_key);
+    insert into order_marks (tenant, endpoint_id, order_key)
+    select new.tenant, new.endpoint_id, new.order_key where new.order_key is not null;
     return null;
 end $$;

@@ -1,4 +1,4 @@
--- Mark all of an endpoint's keys. Call this in the transaction that lets release_in_turns release them again.
+-- Mark all of an endpoint's keys. Call this in the transaction that lets advance_order_keys release them again.
 --
 -- The keys are read only after this commits, so they include every key whose own mark was dropped before.
 create or replace function mark_order_keys(p_endpoint uuid) returns void language plpgsql as $$ begin

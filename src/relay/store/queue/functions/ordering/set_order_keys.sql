@@ -1,4 +1,4 @@
--- Apply their endpoints' current `ordering` and `on_dead_letter` to deliveries that the caller has inserted or locked.
+-- Apply their endpoints' current ordering options to deliveries that the caller has inserted or locked.
 --
 -- An ordered pending delivery is parked, and one that is no longer ordered becomes due, but not before its scheduled
 -- time. A delivery in flight keeps its turn. A dead letter can stop blocking its key, but cannot start to.
@@ -11,6 +11,7 @@ declare
 begin
     for target in
         select d.id, d.tenant, d.endpoint_id, d.order_key as old_key, j.number,
+               series_for(e.latest_only, j.forwarded, j.type) as series,
                case when is_test_event(j.source) or is_source_test(j.forwarded) then null
                     when d.status <> 'dead'
                          or d.order_key is not null and blocks_key(e.on_dead_letter, d.dead_reason, d.discarded_at)
@@ -19,11 +20,11 @@ begin
         -- Force lookups by key, regardless of the planner's row estimate.
         cross join lateral (select * from deliveries d0 where d0.id = w.id offset 0) d
         cross join lateral (
-            select e0.ordering, e0.on_dead_letter from endpoints e0
+            select e0.ordering, e0.on_dead_letter, e0.latest_only from endpoints e0
             where e0.id = d.endpoint_id and (e0.ordering <> 'none' or d.order_key is not null) offset 0
         ) e
         left join lateral (
-            select j0.number, j0.forwarded, j0.source from journal j0
+            select j0.number, j0.forwarded, j0.source, j0.type from journal j0
             where j0.day = d.journal_day and j0.receipt_id = d.receipt_id offset 0
         ) j on true
         where d.status::text in ('pending', 'in_flight', 'dead')
@@ -32,6 +33,7 @@ begin
         -- Update by key. A join that was planned while the table was small would read every delivery.
         update deliveries d
         set order_key = target.order_key, order_no = case when target.order_key is not null then target.number end,
+            series = case when target.order_key is not null then target.series end,
             due_at = case when d.status <> 'pending' then d.due_at
                           when target.order_key is not null then parked_at()
                           when d.due_at = parked_at() then greatest(now(), d.scheduled_for) else d.due_at end

@@ -1,0 +1,65 @@
+-- Return when a head's series is replaced: at the head's scheduled time, or at a replacer's if that comes first.
+create or replace function replacement_time(p_head deliveries) returns timestamptz language plpgsql stable as $$ begin
+    if p_head.scheduled_for is null or p_head.scheduled_for <= now() then
+        return now();
+    end if;
+    return least(p_head.scheduled_for, (select min(greatest(r.scheduled_for, r.deliver_at, now()))
+                                        from replacers_of(p_head, p_head.scheduled_for) r));
+end $$;
+
+-- Replace the head of a `latest_only` endpoint's key, and each next head, until one is the newest of its series.
+--
+-- Return that head as `ready`, to be released. If `ready` is null, the key has a new mark or a timer, or else nothing
+-- to release. At most `p_count` deliveries are replaced. Each of them marks the key, so the next call continues.
+create or replace function replace_at_turn(
+    p_endpoint uuid, p_key bigint, p_count integer, out ready uuid, out replaced integer, out closed closed_receipt[]
+) language plpgsql as $$
+declare
+    -- A survivor stands behind other series. Without a limit, a busy series could go to the back of the queue forever.
+    max_turns_lost constant integer := 2;
+    head deliveries;
+    -- Whether the first head was released earlier and is still pending. No series then loses a turn that it could use.
+    is_stalled boolean;
+    survivor uuid;
+    wake_at timestamptz;
+    step record;
+begin
+    replaced := 0;
+    closed := '{}';
+    while replaced < p_count loop
+        select d.* into head from pending_head(p_endpoint, p_key) f
+        cross join lateral (select * from deliveries d0 where d0.id = f.id offset 0) d;
+        if not found or not is_in_series(head, head.series) then
+            ready := head.id;
+            return;
+        end if;
+        is_stalled := coalesce(is_stalled, head.due_at <> parked_at());
+
+        wake_at := replacement_time(head);
+        if wake_at > now() then
+            perform set_order_timer(head, wake_at);
+            return;
+        end if;
+
+        select (array_agg(r.id order by r.number desc) filter (where r.deliver_at is null or r.deliver_at <= now()))[1],
+               min(r.deliver_at)
+        into survivor, wake_at from replacers_of(head, 'infinity') r;
+        if survivor is null or head.turns_lost >= max_turns_lost and not is_stalled then
+            ready := head.id;
+            -- The head can still be replaced if no one has claimed it by then.
+            wake_at := case when survivor is not null then now() + interval '1 second' else wake_at end;
+            if wake_at is not null then
+                perform set_order_timer(head, wake_at);
+            end if;
+            return;
+        end if;
+
+        select * into step from replace_series(head, survivor, p_count - replaced, is_stalled);
+        if step.replaced = 0 then
+            insert into order_marks (tenant, endpoint_id, order_key) values (head.tenant, p_endpoint, p_key);
+            return;
+        end if;
+        replaced := replaced + step.replaced;
+        closed := closed || step.closed;
+    end loop;
+end $$;

@@ -1,0 +1,55 @@
+-- A series is the pending deliveries to a `latest_only` endpoint whose events have the same ordering key and type.
+-- Resends, replays and recoveries set `redriven_at`, which takes a delivery out of its series.
+
+-- Return a delivery's `series`, or null if it can neither replace nor be replaced.
+create or replace function series_for(p_latest_only boolean, p_forwarded jsonb, p_type text) returns bigint
+language sql immutable as $$
+    select case when p_latest_only then hashtextextended(ordering_key_of(p_forwarded), hashtextextended(p_type, 0)) end
+$$;
+
+-- Return the oldest `p_oldest` and the newest `p_newest` deliveries with a `series`, from each run of order_number_runs.
+--
+-- `is true` matches deliveries_in_series alone. A plan for a small table could otherwise read the endpoint's backlog.
+create or replace function ends_of_series(p_endpoint uuid, p_series bigint, p_oldest integer, p_newest integer)
+returns table (id uuid, receipt_id uuid, journal_day date, scheduled_for timestamptz) language sql stable as $$
+    select d.* from order_number_runs() run cross join lateral (
+        (select d0.id, d0.receipt_id, d0.journal_day, d0.scheduled_for from deliveries d0
+         where d0.endpoint_id = p_endpoint and d0.series = p_series and d0.order_no between run.low and run.high
+           and (d0.status = 'pending' and d0.redriven_at is null) is true
+         order by d0.order_no limit p_oldest)
+        union
+        (select d0.id, d0.receipt_id, d0.journal_day, d0.scheduled_for from deliveries d0
+         where d0.endpoint_id = p_endpoint and d0.series = p_series and d0.order_no between run.low and run.high
+           and (d0.status = 'pending' and d0.redriven_at is null) is true
+         order by d0.order_no desc limit p_newest)
+    ) d
+$$;
+
+-- Return what replacement needs to know about an event. An erased or expired event has no key.
+--
+-- A retried rejection is an old event with a new journal number. See relay.domain.vendors.rejections.
+create or replace function event_in_series(p_day date, p_receipt uuid)
+returns table (number bigint, key text, type text, is_retried_rejection boolean) language sql stable as $$
+    select j.number, ordering_key_of(j.forwarded), j.type, j.forwarded @> '[["relay-retried"]]'
+    from journal j where j.day = p_day and j.receipt_id = p_receipt offset 0
+$$;
+
+-- Return later deliveries that may replace `p_head` once their `deliver_at` has passed, if scheduled before `p_before`.
+--
+-- Only the 50 deliveries at each end of the series are read. Keys and types are compared, because hashes can collide.
+create or replace function replacers_of(p_head deliveries, p_before timestamptz)
+returns table (id uuid, number bigint, deliver_at timestamptz, scheduled_for timestamptz) language sql stable as $$
+    select d.id, e.number, (select r.deliver_at from receipts r where r.id = d.receipt_id), d.scheduled_for
+    from event_in_series(p_head.journal_day, p_head.receipt_id) head
+    cross join lateral (
+        select s.* from ends_of_series(p_head.endpoint_id, p_head.series, 50, 50) s
+        where s.id <> p_head.id and coalesce(s.scheduled_for, '-infinity') < p_before offset 0
+    ) d
+    cross join lateral event_in_series(d.journal_day, d.receipt_id) e
+    where e.number > head.number and e.key = head.key and e.type = head.type and not e.is_retried_rejection
+$$;
+
+-- Return whether a delivery is still in a series. This is never an index condition.
+create or replace function is_in_series(d deliveries, p_series bigint) returns boolean language sql immutable as $$
+    select (d.series = p_series and d.status = 'pending' and d.redriven_at is null and d.order_key is not null) is true
+$$;
