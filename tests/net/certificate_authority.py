@@ -67,6 +67,12 @@ class CertificateAuthority:
         context.load_verify_locations(cadata=self.identity.certificate_pem)
         return context
 
+    def server_file(self, directory: Path) -> str:
+        """Write the certificate and key of a server on 127.0.0.1 to one file, and return its path."""
+        identity, path = self.issue(LOOPBACK), directory / "server.pem"
+        path.write_text(identity.certificate_pem + identity.key_pem)
+        return str(path)
+
     def self_signed(self, name: str) -> Identity:
         """Return a self-signed certificate for the hostname."""
         return self._sign(name, None, names=(name,))

@@ -21,7 +21,7 @@ import pycurl
 
 from relay.domain.delivery.request import ErrorClass, OutboundRequest, SendResult
 from relay.domain.egress.policy import EgressPolicy, EgressRejection, check_addresses
-from relay.net import ca_bundle, errors, progress
+from relay.net import ca_bundle, errors, progress, tls_buffers
 from relay.net.connection_limiter import ConnectionLimiter
 from relay.net.limits import SendLimits
 from relay.net.multi import FinishedTransfer, MultiHandle, OnError
@@ -91,6 +91,7 @@ class HttpSender(Generic[Token]):
         """Prepare for `submit`. Raises `CaBundleNotFound`, leaving nothing open, if there is no CA bundle."""
         bundle = ca_bundle.find(self._limits.ca_file)
         self._loop = asyncio.get_running_loop()
+        tls_buffers.release_when_empty()
         with ExitStack() as resources:
             if self._limits.private_cas:
                 # libcurl parses a CA file once, but parses CAs from a buffer again for every connection.

@@ -34,6 +34,9 @@ SWITCHING_PROTOCOLS = 101
 SUPPRESS_CONNECT_HEADERS = 265
 """The libcurl option that hides a proxy's response from the header callback. pycurl has no constant for it."""
 
+MIN_UPLOAD_BUFFER, MAX_UPLOAD_BUFFER = 16 * 1024, 64 * 1024
+"""libcurl's smallest and default send buffers. A handle keeps its buffer, so only a large body gets the default."""
+
 
 @dataclass(frozen=True, slots=True)
 class TransferContext:
@@ -149,6 +152,8 @@ class Transfer(Generic[Token]):
             options.apply(curl, request.options, self._context.ca_bundle)
         self._set_addresses()
         curl.setopt(pycurl.POSTFIELDS, request.body)
+        is_large = len(request.body) > MIN_UPLOAD_BUFFER
+        curl.setopt(pycurl.UPLOAD_BUFFERSIZE, MAX_UPLOAD_BUFFER if is_large else MIN_UPLOAD_BUFFER)
         self._set_times(now - self.submitted_at, now - self.connecting_since)
 
     def _set_tunnel(self, proxy: ProxyRoute) -> None:

@@ -1,0 +1,45 @@
+"""Make libcurl's TLS connections free their buffers while the buffers are empty.
+
+OpenSSL otherwise keeps 80 KiB of buffers for the life of a connection, which is more than all its other state. libcurl
+has no option for OpenSSL's `SSL_MODE_RELEASE_BUFFERS`, and pycurl does not expose libcurl's TLS contexts. So this
+module registers an `ex_data` constructor, which OpenSSL calls for each new context. It sets that mode and nothing else.
+"""
+
+from __future__ import annotations
+
+import ctypes
+from functools import cache
+
+import pycurl
+from pycurl import _pycurl
+
+_CRYPTO_EX_INDEX_SSL_CTX = 1
+_SSL_CTRL_MODE = 33
+_SSL_MODE_RELEASE_BUFFERS = 0x10
+
+_POINTER = ctypes.c_void_p
+_Constructor = ctypes.CFUNCTYPE(None, _POINTER, _POINTER, _POINTER, ctypes.c_int, ctypes.c_long, _POINTER)
+
+
+@cache
+def release_when_empty() -> bool:
+    """Set the mode for this process's future connections. Return False if libcurl has no OpenSSL that allows it."""
+    if " OpenSSL/" not in pycurl.version:
+        return False
+    # A lookup in pycurl's extension finds the OpenSSL that libcurl uses, which may differ from Python's.
+    library = ctypes.PyDLL(_pycurl.__file__)
+    try:
+        register, control = library.CRYPTO_get_ex_new_index, library.SSL_CTX_ctrl
+    except AttributeError:  # OpenSSL is linked statically.
+        return False
+    register.argtypes = (ctypes.c_int, ctypes.c_long, _POINTER, _Constructor, _POINTER, _POINTER)
+    control.argtypes, control.restype = (_POINTER, ctypes.c_int, ctypes.c_long, _POINTER), ctypes.c_long
+
+    @_Constructor
+    def on_new_context(context: int, *_: object) -> None:
+        control(context, _SSL_CTRL_MODE, _SSL_MODE_RELEASE_BUFFERS, None)
+
+    # OpenSSL keeps the constructor until the process exits, so Python must never free it.
+    ctypes.pythonapi.Py_IncRef(ctypes.py_object(on_new_context))
+    index: int = register(_CRYPTO_EX_INDEX_SSL_CTX, 0, None, on_new_context, None, None)
+    return index >= 0
