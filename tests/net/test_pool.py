@@ -19,6 +19,11 @@ def on_loopback(_name, _query_count):
     return Records(["127.0.0.1"], ttl=60)
 
 
+def set_limit(monkeypatch, kind, value):
+    real = resource.getrlimit
+    monkeypatch.setattr(resource, "getrlimit", lambda each: (value, value) if each == kind else real(each))
+
+
 async def visit(harness, server, hosts):
     """Send a request to each of that many hostnames in turn. Hostnames never share a connection."""
     for number in range(hosts):
@@ -52,7 +57,7 @@ async def test_full_pool_admits_every_active_request_and_no_more():
 
 async def test_pool_is_at_most_a_quarter_of_the_open_file_limit(monkeypatch):
     # A real limit that small would be below the descriptors that the test run has open.
-    monkeypatch.setattr(resource, "getrlimit", lambda _: (20, 20))
+    set_limit(monkeypatch, resource.RLIMIT_NOFILE, 20)
     with ScriptedServer(responding(OK)) as server, ScriptedDns(on_loopback) as dns:
         async with sending(limits=replace(LONG_TIMEOUTS, connections=2, pool=100), dns=dns.address) as harness:
             for hosts, opened in ((5, 5), (5, 5), (6, 6)):
@@ -62,13 +67,54 @@ async def test_pool_is_at_most_a_quarter_of_the_open_file_limit(monkeypatch):
             assert server.connections > 6
 
 
-async def test_expired_connection_is_closed_without_another_request():
-    def script(peer):
+def answering_until_closed(peer):
+    peer.read_request()
+    peer.respond()
+    peer.wait_for_close()
+
+
+@pytest.mark.parametrize("kept", [2, 5])
+async def test_connections_that_recent_requests_did_not_use_are_closed(kept):
+    limits = replace(LONG_TIMEOUTS, connections=kept, pool=8)
+    with (
+        ScriptedServer(answering_until_closed) as rare,
+        ScriptedServer(responding(OK)) as busy,
+        ScriptedDns(on_loopback) as dns,
+    ):
+        async with sending(limits=limits, dns=dns.address) as harness:
+            await visit(harness, rare, 7)
+            for _ in range(30):
+                await visit(harness, busy, 1)
+            await rare.wait_until_async(lambda: rare.finished_scripts >= 8 - kept)
+            assert (rare.finished_scripts, busy.connections) == (8 - kept, 1)
+
+
+async def test_hanging_requests_do_not_displace_connections_in_use():
+    def holding(peer):
         peer.read_request()
-        peer.respond()
         peer.wait_for_close()
 
-    with ScriptedServer(script) as server:
+    limits = replace(LONG_TIMEOUTS, connections=4, pool=8)
+    with ScriptedServer(responding(OK)) as quick, ScriptedServer(holding) as slow, ScriptedDns(on_loopback) as dns:
+        async with sending(limits=limits, dns=dns.address, close_timeout=0.0) as harness:
+            harness.submit(*[request(slow.url()) for _ in range(3)])
+            await slow.wait_until_async(lambda: len(slow.requests) == 3)
+            for _ in range(6):
+                await visit(harness, quick, 5)
+    assert quick.connections == 5
+
+
+async def test_pool_fits_the_memory_limit(monkeypatch):
+    # A real limit that small would be below the memory that the test run uses.
+    set_limit(monkeypatch, resource.RLIMIT_DATA, 2 * 2**20)
+    with ScriptedServer(responding(OK)) as server, ScriptedDns(on_loopback) as dns:
+        async with sending(limits=replace(LONG_TIMEOUTS, connections=2, pool=100), dns=dns.address) as harness:
+            await visit(harness, server, 5)
+            await server.wait_until_async(lambda: server.finished_scripts == 1)
+
+
+async def test_expired_connection_is_closed_without_another_request():
+    with ScriptedServer(answering_until_closed) as server:
         async with sending(limits=replace(LONG_TIMEOUTS, idle_seconds=1)) as harness:
             await harness.post(server.url())
             await server.wait_until_async(lambda: server.finished_scripts == 1)

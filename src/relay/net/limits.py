@@ -7,6 +7,9 @@ from pathlib import Path
 
 from relay.net.proxy import ProxyAddress
 
+CONNECTION_BYTES = 64 * 1024
+"""The approximate memory of an idle TLS connection."""
+
 
 @dataclass(frozen=True, slots=True)
 class ResolverLimits:
@@ -48,6 +51,8 @@ class SendLimits:
     """Maximum number of active requests to one host and port, across all endpoints."""
     pool: int = 0
     """The requested number of open connections, including idle ones. See `pool_size`."""
+    reuse_window: float = 1.5
+    """Beyond `connections`, a connection is closed once it has been idle for this many times `pool_size` requests."""
     idle_seconds: int = 60
     """A connection that has been idle for this long is closed."""
     lifetime_seconds: int = 600
@@ -70,10 +75,11 @@ class SendLimits:
     pinned_seconds: int = 2
     """How long libcurl caches the IP addresses that Relay resolved."""
 
-    def pool_size(self, open_file_limit: int) -> int:
+    def pool_size(self, open_file_limit: int, memory: int) -> int:
         """Return the maximum number of open connections. Every active request can always have one.
 
         Idle connections grow the pool to at most a quarter of the file descriptors. Anonymous clients may hold half,
-        and the rest is for authenticated clients, the database, other transports and DNS.
+        and the rest is for authenticated clients, the database, other transports and DNS. They also take at most an
+        eighth of `memory`, which is in bytes.
         """
-        return max(self.connections, min(self.pool, open_file_limit // 4))
+        return max(self.connections, min(self.pool, open_file_limit // 4, memory // 8 // CONNECTION_BYTES))

@@ -295,7 +295,8 @@ class Settings:
         "1536",
         (
             "Maximum open HTTP connections per dispatcher process, including idle ones. Relay lowers it to a quarter "
-            "of the open file limit, but always allows `RELAY_GLOBAL_CONCURRENCY` connections."
+            "of the open file limit and to two per MiB of the memory limit, but always allows "
+            "`RELAY_GLOBAL_CONCURRENCY` connections."
         ),
     )
     endpoint_concurrency: int = setting(
