@@ -35,11 +35,11 @@ def release_when_empty() -> bool:
     register.argtypes = (ctypes.c_int, ctypes.c_long, _POINTER, _Constructor, _POINTER, _POINTER)
     control.argtypes, control.restype = (_POINTER, ctypes.c_int, ctypes.c_long, _POINTER), ctypes.c_long
 
-    @_Constructor
     def on_new_context(context: int, *_: object) -> None:
         control(context, _SSL_CTRL_MODE, _SSL_MODE_RELEASE_BUFFERS, None)
 
+    constructor = _Constructor(on_new_context)
     # OpenSSL keeps the constructor until the process exits, so Python must never free it.
-    ctypes.pythonapi.Py_IncRef(ctypes.py_object(on_new_context))
-    index: int = register(_CRYPTO_EX_INDEX_SSL_CTX, 0, None, on_new_context, None, None)
+    ctypes.pythonapi.Py_IncRef(ctypes.py_object(constructor))
+    index: int = register(_CRYPTO_EX_INDEX_SSL_CTX, 0, None, constructor, None, None)
     return index >= 0
