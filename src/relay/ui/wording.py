@@ -132,13 +132,16 @@ def is_our_error(endpoint: EndpointShown) -> bool:
     return endpoint_error(endpoint) == error_labels.OUR_ERROR
 
 
+_CANCELED = {
+    CanceledBy.NEWER_EVENT: Status("Replaced", "wait", "A newer event replaced this one."),
+    CanceledBy.USER: Status("Canceled", "wait", "This delivery was canceled while it was waiting."),
+    CanceledBy.TRANSFORMATION: Status("Not sent", "wait", "The endpoint's transformation canceled this delivery."),
+}
+
+
 def delivery_status(delivery: DeliveryShown | DeliveryDetail) -> Status:
-    if delivery.canceled_by is CanceledBy.NEWER_EVENT:
-        return Status("Replaced", "wait", "A newer event replaced this one.")
-    if delivery.canceled_by is CanceledBy.USER:
-        return Status("Canceled", "wait", "This delivery was canceled while it was waiting.")
     if delivery.canceled:
-        return Status("Not sent", "wait", "The endpoint's transformation canceled this delivery.")
+        return _CANCELED[delivery.canceled_by or CanceledBy.TRANSFORMATION]
     if delivery.status == "delivered":
         return Status("Delivered", "good", "Your endpoint accepted this event.")
     if delivery.status == "dead":

@@ -1,10 +1,13 @@
 """The delivery state machine."""
 
+from datetime import UTC, datetime, timedelta
+from uuid import UUID
+
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from relay.domain.delivery.lifecycle import DeliveryStatus, DeliveryTransition
+from relay.domain.delivery.lifecycle import DeliveryStatus, DeliveryTransition, delivery_seconds
 from scripts.docs.state_tables import DELIVERY_TRANSITIONS
 from tests.support.models.lifecycle import IllegalTransition, next_status
 
@@ -114,3 +117,11 @@ def test_illegal_transition_error_names_status_and_transition() -> None:
             else:
                 with pytest.raises(IllegalTransition, match=f"(?=.*{status})(?=.*{transition})"):
                     next_status(status, transition)
+
+
+@pytest.mark.parametrize(("wait", "latency"), [(None, 60), (45, 15), (90, 0)])
+def test_latency_counts_from_the_end_of_a_planned_wait(wait, latency) -> None:
+    accepted = datetime(2026, 1, 1, tzinfo=UTC)
+    receipt = UUID(int=int(accepted.timestamp() * 1000) << 80)
+    scheduled_for = None if wait is None else accepted + timedelta(seconds=wait)
+    assert delivery_seconds(receipt, scheduled_for, accepted + timedelta(seconds=60)) == latency
