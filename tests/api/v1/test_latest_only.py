@@ -8,8 +8,9 @@ import pytest
 
 from relay.domain.telemetry.events import ReceiptsClosed
 from relay.store.replays.steps import ReplaySteps
-from tests.api.harness import ENDPOINTS
+from tests.api.harness import ENDPOINTS, new_id
 from tests.support.asgi import call
+from tests.support.claiming import claim_due
 from tests.support.failing import exhaust, fail, succeed
 from tests.support.latest_only import LatestOnly
 from tests.support.pull import Consumer
@@ -97,6 +98,24 @@ async def test_busy_type_gets_a_turn_although_others_are_always_ahead(harness, l
         sent.append(name[0])
         await succeed(harness, claimed)
     assert "a" in sent
+
+
+@pytest.mark.parametrize("delay", [0, 60])
+async def test_busy_key_keeps_its_place_in_the_endpoints_backlog(harness, latest, delay):
+    latest.delay = delay
+    sent = []
+    for number in range(4):
+        await latest.post(f"c{number}", key=f"quiet{number}")
+        await latest.wait(60)
+        await latest.sequence()
+        await latest.post(f"a{number}")
+        await latest.wait(60)
+        await latest.sequence()
+        if number:
+            (claimed,) = (await claim_due(harness.queue, batch=1, token=new_id(), lease_seconds=60)).deliveries
+            sent.append(claimed.event_id)
+            await succeed(harness, claimed)
+    assert sent == ["c0", "a2", "c1"]
 
 
 async def test_only_the_same_key_replaces_and_events_without_one_stay(harness):

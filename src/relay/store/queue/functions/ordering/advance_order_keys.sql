@@ -46,6 +46,7 @@ begin
     select array_agg(k.endpoint_id) filter (where e.latest_only is not true) as endpoints,
            array_agg(k.order_key) filter (where e.latest_only is not true) as keys,
            array_agg(null::uuid) filter (where e.latest_only is not true) as expected,
+           array_agg(null::timestamptz) filter (where e.latest_only is not true) as queued_at,
            array_agg(k.endpoint_id) filter (where e.latest_only) as latest_endpoints,
            array_agg(k.order_key) filter (where e.latest_only) as latest_keys
     into keys
@@ -64,9 +65,10 @@ begin
         keys.endpoints := keys.endpoints || keys.latest_endpoints[i];
         keys.keys := keys.keys || keys.latest_keys[i];
         keys.expected := keys.expected || turn.ready;
+        keys.queued_at := array_append(keys.queued_at, turn.queued_at);
     end loop;
 
-    select * into heads from release_heads(keys.endpoints, keys.keys, keys.expected);
+    select * into heads from release_heads(keys.endpoints, keys.keys, keys.expected, keys.queued_at);
     released := heads.released;
     endpoints := heads.endpoints;
     has_more := has_more or heads.has_yielded;

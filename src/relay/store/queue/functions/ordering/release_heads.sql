@@ -1,9 +1,10 @@
 -- Release the first delivery of each key if it is parked. It becomes due now, or at its scheduled time.
 --
 -- If a key's element of `p_expected` is not null, release no other delivery. Whatever changed the head has marked the key.
+-- If its element of `p_queued_at` is not null, the delivery takes that place in the queue instead of the last one.
 -- A key is marked again if its head is locked or gives up the turn. `has_yielded` reports the latter.
 create or replace function release_heads(
-    p_endpoints uuid[], p_keys bigint[], p_expected uuid[],
+    p_endpoints uuid[], p_keys bigint[], p_expected uuid[], p_queued_at timestamptz[],
     out released integer, out endpoints uuid[], out has_yielded boolean
 ) language plpgsql as $$ begin
     with heads as materialized (
@@ -12,7 +13,9 @@ create or replace function release_heads(
         cross join lateral pending_head(k.endpoint_id, k.order_key) f
         where f.due_at > now() and f.id = coalesce(k.expected, f.id)
     ), unparked as (
-        update deliveries d set due_at = greatest(now(), d.scheduled_for)
+        update deliveries d
+        set due_at = case when d.scheduled_for > now() then d.scheduled_for
+                          else coalesce(p_queued_at[array_position(p_expected, d.id)], now()) end
         where d.id = any (array(
             select l.id from heads h cross join lateral (
                 select d0.id from deliveries d0

@@ -11,8 +11,11 @@ end $$;
 --
 -- Return that head as `ready`, to be released. If `ready` is null, the key has a new mark or a timer, or else nothing
 -- to release. At most `p_count` deliveries are replaced. Each of them marks the key, so the next call continues.
+--
+-- `queued_at` is the key's place in its endpoint's queue, if its first head was already due.
 create or replace function replace_at_turn(
-    p_endpoint uuid, p_key bigint, p_count integer, out ready uuid, out replaced integer, out closed closed_receipt[]
+    p_endpoint uuid, p_key bigint, p_count integer,
+    out ready uuid, out queued_at timestamptz, out replaced integer, out closed closed_receipt[]
 ) language plpgsql as $$
 declare
     -- A survivor stands behind other series. Without a limit, a busy series could go to the back of the queue forever.
@@ -26,7 +29,7 @@ declare
 begin
     replaced := 0;
     closed := '{}';
-    while replaced < p_count loop
+    loop
         select d.* into head from pending_head(p_endpoint, p_key) f
         cross join lateral (select * from deliveries d0 where d0.id = f.id offset 0) d;
         if not found or not is_in_series(head, head.series) then
@@ -34,6 +37,7 @@ begin
             return;
         end if;
         is_stalled := coalesce(is_stalled, head.due_at <> parked_at());
+        queued_at := coalesce(queued_at, case when head.due_at <= now() then head.due_at end);
 
         wake_at := replacement_time(head);
         if wake_at > now() then
@@ -54,6 +58,7 @@ begin
             return;
         end if;
 
+        exit when replaced >= p_count;
         select * into step from replace_series(head, survivor, p_count - replaced, is_stalled);
         if step.replaced = 0 then
             insert into order_marks (tenant, endpoint_id, order_key) values (head.tenant, p_endpoint, p_key);
