@@ -1124,7 +1124,7 @@ CREATE TABLE public.receipts (
     CONSTRAINT receipts_check1 CHECK (((outcome IS NULL) = (closed_at IS NULL))),
     CONSTRAINT receipts_void_check CHECK (((void_at IS NULL) OR ((outcome IS NULL) AND (unrouted_at IS NULL))))
 )
-WITH (fillfactor='45', autovacuum_vacuum_scale_factor='0.05', autovacuum_vacuum_threshold='20000');
+WITH (autovacuum_vacuum_scale_factor='0.05', autovacuum_vacuum_threshold='20000', fillfactor='47');
 
 CREATE TABLE public.recent_attempts (
     at timestamp with time zone NOT NULL,
