@@ -100,6 +100,19 @@ async def test_busy_type_gets_a_turn_although_others_are_always_ahead(harness, l
     assert "a" in sent
 
 
+async def test_busy_type_gets_a_turn_although_a_slow_endpoint_leaves_it_unclaimed(harness, latest):
+    latest.delay = 0
+    await latest.post("a0")
+    sent = []
+    for number in range(1, 9):
+        await latest.sequence()
+        await latest.post(f"b{number}", f"a{number}")
+        ((name, claimed),) = (await latest.claim()).items()
+        sent.append(name[0])
+        await succeed(harness, claimed)
+    assert set(sent) == {"a", "b"}
+
+
 @pytest.mark.parametrize("delay", [0, 60])
 async def test_busy_key_keeps_its_place_in_the_endpoints_backlog(harness, latest, delay):
     latest.delay = delay

@@ -21,8 +21,6 @@ declare
     -- A survivor stands behind other series. Without a limit, a busy series could go to the back of the queue forever.
     max_turns_lost constant integer := 2;
     head deliveries;
-    -- Whether the first head was released earlier and is still pending. No series then loses a turn that it could use.
-    is_stalled boolean;
     survivor uuid;
     wake_at timestamptz;
     step record;
@@ -36,7 +34,6 @@ begin
             ready := head.id;
             return;
         end if;
-        is_stalled := coalesce(is_stalled, head.due_at <> parked_at());
         queued_at := coalesce(queued_at, case when head.due_at <= now() then head.due_at end);
 
         wake_at := replacement_time(head);
@@ -45,21 +42,27 @@ begin
             return;
         end if;
 
+        -- A survivor that is still parked when this call finds it has waited for another series to be sent.
+        if replaced = 0 and head.turns_lost is not null and head.due_at = parked_at() then
+            head.turns_lost := least(head.turns_lost + 1, max_turns_lost);
+            update deliveries d set turns_lost = head.turns_lost
+            where d.id = (select d0.id from deliveries d0 where d0.id = head.id for no key update skip locked);
+        end if;
+
         select (array_agg(r.id order by r.number desc) filter (where r.deliver_at is null or r.deliver_at <= now()))[1],
                min(r.deliver_at)
         into survivor, wake_at from replacers_of(head, 'infinity') r;
-        if survivor is null or head.turns_lost >= max_turns_lost and not is_stalled then
+        if survivor is null or head.turns_lost >= max_turns_lost then
             ready := head.id;
             -- The head can still be replaced if no one has claimed it by then.
-            wake_at := case when survivor is not null then now() + interval '1 second' else wake_at end;
-            if wake_at is not null then
+            if survivor is null and wake_at is not null then
                 perform set_order_timer(head, wake_at);
             end if;
             return;
         end if;
 
         exit when replaced >= p_count;
-        select * into step from replace_series(head, survivor, p_count - replaced, is_stalled);
+        select * into step from replace_series(head, survivor, p_count - replaced);
         if step.replaced = 0 then
             insert into order_marks (tenant, endpoint_id, order_key) values (head.tenant, p_endpoint, p_key);
             return;

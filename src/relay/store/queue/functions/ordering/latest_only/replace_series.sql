@@ -4,7 +4,7 @@
 -- never attempted. An attempted one passes on nothing, so a failing endpoint gets one new event per delay at most.
 -- Return the number of replaced deliveries, and the receipts that this closes.
 create or replace function replace_series(
-    p_head deliveries, p_survivor uuid, p_count integer, p_is_stalled boolean,
+    p_head deliveries, p_survivor uuid, p_count integer,
     out replaced integer, out closed closed_receipt[]
 ) language plpgsql as $$
 declare
@@ -47,6 +47,6 @@ begin
     closed := cancel_deliveries(older.ids, array_fill(survivor.receipt_id, array[replaced]));
     update deliveries d
     set scheduled_for = case when older.scheduled_for < d.scheduled_for then older.scheduled_for else d.scheduled_for end,
-        turns_lost = case when p_is_stalled then 0 else greatest(d.turns_lost, coalesce(older.turns_lost, 0) + 1) end
+        turns_lost = greatest(d.turns_lost, older.turns_lost, 0)
     where d.id = p_survivor;
 end $$;
