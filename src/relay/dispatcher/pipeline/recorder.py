@@ -14,6 +14,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import math
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from uuid import UUID
@@ -174,10 +175,12 @@ class Recorder:
 
     async def run(self) -> None:
         """Write outcomes until canceled. Raises `StoreUnavailable`, in which case unwritten outcomes stay buffered."""
+        started = -math.inf
         while True:
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(self._quiet_seconds):
                     await self._has_work.wait()
+            await self._collect(started)
             started = self._runtime.monotonic()
             self._urgent.reset()
             self._retry_postponed(started)
@@ -189,7 +192,6 @@ class Recorder:
             if not self.unwritten:
                 self._has_work.clear()
                 self._drained.set()
-            await self._collect(started)
 
     def _retry_postponed(self, now: float) -> None:
         if now >= self._retry_at:
@@ -199,7 +201,7 @@ class Recorder:
             self._postponed_outcomes, self._postponed_releases = [], []
 
     async def _collect(self, started: float) -> None:
-        """Wait for more outcomes to join the next batch."""
+        """Wait for more outcomes to join the next batch, given when the previous one started."""
         if len(self._outcomes) < SMALL_BATCH:
             await self._urgent.wait(started + RELAXED_PACE_SECONDS - self._runtime.monotonic())
         remaining = started + PACE_SECONDS - self._runtime.monotonic()
