@@ -133,7 +133,7 @@ class Dispatcher:
         broker's publisher.
         """
         self._announce(endpoints)
-        self._notify_sequencer()
+        self._sequencer.notify()
         is_full = self._claimer.is_waiting_for_capacity or not self._in_flight.slots.free()
         return self._broker_loops is None and not is_full
 
@@ -209,7 +209,6 @@ class Dispatcher:
             recorder=self._recorder,
             wakeup=self._wakeup,
             scan_requests=self._scan_requests,
-            on_empty_turn=self._sequencer.notify,
             config=self._config.claim,
             runtime=self._runtime,
             emit=self._emit,
@@ -235,12 +234,7 @@ class Dispatcher:
     def _on_recorded(self) -> None:
         # Unwritten outcomes count against the claimer's capacity.
         self._on_capacity_freed()
-        self._notify_sequencer()
-
-    def _notify_sequencer(self) -> None:
-        # A claim that finds nothing due reveals the first ordered endpoint. A broker leads to no such claim.
-        if self._sequencer.is_used or self._broker_loops is not None:
-            self._sequencer.notify()
+        self._sequencer.notify()
 
     def _on_capacity_freed(self) -> None:
         # The broker's publisher needs this signal even if the claimer does not.
@@ -248,7 +242,7 @@ class Dispatcher:
 
     def _on_wakeup(self, endpoints: Sequence[UUID]) -> None:
         self._announce(endpoints)
-        self._notify_sequencer()
+        self._sequencer.notify()
         self._on_listener_alive()
 
     def _announce(self, endpoints: Sequence[UUID]) -> None:
