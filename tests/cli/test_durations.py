@@ -59,3 +59,10 @@ def test_update_takes_durations_and_prints_only_the_changes(relay, shell):
         assert changed_fields(*update, "--header", f"Authorization:{token}") == ["headers"]
     shown = shell.run_json(*update)
     assert (shown["timeout_seconds"], shown["max_age_seconds"], shown["retry"]["window_seconds"]) == (3, 259_200, 3600)
+
+
+def test_delay_reaches_the_api_as_whole_seconds(relay, shell):
+    create = ("endpoints", "create", f"{relay.started['receiver']}/ok", "--name", "delayed", "--type", "delayed")
+
+    assert shell.run_json(*create, "--delay", "2m")["delay_seconds"] == 120
+    assert shell.run_json("endpoints", "update", "delayed", "--delay", "30")["delay_seconds"] == 30

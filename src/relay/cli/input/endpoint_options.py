@@ -12,7 +12,7 @@ from typing import Any, TypeVar
 
 import click
 
-from relay.cli.input.durations import SECONDS
+from relay.cli.input.durations import SECONDS, WholeSeconds
 from relay.cli.input.files import read_pem, read_secret
 from relay.cli.input.filters import filter_options, read_filter
 from relay.cli.input.options import options, parse_pairs
@@ -148,7 +148,9 @@ def endpoint_options(*, defaults: bool) -> Callable[[F], F]:
 def _value_type(option: Option) -> click.ParamType[Any] | type[Any]:
     if issubclass(option.value_type, Enum):
         return click.Choice(option.choices)
-    return SECONDS if option.name.endswith("_seconds") else option.value_type
+    if not option.name.endswith("_seconds"):
+        return option.value_type
+    return WholeSeconds(option.minimum, option.maximum) if option.value_type is int else SECONDS
 
 
 def _request_flags() -> list[Callable[[F], F]]:
