@@ -42,6 +42,7 @@ nav:
       - guides/filters.md
       - guides/transformations.md
       - guides/ordering.md
+      - guides/scheduling.md
       - guides/receiver-authentication.md
   - Writing a receiver:
       - guides/receiving.md

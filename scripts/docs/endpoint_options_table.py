@@ -32,6 +32,8 @@ _GUIDES = {
     "breaker_holds": "retries.md",
     "ordering": "ordering.md",
     "on_dead_letter": "ordering.md",
+    "delay_seconds": "scheduling.md",
+    "latest_only": "scheduling.md",
 }
 
 
