@@ -459,3 +459,11 @@ async def test_secret_in_a_queues_url_is_not_shown_again(browser: Browser) -> No
     for fields in FORMS_WITH_A_SECRET_IN_A_URL:
         page = await browser.post(NEW, empty | fields)
         assert (page.status, "hunter" in page.markup) == (422, False), fields
+
+
+async def test_delay_is_entered_with_a_unit_and_survives_other_edits(harness: ConsoleHarness, browser: Browser) -> None:
+    endpoint = await harness.relay.create()
+    await edit(browser, endpoint, delay_seconds="2 minutes")
+    await edit(browser, endpoint, description="Site builds")
+    current = await get_endpoint(harness, endpoint)
+    assert (current["delay_seconds"], current["description"]) == (120, "Site builds")

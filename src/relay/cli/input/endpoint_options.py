@@ -150,7 +150,7 @@ def _value_type(option: Option) -> click.ParamType[Any] | type[Any]:
         return click.Choice(option.choices)
     if not option.name.endswith("_seconds"):
         return option.value_type
-    return WholeSeconds(option.minimum, option.maximum) if option.value_type is int else SECONDS
+    return WholeSeconds(0) if option.value_type is int else SECONDS  # The API checks the range.
 
 
 def _request_flags() -> list[Callable[[F], F]]:

@@ -294,8 +294,9 @@ def _lines(form: Form, name: str) -> list[str]:
 def _number(name: str, text: str) -> float | int | str:
     """Parse a field's number or duration. Other text is returned unchanged, so that validation reports it."""
     if settings.is_duration(name):
-        seconds = parse_form_duration(text)
-        return text if seconds is None else seconds
+        if (seconds := parse_form_duration(text)) is None:
+            return text
+        return int(seconds) if seconds.is_integer() else seconds
     if _NUMBER.fullmatch(text):
         return float(text) if not text.lstrip("-").isdigit() else int(text)
     return text
