@@ -89,6 +89,7 @@ FIELDS: dict[str, str] = {
     "command": "A shell command that raises the limit. After an `export`, restart Relay.",
     "pending": "The number of pending deliveries.",
     "in_flight": "The number of in-flight deliveries.",
+    "scheduled": "The number of deliveries whose scheduled time is still ahead.",
     "dead": "The number of dead letters.",
     "oldest_pending_age": "Seconds by which the oldest due delivery is late.",
     "oldest_open_receipt_age": "Age in seconds of the oldest open receipt with a delivery in progress.",
