@@ -49,7 +49,7 @@ _CHOICES: Mapping[str, Mapping[str, str]] = {
     "ordering": {"none": "Unordered", "key": "By ordering key", "endpoint": "All events in order"},
     "on_dead_letter": {"block": "Later events wait", "skip": "Later events continue"},
 }
-_UNSET = {"max_age_seconds": "No limit", "disable_after_seconds": "Never", "delay_seconds": "None"}
+_UNSET = {"max_age_seconds": "No limit", "disable_after_seconds": "Never", "delay_seconds": "No delay"}
 
 
 class Setting(NamedTuple):
