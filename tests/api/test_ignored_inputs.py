@@ -18,6 +18,7 @@ FORMATS = {
     "cloudevents batch": ("/v1/events", {"content-type": "application/cloudevents-batch+json"}, [CLOUDEVENT]),
 }
 UNSATISFIABLE = {
+    "relay-deliver-at": "tomorrow",
     "relay-tenant": "*",
     "relay-event-type": "not a type",
     "relay-schema": "other.type/v9",

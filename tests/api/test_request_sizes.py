@@ -3,6 +3,7 @@
 import asyncio
 import json
 import sys
+from datetime import UTC, datetime
 
 import pytest
 from hypothesis import given
@@ -108,7 +109,7 @@ def test_large_schema_is_still_checked():
 
 def test_batch_does_not_visit_every_repeated_field():
     body = rb'[{%b"type":"a","payload":"\ud800"}]' % (b'"payload":1,' * MANY)
-    (event,), calls = count_calls(parse_batch, body, 100)
+    (event,), calls = count_calls(parse_batch, body, 100, datetime.now(UTC))
     assert event.payload == rb'"\ud800"'
     assert calls < 1_000
 

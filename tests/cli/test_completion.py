@@ -48,7 +48,7 @@ def test_bash_registers_completion() -> None:
     [
         (("relay", "endpoints", "r"), ["resume", "rotate-secret"]),
         (("relay", "admin", "ten"), ["tenants"]),
-        (("relay", "deliveries", "s"), ["show"]),
+        (("relay", "deliveries", "s"), ["show", "send-now"]),
         (("relay", "events", "show", "--w"), ["--watch"]),
         (("relay", "endpoints", "add", "--signature", "s"), ["standard", "svix", "stripe"]),
     ],

@@ -47,6 +47,7 @@ async def test_ack_closes_receipt(harness: Harness) -> None:
     body = reply.json()
     acked_at = body.pop("acked_at")
     assert body == {
+        "canceled": False,
         "receipt_id": accepted["receipt_id"],
         "delivery_id": delivery["id"],
         "endpoint_id": delivery["endpoint_id"],

@@ -128,8 +128,9 @@ async def test_recovery(harness, ordering):
     await harness.post_event(idempotency_key="failed")
     await fail(harness)
     await fail_for(harness, 61)
-    assert await harness.count("deliveries where status = 'dead'") == 2
-    assert (await recover(harness))["count"] == 2
+    # A disabled endpoint skips a scheduled delivery only when its wait ends.
+    assert await harness.count("deliveries where status = 'dead'") == 1
+    assert (await recover(harness))["count"] == 1
     assert await drain(harness) == ["failed"]
     await assert_waits(harness)
 

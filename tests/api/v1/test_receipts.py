@@ -51,6 +51,9 @@ async def test_receipt_has_envelope_and_deliveries(harness: Harness) -> None:
     (delivery,) = view.pop("deliveries")
     assert TIMESTAMP.fullmatch(delivery.pop("next_attempt_at"))
     assert delivery == {
+        "canceled_by": None,
+        "replaced_by": None,
+        "replaced_by_event_id": None,
         "scheduled_for": None,
         "canceled": False,
         "history_omitted": False,

@@ -80,7 +80,7 @@ async def test_export_equals_a_plain_scan(harness, endpoint):
 async def test_counts_continue_beyond_one_batch(harness, endpoint):
     for batch in (1, 3, 100):
         counts = await EndpointHealthReader(harness.database).count_attempts(TENANT, endpoint, FIRST_ID, LAST_ID, batch)
-        assert counts == {"success": 16, "fail": 28, "pending": 0, "sending": 4}
+        assert counts == {"success": 16, "fail": 28, "pending": 0, "sending": 4, "canceled": 0}
 
 
 @pytest.mark.parametrize("move", [ACK, RETRY, DEAD, DeliveryTransition("receive")])
