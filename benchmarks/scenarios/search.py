@@ -4,18 +4,17 @@ The version in AGAINST stores the events. Each round migrates a copy, waits for 
 events, and then runs at full load. A wrong or missing result fails the run.
 """
 
-import asyncio
 import time
 from collections.abc import AsyncIterator, Mapping
 from urllib.parse import urlencode
 
 from benchmarks.deployment import Deployment
 from benchmarks.meter import Figures, Meter
-from benchmarks.receivers import STALL_SECONDS, Receivers
+from benchmarks.receivers import Receivers
+from benchmarks.search_index import wait_for_index, wait_for_new_events
 from benchmarks.seed import history, orders
 from benchmarks.seed.customers import add_customers, as_customer, move_endpoints
 from benchmarks.traffic import Traffic
-from relay.store.search.index import BLOCK_EVENTS, SETTLE
 
 CASES = {"100k": {"stored": 100_000}, "million": {"stored": 1_000_000}}
 CUSTOMERS, NEW_EVENTS, MAX_REQUESTS = 1_000, 20_000, 10_000
@@ -26,19 +25,6 @@ LOOKUPS = {
     "rare type": ({"type": orders.RARE_TYPE}, orders.RARE),
     "only failure": ({"state": "failed"}, orders.FAILURE),
 }
-
-# Relay indexes only full blocks, so some events remain at both ends.
-_INDEX_PROGRESS = """
-with indexed as materialized (
-    select coalesce((select first_id from search_blocks order by first_id limit 1),
-                    lpad('', 32, 'f')::uuid) as first_id,
-           (select end_id from search_blocks order by first_id desc limit 1) as end_id
-)
-select count(entries), count(due_at) = 0
-       and not exists (select from receipts where id < (select first_id from indexed) order by id offset $1 - 1)
-       and not exists (select from receipts where id >= (select end_id from indexed) order by id offset $1 - 1)
-from search_blocks
-"""
 
 
 async def seed(relay: Deployment, *, stored: int) -> None:
@@ -66,7 +52,7 @@ async def _upgrade(relay: Deployment, events: int) -> Figures:
     meter = await Meter.start(relay)
     relay.start_dispatcher()
     await relay.wait_until_ready()
-    await _wait_for_index(relay)
+    await wait_for_index(relay)
     figures["start to indexed, s"] = time.monotonic() - meter.started_at
     costs = await meter.per(events, "event")
     await relay.monitor.execute("checkpoint")
@@ -74,22 +60,6 @@ async def _upgrade(relay: Deployment, events: int) -> Figures:
         "start to indexed: CPU per stored event, µs": costs["CPU per event, µs"],
         "disk bytes per stored event": meter.counts["disk bytes"] / events + costs["disk bytes per event"],
     }
-
-
-async def _wait_for_index(relay: Deployment) -> None:
-    """Wait until the index has caught up, if this version has one. Raise `RuntimeError` if it stops growing before."""
-    if not await relay.monitor.fetchval("select to_regclass('search_blocks')"):
-        return
-    previous, deadline = -1, 0.0
-    while True:
-        blocks, is_complete = await relay.monitor.fetchrow(_INDEX_PROGRESS, BLOCK_EVENTS)
-        if is_complete:
-            return
-        if blocks > previous:
-            previous, deadline = blocks, time.monotonic() + STALL_SECONDS
-        elif time.monotonic() > deadline:
-            raise RuntimeError(f"indexing stopped after {blocks:,} blocks")
-        await asyncio.sleep(1)
 
 
 async def _find(relay: Deployment, filters: Mapping[str, str], expected: orders.Event) -> Figures:
@@ -135,6 +105,5 @@ async def _full_load(relay: Deployment, receivers: Receivers) -> Figures:
     meter = await Meter.start(relay)
     events = await traffic.load().closed_loop(events=relay.count(NEW_EVENTS))
     await traffic.settle(events)
-    await asyncio.sleep(relay.seconds(SETTLE.total_seconds()))
-    await _wait_for_index(relay)
+    await wait_for_new_events(relay)
     return {f"full load: {figure}": value for figure, value in (await meter.per(len(events), "event")).items()}
