@@ -1866,7 +1866,7 @@ CREATE INDEX portal_tokens_of_tenant ON public.portal_tokens USING btree (tenant
 
 CREATE INDEX pruned_ranges_by_retention ON public.pruned_ranges USING btree (day) WHERE by_retention;
 
-CREATE INDEX receipts_event ON public.receipts USING btree (tenant, event_id, id) WHERE (event_id <> ('evt_'::text || replace((id)::text, '-'::text, ''::text)));
+CREATE INDEX receipts_event_key ON public.receipts USING btree (public.event_key(tenant, event_id)) WHERE (event_id <> ('evt_'::text || replace((id)::text, '-'::text, ''::text)));
 
 CREATE INDEX receipts_page ON public.receipts USING btree (tenant, id);
 

@@ -386,3 +386,17 @@ async def test_closed_among_returns_only_closed_receipts(harness: Harness) -> No
     done = await harness.claim_one()
     await harness.record(attempt(done))
     assert await harness.receipts.closed_among([*open_ones, new_id()]) == {done.receipt_id}
+
+
+async def test_event_id_is_not_found_in_a_tenant_with_the_same_hash(harness: Harness) -> None:
+    endpoint = await harness.add_endpoint(EndpointConfig(name="a", url="http://h/"))
+    stored = with_event_id(event(to=(endpoint,)), "order-7")
+    await harness.append(stored)
+    owner, other = await harness.value(
+        "select array_agg(name) from (select 'acct_' || n as name from generate_series(1, 300000) n) t "
+        "group by hashtext(name) having count(*) = 2 limit 1"
+    )
+    await harness.sql("update receipts set tenant = $1", owner)
+    found = "select receipt_of_event($1, 'order-7')"
+    assert await harness.value(found, owner) == stored.envelope.receipt_id
+    assert await harness.value(found, other) is None

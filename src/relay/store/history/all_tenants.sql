@@ -14,21 +14,18 @@ select s.found[$window::integer] as floor, s.found from (
 
 -- name: candidate_receipts_of_event
 -- parameters: before_id, from_id, window, organization, event_id, event_receipt
--- index: receipts_event, tenants_of_parent
+-- index: receipts_event_key, tenants_of_parent
 -- Probe the index once for each tenant. It omits Relay-generated event ids, which contain their `event_receipt`.
 select s.found[$window::integer] as floor, s.found from (
     select array(
         select n.id from (
-            select r.id from receipts r
-            where r.tenant = any (array(
-                      select t.id from tenants t where t.parent <> '' and t.parent = $organization::text
-                      union all
-                      select t.id from tenants t where $organization is null))
-              and r.event_id = $event_id::text and r.event_id <> 'evt_' || replace(r.id::text, '-', '')
-            union all
-            select r.id from receipts r
-            where r.tenant = $organization and r.event_id = $event_id
-              and r.event_id <> 'evt_' || replace(r.id::text, '-', '')
+            select r.id
+            from (select t.id from tenants t where t.parent <> '' and t.parent = $organization::text
+                  union all
+                  select t.id from tenants t where $organization is null
+                  union all
+                  select $organization where $organization is not null) t,
+                 receipts_with_event_id(t.id, $event_id::text) r
             union all
             select r.id from receipts r where r.id = $event_receipt::uuid and event_id_of(r.id, r.event_id) = $event_id
             offset 0

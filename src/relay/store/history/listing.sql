@@ -40,26 +40,25 @@ select (select s.id from seen s order by s.id desc offset $window::bigint - 1 li
 -- name: walk_receipts_of_event
 -- parameters: tenant, before_id, from_id, window, limit, open, exact_type, type_like, event_id, event_receipt,
 --             endpoints, any_endpoint
--- index: receipts_event, receipts_pkey or receipts_page, deliveries_pkey
+-- index: receipts_event_key, receipts_pkey or receipts_page, deliveries_pkey
 -- Relay-generated event ids are not in the index, because they contain their receipt id, `event_receipt`.
 with named as materialized (
-    select r.id, r.type, r.outcome is null as open, r.void_at from receipts r
-    where r.tenant = $tenant and r.event_id = $event_id::text and r.id < $before_id::uuid and r.id >= $from_id::uuid
-      and r.event_id <> 'evt_' || replace(r.id::text, '-', '')
+    select r.id, r.type, r.is_open, r.is_void from receipts_with_event_id($tenant, $event_id::text) r
+    where r.id < $before_id::uuid and r.id >= $from_id::uuid
     order by r.id desc limit $window
 ), floor as materialized (
     select n.id from named n order by n.id desc offset $window::bigint - 1 limit 1
 ), seen as (
-    select n.id, n.type, n.open, n.void_at from named n
+    select n.id, n.type, n.is_open, n.is_void from named n
     union all
-    select r.id, r.type, r.outcome is null, r.void_at from receipts r
+    select r.id, r.type, r.outcome is null, r.void_at is not null from receipts r
     where r.id = $event_receipt::uuid and r.tenant = $tenant and event_id_of(r.id, r.event_id) = $event_id
       and r.id < $before_id::uuid and r.id >= coalesce((select f.id from floor f), $from_id::uuid)
       and event_id_of(r.id, null) = $event_id
 )
 select (select f.id from floor f) as floor,
        array(select s.id from seen s
-             where s.void_at is null and ($open::boolean is null or s.open = $open)
+             where not s.is_void and ($open::boolean is null or s.is_open = $open)
                and ($exact_type::text is null or s.type = $exact_type)
                and ($type_like::text is null or s.type like $type_like)
                and ($any_endpoint::boolean or exists (

@@ -8,6 +8,11 @@ create or replace function type_key(p_tenant text, p_type text) returns bigint l
     select hashtextextended(p_type, hashtext(p_tenant))
 $$;
 
+-- Return the hash under which receipts_event_key indexes a tenant's event id.
+create or replace function event_key(p_tenant text, p_event_id text) returns bigint language sql immutable as $$
+    select hashtextextended(p_event_id, hashtext(p_tenant))
+$$;
+
 -- Return the key under which journal_source indexes an event: 32 bits of its source's hash, and then the first 32 bits of
 -- its receipt id, which identify about a minute.
 create or replace function source_key(p_source text, p_receipt uuid) returns bigint language sql immutable as $$

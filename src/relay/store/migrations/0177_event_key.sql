@@ -1,0 +1,3 @@
+-- The next index uses this function.
+-- functions: event_key
+select;
