@@ -9,19 +9,26 @@ from __future__ import annotations
 import json
 from contextlib import contextmanager
 from dataclasses import dataclass, field
-from datetime import datetime
+from datetime import datetime, timedelta
 from fnmatch import fnmatchcase
 
 from tests.system.chaos import responses
 from tests.system.chaos.responses import OK
-from tests.system.chaos.timeline import NEVER, Timeline, now
+from tests.system.chaos.timeline import NEVER, Timeline, now, wall_clock
 
 TEST_TYPE = "relay.test"
 MAX_ATTEMPTS, RETRY_BASE_SECONDS, RETRY_JITTER, BREAKER_THRESHOLD = 3, 0.1, 0.2, 5
 VENDOR_MAX_ATTEMPTS = 120
 
+SHORT_WAIT, SHORT_DELAY, LONG_WAIT = 0.3, 1, 3600
+"""In seconds. After `LONG_WAIT`, a delivery waits until an operation sends it now, cancels it or replaces it."""
+
 UNFINISHED = ("pending", "in_flight")
 SUCCEEDED = ("delivered", "canceled")
+"""Here, `canceled` means by a script."""
+WITHDRAWN = ("canceled_by_user", "replaced")
+COMPLETED = (*SUCCEEDED, *WITHDRAWN)
+"""The outcomes that have the status `delivered`."""
 BLOCKING_REASONS = ("permanent_failure", "exhausted", "transformation_failed")
 
 
@@ -39,10 +46,14 @@ class Event:
     """Each consumer's responses to this event. The last one repeats."""
     script: str | None = None
     """What the event asks a script to do, other than to reshape it."""
+    wait_seconds: float | None = None
+    """How far its `deliver_at` is after `posted_at`."""
     is_from_vendor: bool = False
     forwarded: dict[str, str] = field(default_factory=dict, repr=False)
     body: bytes = field(default=b"", repr=False)
     receipt: str | None = field(default=None, repr=False)
+    posted_at: datetime | None = field(default=None, repr=False)
+    """A time before Relay accepted it."""
     received_at: datetime | None = field(default=None, repr=False)
     erased_at: float = field(default=NEVER, repr=False)
 
@@ -54,6 +65,13 @@ class Event:
     @property
     def is_erased(self):
         return self.erased_at != NEVER
+
+    @property
+    def deliver_at(self):
+        return None if self.wait_seconds is None else self.posted_at + timedelta(seconds=self.wait_seconds)
+
+    def is_in_series_with(self, other):
+        return self.key is not None and (self.key, self.type) == (other.key, other.type)
 
 
 @dataclass(eq=False)
@@ -68,6 +86,7 @@ class Arrival:
     method: str | None = field(repr=False)
     at: int
     seconds: float = field(repr=False)
+    time: datetime = field(default_factory=wall_clock, repr=False)
     responded_at: float = NEVER
     responded_seconds: float = field(default=NEVER, repr=False)
     may_be_lost: bool = False
@@ -94,9 +113,14 @@ class Generation:
     superseded_at: float = NEVER
     acked_at: float = NEVER
     discarded_at: float = NEVER
+    finished_at: float = NEVER
+    """When Relay was first seen to show its outcome."""
+    sent_now: Timeline = field(default_factory=lambda: Timeline(None), repr=False)
+    """It changes with every request to send the delivery now."""
+    replaced_by: Event | None = field(default=None, repr=False)
     lost_attempts: int = 0
     excuses: dict[str, int] = field(default_factory=dict)
-    """The dead-letter reasons that operations have made possible, and since when."""
+    """The dead-letter reasons and cancellations that operations have made possible, and since when."""
     outcome: str | None = None
     """The dead-letter reason or kind of success that Relay last showed, once a check has accepted it."""
     blocks_key: bool = False
@@ -128,12 +152,20 @@ class Generation:
         arrivals = self.arrivals
         return responses.classify(self.endpoint, self.event, arrivals[-1].status) if arrivals else None
 
+    @property
+    def may_be_replaced(self):
+        """Whether it was replaced, or may have been since Relay last showed it."""
+        if self.outcome is not None or self.superseded_at != NEVER:
+            return self.outcome == "replaced"
+        return self.event.key is not None and True in self.endpoint.latest_only.values(self.queued_at)
+
     def excuse(self, reason):
-        if self.outcome is None or (reason == "erased" and self.outcome not in SUCCEEDED):
+        if self.outcome is None or (reason == "erased" and self.outcome not in COMPLETED):
             self.excuses.setdefault(reason, now())
 
     def finish(self, outcome):
         if self.outcome is None:
+            self.finished_at = now()
             self.blocks_key = self.endpoint.on_dead_letter == "block" and outcome in BLOCKING_REASONS
             self.is_given_up_by_user = outcome == "endpoint_disabled" and self.endpoint.disabled_by == "user"
         self.outcome = outcome
@@ -158,11 +190,12 @@ class Endpoint:
     success_statuses: tuple[int, ...] = ()
     max_attempts: int = MAX_ATTEMPTS
     max_in_flight: int = 64
+    delay_seconds: int | None = None
     has_rate_limit: bool = False
     long_limits: set[str] = field(default_factory=set, repr=False)
     """The limits that an operation has set to outlast the test."""
     requested_probes: int = field(default=0, repr=False)
-    """A test event, a resume, a resend, a replay and a recovery each ask for one."""
+    """A test event, a resume, a resend, a replay, a recovery and sending now each ask for one."""
     test_status: int = OK
     dispatchers: int = field(default=1, repr=False)
     """Each dispatcher applies `max_in_flight` separately."""
@@ -173,9 +206,12 @@ class Endpoint:
     secrets: Timeline = field(default_factory=lambda: Timeline(()), repr=False)
     header: Timeline = field(default_factory=lambda: Timeline(None), repr=False)
     script: Timeline = field(default_factory=lambda: Timeline(None), repr=False)
+    latest_only: Timeline = field(default_factory=lambda: Timeline(False), repr=False)
     revision: Timeline = field(default_factory=lambda: Timeline(None), repr=False)
     """It changes with every edit."""
     deliveries: dict[Event, list[Generation]] = field(default_factory=dict, repr=False)
+    scheduled_for: dict[Event, datetime] = field(default_factory=dict, repr=False)
+    """The earliest end of each planned wait. It applies to every generation."""
     replayed: set[Event] = field(default_factory=set, repr=False)
     """The events that got their delivery after they were accepted."""
     skipped: dict[Event, str] = field(default_factory=dict, repr=False)
@@ -192,6 +228,10 @@ class Endpoint:
     @property
     def has_script(self):
         return self.script.current is not None
+
+    @property
+    def is_latest_only(self):
+        return self.latest_only.current
 
     @property
     def is_ordered(self):
@@ -251,6 +291,9 @@ class Endpoint:
             generations[-1].superseded_at = at
             if generations[-1].outcome is None:
                 added.waiting_since = generations[-1].waiting_since
+        elif event.type != TEST_TYPE:
+            seconds = max(self.delay_seconds or 0, event.wait_seconds or 0)
+            self.scheduled_for[event] = event.posted_at + timedelta(seconds=seconds)
         if self.is_skipping:
             added.excuse("endpoint_disabled")
         generations.append(added)
@@ -273,6 +316,9 @@ class Endpoint:
             if state == "removed" or self.is_skipping:
                 for event in self.deliveries:
                     self.latest(event).excuse(f"endpoint_{state}")
+            elif state == "active":  # Only scheduled deliveries have outlasted the skipping.
+                for latest in (each for each in map(self.latest, self.deliveries) if each.outcome is None):
+                    latest.excuses.pop("endpoint_disabled", None)
             yield
 
 
@@ -292,6 +338,7 @@ class Customer:
         return [each for each in self.all_endpoints if each.state.current != "removed"]
 
     def accept(self, event):
+        event.posted_at = wall_clock()
         self.events.append(event)
         for endpoint in self.endpoints:
             if endpoint.subscribes_to(event) and endpoint.is_skipping:

@@ -1,16 +1,26 @@
 """Wait until an endpoint's deliveries stop moving, and check them.
 
 What a re-drive selects depends on the state of each delivery. On a settled endpoint, the model knows that exactly. A
-settled endpoint can still have a backlog, a blocked key, a postponed retry and a held request.
+settled endpoint can still have a backlog, a blocked key, a postponed retry, a scheduled delivery and a held request.
 """
 
-from datetime import UTC, datetime, timedelta
+from datetime import datetime
 from itertools import count
 
 from tests.system.chaos import checks, consumers
-from tests.system.chaos.checks import liveness, outcomes
+from tests.system.chaos.checks import liveness, outcomes, scheduling
 from tests.system.chaos.model import BLOCKING_REASONS, UNFINISHED
 from tests.system.chaos.responses import RETRY_TOO_LATE
+from tests.system.chaos.timeline import is_after_the_test
+
+_SEQUENCER_WORK = """
+    select w.kind from endpoints e join (
+        select 'mark' as kind, endpoint_id from order_marks where held_until is null or held_until <= now()
+        union all select 'timer', endpoint_id from order_timers where wake_at < now() + interval '10 minutes'
+        union all select 'change', endpoint_id from order_changes
+    ) w on w.endpoint_id = e.id
+    where e.name = $1
+"""
 
 
 def settle(world, endpoint):
@@ -22,7 +32,8 @@ def settle(world, endpoint):
         shown.update(observe(world, endpoint, world.deliveries(endpoint)))
         if next(polls) % 10 == 0:  # A stall often follows a broken promise, which is the better report.
             checks.run(endpoint, *checks.OF_AN_ENDPOINT)
-        return [row for event, row in shown.items() if not _is_at_rest(world, endpoint, event, shown)]
+        restless = [row for event, row in shown.items() if not _is_at_rest(world, endpoint, event, shown)]
+        return restless or _unfinished_replacements(world, endpoint, shown)
 
     world.wait_for_no(f"unfinished deliveries at {endpoint}", moving)
     checks.run(endpoint, *checks.OF_AN_ENDPOINT)
@@ -36,9 +47,12 @@ def observe(world, endpoint, rows):
     shown = {event: rows[event.id] for event in endpoint.deliveries}
     checks.run((endpoint, shown), outcomes.only_operations_redrive, outcomes.outcomes_are_true)
     checks.run((endpoint, shown), liveness.waits_have_a_cause, liveness.attempts_are_scheduled)
+    checks.run((endpoint, shown), scheduling.replacements_are_justified)
+    by_receipt = {event.receipt: event for event in shown}
     for event, row in shown.items():
         if row["status"] not in UNFINISHED:
             endpoint.latest(event).finish(outcomes.outcome_of(row))
+            endpoint.latest(event).replaced_by = by_receipt.get(row["replaced_by"])
     return shown
 
 
@@ -49,9 +63,26 @@ def is_postponed(endpoint, event, row):
     return _is_due_after_the_test(row) and has_retries and latest.arrivals[-1].status == RETRY_TOO_LATE
 
 
-def _is_due_after_the_test(row):
-    due_at = row["next_attempt_at"]
-    return due_at is not None and datetime.fromisoformat(due_at) > datetime.now(UTC) + timedelta(minutes=10)
+def is_scheduled(endpoint, event, row):
+    """Return whether a delivery has a planned wait that outlasts the test."""
+    is_shown = row["status"] == "pending" and _is_due_after_the_test(row, "scheduled_for")
+    return is_shown and is_after_the_test(endpoint.scheduled_for[event])
+
+
+def _is_due_after_the_test(row, field="next_attempt_at"):
+    return row[field] is not None and is_after_the_test(datetime.fromisoformat(row[field]))
+
+
+def _unfinished_replacements(world, endpoint, shown):
+    """A delivery at rest can still be replaced. The API cannot show that, so wait for the sequencer and look again."""
+    pending = [event for event, row in shown.items() if row["status"] == "pending"]
+    if not (endpoint.is_latest_only and pending):
+        return []
+    if work := world.fetch(_SEQUENCER_WORK, endpoint.name):
+        return work
+    rows = world.deliveries(endpoint)
+    fields = ("status", "scheduled_for", "waiting_for_event")
+    return [rows[each.id] for each in pending if any(rows[each.id][name] != shown[each][name] for name in fields)]
 
 
 def _is_at_rest(world, endpoint, event, shown):
@@ -60,10 +91,11 @@ def _is_at_rest(world, endpoint, event, shown):
         is_held = hold.is_holding and (hold.endpoint, hold.event) == (endpoint, event)
         return row["status"] != "in_flight" or is_held
     if endpoint.state.current != "active":
-        return not endpoint.is_skipping
+        return not endpoint.is_skipping or is_scheduled(endpoint, event, row)
     if row["waiting_for"] in endpoint.long_limits and _is_due_after_the_test(row):
         return True
-    return is_postponed(endpoint, event, row) or _is_held_up(world, endpoint, event, shown)
+    is_waiting = is_postponed(endpoint, event, row) or is_scheduled(endpoint, event, row)
+    return is_waiting or _is_held_up(world, endpoint, event, shown)
 
 
 def _is_held_up(world, endpoint, event, shown):

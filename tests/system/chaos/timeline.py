@@ -2,16 +2,27 @@
 
 Times come from one counter, so no rule depends on speed. A change takes effect at some point during its API call. Both
 the old and the new value are therefore possible from the request until the response.
+
+Scheduled times use the wall clock, which the database shares. Checks use them only as lower bounds.
 """
 
 import itertools
 import math
 from contextlib import contextmanager
 from dataclasses import dataclass
+from datetime import UTC, datetime, timedelta
 
 NEVER = math.inf
 
 now = itertools.count().__next__
+
+
+def wall_clock():
+    return datetime.now(UTC)
+
+
+def is_after_the_test(time):
+    return time > wall_clock() + timedelta(minutes=10)
 
 
 @dataclass

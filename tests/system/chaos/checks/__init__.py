@@ -2,7 +2,7 @@
 
 from itertools import islice
 
-from tests.system.chaos.checks import erasure, liveness, ordering, records, requests, retries
+from tests.system.chaos.checks import erasure, liveness, ordering, records, requests, retries, scheduling
 from tests.system.chaos.violation import Violation
 
 MAX_VIOLATIONS_SHOWN = 5
@@ -18,6 +18,8 @@ OF_AN_ENDPOINT = (
     retries.attempts_are_numbered,
     retries.retries_wait,
     retries.concurrency_is_limited,
+    scheduling.nothing_arrives_early,
+    scheduling.withdrawn_deliveries_stay_unsent,
     ordering.one_event_has_the_turn,
     ordering.events_keep_their_order,
 )
@@ -27,6 +29,7 @@ AT_THE_END = (
     records.endpoints_are_listed,
     records.receipts_are_true,
     records.diagnoses_are_true,
+    scheduling.receipts_show_withdrawals,
     records.dead_letters_are_listed,
     records.attempts_match_arrivals,
     liveness.deferrals_have_a_cause,

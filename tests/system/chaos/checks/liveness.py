@@ -25,13 +25,15 @@ def waits_have_a_cause(view):
 
 
 def attempts_are_scheduled(view):
-    """Unless an operation has blocked it, a delivery is due by the end of its own backoff or `Retry-After`."""
+    """Unless an operation has blocked it, a delivery is due after its own planned wait, backoff or `Retry-After`."""
     endpoint, shown = view
     for event, row in shown.items():
         # During a probe, the other deliveries show its deadline.
         if row["next_attempt_at"] and row["waiting_for"] not in ("breaker", *endpoint.long_limits):
             latest = endpoint.latest(event)
             asked = [RETRY_AFTER_SECONDS.get(each.status, 0) for each in latest.arrivals]
+            if event in endpoint.scheduled_for:
+                asked.append((endpoint.scheduled_for[event] - event.posted_at).total_seconds())
             seconds = max(SHORT_WAIT_SECONDS, RETRY_BASE_SECONDS * 2**latest.attempts, *asked) * (1 + RETRY_JITTER)
             if datetime.fromisoformat(row["next_attempt_at"]) > datetime.now(UTC) + timedelta(seconds=seconds):
                 yield f"{latest} is not due within {seconds:g} s, after {latest.arrivals}: {row}"

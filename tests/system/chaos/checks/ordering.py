@@ -45,7 +45,7 @@ def _finished_at(generation):
 
 
 def _ended_at(generation):
-    """Return the earliest time at which the generation can have been acknowledged, given up or made unordered."""
+    """Return the earliest time at which the generation can have ended or been made unordered."""
     endpoint, arrivals = generation.endpoint, generation.arrivals
     idle_at = arrivals[-1].responded_at if arrivals else generation.queued_at
     times = [generation.acked_at, generation.unordered_at]
@@ -54,7 +54,7 @@ def _ended_at(generation):
     is_final = generation.last_class == PERMANENT or (generation.last_class == SUCCESS and endpoint.ack == "response")
     scripts = filter(None, endpoint.script.values(generation.queued_at))
     is_unsent = any(script.outcome(generation.event) for script in scripts)
-    if is_final or is_unsent or generation.attempts >= generation.max_attempts:
+    if is_final or is_unsent or generation.may_be_replaced or generation.attempts >= generation.max_attempts:
         times.append(idle_at)
     return min(times)
 

@@ -1,8 +1,10 @@
 """Checks of the API's view of one endpoint's deliveries. Each takes the endpoint and its rows."""
 
-from tests.system.chaos.model import SUCCEEDED, UNFINISHED
+from tests.system.chaos.model import COMPLETED, UNFINISHED
 from tests.system.chaos.responses import PERMANENT, SUCCESS
 from tests.system.chaos.timeline import NEVER
+
+_CANCELLATIONS = {"transformation": "canceled", "user": "canceled_by_user", "newer_event": "replaced"}
 
 
 def events_are_routed_once(view):
@@ -40,16 +42,18 @@ def outcomes_are_true(view):
 def outcome_of(row):
     if row["status"] in UNFINISHED:
         return None
-    return "canceled" if row.get("canceled") else row["reason"] or row["status"]
+    return _CANCELLATIONS[row["canceled_by"]] if row["canceled"] else row["reason"] or row["status"]
 
 
 def _is_true(generation, outcome):
     """Return whether the operations and the consumer's responses explain a delivery's state."""
-    if "erased" in generation.excuses and outcome not in SUCCEEDED:
+    if "erased" in generation.excuses and outcome not in COMPLETED:
         return outcome == "erased"
     if generation.outcome is not None:
         return outcome == generation.outcome
-    if outcome in generation.excuses:
+    if "canceled_by_user" in generation.excuses and outcome != "canceled_by_user":
+        return False
+    if outcome in generation.excuses or outcome == "replaced":  # `replacements_are_justified` checks the cause.
         is_acknowledged = _is_acknowledged(generation) and not generation.arrivals[-1].may_be_lost
         return not is_acknowledged
     return outcome is None or _has_earned(generation, outcome)

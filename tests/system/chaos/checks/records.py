@@ -4,7 +4,7 @@ import json
 from collections import Counter, defaultdict
 from hashlib import sha256
 
-from tests.system.chaos.model import SUCCEEDED
+from tests.system.chaos.model import COMPLETED
 from tests.system.chaos.responses import RESET, SUCCESS, classify
 from tests.system.chaos.timeline import NEVER
 
@@ -96,14 +96,14 @@ def _latest(customer, event):
 
 
 def _is_dead_letter(generation):
-    return generation.outcome not in (*SUCCEEDED, "erased") and generation.discarded_at == NEVER
+    return generation.outcome not in (*COMPLETED, "erased") and generation.discarded_at == NEVER
 
 
 def _receipt_fields(customer, event):
     latest, body = _latest(customer, event), b"" if event.is_erased else event.body
     if any(map(_is_dead_letter, latest)):
         outcome = None
-    elif any(each.outcome not in SUCCEEDED for each in latest):
+    elif any(each.outcome not in COMPLETED for each in latest):
         outcome = "closed_incomplete"
     elif any(each.number or event in each.endpoint.replayed for each in latest):
         outcome = "delivered_after_redrive"
@@ -116,7 +116,7 @@ def _receipt_fields(customer, event):
 
 def _true_codes(customer, event):
     latest = _latest(customer, event)
-    dead = [each for each in latest if each.outcome not in SUCCEEDED]
+    dead = [each for each in latest if each.outcome not in COMPLETED]
     if event.is_erased and (dead or not latest):
         statuses = [(each.endpoint, event, sent.status) for each in dead for sent in each.endpoint.arrivals_of(event)]
         codes = ["erased", *("erased_after_sending" for each in statuses if classify(*each) == SUCCESS)]
@@ -125,7 +125,8 @@ def _true_codes(customer, event):
     elif not event.is_erased and any(event in each.skipped.keys() - each.deliveries for each in customer.all_endpoints):
         codes = ["skipped_while_disabled"]
     elif latest:
-        codes = ["canceled" if all(each.outcome == "canceled" for each in latest) else "delivered"]
+        outcomes = {each.outcome for each in latest}
+        codes = ["delivered" if "delivered" in outcomes else "superseded" if "replaced" in outcomes else "canceled"]
     else:
         codes = ["no_subscribers"]
     return frozenset(codes)

@@ -52,6 +52,8 @@ def retries_wait(endpoint):
                 continue
             if generation.unordered_at < later.at:  # Reordering a backlog ends the waits of its retries.
                 continue
+            if len(generation.sent_now.periods(earlier.responded_at, later.at)) > 1:
+                continue
             backoff = 0 if endpoint.breaker_may_have_opened(later.at) else RETRY_BASE_SECONDS * (1 - RETRY_JITTER)
             wanted, waited = RETRY_AFTER_SECONDS.get(earlier.status, backoff), later.seconds - earlier.responded_seconds
             if waited + CLOCK_TOLERANCE_SECONDS < wanted:

@@ -13,6 +13,7 @@ from tests.system.chaos.operations import (  # noqa: F401 - importing a module r
     outages,
     pull,
     redrives,
+    scheduling,
 )
 from tests.system.chaos.operations.registry import OPERATIONS
 

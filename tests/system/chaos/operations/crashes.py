@@ -8,7 +8,8 @@ from functools import partial
 import httpx
 
 from tests.system.chaos import consumers
-from tests.system.chaos.operations import events, publishing
+from tests.system.chaos.model import SHORT_WAIT
+from tests.system.chaos.operations import events, publishing, steps
 from tests.system.chaos.operations.registry import endpoint_operation, operation
 from tests.system.chaos.responses import OK
 from tests.system.chaos.timeline import now
@@ -30,10 +31,11 @@ _END_LEASES = """
 """
 
 
-@endpoint_operation(times=0, races=[(OK, {"ordering": "key"})])
-def kill_dispatcher(world, *_):
+@endpoint_operation(times=0, races=[(OK, {"ordering": "key", "is_latest_only": True})])
+def kill_dispatcher(world, endpoint, _):
     """Kill every dispatcher while it has work."""
     _wait_for_earlier_leases(world)
+    steps.post(world, endpoint.customer, steps.burst(world, endpoint, wait_seconds=SHORT_WAIT))
     events.publish(world)
     assert world.fetch(_DISPATCHER_SESSIONS), "the query must find a running dispatcher"
     _restart_dispatchers(world)

@@ -45,7 +45,8 @@ def _set_ordering(world, endpoint, ordering, on_dead_letter):
     endpoint.ordering, endpoint.on_dead_letter = ordering, on_dead_letter
     world.note(f"{endpoint.ordering} {endpoint.on_dead_letter}")
     endpoint.reorder(now())
-    world.edit(endpoint, ordering=endpoint.ordering, on_dead_letter=endpoint.on_dead_letter)
+    with endpoint.latest_only.changing(endpoint.is_latest_only and endpoint.is_ordered):
+        world.edit(endpoint, ordering=ordering, on_dead_letter=on_dead_letter, latest_only=endpoint.is_latest_only)
 
 
 @endpoint_operation(times=1, needs=lambda each: each.consumer == "push", races=[(RETRY, {})])

@@ -2,6 +2,7 @@
 
 from contextlib import ExitStack
 
+from tests.system.chaos.model import LONG_WAIT
 from tests.system.chaos.operations import steps
 from tests.system.chaos.operations.registry import endpoint_operation, operation
 from tests.system.chaos.responses import OK, REJECTED, RETRY
@@ -41,7 +42,7 @@ def erase_subject(world, endpoint, event):
 
 @operation(times=1)
 def expire_payloads(world):
-    """Expire a new customer's payloads. A dead letter keeps its own, and a paused endpoint's last until it resumes."""
+    """Expire a new customer's payloads. Those of a dead letter, a paused endpoint and a scheduled event stay."""
     customer = steps.create_customer(world, uses_ordering=False, payload_retention_seconds=1)
     active = steps.create_endpoint(world, customer, consumer="push", types=["order.*"], has_script=True)
     paused = steps.create_endpoint(world, customer, consumer=world.rng.choice(("push", "pull")), types=["order.paid"])
@@ -49,14 +50,15 @@ def expire_payloads(world):
     dead = steps.new_event(world, "order.created", subject=steps.SUBJECTS[0], statuses=(REJECTED, OK))
     held = steps.new_event(world, "order.paid")
     retried = steps.new_event(world, "order.created", statuses=(RETRY, OK))
-    steps.post(world, customer, [dead, held, retried])
+    scheduled = steps.new_event(world, "order.created", wait_seconds=LONG_WAIT)
+    steps.post(world, customer, [dead, held, scheduled, retried])
 
     def stored(*events):
         return [e for e in events if world.request(customer, "GET", f"receipts/{e.receipt}/payload").status_code != 410]
 
     settle(world, active)
     world.wait_for_no("overdue payloads", lambda: stored(retried))
-    expect("only_erased_data_is_gone", stored(dead, held), [dead, held], "expiring payloads")
+    expect("only_erased_data_is_gone", stored(dead, held, scheduled), [dead, held, scheduled], "expiring payloads")
     steps.resume(world, paused)
     settle(world, paused)
     world.wait_for_no("overdue payloads", lambda: stored(held))

@@ -4,7 +4,7 @@ import json
 
 from tests.support.vendor_requests import signed_request, source_fields
 from tests.system.chaos import consumers
-from tests.system.chaos.model import TEST_TYPE, Event
+from tests.system.chaos.model import LONG_WAIT, TEST_TYPE, Event
 from tests.system.chaos.operations import publishing, steps
 from tests.system.chaos.operations.registry import endpoint_operation, operation
 from tests.system.chaos.responses import NOT_READY, OK, REDIRECTED, REJECTED, RETRY
@@ -135,16 +135,19 @@ def use_svix_channels(world):
 
 @operation(times=2)
 def post_svix_message(world):
-    _post_message(world, world.rng.choice(world.customers), steps.random_event(world))
+    event = steps.random_event(world, wait_seconds=world.deal("svix_wait", (None, LONG_WAIT)))
+    _post_message(world, world.rng.choice(world.customers), event)
 
 
 def _post_message(world, customer, event):
     """Post a message twice with the same idempotency key."""
     steps.accept(world, customer, event)
-    head = json.dumps({"eventType": event.type, "eventId": event.id, "channels": event.channel and [event.channel]})
+    fields = {"eventType": event.type, "eventId": event.id, "channels": event.channel and [event.channel]}
+    head = json.dumps(fields | {"deliverAt": publishing.deliver_at(event)})
+    headers = {name: value for name, value in publishing.headers_of(event).items() if name != "relay-deliver-at"}
     for _ in range(2):
         body = b'%b, "payload": %b}' % (head[:-1].encode(), event.body)
-        message = world.call_svix(customer, "POST", "msg", body, headers=publishing.headers_of(event))
+        message = world.call_svix(customer, "POST", "msg", body, headers=headers)
         publishing.remember_receipt(
             event, {"receipt_id": native_id("rcp", message["id"]), "received_at": message["timestamp"]}
         )

@@ -3,6 +3,7 @@
 import time
 
 from tests.system.chaos.checks.retries import CLOCK_TOLERANCE_SECONDS
+from tests.system.chaos.model import LONG_WAIT
 from tests.system.chaos.operations import redrives, steps
 from tests.system.chaos.operations.registry import operation
 from tests.system.chaos.responses import (
@@ -138,15 +139,14 @@ def limit_rate(world):
 
 @operation(times=1)
 def exceed_max_age(world):
-    """A delivery expires while its endpoint is paused, and does not block its key."""
+    """A delivery expires while its endpoint is paused, and does not block its key. A planned wait adds no age."""
     endpoint = _create(world, ordering="key", on_dead_letter="block")
     steps.pause(world, endpoint)
     world.edit(endpoint, max_age_seconds=1)
+    steps.post(world, endpoint.customer, [steps.event_for(world, endpoint, key="b", wait_seconds=LONG_WAIT)])
     (event,) = _post(world, endpoint, (OK,))
     endpoint.latest(event).excuse("too_old")
-    world.wait_for_no(
-        "old deliveries", lambda: [row for row in world.deliveries(endpoint).values() if not row["reason"]]
-    )
+    world.wait_for_no("old deliveries", lambda: [] if world.deliveries(endpoint)[event.id]["reason"] else [event])
     world.edit(endpoint, max_age_seconds=None)
     steps.resume(world, endpoint)
     _post(world, endpoint, (OK,))

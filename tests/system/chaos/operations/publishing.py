@@ -28,7 +28,8 @@ def send_batch(world, items):
     entries = []
     for customer, event in items:
         fields = {"tenant": customer.uid, "event_id": event.id, "type": event.type}
-        head = json.dumps(fields | {"ordering_key": event.key, "subject": event.subject})
+        fields |= {"ordering_key": event.key, "subject": event.subject, "deliver_at": deliver_at(event)}
+        head = json.dumps(fields)
         entries.append(b'%b, "payload": %b}' % (head[:-1].encode(), event.body))
     results = world.call(None, "POST", "events/batch", b"[%b]" % b",".join(entries))["data"]
     for (_, event), result in zip(items, results, strict=True):
@@ -56,10 +57,14 @@ def remember_receipt(event, accepted):
     event.receipt, event.received_at = accepted["receipt_id"], datetime.fromisoformat(accepted["received_at"])
 
 
+def deliver_at(event):
+    return event.deliver_at and event.deliver_at.isoformat()
+
+
 def headers_of(event):
     return {"idempotency-key": event.id, "relay-event-type": event.type} | _optional_headers(event)
 
 
 def _optional_headers(event):
-    headers = {"relay-subject": event.subject, "relay-ordering-key": event.key}
+    headers = {"relay-subject": event.subject, "relay-ordering-key": event.key, "relay-deliver-at": deliver_at(event)}
     return {name: value for name, value in headers.items() if value}

@@ -3,6 +3,7 @@
 from contextlib import contextmanager, nullcontext
 from datetime import UTC, datetime, timedelta
 
+from tests.system.chaos.model import LONG_WAIT
 from tests.system.chaos.operations import publishing, selection, steps
 from tests.system.chaos.operations.registry import endpoint_operation, operation
 from tests.system.chaos.operations.selection import Selection
@@ -97,12 +98,12 @@ def replay(world, endpoint, _):
     endpoint.min_amount = 30
     world.edit(endpoint, filter=endpoint.filter)
     index = endpoint.customer.events.index(first) - world.rng.randrange(10)
-    _replay(world, endpoint, world.deal("mode", tuple(_SVIX_REPLAYS)), endpoint.customer.events[max(index, 0)])
+    replay_since(world, endpoint, world.deal("mode", tuple(_SVIX_REPLAYS)), endpoint.customer.events[max(index, 0)])
 
 
 @endpoint_operation(times=0, races=[(RETRY, {"ordering": "endpoint"})])
 def replay_all(world, endpoint, _):
-    _replay(world, endpoint, "all", endpoint.customer.events[-8:][0])
+    replay_since(world, endpoint, "all", endpoint.customer.events[-8:][0])
 
 
 @operation(times=1)
@@ -117,7 +118,7 @@ def backfill(world):
         customer.accept(event)
     publishing.send_batch(world, [(customer, event) for event in events])
     endpoint = steps.create_endpoint(world, customer, consumer="push", types=["row.*"], min_amount=92, ordering="key")
-    _replay(world, endpoint, "missing", events[0])
+    replay_since(world, endpoint, "missing", events[0])
     settle(world, endpoint)
     steps.remove(world, endpoint)
 
@@ -139,13 +140,21 @@ def recover_customer(world, endpoint, _):
 def add_history(world, endpoint):
     """Leave deliveries that are delivered, failed after a success, discarded, erased, dead and waiting for a retry.
 
+    Also leave a scheduled one and a canceled one, and a replaced one if the endpoint has `latest_only`.
     Some turn out differently, depending on the endpoint's options. Every one succeeds if it is sent again.
     """
     steps.resume(world, endpoint)
     statuses = [(OK,), (OK, REJECTED, OK), *[(REJECTED, OK)] * 3, (RETRY_TOO_LATE, OK)]
     events = [steps.event_for(world, endpoint, key=f"h{next(world.numbers)}", statuses=each) for each in statuses]
-    _, resent, discarded, erased, *_ = steps.post(world, endpoint.customer, events)
+    _, resent, discarded, erased, *_ = events
+    canceled = steps.event_for(world, endpoint, key=f"h{next(world.numbers)}", wait_seconds=LONG_WAIT)
+    events += [canceled, steps.event_for(world, endpoint, key=f"h{next(world.numbers)}", wait_seconds=LONG_WAIT)]
+    if endpoint.is_latest_only:
+        key = f"h{next(world.numbers)}"
+        events += [steps.new_event(world, canceled.type, key=key, wait_seconds=each) for each in (LONG_WAIT, None)]
+    steps.post(world, endpoint.customer, events)
     shown = settle(world, endpoint)
+    steps.cancel(world, endpoint, canceled, shown[canceled])
     steps.resend(world, endpoint, resent, shown[resent])
     if discarded in _dead_letters(shown):
         steps.discard(world, endpoint, [discarded], receipt_id=discarded.receipt)
@@ -171,7 +180,7 @@ def recovering(world, endpoints, *, covers_the_past=True, enables=None):
     expect("jobs_count_their_work", count, sum(each.confirm(world, at) for each in selections), "the recovery")
 
 
-def _replay(world, endpoint, mode, first):
+def replay_since(world, endpoint, mode, first):
     since = first.received_at
     world.note(f"{mode} since {first.id}")
     selected = selection.for_replay(endpoint, settle(world, endpoint), mode, since)

@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass, field
 
-from tests.system.chaos.model import SUCCEEDED, TEST_TYPE, Endpoint
+from tests.system.chaos.model import SUCCEEDED, TEST_TYPE, WITHDRAWN, Endpoint
 from tests.system.chaos.settling import observe
 from tests.system.chaos.timeline import NEVER, now
 
@@ -48,6 +48,8 @@ def for_replay(endpoint, shown, mode, since):
     for event in endpoint.customer.events:
         is_failed_test = event.type == TEST_TYPE and mode == "failed"
         if event.is_erased or event.received_at < since or not (endpoint.subscribes_to(event) or is_failed_test):
+            continue
+        if event in shown and endpoint.latest(event).outcome in WITHDRAWN:
             continue
         status = shown[event]["status"] if event in shown else None
         if status in {"missing": (None,), "failed": ("dead",), "all": (None, "dead", "delivered")}[mode]:

@@ -5,7 +5,7 @@ from contextlib import contextmanager
 from fnmatch import fnmatchcase
 
 from tests.support.installation import UNLIMITED
-from tests.system.chaos.model import UNFINISHED, Customer, Endpoint, Event
+from tests.system.chaos.model import LONG_WAIT, SHORT_WAIT, UNFINISHED, Customer, Endpoint, Event
 from tests.system.chaos.operations import publishing
 from tests.system.chaos.receiver import Hold
 from tests.system.chaos.responses import (
@@ -20,10 +20,11 @@ from tests.system.chaos.responses import (
     RETRY_TOO_LATE,
     SLOW_OK,
 )
-from tests.system.chaos.settling import is_postponed, settle
+from tests.system.chaos.settling import is_postponed, is_scheduled, observe, settle
 from tests.system.chaos.svix import native_id, svix_id
-from tests.system.chaos.timeline import Timeline, now
+from tests.system.chaos.timeline import Timeline, now, wall_clock
 from tests.system.chaos.transformations import CANCELS, THROWS, Script
+from tests.system.chaos.violation import expect
 
 TYPES = ("order.created", "order.paid", "invoice.sent")
 SUBSCRIPTIONS = (["order.*"], ["order.*", "invoice.*"], ["*.paid", "invoice.sent"])
@@ -31,6 +32,7 @@ MIN_AMOUNTS = (0, 0, 30, 60)
 ORDERINGS = (("none", "block"), ("key", "block"), ("key", "skip"), ("endpoint", "block"), ("endpoint", "skip"))
 SIGNATURES = ("relay", "standard", "svix", "stripe", "github", "ed25519")
 SUBJECTS = tuple(f"subject-{name}" for name in ("ada", "bob", "cyd", "dee"))
+WAITS = (*[None] * 20, -LONG_WAIT, SHORT_WAIT, LONG_WAIT)
 STATUSES = (
     *[(OK,)] * 12,
     *[(SLOW_OK,)] * 3,
@@ -90,6 +92,7 @@ def create_random_endpoint(world, customer=None, **given):
     customer = customer or min(customers, key=lambda each: len(each.endpoints))
     if customer.uses_ordering:
         options["ordering"], options["on_dead_letter"] = deal("ordering", ORDERINGS)
+        options["is_latest_only"] = options["ordering"] != "none" and deal("is_latest_only", (True, False, False))
     if consumer != "pull":
         options["has_script"] = deal(f"has_script {consumer}", (True, False))
         options["max_in_flight"] = deal("max_in_flight", (1, 2, 64))
@@ -102,12 +105,13 @@ def create_random_endpoint(world, customer=None, **given):
     return create_endpoint(world, customer, **options | given)
 
 
-def create_endpoint(world, customer, *, has_script=False, **options):
+def create_endpoint(world, customer, *, has_script=False, is_latest_only=False, **options):
     """Create an endpoint. One with Svix's signatures is created through Svix's API, and then given its options."""
     endpoint = Endpoint(f"endpoint{next(world.numbers)}", customer, dispatchers=len(world.dispatchers), **options)
     endpoint.secrets = Timeline((new_secret(world, endpoint),))
     endpoint.script = Timeline(Script(next(world.numbers), is_strict=True) if has_script else None)
-    world.note(f"{customer.uid} {endpoint!r} {endpoint.script.current}")
+    endpoint.latest_only = Timeline(is_latest_only)
+    world.note(f"{customer.uid} {endpoint!r} {endpoint.script.current} {is_latest_only=}")
     world.all_endpoints[endpoint.name] = endpoint
     fields, secret = _endpoint_fields(world, endpoint), {"secret": endpoint.secrets.current[0]}
     if endpoint.signature == "svix":
@@ -127,6 +131,7 @@ def _endpoint_fields(world, endpoint):
         name: getattr(endpoint, name) for name in ("name", "filter", "ordering", "on_dead_letter", "when_disabled")
     }
     fields |= {"event_types": endpoint.types, "retry": None}  # Null selects the installation's fast retries.
+    fields |= {"delay_seconds": endpoint.delay_seconds, "latest_only": endpoint.is_latest_only}
     if endpoint.channel:
         fields["channels"] = [endpoint.channel]
     if endpoint.consumer == "pull":
@@ -173,7 +178,7 @@ def remove(world, endpoint):
 
 
 def drain(world, endpoint):
-    """Finish an active endpoint's deliveries. Resend postponed ones, and discard dead letters that block others."""
+    """Finish an active endpoint's deliveries. Resend postponed ones, discard blocking ones, and end planned waits."""
     while True:
         shown = settle(world, endpoint)
         waiting = {event: row for event, row in shown.items() if row["status"] in UNFINISHED}
@@ -185,6 +190,9 @@ def drain(world, endpoint):
                 resend(world, endpoint, event, row)
             elif event.id in awaited and row["status"] == "dead":
                 discard(world, endpoint, [event], receipt_id=event.receipt)
+        for event, row in waiting.items():
+            if is_scheduled(endpoint, event, row):
+                send_now(world, endpoint, event, row)
 
 
 # Events
@@ -207,10 +215,20 @@ def random_event(world, endpoint=None, **given):
         "subject": world.rng.choice(SUBJECTS) if world.deal("has_subject", (True, False, False)) else None,
         "statuses": world.deal("statuses", STATUSES),
         "script": world.deal("script", (*[None] * 10, THROWS, THROWS, CANCELS)),
+        "wait_seconds": world.deal("wait_seconds", WAITS),
     } | given
     if endpoint:
         return event_for(world, endpoint, **fields)
     return new_event(world, world.rng.choice(TYPES), amount=world.rng.choice(range(0, 100, 10)), **fields)
+
+
+def burst(world, endpoint, **given):
+    """Return several updates of one key and type, among events that share only one of the two."""
+    event_type, key = event_for(world, endpoint).type, f"burst{next(world.numbers)}"
+    series = [{"key": key}] * 3 + [{"key": None}] * 2 + [{"key": f"{key}b"}]
+    events = [new_event(world, event_type, **fields | given) for fields in series]
+    events.append(event_for(world, endpoint, key=key, **given))
+    return world.rng.sample(events, len(events))
 
 
 def accept(world, customer, event):
@@ -230,8 +248,10 @@ def post(world, customer, events, **options):
 def holding(world, endpoint, held, *followers):
     """Post events, and withhold the response to the first until the block ends."""
     world.receiver.hold = Hold(endpoint, held)
-    post(world, endpoint.customer, [held, *followers])
-    settle(world, endpoint)
+    # A follower could replace the event before it is sent.
+    for events in [[held], followers] if endpoint.is_latest_only and followers else [[held, *followers]]:
+        post(world, endpoint.customer, events)
+        settle(world, endpoint)
     yield
     world.receiver.hold.release()
     world.receiver.hold = Hold()
@@ -240,6 +260,33 @@ def holding(world, endpoint, held, *followers):
 def erase(world, customer, event):
     with customer.erasing([event]):
         world.call(customer, "DELETE", f"receipts/{event.receipt}/payload")
+
+
+# Changes to a waiting delivery. Each returns whether the delivery was still waiting.
+
+
+def send_now(world, endpoint, event, row):
+    called_at = wall_clock()
+    with endpoint.latest(event).sent_now.changing(None):
+        was_waiting = _change_waiting(world, endpoint, row, "send-now")
+    if was_waiting:
+        endpoint.requested_probes += 1
+        endpoint.scheduled_for[event] = min(endpoint.scheduled_for[event], called_at)
+    return was_waiting
+
+
+def cancel(world, endpoint, event, row):
+    called_at = now()
+    if was_waiting := _change_waiting(world, endpoint, row, "cancel"):
+        endpoint.latest(event).excuses["canceled_by_user"] = called_at
+        observe(world, endpoint, world.deliveries(endpoint))
+    return was_waiting
+
+
+def _change_waiting(world, endpoint, row, action):
+    response = world.request(endpoint.customer, "POST", f"deliveries/{row['id']}/{action}")
+    expect("valid_requests_succeed", response.status_code in (202, 409), True, f"{action} ({response.text})")
+    return response.is_success
 
 
 # Re-drives and discards. The endpoint must be settled.

@@ -1,0 +1,86 @@
+"""Checks of planned waits, replacements and cancellations."""
+
+from collections import Counter
+from datetime import datetime, timedelta
+
+from tests.system.chaos.checks.retries import CLOCK_TOLERANCE_SECONDS
+from tests.system.chaos.model import SUCCEEDED, WITHDRAWN
+from tests.system.chaos.timeline import NEVER
+
+_TOLERANCE = timedelta(seconds=CLOCK_TOLERANCE_SECONDS)
+_TIMELINE_ENTRIES = {"canceled_by_user": "canceled", "replaced": "replaced"} | dict.fromkeys(SUCCEEDED, "acked")
+
+
+def nothing_arrives_early(endpoint):
+    """No request or pulled message precedes its scheduled time, even after a re-drive. Sending now ends the wait."""
+    for event, scheduled_for in endpoint.scheduled_for.items():
+        for arrival in endpoint.arrivals_of(event):
+            time = arrival.time + _TOLERANCE
+            if time < scheduled_for and time < (earliest := _earliest_time(endpoint, event)):
+                yield f"{event.id} arrived at {endpoint} {earliest - arrival.time} before its time: {arrival}"
+
+
+def _earliest_time(endpoint, event):
+    """A replacement takes over the earliest time of the events that it replaces, unless its `deliver_at` is later."""
+    earliest, heirs, events = endpoint.scheduled_for[event], {None, event}, list(endpoint.deliveries)
+    for older in reversed(events[: events.index(event)]):
+        first = endpoint.deliveries[older][0]
+        if older.is_in_series_with(event) and first.may_be_replaced and first.replaced_by in heirs:
+            earliest = min(earliest, endpoint.scheduled_for[older])
+            heirs.add(older)
+    return min(endpoint.scheduled_for[event], max(earliest, event.deliver_at or earliest))
+
+
+def replacements_are_justified(view):
+    """Only a later, waiting event with the same key and type replaces one, so the last of them is never lost."""
+    endpoint, shown = view
+    by_receipt = {event.receipt: event for event in shown}
+    for event, row in shown.items():
+        if row["canceled_by"] == "newer_event" and (older := endpoint.latest(event)).outcome is None:
+            newer = by_receipt.get(row["replaced_by"])
+            objections = _objections(older, endpoint.latest(newer), row) if newer else ["it has no delivery here"]
+            if objections:
+                yield f"{older} was replaced by {newer}, although {' and '.join(objections)}: {event}, {row}"
+
+
+def _objections(older, newer, row):
+    endpoint, replaced_at = older.endpoint, datetime.fromisoformat(row["acked_at"])
+    position, deliver_at = endpoint.customer.events.index, newer.event.deliver_at
+    found = {
+        "they share no key and type": not older.event.is_in_series_with(newer.event),
+        "that event is not later": position(newer.event) <= position(older.event),
+        "that event had been given up": newer.outcome in ("canceled_by_user", "erased"),
+        "its deliver_at had not passed": deliver_at is not None and replaced_at + _TOLERANCE < deliver_at,
+        "one of them was re-driven": any(each.number or each.event in endpoint.replayed for each in (older, newer)),
+        "latest_only was off": True not in endpoint.latest_only.values(newer.queued_at),
+        "a request was in flight": any(each.responded_at == NEVER for each in older.arrivals),
+    }
+    return [objection for objection, applies in found.items() if applies]
+
+
+def withdrawn_deliveries_stay_unsent(endpoint):
+    """A canceled or replaced delivery arrives only as a new generation, which only a resend may start."""
+    for generation in endpoint.generations:
+        if generation.outcome in WITHDRAWN and any(each.at > generation.finished_at for each in generation.arrivals):
+            yield f"{generation} arrived after it was {generation.outcome}: {generation.arrivals}"
+
+
+def receipts_show_withdrawals(world):
+    """A receipt shows each cancellation and replacement, even after a resend, and never as an acknowledgment."""
+    for endpoint in (each for customer in world.customers for each in customer.all_endpoints):
+        for event, generations in endpoint.deliveries.items():
+            if any(each.outcome in WITHDRAWN for each in generations):
+                receipt = world.call(endpoint.customer, "GET", f"receipts/{event.receipt}")
+                yield from _false_claims(receipt, generations)
+
+
+def _false_claims(receipt, generations):
+    latest = generations[-1]
+    (row,) = (each for each in receipt["deliveries"] if each["endpoint_id"] == latest.endpoint.id)
+    entries = [each["what"] for each in receipt["timeline"] if each["delivery_id"] == row["id"]]
+    endings = Counter(each for each in entries if each in _TIMELINE_ENTRIES.values())
+    if endings != Counter(_TIMELINE_ENTRIES[each.outcome] for each in generations if each.outcome in _TIMELINE_ENTRIES):
+        yield f"the timeline of {latest} has {entries}, despite {[each.outcome for each in generations]}"
+    expected = (True, "B3", latest.replaced_by and latest.replaced_by.receipt)
+    if latest.outcome in WITHDRAWN and (row["canceled"], row["boundary"], row["replaced_by"]) != expected:
+        yield f"{latest} was {latest.outcome}, but its receipt shows {row}"
