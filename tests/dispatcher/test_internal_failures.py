@@ -15,7 +15,7 @@ from relay.domain.telemetry.events import (
     ReceiptsClosed,
     RetriesScheduled,
 )
-from relay.net import transfer
+from relay.net import connection_setup
 from relay.store.db.filters import DeadLetterFilter
 from relay.store.dead_letters.listing import DeadLetters
 from relay.store.dead_letters.redrive import NotRedrivable, RedriveTransaction
@@ -55,7 +55,12 @@ def raising(error):
 @pytest.mark.parametrize(
     ("target", "name", "error", "cause"),
     [
-        (transfer, "_AutoClosingSocket", OSError(errno.EAFNOSUPPORT, "Address family not supported"), "Address family"),
+        (
+            connection_setup,
+            "_AutoClosingSocket",
+            OSError(errno.EAFNOSUPPORT, "Address family not supported"),
+            "Address family",
+        ),
         (Destinations, "_destination", KeyError("s3cret"), "KeyError"),
         (HttpDestination, "__init__", KeyError("s3cret"), "KeyError"),
         (HttpDestination, "request", KeyError("s3cret"), "KeyError"),
@@ -107,7 +112,7 @@ async def test_undecryptable_secret_is_dead_lettered_and_redrive_starts_over(har
 
 async def test_backlog_survives_a_short_failure_after_a_long_wait(harness, receiver, monkeypatch):
     await harness.events(20, await harness.endpoint(receiver.url("/ok"), retry=ONE_ATTEMPT))
-    monkeypatch.setattr(transfer, "_AutoClosingSocket", raising(OSError(errno.EMFILE, "Too many open files")))
+    monkeypatch.setattr(connection_setup, "_AutoClosingSocket", raising(OSError(errno.EMFILE, "Too many open files")))
     await harness.advance_time(86_400)
     async with harness.dispatching():
         await skip_delays(harness, 2, deliveries=20)

@@ -34,7 +34,7 @@ from relay.domain.telemetry.events import (
     SendsFailedHere,
     TelemetryEvent,
 )
-from relay.net import transfer
+from relay.net import connection_setup
 from relay.store.db import statements
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
@@ -198,7 +198,7 @@ async def test_local_failure_costs_no_attempt_and_is_logged_once(
     def raise_emfile(*_: int) -> socket.socket:
         raise OSError(errno.EMFILE, "Too many open files")
 
-    monkeypatch.setattr(transfer, "_AutoClosingSocket", raise_emfile)
+    monkeypatch.setattr(connection_setup, "_AutoClosingSocket", raise_emfile)
     endpoint = await harness.endpoint(receiver.url("/ok"), name="billing")
     async with harness.dispatching():
         receipt = await harness.event(endpoint)

@@ -11,7 +11,7 @@ import pytest
 
 from relay.domain.delivery.request import ErrorClass
 from relay.domain.egress.policy import EgressPolicy
-from relay.net import HttpSender, SendLimits, transfer
+from relay.net import HttpSender, SendLimits, connection_setup
 from relay.net.resolver import Resolver
 from tests.net.conftest import LONG_TIMEOUTS, ONE_ADDRESS, request, sending
 from tests.support.scripted_dns import AAAA, A, DnsResponse, NoResponse, NxDomain, Records, ScriptedDns, ServFail, Zone
@@ -184,14 +184,14 @@ async def test_next_address_is_tried_after_connection_refused() -> None:
 def without_ipv6(monkeypatch: pytest.MonkeyPatch) -> None:
     """Simulate a machine without IPv6 support."""
 
-    opened = transfer._AutoClosingSocket
+    opened = connection_setup._AutoClosingSocket
 
     def opening(family: int, kind: int, protocol: int) -> socket.socket:
         if family == socket.AF_INET6:
             raise OSError(errno.EAFNOSUPPORT, "Address family not supported by protocol")
         return opened(family, kind, protocol)
 
-    monkeypatch.setattr(transfer, "_AutoClosingSocket", opening)
+    monkeypatch.setattr(connection_setup, "_AutoClosingSocket", opening)
 
 
 @pytest.mark.usefixtures("without_ipv6")

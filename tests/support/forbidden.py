@@ -16,7 +16,7 @@ from ipaddress import ip_network
 from types import TracebackType
 from typing import Self
 
-from relay.net import transfer
+from relay.net import connection_setup
 from tests.support import network
 
 _IPV4 = """
@@ -101,7 +101,7 @@ def block_sockets(monkeypatch):
         calls.append(arguments)
         raise OSError(errno.EPERM, "this test opens no sockets")
 
-    monkeypatch.setattr(transfer, "_AutoClosingSocket", refuse)
+    monkeypatch.setattr(connection_setup, "_AutoClosingSocket", refuse)
     return calls
 
 

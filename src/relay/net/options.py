@@ -1,4 +1,4 @@
-"""Set and reset the libcurl options that only some requests need: the method, the CAs and the client certificate.
+"""Set a handle's default options, and those that only some requests need: the method, CAs and client certificate.
 
 A handle keeps its options from one request to the next, so every `apply` must be followed by `reset`. libcurl reuses a
 connection only for a request with the same CAs and client certificate.
@@ -13,6 +13,41 @@ import pycurl
 from relay.domain.delivery.request import RequestOptions
 from relay.domain.endpoints.config import HttpMethod
 from relay.net import ca_bundle
+from relay.net.limits import SendLimits
+
+
+def set_defaults(curl: pycurl.Curl, limits: SendLimits, default_cas: Path) -> None:
+    defaults: tuple[tuple[int, int | str], ...] = (
+        (pycurl.NOSIGNAL, 1),
+        (pycurl.POST, 1),
+        # Request exactly this URL: no redirects, and no .netrc file.
+        (pycurl.PROTOCOLS, pycurl.PROTO_HTTP | pycurl.PROTO_HTTPS),
+        (pycurl.REDIR_PROTOCOLS, 0),
+        (pycurl.FOLLOWLOCATION, 0),
+        (pycurl.PATH_AS_IS, 1),
+        (pycurl.NETRC, pycurl.NETRC_IGNORED),
+        # Verify certificates against our CA bundle, regardless of the environment.
+        (pycurl.SSL_VERIFYPEER, 1),
+        (pycurl.SSL_VERIFYHOST, 2),
+        (pycurl.CAINFO, str(default_cas)),
+        (pycurl.SSLVERSION, pycurl.SSLVERSION_TLSv1_2),
+        (pycurl.SSL_ENABLE_ALPN, 1),
+        (pycurl.HTTP_VERSION, pycurl.CURL_HTTP_VERSION_2TLS),
+        (pycurl.HTTP09_ALLOWED, 1),  # Lets `Transfer` find a status line that follows an empty line.
+        # Never decompress responses, to rule out decompression bombs.
+        (pycurl.HTTP_CONTENT_DECODING, 0),
+        (pycurl.TCP_NODELAY, 1),
+        (pycurl.TCP_KEEPALIVE, 1),
+        (pycurl.DNS_CACHE_TIMEOUT, limits.pinned_seconds),
+        (pycurl.MAXAGE_CONN, limits.idle_seconds),
+        (pycurl.MAXLIFETIME_CONN, limits.lifetime_seconds),
+        # Do not wait for another request's connection to learn whether it supports multiplexing.
+        (pycurl.PIPEWAIT, 0),
+    )
+    for option, value in defaults:
+        curl.setopt(option, value)
+    curl.unsetopt(pycurl.CAPATH)
+    curl.setopt(pycurl.USERAGENT, "")  # Suppress pycurl's default.
 
 
 def apply(curl: pycurl.Curl, options: RequestOptions, default_cas: Path) -> None:

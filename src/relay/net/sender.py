@@ -325,7 +325,7 @@ class HttpSender(Generic[Token]):
         if code and transfer.failed_on_stale_connection(code):
             self._retry_on_new_connection(transfer, now)
             return
-        if transfer.opened_connection:
+        if transfer.setup.opened_connection:
             self._multi.note_connection(progress.socket_of(transfer.curl), multiplexed=transfer.is_multiplexed)
         self._end(transfer, transfer.result(code, text, now))
 

@@ -1,16 +1,13 @@
 """A reusable libcurl handle and its current request.
 
-This module sets libcurl's options, implements its callbacks and builds the result. Callbacks never raise. libcurl may
-connect only to addresses that Relay has resolved (pinned), and each is checked against the egress policy again just
-before connecting. With a proxy, libcurl connects to the proxy and requests a tunnel to one pinned address.
+This module gives libcurl the request, collects the response and builds the result. `ConnectionSetup` decides where
+libcurl may connect.
 
 Between requests, a transfer keeps only the URL and its addresses, in case the next request uses them too.
 """
 
 from __future__ import annotations
 
-import os
-import socket
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
@@ -19,20 +16,17 @@ from typing import Generic, TypeVar
 import pycurl
 
 from relay.domain.delivery.request import ErrorClass, OutboundRequest, PhaseTimings, SendResult
-from relay.domain.egress.policy import EgressPolicy, EgressRejection, EgressRejectionReason, check_address
+from relay.domain.egress.policy import EgressPolicy
 from relay.net import errors, options, progress, response
+from relay.net.connection_setup import ConnectionSetup
 from relay.net.limits import SendLimits
 from relay.net.multi import OnError
-from relay.net.proxy import authority, tunnel_failure
 from relay.net.request import header_lines
-from relay.net.route import AddressPin, ProxyRoute, UrlRoute
+from relay.net.route import ProxyRoute, UrlRoute
 
 Token = TypeVar("Token")
 
 SWITCHING_PROTOCOLS = 101
-
-SUPPRESS_CONNECT_HEADERS = 265
-"""The libcurl option that hides a proxy's response from the header callback. pycurl has no constant for it."""
 
 MIN_UPLOAD_BUFFER, MAX_UPLOAD_BUFFER = 16 * 1024, 64 * 1024
 """libcurl's smallest and default send buffers. A handle keeps its buffer, so only a large body gets the default."""
@@ -50,16 +44,6 @@ class TransferContext:
     proxy: ProxyRoute | None = None
 
 
-class _AutoClosingSocket(socket.socket):
-    """A socket that closes without a `ResourceWarning` after pycurl duplicates it for libcurl."""
-
-    __slots__ = ()
-
-    def __del__(self) -> None:
-        if self.fileno() >= 0:  # There is no descriptor if creating the socket failed.
-            self.close()
-
-
 class Transfer(Generic[Token]):
     """A libcurl handle that is reused in the cycle `begin`, `prepare`, run, `result`, `clear`.
 
@@ -72,16 +56,10 @@ class Transfer(Generic[Token]):
         "_context",
         "_header_lines",
         "_is_retry",
-        "_local_error",
-        "_lost_pin",
-        "_pin",
         "_preamble",
-        "_proxy_pin",
-        "_rejection",
         "_snippet",
         "_snippet_bytes",
         "_total_ms",
-        "_tunnel_address",
         "active_since",
         "connecting_since",
         "curl",
@@ -89,10 +67,10 @@ class Transfer(Generic[Token]):
         "had_to_wait",
         "last_progress_at",
         "may_have_sent",
-        "opened_connection",
         "received_before",
         "request",
         "route",
+        "setup",
         "socket_cache",
         "submitted_at",
         "token",
@@ -107,17 +85,13 @@ class Transfer(Generic[Token]):
     def __init__(self, context: TransferContext) -> None:
         self._context = context
         self.curl = pycurl.Curl()
+        self.setup = ConnectionSetup(self.curl, context.policy, context.proxy, context.on_error)
         self.socket_cache = progress.SocketCache(self.curl)
         self._header_lines: list[bytes] = []
         self._snippet = self._preamble = b""
         self._body_seen = self._snippet_bytes = 0
-        self._pin: AddressPin | None = None
-        self._proxy_pin: AddressPin | None = None
-        self._tunnel_address = ""
         self._connect_ms = self._total_ms = -1
-        self.opened_connection = self._is_retry = self._lost_pin = False
-        self._rejection: EgressRejection | None = None
-        self._local_error = ""
+        self._is_retry = False
         self.submitted_at = self.connecting_since = self.last_progress_at = 0.0
         self.had_to_wait = self.may_have_sent = self.was_stalled = False
         self.active_since: float | None = None
@@ -138,37 +112,23 @@ class Transfer(Generic[Token]):
 
     def prepare(self, now: float) -> None:
         """Set the request's libcurl options, or raise `UnsendableRequest`. The route must be resolved and unexpired."""
-        curl, request, pin = self.curl, self.request, self.route.pin
-        assert pin is not None, "the route must be resolved before a transfer uses it"
+        curl, request = self.curl, self.request
         curl.setopt(pycurl.HTTPHEADER, header_lines(request.headers))
-        if pin is not self._pin:
-            curl.setopt(pycurl.URL, pin.url)
-            curl.setopt(pycurl.REQUEST_TARGET, pin.path)  # libcurl would change the case of percent escapes.
-            curl.setopt(pycurl.CONNECT_TO, pin.connect_to)
-            self._pin = pin
-        if self._context.proxy is not None:
-            self._set_tunnel(self._context.proxy)
         if request.options is not None:
             options.apply(curl, request.options, self._context.ca_bundle)
-        self._set_addresses()
+        self.setup.set_route(self.route)
         curl.setopt(pycurl.POSTFIELDS, request.body)
         is_large = len(request.body) > MIN_UPLOAD_BUFFER
         curl.setopt(pycurl.UPLOAD_BUFFERSIZE, MAX_UPLOAD_BUFFER if is_large else MIN_UPLOAD_BUFFER)
         self._set_times(now - self.submitted_at, now - self.connecting_since)
 
-    def _set_tunnel(self, proxy: ProxyRoute) -> None:
-        assert proxy.pin is not None, "the proxy must be resolved before a transfer uses it"
-        self._proxy_pin, self._tunnel_address = proxy.pin, self.route.tunnel_address()
-        self.curl.setopt(pycurl.PROXY, proxy.pin.url)
-        self.curl.setopt(pycurl.CONNECT_TO, [f"::{authority(self._tunnel_address, self.route.target.port)}"])
-
     def failed_on_stale_connection(self, code: int) -> bool:
         """Return whether the request failed on a dead keep-alive connection and should be retried on a new one."""
         # libcurl's own retries are not enough. It gives up after five idle connections, all of which may be dead. If it
         # does open a new connection, the addresses that Relay gave it may have expired by then.
-        if self.opened_connection or self._header_lines or self._is_retry:
+        if self.setup.opened_connection or self._header_lines or self._is_retry:
             return False
-        if self._lost_pin:
+        if self.setup.lost_pin:
             return bool(self.curl.getinfo(pycurl.REQUEST_SIZE))
         return code in errors.STALE_CONNECTION_CODES
 
@@ -176,21 +136,14 @@ class Transfer(Generic[Token]):
         """Prepare to retry on a new connection within the remaining time."""
         self._is_retry = True
         self.curl.setopt(pycurl.FRESH_CONNECT, 1)
-        self._set_addresses()
+        self.setup.set_addresses()
         self._reset()
         self._set_times(now - self.submitted_at, 0.0)
-
-    def _set_addresses(self) -> None:
-        """Give libcurl the IP addresses that it may connect to."""
-        pin = self._proxy_pin or self._pin
-        assert pin is not None, "the transfer must be prepared before it is retried"
-        if pin.resolve:
-            self.curl.setopt(pycurl.RESOLVE, pin.resolve)
 
     @property
     def is_connected(self) -> bool:
         """Whether the connection is established, including the TLS handshake."""
-        return self._connected_after() is not None
+        return self.setup.connected_after() is not None
 
     @property
     def is_multiplexed(self) -> bool:
@@ -221,7 +174,7 @@ class Transfer(Generic[Token]):
             return False
         if self.received_before < 0:
             # On a reused connection, count from the first check, because earlier bytes may belong to other responses.
-            self.received_before = 0 if self.opened_connection else received
+            self.received_before = 0 if self.setup.opened_connection else received
         limits = self._context.limits
         return received - self.received_before > limits.response_cap_bytes + limits.framing_bytes
 
@@ -254,60 +207,18 @@ class Transfer(Generic[Token]):
         self._header_lines.clear()
         self._snippet = self._preamble = b""
         self._body_seen = 0
-        self.opened_connection = self._lost_pin = False
-        self._rejection = None
-        self._local_error = ""
+        self.setup.reset()
         self.transferred = self.received_before = -1
 
     # libcurl options.
 
     def _set_options(self) -> None:
-        curl, limits = self.curl, self._context.limits
-        defaults: tuple[tuple[int, int | str], ...] = (
-            (pycurl.NOSIGNAL, 1),
-            (pycurl.POST, 1),
-            # Request exactly this URL: no redirects, and no proxy or .netrc from the environment.
-            (pycurl.PROTOCOLS, pycurl.PROTO_HTTP | pycurl.PROTO_HTTPS),
-            (pycurl.REDIR_PROTOCOLS, 0),
-            (pycurl.FOLLOWLOCATION, 0),
-            (pycurl.PATH_AS_IS, 1),
-            (pycurl.PROXY, ""),
-            (pycurl.NOPROXY, "*"),
-            (pycurl.NETRC, pycurl.NETRC_IGNORED),
-            # Verify certificates against our CA bundle, regardless of the environment.
-            (pycurl.SSL_VERIFYPEER, 1),
-            (pycurl.SSL_VERIFYHOST, 2),
-            (pycurl.CAINFO, str(self._context.ca_bundle)),
-            (pycurl.SSLVERSION, pycurl.SSLVERSION_TLSv1_2),
-            (pycurl.SSL_ENABLE_ALPN, 1),
-            (pycurl.HTTP_VERSION, pycurl.CURL_HTTP_VERSION_2TLS),
-            (pycurl.HTTP09_ALLOWED, 1),  # Lets `_on_body` find a status line that follows an empty line.
-            # Never decompress responses, to rule out decompression bombs.
-            (pycurl.HTTP_CONTENT_DECODING, 0),
-            (pycurl.TCP_NODELAY, 1),
-            (pycurl.TCP_KEEPALIVE, 1),
-            (pycurl.DNS_CACHE_TIMEOUT, limits.pinned_seconds),
-            (pycurl.MAXAGE_CONN, limits.idle_seconds),
-            (pycurl.MAXLIFETIME_CONN, limits.lifetime_seconds),
-            # Do not wait for another request's connection to learn whether it supports multiplexing.
-            (pycurl.PIPEWAIT, 0),
-        )
-        for option, value in defaults:
-            curl.setopt(option, value)
-        if self._context.proxy is not None:
-            curl.setopt(pycurl.NOPROXY, "")
-            curl.setopt(pycurl.HTTPPROXYTUNNEL, 1)
-            curl.setopt(SUPPRESS_CONNECT_HEADERS, 1)
-            if (authorization := self._context.proxy.address.authorization) is not None:
-                curl.setopt(pycurl.PROXYHEADER, [f"Proxy-Authorization: {authorization.expose()}"])
-        curl.unsetopt(pycurl.CAPATH)
-        curl.setopt(pycurl.USERAGENT, "")  # Suppress pycurl's default.
+        curl = self.curl
+        options.set_defaults(curl, self._context.limits, self._context.ca_bundle)
         # `list.append` runs no Python code per header line. libcurl limits the size of the headers.
         curl.setopt(pycurl.HEADERFUNCTION, self._header_lines.append)
         curl.setopt(pycurl.WRITEFUNCTION, self._on_body)
-        curl.setopt(pycurl.OPENSOCKETFUNCTION, self._open_socket)
         curl.setopt(pycurl.SOCKOPTFUNCTION, self._context.on_new_socket)
-        curl.setopt(pycurl.RESOLVER_START_FUNCTION, self._on_resolve)
 
     def _set_times(self, spent: float, spent_connecting: float) -> None:
         """Set libcurl's total and connect timeouts to the time that remains."""
@@ -320,7 +231,7 @@ class Transfer(Generic[Token]):
             self.curl.setopt(pycurl.CONNECTTIMEOUT_MS, connect)
             self._connect_ms = connect
 
-    # libcurl callbacks. They must not raise.
+    # A libcurl callback. It must not raise.
 
     def _on_body(self, data: bytes) -> int | None:
         """Keep the start of the body. Past the size limit, return 0, which makes libcurl drop the connection."""
@@ -331,42 +242,6 @@ class Transfer(Generic[Token]):
         if len(self._snippet) < self._snippet_bytes:
             self._snippet = (self._snippet + data)[: self._snippet_bytes]
         return None if self._body_seen <= self._context.limits.response_cap_bytes else 0
-
-    def _on_resolve(self) -> int:
-        """Stop libcurl from doing its own DNS lookup. Return 1 (abort) for a hostname, or 0 (continue) for an IP
-        address.
-        """
-        pin = self._proxy_pin or self._pin
-        self._lost_pin = pin is None or bool(pin.resolve)
-        return int(self._lost_pin)
-
-    def _open_socket(self, _purpose: int, address: pycurl.CurlSockAddr) -> socket.socket | int:
-        """Create the socket for an address that libcurl is about to connect to, if the address is allowed."""
-        try:
-            self.opened_connection = True
-            rejection = self._check_address(str(address.addr[0]), address.addr[1])
-            if rejection is not None:
-                self._rejection = rejection
-                return pycurl.SOCKET_BAD
-            return _AutoClosingSocket(address.family, address.socktype, address.protocol)
-        except OSError as exception:
-            self._local_error = (
-                self._describe_missing_ipv6(exception.errno) or exception.strerror or "could not open a socket"
-            )
-        except Exception as exception:  # noqa: BLE001 - an exception cannot propagate through libcurl
-            self._local_error = "could not open a socket"
-            self._context.on_error("failed to open a socket", exception)
-        return pycurl.SOCKET_BAD
-
-    def _check_address(self, ip: str, port: int) -> EgressRejection | None:
-        pin = self._proxy_pin or self._pin
-        if pin is None or ip not in pin.addresses:
-            return EgressRejection(
-                EgressRejectionReason.UNREADABLE_ADDRESS, "the connection address differs from the validated address"
-            )
-        if self._proxy_pin is not None:
-            return check_address(self._context.policy, self._tunnel_address, self.route.target.port)
-        return check_address(self._context.policy, ip, port)
 
     # Building the result.
 
@@ -396,23 +271,23 @@ class Transfer(Generic[Token]):
 
     def _may_have_sent_bytes(self) -> bool:
         """Return whether any byte of the request may have been sent. If unsure, return True."""
-        if self.may_have_sent or self.active_since is None or self._lacks_tunnel():
+        if self.may_have_sent or self.active_since is None or self.setup.lacks_tunnel():
             return self.may_have_sent
         # libcurl's count of sent bytes can lag: it writes as soon as the connection is ready and updates the count
         # afterward, and over TLS it counts only complete blocks. So any established connection counts as sent. The
         # count is still needed for bytes written to a reused connection that then failed.
-        return bool(self._connected_after() or self.curl.getinfo(pycurl.REQUEST_SIZE))
+        return bool(self.setup.connected_after() or self.curl.getinfo(pycurl.REQUEST_SIZE))
 
     def _phases(self, now: float) -> PhaseTimings:
         """Split the transfer's duration into consecutive phases. libcurl reports microseconds since the start."""
         assert self.active_since is not None, "cannot time the phases of a transfer that has not started"
         getinfo = self.curl.getinfo
         total_ms = (now - self.submitted_at) * 1000
-        ready = self._connected_after()
+        ready = self.setup.connected_after()
         if ready is None:
             return PhaseTimings(total_ms=total_ms)
         connect_ms = (self.active_since - self.submitted_at) * 1000
-        if self.opened_connection:
+        if self.setup.opened_connection:
             connect_ms += ready / 1000
         if not self._header_lines and getinfo(pycurl.SIZE_UPLOAD_T) < len(self.request.body):
             return PhaseTimings(0.0, connect_ms, None, None, total_ms)
@@ -423,56 +298,11 @@ class Transfer(Generic[Token]):
         first_byte = max(sent, getinfo(pycurl.STARTTRANSFER_TIME_T))
         return PhaseTimings(0.0, connect_ms, (sent - ready) / 1000, (first_byte - sent) / 1000, total_ms)
 
-    def _connected_after(self) -> int | None:
-        """Return the microseconds until the connection was ready, including TLS, or None if it never was."""
-        getinfo = self.curl.getinfo
-        if self._lost_pin or (self._proxy_pin is not None and self._lacks_tunnel()):
-            return None
-        if not self.opened_connection:
-            pretransfer: int = getinfo(pycurl.PRETRANSFER_TIME_T)
-            return pretransfer
-        over_tls = self.route.target.scheme == "https"
-        # When a transfer fails, libcurl fills in its other missing timings but leaves these two at zero.
-        ready: int = getinfo(pycurl.APPCONNECT_TIME_T if over_tls else pycurl.CONNECT_TIME_T)
-        return ready or None
-
-    def _lacks_tunnel(self) -> bool:
-        """Return whether this transfer needed a new tunnel and the proxy has not opened it."""
-        if self._proxy_pin is None or not self.opened_connection:
-            return False
-        status: int = self.curl.getinfo(pycurl.HTTP_CONNECTCODE)
-        return status // 100 != 2
-
-    def _classify_tunnel_error(self, code: int, text: str) -> tuple[ErrorClass, str]:
-        """Distinguish a proxy that is down, which is a local error, from a target that the proxy cannot reach."""
-        status = self.curl.getinfo(pycurl.HTTP_CONNECTCODE)
-        if not status and not self.curl.getinfo(pycurl.CONNECT_TIME_T):
-            return ErrorClass.LOCAL, f"cannot connect to the egress proxy: {errors.clean_message(text)}"
-        self.route.note_tunnel_failure(self._tunnel_address)
-        if status:
-            return tunnel_failure(status)
-        error = ErrorClass.CONNECT_TIMEOUT if code == pycurl.E_OPERATION_TIMEDOUT else ErrorClass.CONNECT_FAILED
-        return error, f"the egress proxy did not open a tunnel: {errors.clean_message(text)}"
-
     def _classify_error(self, code: int, text: str, now: float) -> tuple[ErrorClass, str]:
         """Return a failure's error class and message. Local causes take precedence over libcurl's error."""
-        getinfo = self.curl.getinfo
-        system_error = getinfo(pycurl.OS_ERRNO)
-        # A hostname can have several addresses. Report an egress rejection only if no other address connected, and a
-        # failure to create a socket only if no other address was tried.
-        if code == pycurl.E_COULDNT_CONNECT:
-            if self._rejection is not None:
-                return errors.rejection_class(self._rejection.reason), self._rejection.detail
-            if self._local_error and not system_error:
-                return ErrorClass.LOCAL, self._local_error
-        if self._lost_pin or code == pycurl.E_COULDNT_RESOLVE_HOST:
-            self._context.on_error("libcurl tried to resolve a hostname itself", RuntimeError(text))
-            return (
-                ErrorClass.LOCAL,
-                "Relay's cached IP address for the hostname expired before the connection was opened",
-            )
-        if self._lacks_tunnel():
-            return self._classify_tunnel_error(code, text)
+        system_error = self.curl.getinfo(pycurl.OS_ERRNO)
+        if (failure := self.setup.classify_error(code, system_error, text)) is not None:
+            return failure
         requested = self.request.options
         if requested is not None and requested.tls is not None and errors.is_endpoint_tls_error(code, text):
             return ErrorClass.TLS_FAILED, errors.clean_message(text)
@@ -484,17 +314,8 @@ class Transfer(Generic[Token]):
                 ErrorClass.LOCAL,
                 "the request timed out after spending part of its time limit waiting for a free connection",
             )
-        cause = self._describe_missing_ipv6(system_error) if code == pycurl.E_COULDNT_CONNECT else None
+        cause = self.setup.describe_missing_ipv6(system_error) if code == pycurl.E_COULDNT_CONNECT else None
         return error, cause or errors.clean_message(text)
-
-    def _describe_missing_ipv6(self, system_error: int | None) -> str | None:
-        """Return a message if the error means that this machine cannot reach an IPv6-only host."""
-        pin = self._proxy_pin or self._pin
-        if system_error not in errors.NO_ROUTE_ERRNOS or pin is None or not all(":" in each for each in pin.addresses):
-            return None
-        return (
-            f"the host has only IPv6 addresses, and this machine cannot connect over IPv6: {os.strerror(system_error)}"
-        )
 
     def _is_connect_timeout(self, now: float) -> bool:
         """Return whether the connect timeout, rather than the total timeout, ended the transfer."""
