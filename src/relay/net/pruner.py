@@ -18,6 +18,9 @@ from relay.portability.resources import return_free_memory
 PRUNE_SECONDS = 1.05
 """Just over libcurl's minimum interval, so that it skips no check."""
 
+CHECKS_PER_TRIM = 4
+"""The allocator keeps the memory of closed connections and freed buffers. Returning it takes up to 2 ms."""
+
 UNREACHABLE_URL = "http://prune.onion/"
 """Resolvers reject `.onion` names (RFC 7686), so no pooled connection can match this URL."""
 
@@ -36,7 +39,7 @@ class PoolPruner:
         self._loop = loop
         self._run_once = run_once
         self._checks_to_expire = math.ceil(idle_seconds / PRUNE_SECONDS) + 2
-        self._checks_left = 0
+        self._checks = self._checks_left = 0
         self._timer: asyncio.TimerHandle | None = None
         self._curl = curl = pycurl.Curl()
         curl.setopt(pycurl.URL, UNREACHABLE_URL)
@@ -59,8 +62,9 @@ class PoolPruner:
         self._curl.close()
 
     def _check(self) -> None:
+        self._checks += 1
         self._checks_left -= 1
         self._timer = self._loop.call_later(PRUNE_SECONDS, self._check) if self._checks_left else None
         self._run_once(self._curl)
-        if self._timer is None:
-            return_free_memory()  # The allocator would keep the closed connections' memory.
+        if self._timer is None or not self._checks % CHECKS_PER_TRIM:
+            return_free_memory()
