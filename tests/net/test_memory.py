@@ -3,8 +3,10 @@
 import ctypes
 from dataclasses import replace
 
+import pycurl
 import pytest
 
+from relay.net import tls_buffers
 from relay.tools.loadtest.sink import Behavior, start_sink
 from tests.net.certificate_authority import CertificateAuthority
 from tests.net.conftest import LONG_TIMEOUTS, request, sending
@@ -36,6 +38,21 @@ async def test_idle_tls_connection_and_its_handle_hold_less_than_96_kib(tmp_path
             held = allocated_bytes() - before
     assert {each.error_class for each in results} == {None}
     assert 16 * 1024 < held / CONNECTIONS < 96 * 1024
+
+
+@pytest.mark.parametrize("library", ["GnuTLS/3.8.0", "(OpenSSL/3.6.5) Schannel", "OpenSSL/1.0.2"])
+def test_buffers_are_kept_if_libcurl_uses_another_tls_library(monkeypatch, library):
+    monkeypatch.setattr(pycurl, "version", f"PycURL/7.49.0 libcurl/8.23.0 {library} zlib/1.2.13")
+    assert not tls_buffers.release_when_empty.__wrapped__()
+
+
+def test_buffers_are_kept_if_the_system_denies_executable_memory(monkeypatch):
+    class Denied(ctypes.c_void_p):
+        def __init__(self, _function):
+            raise MemoryError
+
+    monkeypatch.setattr(tls_buffers, "_Constructor", Denied)
+    assert not tls_buffers.release_when_empty.__wrapped__()
 
 
 async def test_one_tls_connection_carries_small_and_large_messages_in_turn(tmp_path):

@@ -14,6 +14,7 @@ import pycurl
 from pycurl import _pycurl
 
 _CRYPTO_EX_INDEX_SSL_CTX = 1
+_OPENSSL_VERSION_STRING = 6
 _SSL_CTRL_MODE = 33
 _SSL_MODE_RELEASE_BUFFERS = 0x10
 
@@ -29,16 +30,22 @@ def release_when_empty() -> bool:
     # A lookup in pycurl's extension finds the OpenSSL that libcurl uses, which may differ from Python's.
     library = ctypes.PyDLL(_pycurl.__file__)
     try:
-        register, control = library.CRYPTO_get_ex_new_index, library.SSL_CTX_ctrl
+        register, control, version = library.CRYPTO_get_ex_new_index, library.SSL_CTX_ctrl, library.OpenSSL_version
     except AttributeError:  # OpenSSL is linked statically.
         return False
+    version.argtypes, version.restype = (ctypes.c_int,), ctypes.c_char_p
+    if f"OpenSSL/{version(_OPENSSL_VERSION_STRING).decode()}" not in pycurl.version.split():
+        return False  # Another of libcurl's dependencies brought its own OpenSSL.
     register.argtypes = (ctypes.c_int, ctypes.c_long, _POINTER, _Constructor, _POINTER, _POINTER)
     control.argtypes, control.restype = (_POINTER, ctypes.c_int, ctypes.c_long, _POINTER), ctypes.c_long
 
     def on_new_context(context: int, *_: object) -> None:
         control(context, _SSL_CTRL_MODE, _SSL_MODE_RELEASE_BUFFERS, None)
 
-    constructor = _Constructor(on_new_context)
+    try:
+        constructor = _Constructor(on_new_context)
+    except MemoryError:  # A callback needs executable memory, which SELinux or a seccomp filter can deny.
+        return False
     # OpenSSL keeps the constructor until the process exits, so Python must never free it.
     ctypes.pythonapi.Py_IncRef(ctypes.py_object(constructor))
     index: int = register(_CRYPTO_EX_INDEX_SSL_CTX, 0, None, constructor, None, None)
