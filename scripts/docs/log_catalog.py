@@ -134,6 +134,8 @@ DIRECT_EVENTS: dict[str, tuple[str, str]] = {
     "library_message": ("set by the library", "A `message` from a library, the event loop or Python."),
     "log_line_failed": ("error", "A log record could not be formatted. `detail` names its logger."),
     "timeouts_cut": ("warning", "Some endpoints' timeouts were shortened to fit within the lease."),
+    "http_pool_lowered": ("info", "The open file limit allows only `connections`, fewer than `RELAY_HTTP_POOL`."),
+    "http_pool_exceeds_memory": ("warning", "`RELAY_HTTP_POOL` applies, but is too high for the memory limit."),
     "warm_up_failed": ("warning", "The service started without preparing its queries. The first events may be slower."),
     "settings_not_published": ("warning", "The service could not store its settings for `relay doctor`."),
     "endpoint_source_migrated": (

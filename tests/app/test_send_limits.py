@@ -24,9 +24,4 @@ def test_sender_connection_limits_match_global_concurrency(concurrency: str) -> 
     ],
 )
 def test_pool_fits_the_open_file_limit_and_every_active_request(environment, open_files, expected):
-    assert send_limits(read(environment)).pool_size(open_files, 2**34) == expected
-
-
-@pytest.mark.parametrize(("mib", "expected"), [(128, 512), (512, 1_024), (768, 1_536), (4_096, 1_536)])
-def test_pool_fits_the_memory_limit_and_every_active_request(mib, expected):
-    assert send_limits(read({})).pool_size(65_536, mib * 2**20) == expected
+    assert send_limits(read(environment)).pool_size(open_files) == expected

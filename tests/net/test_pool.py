@@ -104,15 +104,6 @@ async def test_hanging_requests_do_not_displace_connections_in_use():
     assert quick.connections == 5
 
 
-async def test_pool_fits_the_memory_limit(monkeypatch):
-    # A real limit that small would be below the memory that the test run uses.
-    set_limit(monkeypatch, resource.RLIMIT_DATA, 2 * 2**20)
-    with ScriptedServer(responding(OK)) as server, ScriptedDns(on_loopback) as dns:
-        async with sending(limits=replace(LONG_TIMEOUTS, connections=2, pool=100), dns=dns.address) as harness:
-            await visit(harness, server, 5)
-            await server.wait_until_async(lambda: server.finished_scripts == 1)
-
-
 async def test_expired_connection_is_closed_without_another_request():
     with ScriptedServer(answering_until_closed) as server:
         async with sending(limits=replace(LONG_TIMEOUTS, idle_seconds=1)) as harness:

@@ -48,12 +48,13 @@ from relay.domain.telemetry.broadcast import Broadcast
 from relay.domain.telemetry.events import Process
 from relay.net import CaBundleNotFound, HttpSender, ResolverLimits, SendLimits
 from relay.net.dialer import Dialer
+from relay.portability.resources import open_file_limit
 from relay.process.context import WorkerContext
 from relay.process.errors import CannotRun
 from relay.process.roles import Role
 from relay.process.sockets import bound_address
 from relay.process.worker import main
-from relay.settings import Settings
+from relay.settings import Settings, memory_warnings
 from relay.settings.loader import LEASE_MARGIN_SECS
 from relay.store.db import statements
 from relay.store.db.database import CommitMode, Database
@@ -121,6 +122,7 @@ async def run_dispatcher(work: WorkerContext, on_created: Callable[[Dispatcher],
         await log_key_warnings(pools.records, installation.vault())
         await log_database_warnings(installation, pools.records)
         await _apply_settings(pools, installation, work.settings)
+        log_http_pool(work.settings, open_file_limit())
         await publish_settings(pools.housekeeping, Process.DISPATCHER, work)
         await warm_up_dispatcher(pools.claims, pools.records)
         with open_metrics(Process.DISPATCHER, work) as metrics:
@@ -162,6 +164,16 @@ async def _apply_settings(pools: _Pools, installation: Installation, settings: S
             "RELAY_LEASE_SECS."
         )
         logger.warning("timeouts_cut", extra={"fields": {"endpoints": capped, "detail": detail}})
+
+
+def log_http_pool(settings: Settings, open_files: int) -> None:
+    """Log the pool's size if the open file limit lowers it, or if RELAY_HTTP_POOL is too high for the memory limit."""
+    size = send_limits(settings).pool_size(open_files)
+    if size < settings.http_pool:
+        detail = "The open file limit is too low for RELAY_HTTP_POOL. Raise it to four times that setting."
+        logger.info("http_pool_lowered", extra={"fields": {"connections": size, "detail": detail}})
+    for detail in memory_warnings(settings):
+        logger.warning("http_pool_exceeds_memory", extra={"fields": {"connections": size, "detail": detail}})
 
 
 def _destinations(pools: _Pools, installation: Installation, settings: Settings) -> Destinations:

@@ -7,9 +7,6 @@ from pathlib import Path
 
 from relay.net.proxy import ProxyAddress
 
-CONNECTION_BYTES = 64 * 1024
-"""The approximate memory of an idle TLS connection."""
-
 
 @dataclass(frozen=True, slots=True)
 class ResolverLimits:
@@ -75,11 +72,10 @@ class SendLimits:
     pinned_seconds: int = 2
     """How long libcurl caches the IP addresses that Relay resolved."""
 
-    def pool_size(self, open_file_limit: int, memory: int) -> int:
+    def pool_size(self, open_file_limit: int) -> int:
         """Return the maximum number of open connections. Every active request can always have one.
 
         Idle connections grow the pool to at most a quarter of the file descriptors. Anonymous clients may hold half,
-        and the rest is for authenticated clients, the database, other transports and DNS. They also take at most an
-        eighth of `memory`, which is in bytes.
+        and the rest is for authenticated clients, the database, other transports and DNS.
         """
-        return max(self.connections, min(self.pool, open_file_limit // 4, memory // 8 // CONNECTION_BYTES))
+        return max(self.connections, min(self.pool, open_file_limit // 4))

@@ -31,7 +31,7 @@ from relay.net.resolver import AddressCheck, Resolution, Resolver
 from relay.net.route import MAX_CACHED_ROUTES, ProxyRoute, UrlRouteCache
 from relay.net.transfer import Transfer, TransferContext
 from relay.portability.files import memory_file
-from relay.portability.resources import open_file_limit, usable_memory
+from relay.portability.resources import open_file_limit
 
 Token = TypeVar("Token")
 
@@ -99,7 +99,7 @@ class HttpSender(Generic[Token]):
                 bundle = resources.enter_context(memory_file(extended))
             self._multi = MultiHandle(
                 self._loop,
-                connections=self._limits.pool_size(open_file_limit(), usable_memory()),
+                connections=self._limits.pool_size(open_file_limit()),
                 limits=self._limits,
                 clock=self._clock,
                 on_finished=self._on_finished,

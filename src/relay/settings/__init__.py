@@ -12,6 +12,7 @@ from relay.settings.loader import (
     read,
     security_warnings,
 )
+from relay.settings.memory import memory_warnings
 from relay.settings.parsers import BindAddress, LogFormat, LogLevel
 
 __all__ = [
@@ -24,6 +25,7 @@ __all__ = [
     "SettingsError",
     "check_database",
     "effective_settings",
+    "memory_warnings",
     "read",
     "security_warnings",
 ]

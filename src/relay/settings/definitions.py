@@ -294,9 +294,9 @@ class Settings:
         parsers.integer(0, 16_384),
         "1536",
         (
-            "Maximum open HTTP connections per dispatcher process, including idle ones. Relay lowers it to a quarter "
-            "of the open file limit and to two per MiB of the memory limit, but always allows "
-            "`RELAY_GLOBAL_CONCURRENCY` connections."
+            "Maximum open HTTP connections per dispatcher process, including idle ones. The default is at most two "
+            "per MiB of the memory limit. Relay lowers any value to a quarter of the open file limit, but always "
+            "allows `RELAY_GLOBAL_CONCURRENCY` connections."
         ),
     )
     endpoint_concurrency: int = setting(

@@ -25,6 +25,7 @@ from relay.settings.conninfo import InvalidConninfo
 from relay.settings.definitions import DAY, Origin, SettingDefinition, Settings, env_var_name, setting_definitions
 from relay.settings.files import read_lines
 from relay.settings.links import is_service_link
+from relay.settings.memory import fit_to_memory
 
 LEASE_MARGIN_SECS = 5.0
 """Minimum time by which a lease must outlast the longest attempt."""
@@ -248,7 +249,7 @@ def read(
     ]
     if problems:
         raise SettingsError(tuple(problems))
-    return settings
+    return fit_to_memory(settings)
 
 
 def without_unused(environ: Mapping[str, str], used: Collection[str]) -> dict[str, str]:

@@ -20,7 +20,7 @@ from relay.net import CaBundleNotFound
 from relay.net.ca_bundle import find
 from relay.process.errors import CannotRun
 from relay.process.sockets import listen, local_url
-from relay.settings import BindAddress, Settings, SettingsError, security_warnings
+from relay.settings import BindAddress, Settings, SettingsError, memory_warnings, security_warnings
 from relay.settings.loader import unknown_variable_warnings
 from relay.store.disk.volume import Volume
 from relay.web.server.tls import tls_from_settings
@@ -44,7 +44,8 @@ def diagnose_settings(settings: Settings) -> Findings:
     except SettingsError as error:
         return tuple(failure("settings", line) for line in str(error).splitlines())
     warnings = [
-        warning("settings", each) for each in (*security_warnings(settings), *unknown_variable_warnings(os.environ))
+        warning("settings", each)
+        for each in (*security_warnings(settings), *memory_warnings(settings), *unknown_variable_warnings(os.environ))
     ]
     return tuple(warnings) or (ok("settings", "All valid. See `relay admin config`."),)
 

@@ -10,7 +10,7 @@ from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import ALL, read_settings, startup_errors
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import escaped_text, key_values, show, table
-from relay.settings import EffectiveSetting, Origin, effective_settings, security_warnings
+from relay.settings import EffectiveSetting, Origin, effective_settings, memory_warnings, security_warnings
 
 
 @click.command("config", epilog=example("RELAY_WORKERS=2 relay admin config"))
@@ -24,7 +24,7 @@ def command(streams: Streams) -> None:
     settings = read_settings(ALL)
     with startup_errors():
         broker_address(settings)  # Report the errors that a dispatcher would report at startup.
-    for warning in security_warnings(settings):
+    for warning in (*security_warnings(settings), *memory_warnings(settings)):
         streams.note(warning)
     rows = effective_settings(settings)
     if streams.json:
