@@ -19,7 +19,7 @@ from relay.tools.loadtest.generator.client import encode_request
 from relay.tools.loadtest.measurement.memory import tree_mib
 from relay.tools.loadtest.sink import Behavior, start_sink
 from tests.net.certificate_authority import CertificateAuthority
-from tests.support.installation import LOOPBACK, Service, api, free_port
+from tests.support.installation import LOOPBACK, Service, api, eventually, free_port
 from tests.system.conftest import LONG_TIMEOUTS
 from tests.system.ingest.test_vendor_events import new_key
 
@@ -71,14 +71,17 @@ def requests(url, key):
 
 
 async def test_default_command_serves_1000_tls_receivers_within_512_mib(embedded_installation, tmp_path):
+    async def all_arrived():
+        samples.append(tree_mib(relay.pid))
+        return sink.counts().arrived == EVENTS
+
     ca, samples = CertificateAuthority(), []
     with start_sink(ports=CUSTOMERS, pem_file=ca.server_file(tmp_path)) as sink:
         relay = start_under_limit(embedded_installation, ca.bundle(tmp_path))
         events = requests(relay.url, add_customers(relay, sink))
         async with asyncio.timeout(DEADLINE), asyncio.TaskGroup() as tasks:
             tasks.create_task(Load(relay.url, events.__next__).closed_loop(events=EVENTS))
-            while sink.counts().arrived < EVENTS:
-                samples.append(tree_mib(relay.pid))
-                await asyncio.sleep(0.5)
+            await eventually(all_arrived, DEADLINE, "every event has arrived")
+        assert sink.counts().requests == EVENTS
     assert "postgres" in {each.name() for each in psutil.Process(relay.pid).children(recursive=True)}
     assert max(samples) < LIMIT_MIB
