@@ -23,10 +23,11 @@ def memory_warnings(settings: Settings) -> tuple[str, ...]:
     fitting = _fitting_connections(settings)
     if settings.http_pool <= fitting:
         return ()
-    return (
+    warning = (
         f"RELAY_HTTP_POOL is {settings.http_pool}, but the memory limit of {usable_memory() // MIB} MiB is meant for "
-        f"{fitting} connections: a dispatcher could run out of memory; lower the setting or raise the limit",
+        f"{fitting} connections: a dispatcher could run out of memory; lower the setting or raise the limit"
     )
+    return (warning,)
 
 
 def _fitting_connections(settings: Settings) -> int:
