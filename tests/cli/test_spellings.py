@@ -106,3 +106,10 @@ def test_deliveries_still_accepts_an_endpoint_named_like_a_verb(offline, line):
         done = offline.run("deliveries", *line.split(), environment={"RELAY_URL": api.url})
     assert done.returncode == 0, done.stderr
     assert api.calls[-1].path.startswith(f"/v1/endpoints/{endpoint['id']}/deliveries")
+
+
+@pytest.mark.parametrize(
+    ("line", "usage"), [("--help", "deliveries [OPTIONS] COMMAND"), ("cancel -h", "deliveries cancel [OPTIONS] ID")]
+)
+def test_help_for_deliveries_is_that_of_the_current_commands(offline, line, usage):
+    assert offline.run("deliveries", *line.split()).stdout.decode().startswith(f"Usage: relay {usage}")

@@ -135,11 +135,12 @@ def _find(ctx: click.Context, path: str) -> click.Command | None:
 
 def _accepts(command: click.Command, parent: click.Context, args: list[str]) -> bool:
     """Return whether the arguments fit the command's usage and do not ask for help."""
+    context = click.Context(command, parent)
     try:
-        given, extra, _ = command.make_parser(click.Context(command, parent)).parse_args(list(args))
+        _, extra, given = command.make_parser(context).parse_args(list(args))
     except click.UsageError:
         return False
-    return bool(args) and not extra and given.get("help") is not True
+    return bool(args) and not extra and command.get_help_option(context) not in given
 
 
 def _guess_path(word: str) -> str | None:
