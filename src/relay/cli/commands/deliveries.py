@@ -99,7 +99,10 @@ def send_now(relay: ApiClient, streams: Streams, delivery_id: str) -> None:
     delivery = post_idempotent(relay, f"{_path(delivery_id)}/send-now", None)
     streams.mark_done("the delivery's wait was ended")
     if awaited := delivery.get("waiting_for_event"):
-        streams.note(f"It still waits for the earlier delivery {awaited['delivery_id']}. Send or cancel that one.")
+        streams.note(
+            f"The earlier delivery {awaited['delivery_id']} is ahead on its ordering key. "
+            "Send or cancel that one too, unless `latest_only` replaces it."
+        )
     with best_effort(streams):
         for note in blocked_notes(relay, [delivery]):
             streams.note(note)

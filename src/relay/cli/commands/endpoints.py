@@ -242,7 +242,7 @@ def blocked_keys(relay: ApiClient, streams: Streams, endpoint: str) -> None:
     elif keys:
         show_blocked_keys(keys, streams)
     else:
-        streams.line("No ordering key is blocked.")
+        streams.line("No ordering key is blocked by a dead letter.")
 
 
 def _state_command(action: str, state: str, help_text: str) -> None:

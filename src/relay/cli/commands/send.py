@@ -166,7 +166,7 @@ def _delivery_time(text: str, now: datetime) -> str:
     try:
         parse_deliver_at(text, now)
     except InvalidDeliverAt as error:
-        raise click.UsageError(f"Invalid --deliver-at. {error}.") from None
+        raise click.UsageError(f"Invalid --deliver-at. {error}. A duration such as 2h also works.") from None
     return text
 
 

@@ -148,9 +148,16 @@ def endpoint_options(*, defaults: bool) -> Callable[[F], F]:
 def _value_type(option: Option) -> click.ParamType[Any] | type[Any]:
     if issubclass(option.value_type, Enum):
         return click.Choice(option.choices)
-    if not option.name.endswith("_seconds"):
-        return option.value_type
-    return WholeSeconds(0) if option.value_type is int else SECONDS  # The API checks the range.
+    if option.name == "delay_seconds":
+        return _Delay(0)  # The API checks the upper limit.
+    return SECONDS if option.name.endswith("_seconds") else option.value_type
+
+
+class _Delay(WholeSeconds):
+    def convert(self, value: object, param: click.Parameter | None, ctx: click.Context | None) -> int:
+        if seconds := super().convert(value, param, ctx):
+            return seconds
+        self.fail("A delay is at least 1 second. To remove one, use --reset delay.", param, ctx)
 
 
 def _request_flags() -> list[Callable[[F], F]]:
