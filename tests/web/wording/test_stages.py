@@ -52,3 +52,9 @@ def test_attempt_summary_has_no_repetition(
 
 def test_attempt_summary_has_the_confirmation_of_a_queue() -> None:
     assert "offset 7" in attempt_result({"outcome_class": "success", "status_code": None, "snippet": "offset 7"})
+
+
+def test_event_whose_deliveries_were_all_canceled_is_neither_sent_nor_confirmed() -> None:
+    canceled = delivery(status="delivered", canceled=True, canceled_by="user", replaced_by=None)
+    _, _, sent, confirmed = stages(receipt(canceled, state="closed", outcome="delivered"))
+    assert (sent.passage, confirmed.passage) == (StageStatus.STOPPED, StageStatus.AHEAD)

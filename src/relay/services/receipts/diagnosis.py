@@ -129,7 +129,8 @@ def _canceled(deliveries: Sequence[DeliveryView]) -> str:
         when = " on the last attempt" if attempts > 1 else ""
         return f"Nothing was sent to {recipients}{when}: a transformation canceled the delivery."
     if attempts:
-        return f"Nothing more was sent to {recipients} after attempt {attempts}: {_cause_of(cancellation)}."
+        last = f"attempt {attempts}" if len(deliveries) == 1 else "the earlier attempts"
+        return f"Nothing more was sent to {recipients} after {last}: {_cause_of(cancellation)}."
     return f"Nothing was sent to {recipients}: {_cause_of(cancellation)}."
 
 
@@ -253,7 +254,7 @@ def _examine(receipt: ReceiptView, delivery: DeliveryView, facts: DeliveryEviden
         return _dead_letter(receipt, delivery, delivery.dead_reason)
     if delivery.status is DeliveryStatus.IN_FLIGHT:
         return _in_flight(delivery, facts)
-    return _stopped_endpoint(delivery, facts) or _out_of_turn(delivery, facts) or _waiting(delivery, facts)
+    return _stopped_endpoint(delivery, facts) or _out_of_turn(receipt, delivery, facts) or _waiting(delivery, facts)
 
 
 def _erased(delivery: DeliveryView, last: LastAttempt | None) -> _Finding:
@@ -312,7 +313,7 @@ def _stopped_endpoint(delivery: DeliveryView, facts: DeliveryEvidence) -> _Findi
     return None
 
 
-def _out_of_turn(delivery: DeliveryView, facts: DeliveryEvidence) -> _Finding | None:
+def _out_of_turn(receipt: ReceiptView, delivery: DeliveryView, facts: DeliveryEvidence) -> _Finding | None:
     if facts.awaits_recovery and facts.has_dispatcher:
         return _Finding(Code.ORDER, "the endpoint receives events in order, and a recovery is queuing its missed ones")
     if delivery.awaited is None:
@@ -323,7 +324,12 @@ def _out_of_turn(delivery: DeliveryView, facts: DeliveryEvidence) -> _Finding | 
         return _Finding(Code.BEHIND_DEAD_LETTER, cause, "That event is a dead letter. Resend or discard it.")
     ahead = facts.awaited_until and f"That event is scheduled for {format_timestamp(facts.awaited_until.isoformat())}."
     own = _wait_ends(delivery)
-    return _Finding(Code.ORDER, cause, _join(ahead or "", own and f"This event is not sent before {own}."))
+    if facts.is_replaceable and not (own and receipt.deliver_at == delivery.scheduled_for):
+        # Replacing an earlier event ends the endpoint's delay early, but never the event's own time.
+        plan = "The endpoint then gets only the latest event of that key and type."
+    else:
+        plan = own and f"This event is not sent before {own}."
+    return _Finding(Code.ORDER, cause, _join(ahead or "", plan))
 
 
 def _wait_ends(delivery: DeliveryView) -> str:
@@ -337,7 +343,8 @@ def _waiting(delivery: DeliveryView, facts: DeliveryEvidence) -> _Finding:
     at = format_timestamp((next_attempt_at(delivery) or delivery.due_at).isoformat())
     if waiting_for(delivery) == WAITS_FOR_SCHEDULE:
         action = "A pull consumer can receive it from" if facts.is_pull else "It will be sent at"
-        return _Finding(Code.SCHEDULED, "it is scheduled for later", f"{action} {at}.")
+        exception = ", unless a newer event replaces it" if facts.is_replaceable else ""
+        return _Finding(Code.SCHEDULED, "it is scheduled for later", f"{action} {at}{exception}.")
     limit, until = delivery.held_reason, delivery.held_until
     if not facts.is_due and (until is None or until <= delivery.due_at):
         code, cause = (

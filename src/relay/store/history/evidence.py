@@ -47,6 +47,7 @@ class DeliveryEvidence:
         failed_internally: Whether the latest try failed inside Relay, which may leave no attempt on record.
         awaits_dead_letter: Whether a dead letter has the turn on the delivery's ordering key.
         awaited_until: The end of the planned wait of the delivery that has that turn, if it is still ahead.
+        is_replaceable: Whether `latest_only` applies to the delivery, so that it can replace or be replaced.
         awaits_recovery: Whether a recovery holds the endpoint's ordered deliveries.
     """
 
@@ -59,6 +60,7 @@ class DeliveryEvidence:
     failed_internally: bool
     awaits_dead_letter: bool
     awaited_until: datetime | None
+    is_replaceable: bool
     awaits_recovery: bool
     has_dispatcher: bool
     last_attempt: LastAttempt | None

@@ -45,7 +45,7 @@ where r.tenant = any ($1::text[]) and r.void_at is null;
 -- deliveries and once for its retries.
 with endpoint_queue as materialized (
     select d.endpoint_id, (array_agg(d.id))[1] as delivery, array_agg(w.id) as receipts,
-           array_agg(d.due_at) as due_times
+           array_agg(d.due_at) as due_times, array_agg(d.scheduled_for > now()) as scheduled
     from unnest($2::uuid[]) as w (id)
     cross join lateral (
         select * from deliveries d0
@@ -57,12 +57,15 @@ with endpoint_queue as materialized (
     where d.tenant = any ($1::text[])
     group by d.endpoint_id, d.attempts = 0
 )
-select distinct w.receipt_id, case when w.due_at = parked_at() then 'order' else g.blocked_by end as blocked_by
+select distinct w.receipt_id,
+       case when w.due_at = parked_at() and w.is_scheduled is not true then 'order'
+            when w.is_scheduled and (g.blocked_by is null or g.until <= w.due_at) then 'scheduled'
+            else g.blocked_by end as blocked_by
 from endpoint_queue l
 cross join lateral (
     select case when s.endpoint_status = 'active' then s.held_reason else s.endpoint_status end as blocked_by,
            case when s.endpoint_status = 'active' then s.held_until end as until
     from shown_deliveries s where s.id = l.delivery offset 0
 ) g
-cross join lateral unnest(l.receipts, l.due_times) as w (receipt_id, due_at)
-where w.due_at = parked_at() or g.blocked_by is not null and (g.until is null or g.until > w.due_at);
+cross join lateral unnest(l.receipts, l.due_times, l.scheduled) as w (receipt_id, due_at, is_scheduled)
+where w.is_scheduled or w.due_at = parked_at() or g.blocked_by is not null and (g.until is null or g.until > w.due_at);

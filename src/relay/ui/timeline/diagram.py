@@ -13,7 +13,7 @@ from typing import Any
 
 from relay.ui.timeline.time_scale import LEFT, TimeScale, fit_scale
 from relay.web.wording.durations import format_duration
-from relay.web.wording.stages import Stage, is_complete, is_dead, is_outstanding, stages
+from relay.web.wording.stages import Stage, is_canceled_by_script, is_complete, is_dead, is_outstanding, stages
 from relay.web.wording.timeline import Interval, Milestone, Step
 
 Json = Mapping[str, Any]
@@ -97,11 +97,17 @@ def _after(milliseconds: float | None) -> str:
     return "time not recorded" if milliseconds is None else f"after {format_duration(milliseconds)}"
 
 
+def _was_requested(canceled: Json) -> bool:
+    """Return whether a canceled delivery made a request. A script's cancellation counts as an attempt without one."""
+    return bool(canceled["attempts"] > is_canceled_by_script(canceled))
+
+
 def _describe_sending(receipt: Json, deliveries: Sequence[Json], retrying: int) -> tuple[str, str, str]:
     total = len(deliveries)
     if not total:
         is_unrouted = receipt["state"] == "open" and receipt["reason"]
-        return "Not sent", "stopped" if is_unrouted else "ahead", "canceled" if receipt["deliveries"] else "no endpoint"
+        label = "Not delivered" if any(map(_was_requested, receipt["deliveries"])) else "Not sent"
+        return label, "stopped" if is_unrouted else "ahead", "canceled" if receipt["deliveries"] else "no endpoint"
     unsent = [each for each in deliveries if each["boundary"] == "B3" and each["status"] != "delivered"]
     dead = sum(map(is_dead, unsent))
     for passage, count, state in (

@@ -69,6 +69,8 @@ def _route_stage(receipt: Json, at: Mapping[str, float], dead: int) -> Stage:
         return Stage("B3", StageStatus.AHEAD, f"{pending} not delivered", routed)
     if routed is None:
         return Stage("B3", StageStatus.PASSED, "resent", at.get("redriven"))
+    if _is_abandoned(receipt):
+        return Stage("B3", StageStatus.STOPPED, outcome_text(receipt), at.get("closed"))
     sent = receipt["delivery_count"] - _count_canceled(receipt)
     return Stage("B3", StageStatus.PASSED, f"to {sent} endpoint{'' if sent == 1 else 's'}", routed)
 
@@ -81,6 +83,8 @@ def _ingest_stage(code: str, at: Mapping[str, float], entry_types: tuple[str, ..
 
 
 def _final_stage(receipt: Json, closed: float | None, dead: int) -> Stage:
+    if _is_abandoned(receipt):
+        return Stage("B4", StageStatus.AHEAD, "nothing acked", None)
     if receipt["state"] == "closed":
         summary = "closed" if closed is None else format_duration(closed)
         return Stage("B4", StageStatus.PASSED if is_complete(receipt) else StageStatus.STOPPED, summary, closed)
@@ -95,6 +99,12 @@ def _final_stage(receipt: Json, closed: float | None, dead: int) -> Stage:
 
 def _count_canceled(receipt: Json) -> int:
     return sum(bool(each.get("canceled")) for each in receipt["deliveries"])
+
+
+def _is_abandoned(receipt: Json) -> bool:
+    """Return whether users or newer events canceled every delivery."""
+    ended = sum(bool(each.get("canceled")) and not is_canceled_by_script(each) for each in receipt["deliveries"])
+    return bool(0 < ended == receipt["delivery_count"])
 
 
 def outcome_text(receipt: Json) -> str:

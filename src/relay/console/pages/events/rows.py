@@ -9,6 +9,7 @@ from relay.console.requests import PageVisit
 from relay.domain import ids
 from relay.services.receipts.models import ReceiptShown, SearchMatch
 from relay.services.receipts.service import get_payload_starts
+from relay.services.receipts.views import WAITS_FOR_SCHEDULE
 from relay.services.search import label_tenants
 from relay.store.history.lookup import TenantLabel
 from relay.store.history.statuses import EventStatus
@@ -24,6 +25,7 @@ _OUTCOMES: Mapping[str, Status] = {
     "no_subscribers": Status("No subscribers", "wait"),
     "expired": Status("Expired", "bad"),
 }
+_CANCELED = Status("Not delivered", "wait", "Canceled or replaced")
 
 LIMITS = {
     DISABLED: "Endpoint disabled",
@@ -86,17 +88,21 @@ async def event_rows(visit: PageVisit, receipts: Sequence[ReceiptShown]) -> list
 
 def _status(status: EventStatus, limits: Collection[str], *, is_erased: bool) -> Status:
     if status.is_canceled:
-        return Status("Not sent", "wait", "Canceled or replaced" if status.had_cancellation else "Canceled by a script")
+        return _CANCELED if status.had_cancellation else Status("Not sent", "wait", "Canceled by a script")
     if is_erased and not 0 < status.acked == status.expected:
         return wording.ERASED
     if status.outcome is not None:
-        return _OUTCOMES[status.outcome]
+        finished = _OUTCOMES[status.outcome]
+        note = f"{status.canceled} of {status.expected} canceled or replaced"
+        return Status(finished.label, finished.tone, note) if status.canceled and status.had_cancellation else finished
     cause = wording.stored_error_label(status.last_error)
     if status.dead or status.reason is not None:
         return Status("Failed", "bad", cause if status.reason is None else "No matching endpoint")
     limit = next((text for each, text in LIMITS.items() if each in limits), "")
     if status.retrying:
         return Status("Failed, will retry", "warn", limit if DISABLED in limits or PAUSED in limits else cause or limit)
+    if WAITS_FOR_SCHEDULE in limits and not limit:
+        return Status("Scheduled", "wait")
     return Status("Pending", "wait", limit or ("Waiting for ack" if status.received else ""))
 
 

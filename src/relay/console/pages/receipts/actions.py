@@ -284,7 +284,7 @@ async def cancel(visit: PageVisit) -> Response:
 
 def _send_now_effect(delivery: DeliveryShown) -> str:
     if delivery.waiting_for_event:
-        return "sent after the earlier events of its ordering key"
+        return "sent once the earlier events of its ordering key are sent or replaced"
     return _send_time(delivery, delivery.waiting_for)
 
 

@@ -32,7 +32,7 @@ _SCHEDULED = (Code.SCHEDULED, Code.RETRY, Code.BREAKER, Code.RETRY_AFTER, Code.R
 
 _EVENT_STATES = {
     Code.DELIVERED: Status("Delivered", "good"),
-    Code.CANCELED: Status("Not sent", "wait"),
+    Code.CANCELED: Status("Canceled", "wait"),
     Code.SUPERSEDED: Status("Replaced", "wait"),
     Code.NO_SUBSCRIBERS: Status("No subscribers", "wait"),
     Code.SKIPPED_WHILE_DISABLED: Status("Skipped an endpoint", "warn"),
