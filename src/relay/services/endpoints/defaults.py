@@ -78,21 +78,20 @@ async def inherited_defaults(ctx: Context) -> dict[str, Any]:
     """Return the defaults that apply in the caller's tenant. They are empty outside organizations."""
     if ctx.caller.organization is None:
         return {}
-    found = await ctx.tenants.get_many(ctx.caller.organization, ctx.tenant)
-    organization, customer = found.pop(ctx.caller.organization, None), found.get(ctx.tenant)
-    if organization is None:
+    found = await ctx.deps.tenants.endpoint_defaults(ctx.caller.organization, ctx.tenant)
+    if found is None:
         return {}
-    defaults = defaults_of(ctx.deps, organization.config)
-    if customer and (own := customer.config.endpoint_defaults):
-        return {name: value for name, value in defaults.items() if name not in CUSTOMER_FIELDS} | dict(own)
-    return defaults
+    defaults, own = _completed(ctx.deps, found[0]), found[1]
+    return {name: value for name, value in defaults.items() if name not in CUSTOMER_FIELDS} | own if own else defaults
 
 
 def defaults_of(deps: ServiceDeps, tenant: TenantConfig) -> dict[str, Any]:
     """Return the defaults that a tenant with these settings gives to new endpoints."""
-    if tenant.kind is TenantKind.STANDARD:
-        return {}
-    return within_limits(deps, {"breaker_holds": BreakerHolds.RETRIES, **(tenant.endpoint_defaults or {})})
+    return {} if tenant.kind is TenantKind.STANDARD else _completed(deps, tenant.endpoint_defaults or {})
+
+
+def _completed(deps: ServiceDeps, stored: Mapping[str, Any]) -> dict[str, Any]:
+    return within_limits(deps, {"breaker_holds": BreakerHolds.RETRIES, **stored})
 
 
 def with_defaults(inherited: Mapping[str, Any], new: EndpointNew) -> EndpointNew:

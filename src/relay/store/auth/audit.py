@@ -96,6 +96,13 @@ def with_user_name(details: Mapping[str, object], author: AuditActor | None) -> 
     return {"actor": author.user_name, **details} if author and author.user_name else details
 
 
+def details_json(details: Mapping[str, object], author: AuditActor) -> str:
+    """Return an entry's stored details, which also say how its author made the change."""
+    if author.is_apply:
+        details = {**details, "via": "apply"}
+    return msgspec.json.encode(with_user_name(details, author)).decode()
+
+
 async def append(
     connection: Queryable,
     author: AuditActor | None,
@@ -110,8 +117,6 @@ async def append(
     """Add an audit entry in the caller's transaction. Do nothing if there is no author, as for automatic changes."""
     if author is None:
         return
-    if author.is_apply:
-        details = {**(details or {}), "via": "apply"}
     if action in _STORED_AS:
         action, details = _STORED_AS[action], {**(details or {}), "action": action}
     elif action in _UNKNOWN_TO_0_4:
@@ -126,7 +131,7 @@ async def append(
         subject=subject,
         name=name,
         changes=msgspec.json.encode(changes).decode(),
-        details=msgspec.json.encode(with_user_name(details or {}, author)).decode(),
+        details=details_json(details or {}, author),
     )
 
 

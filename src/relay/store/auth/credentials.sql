@@ -249,7 +249,7 @@ select from tenants t where t.id = $1 for no key update;
 -- index: tenants_pkey
 -- Return a row if the tenant exists, and block its removal until the transaction ends. Run this first in any
 -- transaction that creates a tenant's resource without incrementing the credentials version.
-select t.max_endpoints from tenants t where t.id = $1 and t.removed_at is null for share;
+select from tenants t where t.id = $1 and t.removed_at is null for share;
 
 -- name: has_tenant
 -- parameters: tenant

@@ -10,6 +10,7 @@ from collections.abc import Callable, Collection, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 from datetime import datetime
+from typing import Any
 
 import asyncpg
 import msgspec
@@ -24,6 +25,7 @@ from relay.store.db.calls import Connection, on
 from relay.store.db.database import Database
 from relay.store.db.errors import NameTaken, NoSuchTenant
 from relay.store.db.shared_transaction import bump_version
+from relay.store.db.timelines import untracked
 
 
 class HasCustomers(Exception):
@@ -40,16 +42,13 @@ class TenantRow:
     updated_at: datetime
 
 
-async def hold_tenant(connection: Connection, tenant: str) -> int | None:
-    """Block changes to the tenant until the transaction ends, and return its `max_endpoints`. May raise `NoSuchTenant`.
+async def hold_tenant(connection: Connection, tenant: str) -> None:
+    """Block changes to the tenant until the transaction ends. May raise `NoSuchTenant`.
 
     Call this before creating one of the tenant's resources. Credential changes and appends have their own checks.
     """
-    row = await on(connection).fetch_one("hold_tenant", tenant)
-    if row is None:
+    if await on(connection).fetch_one("hold_tenant", tenant) is None:
         raise NoSuchTenant
-    max_endpoints: int | None = row["max_endpoints"]
-    return max_endpoints
 
 
 class TenantStore:
@@ -136,8 +135,11 @@ class TenantStore:
         row = await self._database.fetch_one("get_tenant", reference, organization)
         return None if row is None else _tenant(row)
 
-    async def get_many(self, *tenants: str) -> dict[str, TenantRow]:
-        return {row["id"]: _tenant(row) for row in await self._database.fetch("get_tenants", list(tenants))}
+    async def endpoint_defaults(self, organization: str, tenant: str) -> tuple[dict[str, Any], dict[str, Any]] | None:
+        """Return an organization's stored defaults and its customer's own, or None if it is not an organization."""
+        with untracked():
+            row = await self._database.fetch_one("get_endpoint_defaults", organization, tenant)
+        return None if row is None else (msgspec.json.decode(row[0]) or {}, msgspec.json.decode(row[1]) or {})
 
     async def external_id(self, tenant: str) -> str:
         """Return the tenant's identifier in the trust policy of a cloud role. Raises `NoSuchTenant`."""

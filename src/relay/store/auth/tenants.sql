@@ -54,10 +54,12 @@ limit 1;
 -- index: tenants_pkey
 select external_id(t) from tenants t where t.id = $1 and t.removed_at is null;
 
--- name: get_tenants
--- parameters: ids text[]
+-- name: get_endpoint_defaults
+-- parameters: organization, tenant
 -- index: tenants_pkey
-select t.* from tenants t where t.id = any ($1::text[]) and t.removed_at is null;
+select coalesce(o.endpoint_defaults, '{}'),
+       coalesce((select t.endpoint_defaults from tenants t where t.id = $2 and t.id <> $1 and t.removed_at is null), '{}')
+from tenants o where o.id = $1 and o.kind = 'organization' and o.removed_at is null;
 
 -- name: get_tenant_for_update
 -- parameters: tenant

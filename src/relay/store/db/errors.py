@@ -194,6 +194,7 @@ _TRANSLATIONS: tuple[tuple[_Classes, type[Exception], str], ...] = (
 """Rows of (driver exceptions, store exception, message prefix). The first matching row is used."""
 
 _OLDER_PROCESS_RUNNING = "RL409"
+_LIMIT_REACHED = "RL403"
 """The SQLSTATE that `require_release` raises."""
 
 _POOLER_FULL = re.compile(r"no more connections allowed|client connections exceeded")
@@ -243,6 +244,8 @@ def translate_connect_errors() -> Iterator[None]:
 def _translate(error: Exception) -> Exception | None:
     if isinstance(error, asyncpg.PostgresError) and error.sqlstate == _OLDER_PROCESS_RUNNING:
         return OlderProcessRunning(_summary(error))
+    if isinstance(error, asyncpg.PostgresError) and error.sqlstate == _LIMIT_REACHED:
+        return LimitReached(int(error.as_dict()["detail"]))
     if isinstance(error, asyncpg.CheckViolationError) and "partition constraint" in str(error):
         # A partition for the row's day was created while the row waited to be written to the default partition.
         return StoreBusy(f"the database is busy: {_summary(error)}")

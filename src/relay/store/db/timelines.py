@@ -43,6 +43,16 @@ def track_timelines(*, quorum: bool = True) -> Iterator[set[int]]:
         _TRACKER.reset(token)
 
 
+@contextmanager
+def untracked() -> Iterator[None]:
+    """Save the round trip that records the timeline, in a block that only reads the input of a later write."""
+    token = _TRACKER.set(None)
+    try:
+        yield
+    finally:
+        _TRACKER.reset(token)
+
+
 def is_tracking_timelines() -> bool:
     return _TRACKER.get() is not None
 

@@ -14,10 +14,15 @@ from relay.store.db.shared_transaction import run_after_commit
 from relay.store.disk.guard import DiskGuard
 
 
+def needs_space(disk: DiskGuard | None, patterns: Collection[str]) -> bool:
+    """Return whether `subscribing` has anything to check."""
+    return disk is not None and any(each.startswith("relay.") for each in patterns)
+
+
 @asynccontextmanager
 async def subscribing(disk: DiskGuard | None, connection: Connection, patterns: Collection[str]) -> AsyncIterator[None]:
     """Reserve space for the backlog's events after the block subscribes to `patterns`, or raise `DiskFull`."""
-    if disk is None or not any(each.startswith("relay.") for each in patterns):
+    if disk is None or not needs_space(disk, patterns):
         yield
         return
     space = disk.measure()

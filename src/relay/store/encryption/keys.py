@@ -20,6 +20,8 @@ from relay.store.db.database import Database
 from relay.store.db.errors import KeysRetired
 from relay.store.encryption.vault import Vault
 
+ALL_RETIRED = "this process's encryption keys are retired: restart it with the newest key in RELAY_SECRET_KEYS"
+
 _MARKER_PLAINTEXT = Secret("relay")
 
 
@@ -109,7 +111,7 @@ async def store_secret(
         )
         if stored_id is not None:
             return stored_id
-    raise KeysRetired("this process's encryption keys are retired: restart it with the newest key in RELAY_SECRET_KEYS")
+    raise KeysRetired(ALL_RETIRED)
 
 
 async def has_encrypted_data(database: Database) -> bool:

@@ -19,7 +19,7 @@ from uuid import UUID
 import asyncpg
 
 from relay.domain import ids
-from relay.domain.auth.audit import AuditAction, AuditActor, FieldChange, config_changes, config_details
+from relay.domain.auth.audit import AuditAction, AuditActor, FieldChange, config_changes
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.tenants import AllTenants
 from relay.domain.endpoints.config import (
@@ -39,15 +39,15 @@ from relay.domain.endpoints.own_format import keeps_oldest_secret
 from relay.domain.endpoints.signing import public_key
 from relay.domain.events.operational import OperationalType
 from relay.store.auth import audit
-from relay.store.auth.tenants import hold_tenant
 from relay.store.db.calls import Connection, on
 from relay.store.db.database import Database
-from relay.store.db.errors import CredentialsUnreadable, EndpointChanged, EndpointUidTaken, LimitReached, NameTaken
+from relay.store.db.errors import CredentialsUnreadable, EndpointChanged
 from relay.store.db.shared_transaction import bump_version, run_after_commit
 from relay.store.disk.subscriptions import subscribing
 from relay.store.encryption.keys import store_secret
 from relay.store.encryption.vault import Vault
 from relay.store.endpoints import older_links
+from relay.store.endpoints.creation import NewEndpoint, create_endpoint
 from relay.store.endpoints.flow import FlowReader
 from relay.store.endpoints.handlers import HandlerStore
 from relay.store.endpoints.listing import fetch_failing_page, fetch_page
@@ -56,11 +56,12 @@ from relay.store.endpoints.rows import (
     SourceLink,
     Subscription,
     config_json,
-    fits_older_releases,
+    hidden_features,
     read_config,
     read_subscription,
     read_transport,
     store_credentials,
+    write_unique,
 )
 from relay.store.endpoints.secret_copies import SecretCopies
 from relay.store.endpoints.transformations import (
@@ -78,11 +79,7 @@ from relay.transports.registry import DRIVERS
 
 ConfigChange = Callable[[EndpointConfig], EndpointConfig]
 
-_OLDER_MAX_URL_CHARACTERS = 2048
-
 NEWEST = UUID(int=(1 << 128) - 1)
-
-CREATED_STOPPED = "it was created in this state"
 
 _STATE_ACTIONS = {
     EndpointState.ACTIVE: AuditAction.ENDPOINT_RESUME,
@@ -151,41 +148,8 @@ class EndpointStore:
         `default_limit` applies if the tenant has no `max_endpoints`. `replacing` is the number of endpoints that the
         caller is about to remove, which do not count.
         """
-        async with self._database.transaction() as connection:
-            own_limit = await hold_tenant(connection, tenant)
-            limit = default_limit if own_limit is None else own_limit
-            public = public_key(config.signature, secret)
-            await store_secret(connection, self._vault, secret_id, secret, is_private_key=bool(public))
-            credential = DRIVERS[config.transport].token_fingerprint(secret)
-            await _require_sendable(connection, config)
-            masked, credentials = split_credentials(config)
-            credentials_id = await store_credentials(connection, self._vault, credentials)
-            async with subscribing(self._database.disk, connection, config.event_types):
-                row = await _write_unique(
-                    connection,
-                    "insert_endpoint",
-                    endpoint_id,
-                    tenant,
-                    config_json(masked),
-                    secret_id,
-                    credential,
-                    credentials_id,
-                    public,
-                )
-            saved = await save_transformation(connection, self._vault, row, None, config.transformation)
-            if state is not EndpointState.ACTIVE:
-                row = await _write_unique(
-                    connection, "set_endpoint_status", tenant, endpoint_id, state, CREATED_STOPPED
-                )
-            await self._audit(connection, row, AuditAction.ENDPOINT_CREATE, details=config_details(config))
-            await bump_version(lambda: on(connection).execute("bump_rules", endpoint_id))
-            # That lock, or a shared transaction's on the tenant, serializes creations, so this count misses none.
-            if limit is not None and await on(connection).fetch_value(
-                "exceeds_endpoint_limit", tenant, limit + replacing
-            ):
-                raise LimitReached(limit)
-            await append_endpoint_event(connection, OperationalType.ENDPOINT_CREATED, endpoint_id)
-        return to_endpoint(row, replace(config, transformation=saved))
+        new = NewEndpoint(tenant, endpoint_id, config, secret_id, secret, state, default_limit, replacing)
+        return await create_endpoint(self._database, self._vault, self._author, new)
 
     async def get(self, tenant: str, endpoint_id: UUID) -> Endpoint | None:
         async with self._database.connection() as connection:
@@ -275,7 +239,8 @@ class EndpointStore:
             stored = await read_credentials(connection, self._vault, [row])
             old = restore_config(row, stored, await read_transformations(connection, self._vault, [row]))
             config = change(old)
-            await _require_sendable(connection, config)
+            for feature in hidden_features(config):
+                await on(connection).execute("require_feature", feature)
             masked, credentials = split_credentials(config)
             credentials_id = row["config_secret_id"]
             current = NO_CREDENTIALS if credentials_id is None else stored.get(credentials_id)
@@ -286,7 +251,7 @@ class EndpointStore:
             if config.url != old.url:
                 await on(connection).execute("reset_endpoint_state", tenant, endpoint_id)
             async with subscribing(self._database.disk, connection, {*config.event_types} - {*old.event_types}):
-                row = await _write_unique(
+                row = await write_unique(
                     connection, "update_endpoint", tenant, endpoint_id, config_json(masked), credentials_id
                 )
             changes = list(config_changes(old, config))
@@ -434,17 +399,6 @@ class EndpointStore:
         )
 
 
-async def _write_unique(connection: Connection, statement: str, *arguments: object) -> asyncpg.Record:
-    try:
-        row = await on(connection).fetch_one(statement, *arguments)
-    except asyncpg.UniqueViolationError as error:
-        if error.constraint_name in ("endpoints_uid", "endpoints_svix_id"):
-            raise EndpointUidTaken from error
-        raise NameTaken("an endpoint with this name already exists") from error
-    assert row is not None, "the row was locked or created in this transaction"
-    return row
-
-
 async def change_state(
     connection: Connection, locked: asyncpg.Record, state: EndpointState, reason: str | None, author: AuditActor | None
 ) -> asyncpg.Record:
@@ -469,17 +423,6 @@ async def _report_update(connection: Connection, row: asyncpg.Record, changed: S
     await append_endpoint_event(
         connection, OperationalType.ENDPOINT_UPDATED, row["id"], changed=changed, state=row["status"]
     )
-
-
-async def _require_sendable(connection: Connection, config: EndpointConfig) -> None:
-    """Gate the values that an earlier release cannot send, and that `gated_features` cannot see."""
-    urls = (config.url, config.oauth2.token_url if config.oauth2 else "")
-    if max(map(len, urls)) > _OLDER_MAX_URL_CHARACTERS or not all(map(str.isascii, config.headers.values())):
-        await on(connection).execute("require_feature", "long URLs and non-ASCII header values")
-    if any(name.lower().startswith("ce-") for name in config.headers):
-        await on(connection).execute("require_feature", "custom ce-* headers")
-    if not fits_older_releases(config):
-        await on(connection).execute("require_feature", "a source together with a filter of 64 conditions")
 
 
 def _require_revision(locked: asyncpg.Record, revisions: Collection[int] | None) -> None:

@@ -1,34 +1,5 @@
 -- Endpoint configuration and secrets. Every statement that serves a user filters by tenant.
 
--- name: insert_endpoint
--- parameters: id, tenant, masked config as JSON, secret id, credential, config secret id, public key
--- index: endpoints_name
-with inserted as (
-    insert into endpoints (id, tenant, secret_id, credential, name, url, transport, event_types, rate_per_second, burst,
-                           max_in_flight, timeout_seconds, retry, ack, signature, headers, retry_on, success_statuses, method,
-                           description, metadata, tls, oauth2, filter, config_secret_id, is_masked,
-                           max_age_seconds, disable_after_seconds, when_disabled, channels, uid, svix_id,
-                           public_only, portal_fields, ordering, on_dead_letter, adaptive_concurrency,
-                           max_in_flight_is_explicit, breaker_holds, other_transport, credentials, public_key,
-                           source, sign_as_vendor, is_link_checked, hmac, event_id_header, event_type_header,
-                           delay_seconds, latest_only)
-    select $1, $2, $4, $5, c.name, c.url, c.transport, c.event_types, c.rate_per_second, c.burst,
-           c.max_in_flight, c.timeout_seconds, c.retry, c.ack, c.signature, c.headers, c.retry_on, c.success_statuses,
-           c.method, c.description, c.metadata, c.tls, c.oauth2, c.filter, $6, true,
-           c.max_age_seconds, c.disable_after_seconds, c.when_disabled, c.channels, c.uid, c.svix_id,
-           c.public_only, c.portal_fields, c.ordering, c.on_dead_letter, c.adaptive_concurrency,
-           c.max_in_flight_is_explicit, c.breaker_holds, c.other_transport, c.credentials, $7,
-           c.source, c.sign_as_vendor, true, c.hmac, c.event_id_header, c.event_type_header,
-           c.delay_seconds, c.latest_only
-    from jsonb_populate_record(null::endpoints, $3::text::jsonb) c
-    returning *
-), state as (
-    insert into endpoint_state (endpoint_id) select m.id from inserted m
-)
-select m.*, null::text as block_reason, null::timestamptz as block_ends_at, '{}'::jsonb as health,
-       has_vendor_source(row(m.*)::endpoints)
-from inserted m;
-
 -- name: insert_secret
 -- parameters: id or null, ciphertext, key id, all key ids
 -- index: secrets_pkey
@@ -50,14 +21,6 @@ select s.id, s.ciphertext from secrets s where s.id = any ($1::uuid[]);
 -- parameters: endpoint id
 -- index: versions_pkey, rule_changes_pkey
 select bump_rules($1);
-
--- name: exceeds_endpoint_limit
--- parameters: tenant, limit
--- index: endpoints_page or endpoints_name
--- The disabled leftovers of an import do not count.
-select count(*) > $2 from endpoints e
-where e.tenant = $1 and e.removed_at is null
-  and (e.status = 'disabled' and e.svix_import @> '{"leftover": true}') is not true;
 
 -- name: get_endpoint
 -- parameters: tenant, id

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import fields
 from typing import Any, NamedTuple
 from uuid import UUID
@@ -14,7 +16,8 @@ from relay.domain.endpoints.config import EndpointConfig, SignatureProfile
 from relay.domain.endpoints.credentials import NO_CREDENTIALS, ReceiverCredentials
 from relay.domain.endpoints.implied_links import SECRET_SOURCE
 from relay.domain.filters.pattern import MAX_CONDITIONS, count_conditions
-from relay.store.db.calls import Connection
+from relay.store.db.calls import Connection, on
+from relay.store.db.errors import EndpointUidTaken, NameTaken
 from relay.store.encryption.keys import store_secret
 from relay.store.encryption.vault import Vault
 
@@ -22,6 +25,7 @@ _COLUMNS = tuple(
     field.name for field in fields(EndpointConfig) if field.name not in ("has_url_credentials", "transformation")
 )
 _JSON_COLUMNS = ("retry", "headers", "metadata", "tls", "oauth2", "filter", "credentials", "hmac")
+_OLDER_MAX_URL_CHARACTERS = 2048
 _ADDED = "relay.added"
 _ENUM_TRANSPORTS = ("http", "telegram", "discord", "slack", "pull")
 """The values of the `transport` column that version 0.2.0 reads. Later transports are stored in `other_transport`.
@@ -89,6 +93,19 @@ def fits_older_releases(config: EndpointConfig) -> bool:
     return config.source is None or count_conditions(config.filter or {}) < MAX_CONDITIONS
 
 
+def hidden_features(config: EndpointConfig) -> list[str]:
+    """Name the values that an earlier release cannot send, and that `gated_features` cannot see in the row."""
+    urls = (config.url, config.oauth2.token_url if config.oauth2 else "")
+    features = []
+    if max(map(len, urls)) > _OLDER_MAX_URL_CHARACTERS or not all(map(str.isascii, config.headers.values())):
+        features.append("long URLs and non-ASCII header values")
+    if any(name.lower().startswith("ce-") for name in config.headers):
+        features.append("custom ce-* headers")
+    if not fits_older_releases(config):
+        features.append("a source together with a filter of 64 conditions")
+    return features
+
+
 def _own_metadata(stored: dict[str, str]) -> dict[str, str]:
     """Return stored metadata without the entries that `keep_link_for_older_releases` adds."""
     if stored.get(_ADDED) != "secret_from":
@@ -109,9 +126,34 @@ def decrypt_credentials(vault: Vault, ciphertext: bytes) -> ReceiverCredentials:
     return _CREDENTIALS.decode(vault.decrypt(ciphertext).expose())
 
 
-async def store_credentials(connection: Connection, vault: Vault, credentials: ReceiverCredentials) -> UUID | None:
-    """Encrypt and store the credentials, and return the new secret's ID. Return None if there are no credentials."""
+def credentials_document(credentials: ReceiverCredentials) -> Secret | None:
+    """Return the text to encrypt, or None if there are no credentials."""
     if credentials == NO_CREDENTIALS:
         return None
-    document = msgspec.json.encode(credentials, enc_hook=Secret.expose).decode()
-    return await store_secret(connection, vault, None, Secret(document))
+    return Secret(msgspec.json.encode(credentials, enc_hook=Secret.expose).decode())
+
+
+async def store_credentials(connection: Connection, vault: Vault, credentials: ReceiverCredentials) -> UUID | None:
+    """Encrypt and store the credentials, and return the new secret's ID. Return None if there are no credentials."""
+    document = credentials_document(credentials)
+    return None if document is None else await store_secret(connection, vault, None, document)
+
+
+@contextmanager
+def unique_errors() -> Iterator[None]:
+    """Raise `EndpointUidTaken` or `NameTaken` if the block's write conflicts with another endpoint."""
+    try:
+        yield
+    except asyncpg.UniqueViolationError as error:
+        if error.table_name != "endpoints":
+            raise
+        if error.constraint_name in ("endpoints_uid", "endpoints_svix_id"):
+            raise EndpointUidTaken from error
+        raise NameTaken("an endpoint with this name already exists") from error
+
+
+async def write_unique(connection: Connection, statement: str, *arguments: object) -> asyncpg.Record:
+    with unique_errors():
+        row = await on(connection).fetch_one(statement, *arguments)
+    assert row is not None, "the row was locked or created in this transaction"
+    return row

@@ -1,0 +1,111 @@
+"""Store a new endpoint.
+
+Announcing an endpoint increments the rules version, checks the tenant's limit and appends an operational event. It
+locks the versions row, for which every other creation waits, so it comes last. If nothing else follows the insert, one
+statement does both, and the lock is never held across a round trip.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from uuid import UUID
+
+import asyncpg
+
+from relay.domain import ids
+from relay.domain.auth.audit import AuditAction, AuditActor, config_details
+from relay.domain.auth.secret import Secret
+from relay.domain.endpoints.config import Endpoint, EndpointConfig, EndpointState
+from relay.domain.endpoints.credentials import split_credentials
+from relay.domain.endpoints.signing import public_key
+from relay.domain.events.operational import OperationalType
+from relay.store.auth import audit
+from relay.store.db.calls import Connection, on
+from relay.store.db.database import Database
+from relay.store.db.errors import KeysRetired, NoSuchTenant
+from relay.store.db.shared_transaction import bump_version, current_shared
+from relay.store.disk.subscriptions import needs_space, subscribing
+from relay.store.encryption.keys import ALL_RETIRED
+from relay.store.encryption.vault import Vault
+from relay.store.endpoints.reading import to_endpoint
+from relay.store.endpoints.rows import config_json, credentials_document, hidden_features, unique_errors, write_unique
+from relay.store.endpoints.transformations import save_transformation
+from relay.store.journal.operational import append_endpoint_event
+from relay.transports.registry import DRIVERS
+
+CREATED_STOPPED = "it was created in this state"
+
+
+@dataclass(frozen=True, slots=True)
+class NewEndpoint:
+    """The arguments of `EndpointStore.create`."""
+
+    tenant: str
+    id: UUID
+    config: EndpointConfig
+    secret_id: UUID
+    secret: Secret
+    state: EndpointState
+    default_limit: int | None
+    replacing: int
+
+
+async def create_endpoint(database: Database, vault: Vault, author: AuditActor | None, new: NewEndpoint) -> Endpoint:
+    config, features = new.config, hidden_features(new.config)
+    is_stopped = new.state is not EndpointState.ACTIVE
+    has_more_steps = features or config.transformation or is_stopped or needs_space(database.disk, config.event_types)
+    if not has_more_steps and not current_shared():
+        async with database.connection() as connection:
+            return to_endpoint(await _insert(connection, vault, author, new, announces=True), config)
+    async with database.transaction() as connection:
+        async with subscribing(database.disk, connection, config.event_types):
+            row = await _insert(connection, vault, author, new, announces=False)
+        limit = row["endpoint_limit"]
+        for feature in features:
+            await on(connection).execute("require_feature", feature)
+        saved = await save_transformation(connection, vault, row, None, config.transformation)
+        if is_stopped:
+            row = await write_unique(connection, "set_endpoint_status", new.tenant, new.id, new.state, CREATED_STOPPED)
+        await bump_version(lambda: on(connection).execute("bump_rules", new.id))
+        if limit is not None:
+            await on(connection).execute("require_endpoint_limit", new.tenant, limit, new.replacing)
+        await append_endpoint_event(connection, OperationalType.ENDPOINT_CREATED, new.id)
+    return to_endpoint(row, replace(config, transformation=saved))
+
+
+async def _insert(
+    connection: Connection, vault: Vault, author: AuditActor | None, new: NewEndpoint, *, announces: bool
+) -> asyncpg.Record:
+    """Insert the endpoint, and encrypt its secrets with the newest key that is not retired."""
+    public = public_key(new.config.signature, new.secret)
+    masked, credentials = split_credentials(new.config)
+    document = credentials_document(credentials)
+    for key_id in vault.key_ids:
+        with unique_errors():
+            row = await on(connection).fetch_one(
+                "insert_endpoint",
+                id=new.id,
+                tenant=new.tenant,
+                config=config_json(masked),
+                credential=DRIVERS[new.config.transport].token_fingerprint(new.secret),
+                public_key=public,
+                secret_id=new.secret_id,
+                secret=vault.encrypt(new.secret, key_id, is_private_key=bool(public)),
+                credentials=None if document is None else vault.encrypt(document, key_id),
+                key_id=key_id,
+                key_ids=list(vault.key_ids),
+                audit_id=author and author.entry_id,
+                actor=author and author.actor,
+                actor_tenant=author and author.tenant,
+                action=AuditAction.ENDPOINT_CREATE,
+                subject=ids.write(ids.ENDPOINT, new.id),
+                details=author and audit.details_json(config_details(new.config), author),
+                default_limit=new.default_limit,
+                replacing=new.replacing,
+                announces=announces,
+            )
+        if row is None:
+            raise NoSuchTenant
+        if row["id"] is not None:
+            return row
+    raise KeysRetired(ALL_RETIRED)
