@@ -67,3 +67,24 @@ async def test_tenant_whose_queries_are_stuck_leaves_a_connection_to_others(data
         assert len(holding) == 5
     finally:
         await database.close()
+
+
+async def test_canceled_waiters_do_not_block_later_callers(single):
+    async with asyncio.timeout(30):
+        async with single.connection():
+            waiters = [asyncio.create_task(session(single)) for _ in range(4)]
+            await asyncio.sleep(0)  # Let them queue.
+            waiters[1].cancel()
+        waiters[0].cancel()  # The connection has just been kept for it.
+        await asyncio.wait(waiters)
+    assert [each.cancelled() for each in waiters] == [True, True, False, False]
+    assert waiters[2].result() == waiters[3].result()
+
+
+async def test_waiter_gets_a_new_connection_when_the_borrowed_one_is_lost(single):
+    async with asyncio.timeout(30):
+        async with single.connection() as connection:
+            lost, waiter = connection.get_server_pid(), asyncio.create_task(session(single))
+            await asyncio.sleep(0)  # Let it queue.
+            connection.terminate()
+        assert await waiter != lost

@@ -1,4 +1,4 @@
-"""Lend connections from an asyncpg pool, and keep the last one for the next caller.
+"""Lend connections from an asyncpg pool, and keep returned ones for the next callers.
 
 Returning a connection to asyncpg's pool and acquiring it again costs more CPU time than sending a small query.
 When all connections are in use, tenants take turns at them. A tenant leaves one connection to the others, because
@@ -19,7 +19,7 @@ from asyncpg.pool import PoolConnectionProxy
 from relay.store.db.fair_lock import FairLock
 
 MAX_REUSES = 1_000
-"""How often a connection is reused before it goes through asyncpg's pool again, which replaces worn-out connections."""
+"""How often spares are reused before one goes through asyncpg's pool again, which replaces worn-out connections."""
 
 MIN_SIZE_TO_RESERVE = 3
 """The smallest pool that keeps a connection for other tenants. In a smaller one, a tenant could not use two at once."""
@@ -38,13 +38,20 @@ def borrowing_for(tenant: str) -> Iterator[None]:
 
 
 class ConnectionPool:
-    """An asyncpg pool with one spare connection in front of it. Every `borrow` needs a `give_back`."""
+    """An asyncpg pool with spare connections in front of it. Every `borrow` needs a `give_back`.
+
+    It keeps one spare, or one for each caller that is waiting.
+    """
 
     def __init__(self, pool: asyncpg.Pool) -> None:
         self._pool = pool
-        self._spare: PoolConnectionProxy | None = None
+        self._size = pool.get_max_size()
+        self._spares: list[PoolConnectionProxy] = []
         self._reuses = 0
-        self._waiting = 0
+        self._callers = 0  # All that are inside `borrow`.
+        self._queued = 0  # Those that wait for their turn.
+        self._acquiring = 0  # Those that wait for asyncpg.
+        self._freed = asyncio.Event()
         self._turns = FairLock()
         self._is_closing = False
         # Maps each connection in use to its tenant's share.
@@ -57,52 +64,71 @@ class ConnectionPool:
         return {each.get_server_pid() for each in self._borrowed if not is_closed(each)}
 
     async def borrow(self) -> PoolConnectionProxy:
-        if not (tenant := _tenant.get()) or (size := self._pool.get_max_size()) < MIN_SIZE_TO_RESERVE:
-            return await self._borrow(None)
-        share = self._shares.setdefault(tenant, asyncio.Semaphore(size - 1))
-        await share.acquire()
+        share = None
+        if (tenant := _tenant.get()) and self._size >= MIN_SIZE_TO_RESERVE:
+            share = self._shares.get(tenant) or self._shares.setdefault(tenant, asyncio.Semaphore(self._size - 1))
+        self._callers += 1
         try:
-            return await self._borrow(share)
-        except BaseException:
-            share.release()
-            raise
-
-    async def _borrow(self, share: asyncio.Semaphore | None) -> PoolConnectionProxy:
-        connection, self._spare = self._spare, None
-        if connection is None or is_closed(connection):
-            self._waiting += 1
+            if share:
+                await share.acquire()
             try:
-                if connection is not None:
-                    await self._pool.release(connection)
-                connection = await self._acquire()
-            finally:
-                self._waiting -= 1
-            self._reuses = 0
+                if self._queued or self._is_full():
+                    await self._wait_for_turn(tenant)
+                connection = await self._take()
+            except BaseException:
+                if share:
+                    share.release()
+                raise
+        finally:
+            self._callers -= 1
         self._borrowed[connection] = share
         return connection
 
-    async def _acquire(self) -> PoolConnectionProxy:
-        if len(self._borrowed) + self._waiting <= self._pool.get_max_size():
+    def _is_full(self) -> bool:
+        return len(self._borrowed) + self._acquiring >= self._size
+
+    async def _wait_for_turn(self, tenant: str) -> None:
+        self._queued += 1
+        try:
+            async with self._turns.hold(tenant):
+                while self._is_full():
+                    self._freed.clear()
+                    await self._freed.wait()
+        finally:
+            self._queued -= 1
+
+    async def _take(self) -> PoolConnectionProxy:
+        spare = self._spares.pop() if self._spares else None
+        if spare is not None and not is_closed(spare):
+            return spare
+        self._acquiring += 1
+        try:
+            if spare is not None:
+                await self._pool.release(spare)
+            self._reuses = 0
             return await self._pool.acquire()
-        async with self._turns.hold(_tenant.get()):
-            return await self._pool.acquire()
+        finally:
+            self._acquiring -= 1
+            self._freed.set()
 
     async def give_back(self, connection: PoolConnectionProxy) -> None:
         if share := self._borrowed.pop(connection, None):
             share.release()
-        is_wanted = self._spare is None and not self._waiting and not self._is_closing
+        self._freed.set()
+        is_wanted = len(self._spares) < max(1, self._callers - self._acquiring) and not self._is_closing
         is_usable = not is_closed(connection) and not connection.is_in_transaction()
         if is_wanted and is_usable and self._reuses < MAX_REUSES:
-            self._spare, self._reuses = connection, self._reuses + 1
+            self._spares.append(connection)
+            self._reuses += 1
         else:
             await self._pool.release(connection)
 
     async def close(self, timeout: float) -> None:
         """Close the pool. Terminate connections that are still in use after `timeout` seconds."""
-        spare, self._spare, self._is_closing = self._spare, None, True
+        spares, self._spares, self._is_closing = self._spares, [], True
         try:
             async with asyncio.timeout(timeout):
-                if spare is not None:
+                for spare in spares:
                     await self._pool.release(spare)
                 await self._pool.close()
         except TimeoutError:
