@@ -327,9 +327,9 @@ async def test_values_beyond_older_limits_are_gated(harness, database_dsn):
 
 
 async def test_features_name_real_columns_and_are_off_by_default(harness):
-    lists = re.findall(r"\(values(.*?)\) f where t = '(\w+)'", FEATURES, re.DOTALL)
+    lists = re.findall(r"if t = '(\w+)'(.*?)end if;", FEATURES, re.DOTALL)
     assert len(lists) == await harness.value("select count(*) from pg_trigger where tgname = 'gated_features'")
-    for condition, table in lists:
+    for table, condition in lists:
         columns = await harness.sql("select attname from pg_attribute where attrelid = $1::text::regclass", table)
         assert set(re.findall(r"r ->>? '(\w+)'", condition)) <= {name for (name,) in columns}
         triggers = "select count(*) from pg_trigger where tgrelid = $1::text::regclass and tgname = 'gated_features'"

@@ -4,8 +4,8 @@
 -- a trigger on each table checks. A feature that no row shows is in the last list, and the code that turns it on names it.
 -- Each table has its own list, because PostgreSQL compiles every condition of a list each time that it reads the list.
 create or replace function gated_features(t text, r jsonb) returns table (release text, feature text, is_used boolean)
-language sql immutable as $$
-    select * from (values
+language plpgsql immutable as $$ begin
+    if t = 'endpoints' or t is null then return query values
         ('0.2.0', 'channels', r ->> 'channels' <> '[]'),
         ('0.2.0', 'disable_after_seconds', r ->> 'disable_after_seconds' is not null),
         ('0.2.0', 'encrypted headers or credentials', r ->> 'config_secret_id' is not null),
@@ -44,10 +44,9 @@ language sql immutable as $$
         ('0.5.0', 'sign_as_vendor', r ->> 'sign_as_vendor' = 'true'
             and r ->> 'signature' not in ('stripe', 'github')),
         ('0.5.0', 'delay_seconds', r ->> 'delay_seconds' is not null),
-        ('0.5.0', 'latest_only', r ->> 'latest_only' = 'true')
-    ) f where t = 'endpoints' or t is null
-    union all
-    select * from (values
+        ('0.5.0', 'latest_only', r ->> 'latest_only' = 'true');
+    end if;
+    if t = 'tenants' or t is null then return query values
         ('0.2.0', 'organizations', r ->> 'kind' = 'organization'),
         ('0.2.0', 'tenant limits', coalesce(r ->> 'events_per_second', r ->> 'max_endpoints') is not null),
         ('0.2.0', 'unrouted', r ->> 'unrouted' <> 'dead_letter'),
@@ -61,15 +60,13 @@ language sql immutable as $$
         ('0.5.0', 'a default for hmac or an event header',
             r -> 'endpoint_defaults' ?| array['event_id_header', 'event_type_header', 'hmac']),
         ('0.5.0', 'a default for delay_seconds or latest_only',
-            r -> 'endpoint_defaults' ?| array['delay_seconds', 'latest_only'])
-    ) f where t = 'tenants' or t is null
-    union all
-    select * from (values
+            r -> 'endpoint_defaults' ?| array['delay_seconds', 'latest_only']);
+    end if;
+    if t = 'keys' or t is null then return query values
         ('0.2.0', 'expires_at', r ->> 'expires_at' is not null),
-        ('0.3.0', 'the support and portal scopes', r -> 'scopes' ?| array['support', 'portal'])
-    ) f where t = 'keys' or t is null
-    union all
-    select * from (values
+        ('0.3.0', 'the support and portal scopes', r -> 'scopes' ?| array['support', 'portal']);
+    end if;
+    if t = 'sources' or t is null then return query values
         ('0.2.0', 'type_from', r ->> 'type_from' is not null),
         ('0.3.0', 'vendor sources', r ->> 'provider' is not null),
         ('0.4.0', 'a source name that another tenant has', r ->> 'name' like '%:%'),
@@ -85,22 +82,19 @@ language sql immutable as $$
             or r #>> '{options,hmac,signed_text}' ~ '\{(url|header:[^{}]*)\}')),
         ('0.5.0', 'a signature in forward_headers', (
             r #>> '{options,forward_headers}' ~* 'sign|hmac|\msig\M'
-            or lower(r #>> '{options,forward_headers}')::jsonb ? lower(r #>> '{options,hmac,header}')))
-    ) f where t = 'sources' or t is null
-    union all
-    select * from (values
-        ('0.3.0', 'withdrawn schemas', r ->> 'withdrawn_at' is not null)
-    ) f where t = 'schemas' or t is null
-    union all
-    select * from (values
+            or lower(r #>> '{options,forward_headers}')::jsonb ? lower(r #>> '{options,hmac,header}')));
+    end if;
+    if t = 'schemas' or t is null then return query values
+        ('0.3.0', 'withdrawn schemas', r ->> 'withdrawn_at' is not null);
+    end if;
+    if t = 'audit' or t is null then return query values
         -- A gateway fails to list an audit log that has an action which it does not know.
         ('0.2.0', 'this operation', r ->> 'action'
             ~ '^(erasure|event_type|payload|portal_session|replay|response)\.|^endpoint\.(disable|read_secret)$'),
         -- Version 0.4.0 would report the delivery as acknowledged, and a replay of all events would send it.
-        ('0.5.0', 'canceling a delivery', r ->> 'action' = 'delivery.cancel')
-    ) f where t = 'audit' or t is null
-    union all
-    select * from (values
+        ('0.5.0', 'canceling a delivery', r ->> 'action' = 'delivery.cancel');
+    end if;
+    if t is null then return query values
         ('0.3.0', 'long URLs and non-ASCII header values', null::boolean),
         ('0.3.0', 'transformationsParams', null),
         -- Version 0.3.0 would also send the event's header of the same name.
@@ -108,6 +102,6 @@ language sql immutable as $$
         ('0.4.0', 'a list of Stripe secrets', null),
         ('0.4.0', 'a public key as a source secret', null),
         -- The source's condition would take the stored filter over the limit.
-        ('0.5.0', 'a source together with a filter of 64 conditions', null)
-    ) f where t is null
-$$;
+        ('0.5.0', 'a source together with a filter of 64 conditions', null);
+    end if;
+end $$;
