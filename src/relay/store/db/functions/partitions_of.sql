@@ -4,10 +4,11 @@
 create or replace function partitions_of(p_parent text)
 returns table (child regclass, from_at timestamptz, below_at timestamptz, is_default boolean)
 language sql stable set timezone = 'UTC' as $$
-    select c.oid::regclass, substring(b.bounds from 'FROM \(''([^'']+)''\)')::timestamptz,
-           substring(b.bounds from 'TO \(''([^'']+)''\)')::timestamptz, b.bounds = 'DEFAULT'
+    -- A regular expression would take most of the time of measuring an idle queue.
+    select c.oid::regclass, nullif(split_part(split_part(b.bounds, 'FROM (''', 2), '''', 1), '')::timestamptz,
+           nullif(split_part(split_part(b.bounds, 'TO (''', 2), '''', 1), '')::timestamptz, b.bounds = 'DEFAULT'
     from pg_inherits i
     join pg_class c on c.oid = i.inhrelid
-    cross join lateral (select pg_get_expr(c.relpartbound, c.oid) as bounds) b
+    cross join lateral (select pg_get_expr(c.relpartbound, c.oid) as bounds offset 0) b
     where i.inhparent = to_regclass(p_parent)
 $$;
