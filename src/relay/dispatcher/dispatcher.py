@@ -121,6 +121,7 @@ class Dispatcher:
         self._broker_loops = None if stores.fleet is None else self._build_broker_loops(stores.fleet)
         self._background = self._background_loops(process)
         self._idle = asyncio.Event()
+        self._claimed = 0
 
     def add_loop(self, loop: MaintenanceLoop) -> None:
         """Add a maintenance loop that needs more than the dispatcher's stores. Call this before `run`."""
@@ -133,7 +134,7 @@ class Dispatcher:
         broker's publisher.
         """
         self._announce(endpoints)
-        self._sequencer.notify()
+        self._notify_sequencer()
         is_full = self._claimer.is_waiting_for_capacity or not self._in_flight.slots.free()
         return self._broker_loops is None and not is_full
 
@@ -209,6 +210,7 @@ class Dispatcher:
             recorder=self._recorder,
             wakeup=self._wakeup,
             scan_requests=self._scan_requests,
+            on_empty_turn=self._sequencer.notify,
             config=self._config.claim,
             runtime=self._runtime,
             emit=self._emit,
@@ -229,12 +231,23 @@ class Dispatcher:
     async def _listen(self) -> None:
         # With a broker, any dispatcher may be the publisher, which needs every wake-up.
         always = self._broker_loops is not None
-        await self._stores.wakeups.listen(self._on_wakeup, self._on_listener_alive, always=always)
+        await self._stores.wakeups.listen(
+            self._on_wakeup, self._on_listener_alive, always=always, has_claimed=self._has_claimed
+        )
+
+    def _has_claimed(self) -> bool:
+        before, self._claimed = self._claimed, self._in_flight.finished_count + self._in_flight.sending
+        return self._claimed > before
 
     def _on_recorded(self) -> None:
         # Unwritten outcomes count against the claimer's capacity.
         self._on_capacity_freed()
-        self._sequencer.notify()
+        self._notify_sequencer()
+
+    def _notify_sequencer(self) -> None:
+        # A claim that finds nothing due reveals the first ordered endpoint. A broker leads to no such claim.
+        if self._sequencer.is_used or self._broker_loops is not None:
+            self._sequencer.notify()
 
     def _on_capacity_freed(self) -> None:
         # The broker's publisher needs this signal even if the claimer does not.
@@ -242,7 +255,7 @@ class Dispatcher:
 
     def _on_wakeup(self, endpoints: Sequence[UUID]) -> None:
         self._announce(endpoints)
-        self._sequencer.notify()
+        self._notify_sequencer()
         self._on_listener_alive()
 
     def _announce(self, endpoints: Sequence[UUID]) -> None:

@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+import asyncio
 from dataclasses import replace
 
 import pytest
 
+from relay.dispatcher.maintenance.poller import WorkPoller
+from relay.dispatcher.maintenance.sequencer import Sequencer
 from relay.dispatcher.pipeline.rotation import Rotation
+from relay.domain.endpoints.config import Ordering
 from relay.domain.telemetry.events import Loop, LoopSucceeded
 from relay.store.queue.scans import FIRST_ENDPOINT, ScanPage, ScanStore
 from relay.store.queue.wakeups import FIRST_RESPONDER_LOCK
@@ -62,3 +66,28 @@ async def test_idle_claimer_sleeps_through_responses(harness, monkeypatch):
             await until_closed(harness, sent)
     # Each event needs one plan, and the start needs a few.
     assert 10 <= len(plans) < 20
+
+
+def count_rounds(harness, loop):
+    return sum(each.loop is loop for each in harness.emitted(LoopSucceeded))
+
+
+@pytest.mark.parametrize("ordering", [Ordering.NONE, Ordering.ENDPOINT])
+async def test_only_an_ordered_endpoint_wakes_an_unused_sequencer(harness, receiver, monkeypatch, ordering):
+    notifications, notify = [], Sequencer.notify
+
+    async def never(*_):
+        await asyncio.Event().wait()
+
+    monkeypatch.setattr(ScanStore, "page", empty_page)
+    monkeypatch.setattr(WorkPoller, "wait_for_work", never)
+    monkeypatch.setattr(Sequencer, "notify", lambda self: notifications.append(self) or notify(self))
+    harness.housekeeping = True
+    async with harness.dispatching(NO_POLLING):
+        await until_listening(harness)
+        await harness.until(lambda: count_rounds(harness, Loop.SEQUENCER) > 0)
+        endpoint = await harness.endpoint(receiver.url("/ok"), ordering=ordering)
+        for sent in range(1, 4):
+            await harness.events(1, endpoint)
+            await until_closed(harness, sent)
+    assert bool(notifications) == (ordering is Ordering.ENDPOINT)

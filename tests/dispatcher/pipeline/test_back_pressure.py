@@ -124,3 +124,13 @@ async def test_successes_that_hold_up_claims_are_written_without_the_longer_paus
         await receiver.wait_for_async(EVENTS, DEADLINE)
         await harness.until(lambda: closed(harness) >= EVENTS - CONCURRENCY - BATCH)
     assert closed(harness) == EVENTS
+
+
+async def test_success_at_a_suspect_endpoint_is_written_without_the_longer_pause(harness, receiver, monkeypatch):
+    monkeypatch.setattr("relay.dispatcher.pipeline.recorder.RELAXED_PACE_SECONDS", 3_600.0)
+    endpoints = [await harness.endpoint(receiver.url("/ok")) for _ in range(2)]
+    await harness.execute("update endpoint_state set answered_at = null")
+    async with harness.dispatching():
+        for sent, endpoint in enumerate(endpoints, 1):
+            await harness.events(1, endpoint)
+            await harness.until(lambda sent=sent: closed(harness) == sent)

@@ -10,7 +10,15 @@ from uuid import uuid4
 import pytest
 
 from relay.store.db.errors import StoreUnavailable
-from relay.store.queue.wakeups import CHANNEL, MAX_ENDPOINTS, WakeupListener, WakeupSender
+from relay.store.queue.wakeups import (
+    BACKUP_SECONDS,
+    CHANNEL,
+    MAX_BACKUP_SECONDS,
+    MAX_ENDPOINTS,
+    WakeupListener,
+    WakeupSender,
+    next_pause,
+)
 from tests.store.harness import POLL_SECONDS, Harness
 from tests.support.faulty_proxy import FaultyProxy
 
@@ -157,3 +165,17 @@ async def test_only_the_first_responder_gets_endpoints_until_it_stops(harness: H
         async with asyncio.timeout(TIMEOUT_SECONDS):
             while await wake_second() != [endpoint]:
                 pass
+
+
+@pytest.mark.parametrize(
+    ("previous", "quiet_seconds", "has_claimed", "expected"),
+    [
+        (0.0, 0.0, False, BACKUP_SECONDS),
+        (BACKUP_SECONDS, 0.0, False, 2 * BACKUP_SECONDS),
+        (MAX_BACKUP_SECONDS, 0.0, False, MAX_BACKUP_SECONDS),
+        (MAX_BACKUP_SECONDS, 0.0, True, BACKUP_SECONDS),
+        (MAX_BACKUP_SECONDS, MAX_BACKUP_SECONDS, False, BACKUP_SECONDS),
+    ],
+)
+def test_pause_grows_only_while_wakeups_bring_no_work(previous, quiet_seconds, has_claimed, expected):
+    assert next_pause(previous, quiet_seconds, has_claimed=has_claimed) == expected

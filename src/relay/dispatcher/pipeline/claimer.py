@@ -78,8 +78,8 @@ class Claimer:
     """The loop that claims deliveries for one process.
 
     `wakeup` signals that a slot is free. `scan_requests` signals that deliveries may be due at any endpoint, and must
-    be forwarded to `wakeup`. The methods that claim raise `StoreUnavailable`, which does not affect deliveries in
-    flight.
+    be forwarded to `wakeup`. `on_empty_turn` is called when a claim gets nothing from one of its endpoints. The methods
+    that claim raise `StoreUnavailable`, which does not affect deliveries in flight.
     """
 
     def __init__(  # noqa: PLR0913 - all are keyword-only collaborators
@@ -91,6 +91,7 @@ class Claimer:
         recorder: Recorder,
         wakeup: Wakeup,
         scan_requests: Wakeup,
+        on_empty_turn: Callable[[], None],
         config: ClaimConfig,
         runtime: Runtime,
         emit: Listener,
@@ -101,6 +102,7 @@ class Claimer:
         self._recorder = recorder
         self._wakeup = wakeup
         self._scan_requests = scan_requests
+        self._on_empty_turn = on_empty_turn
         self._config = config
         self._runtime = runtime
         self._emit = emit
@@ -332,10 +334,11 @@ class Claimer:
         duration = self._runtime.monotonic() - requested_at
         self._admission.settle_unread(claim)
         self._emit_blocked(claim)
+        endpoints = {each.endpoint_id for each in claim.deliveries}
+        if len(endpoints) < len(plan.shares):
+            self._on_empty_turn()
         if claim.deliveries:
-            self._emit(
-                DeliveriesClaimed(len(claim.deliveries), len({each.endpoint_id for each in claim.deliveries}), duration)
-            )
+            self._emit(DeliveriesClaimed(len(claim.deliveries), len(endpoints), duration))
             await self._admission.admit(claim, plan.holders, requested_at)
         elif claim.remainders:
             await self._admission.refresh_quorum()

@@ -62,8 +62,11 @@ QUIET_SECONDS = 30.0
 PACE_SECONDS = 0.010
 """Minimum time between the starts of two small batches."""
 
-RELAXED_PACE_SECONDS = 0.050
-"""The same, if every outcome is a success that nothing is waiting for."""
+RELAXED_PACE_SECONDS = 0.250
+"""The same, if every outcome is a success that no other delivery is waiting for."""
+
+SOON_SECONDS = 0.050
+"""The longest wait of a success at a suspect endpoint, and of an outcome that a write left behind."""
 
 SMALL_BATCH = 100
 """A batch with at least this many outcomes is not delayed."""
@@ -149,6 +152,8 @@ class Recorder:
         self._outcomes.append(build_outcome(delivery, result, decision, wait_ms, self._runtime.monotonic()))
         is_plain_success = isinstance(decision.verdict, Acked) and decision.control is None
         self._signal_work(is_urgent=not is_plain_success or self._is_awaited())
+        if delivery.is_suspect:
+            self._urgent.notify_after(SOON_SECONDS)
 
     def release(self, leases: Sequence[tuple[UUID, UUID]], reason: HandBackReason, delay_seconds: float) -> None:
         """Buffer leases for release. Their deliveries become due again after the delay."""
@@ -203,7 +208,9 @@ class Recorder:
     async def _collect(self, started: float) -> None:
         """Wait for more outcomes to join the next batch, given when the previous one started."""
         if len(self._outcomes) < SMALL_BATCH:
-            await self._urgent.wait(started + RELAXED_PACE_SECONDS - self._runtime.monotonic())
+            has_leftovers = self.postponed or (self._outcomes and self._outcomes[0].finished_at < started)
+            pace = SOON_SECONDS if has_leftovers else RELAXED_PACE_SECONDS
+            await self._urgent.wait(started + pace - self._runtime.monotonic())
         remaining = started + PACE_SECONDS - self._runtime.monotonic()
         if remaining > 0 and len(self._outcomes) < SMALL_BATCH:
             await self._runtime.sleep(remaining)

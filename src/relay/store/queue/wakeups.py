@@ -6,7 +6,8 @@ deliveries. An empty payload means that any endpoint may have some.
 
 PostgreSQL wakes every listener for every notification, so only one dispatcher listens all the time: the first
 responder, which holds an advisory lock. After a wake-up, each of the others stops listening for `BACKUP_SECONDS` and
-then scans the queue. It finds deliveries if the first responder is short of slots, slow or gone.
+then scans the queue. It finds deliveries if the first responder is short of slots, slow or gone. While wake-ups keep
+coming and its scans find nothing, the pause doubles.
 """
 
 from __future__ import annotations
@@ -30,8 +31,8 @@ MAX_ENDPOINTS = 200
 FIRST_RESPONDER_LOCK = 0x52454C57
 _TRY_LOCK = "select pg_try_advisory_lock($1)"
 
-BACKUP_SECONDS = 0.2
-"""How long a dispatcher that is not the first responder ignores wake-ups."""
+BACKUP_SECONDS, MAX_BACKUP_SECONDS = 0.2, 1.0
+"""Bounds of the time for which a dispatcher that is not the first responder ignores wake-ups."""
 
 PING_INTERVAL_SECONDS = 30.0
 """Interval between the listener's pings, which detect a silently dropped connection."""
@@ -76,11 +77,12 @@ class WakeupListener:
         on_ping: Callable[[], None] = lambda: None,
         *,
         always: bool = False,
+        has_claimed: Callable[[], bool] = lambda: True,
     ) -> None:
         """Call `on_wakeup` with each wake-up's endpoints and `on_ping` after each successful ping, until canceled.
 
-        With `always`, act as the first responder even without the lock. Raise `StoreUnavailable` if the connection is
-        lost.
+        With `always`, act as the first responder even without the lock. `has_claimed` returns whether this process
+        has claimed deliveries since the previous call. Raise `StoreUnavailable` if the connection is lost.
         """
         with errors.translate_errors():
             connection = await connect(
@@ -99,6 +101,7 @@ class WakeupListener:
             else:
                 interrupted.set()
 
+        clock, pause = asyncio.get_running_loop().time, 0.0
         try:
             with errors.translate_errors():
                 while not lost.is_set():
@@ -107,16 +110,25 @@ class WakeupListener:
                     await connection.add_listener(CHANNEL, on_notification)
                     # Deliveries may have become due while this connection was not listening.
                     on_wakeup(())
+                    listening_since = clock()
                     while not await _is_set(interrupted, timeout=self._quiet_seconds):
                         await connection.execute("select 1")
                         on_ping()
                     await connection.remove_listener(CHANNEL, on_notification)
-                    await _is_set(lost, timeout=BACKUP_SECONDS)
+                    pause = next_pause(pause, clock() - listening_since, has_claimed=has_claimed())
+                    await _is_set(lost, timeout=pause)
             raise errors.StoreUnavailable("the connection that listens for wake-ups was lost")
         except asyncpg.InterfaceError as error:  # asyncpg reports a lost connection as a usage error.
             raise errors.StoreUnavailable("the connection that listens for wake-ups was lost") from error
         finally:
             connection.terminate()
+
+
+def next_pause(previous: float, quiet_seconds: float, *, has_claimed: bool) -> float:
+    """Return how long to ignore wake-ups, after listening for `quiet_seconds` until one arrived."""
+    if has_claimed or quiet_seconds >= MAX_BACKUP_SECONDS:
+        return BACKUP_SECONDS
+    return min(max(2 * previous, BACKUP_SECONDS), MAX_BACKUP_SECONDS)
 
 
 def _endpoints(payload: str) -> Sequence[UUID]:
