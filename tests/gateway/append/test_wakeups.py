@@ -92,8 +92,9 @@ async def test_large_fan_out_does_not_hide_a_small_one(wakeups, clock, fan_out):
     assert (UUID(int=fan_out) in named, scan) == (True, set())
 
 
-async def test_many_deliveries_lengthen_the_interval(wakeups: DispatcherNotifier, clock: Clock) -> None:
+@pytest.mark.parametrize(("endpoints", "events"), [(100, 1), (1, 100)])
+async def test_many_deliveries_lengthen_the_interval(wakeups, clock, endpoints, events) -> None:
     for _ in range(2):
-        wakeups.notify([UUID(int=1)] * 100)
+        wakeups.notify([UUID(int=1)] * endpoints, events=events)
         await wakeups.finish(10.0)
     assert clock.sent_at == [100.0, pytest.approx(100.0 + MAX_PAUSE_SECONDS)]

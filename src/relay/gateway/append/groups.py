@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from typing import assert_never
+from uuid import UUID
 
 from msgspec import Struct
 
@@ -62,6 +63,7 @@ class GroupMember(Struct, frozen=True):
 
     submission: Submission
     event: NewEvent
+    endpoints: tuple[UUID, ...]
     head: bytes
     tail: bytes
     followers: list[Submission]
@@ -272,4 +274,4 @@ def _build_member(
         key = IdempotencyKey(submission.key, submission.fingerprint, head, tail, signed, is_from_vendor)
     fan_out = tuple(zip(deliveries, route.endpoints, strict=True))
     event = NewEvent(envelope, partition, key, fan_out, may_be_unwanted and not fan_out)
-    return GroupMember(submission, event, head, tail, routed.followers)
+    return GroupMember(submission, event, route.endpoints, head, tail, routed.followers)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Sequence
 
 from relay.domain.delivery.lifecycle import DeadReason
@@ -50,9 +51,9 @@ class Responder:
         """Resolve the group's requests. `is_leased` means that a dispatcher already holds the deliveries."""
         new = [member for member, each in zip(group.members, appended, strict=True) if each.result in _STORED]
         # Wake the dispatchers before responding, so that they work in the meantime.
-        for member in new:
-            if not is_leased and (fan_out := member.event.fan_out):
-                self._wakeups.notify([endpoint for _, endpoint in fan_out])
+        if not is_leased:
+            for endpoints, events in Counter([member.endpoints for member in new if member.endpoints]).items():
+                self._wakeups.notify(endpoints, events=events)
         closed = 0
         retries: list[Submission] = []
         for member, result in zip(group.members, appended, strict=True):

@@ -59,12 +59,12 @@ class DispatcherNotifier:
         endpoints = [endpoint for _, endpoint in event.fan_out]
         return self._local_dispatcher.offer_leases(endpoints, len(event.envelope.payload))
 
-    def notify(self, endpoints: Sequence[UUID] = ()) -> None:
-        """Announce an event's deliveries, given their endpoints. Without any, dispatchers scan the whole queue."""
+    def notify(self, endpoints: Sequence[UUID] = (), *, events: int = 1) -> None:
+        """Announce the deliveries of events that have the same endpoints. Without any, dispatchers scan the queue."""
         local = self._local_dispatcher
         if local is not None and local.wake(endpoints if len(endpoints) <= MAX_ENDPOINTS else ()):
             return
-        self._pending += len(endpoints) or 1
+        self._pending += events * len(endpoints) or 1
         if 0 < len(endpoints) <= MAX_ENDPOINTS and len(self._endpoints) < MAX_PENDING_ENDPOINTS:
             self._endpoints |= dict.fromkeys(endpoints, len(endpoints))
         else:

@@ -358,7 +358,7 @@ def _is_ordinary(event: NewEvent) -> bool:
 
 
 def _event_fields(event: NewEvent, day: date) -> dict[str, object]:
-    """Return the fields of the SQL type `new_event`, except for the ordinal."""
+    """Return the fields of the SQL type `new_event` in order, except for the ordinal."""
     e = event.envelope
     return {
         "receipt": e.receipt_id,
@@ -404,7 +404,7 @@ def _batch_arguments(group: Sequence[NewEvent], customers: Sequence[Customer]) -
     for ordinal, event in enumerate(group, 1):
         receipt, tenant = event.envelope.receipt_id, event.envelope.tenant
         day = ids.day_of(receipt)
-        events.append({"ordinal": ordinal, **_event_fields(event, day)})
+        events.append((ordinal, *_event_fields(event, day).values()))
         for delivery, endpoint in event.fan_out:
             deliveries.append((ordinal, delivery, receipt, endpoint, tenant, day))  # The SQL type `new_delivery`.
             endpoints.add(endpoint)

@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from uuid import UUID
 
 import msgspec
+from asyncpg.pgproto import pgproto
 
 from relay.domain.events.routing import Rule, RuleSet
 from relay.domain.filters.pattern import Filter
@@ -115,7 +116,8 @@ async def _apply_changes(database: Database, known: RoutingSnapshot) -> RoutingS
     assert row is not None, "the first migration creates the versions row"
     if not row["is_complete"]:
         return None
-    changes = _CHANGES.decode(row["changes"] or "[]")
+    # Queries return this UUID subclass too. It is hashed and encoded for each event without calling Python code.
+    changes = [(pgproto.UUID(each[0]), *each[1:]) for each in _CHANGES.decode(row["changes"] or "[]")]
     rules = known.rules.with_changes(
         row["rules"],
         [
@@ -134,5 +136,5 @@ def _with_tenants(partitions: SharedMap[str, int], tenants: str | None) -> Share
     return partitions.with_changes(_TENANTS.decode(tenants or "{}"))
 
 
-_CHANGES = msgspec.json.Decoder(list[tuple[UUID, str, str, tuple[str, ...] | None, str | None, list[str], str | None]])
+_CHANGES = msgspec.json.Decoder(list[tuple[str, str, str, tuple[str, ...] | None, str | None, list[str], str | None]])
 _TENANTS = msgspec.json.Decoder(dict[str, int | None])
