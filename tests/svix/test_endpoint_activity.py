@@ -175,3 +175,8 @@ def test_canceled_delivery_is_not_a_success(api, organization, receiver):
     assert (stats["success"], stats["canceled"]) == (0, 1)
     listed = [api.get(f"{ENDPOINT}/msg{query}").json()["data"] for query in ("", "?status=4", "?status=0")]
     assert [[each["status"] for each in page] for page in listed] == [[4], [4], []]
+
+    assert (
+        api.post(f"/app/ada/msg/{listed[0][0]['id']}/endpoint/{ENDPOINT.rpartition('/')[2]}/resend").status_code == 202
+    )
+    assert api.get(f"{ENDPOINT}/stats").json()["canceled"] == 0

@@ -38,6 +38,27 @@ def send(relay, organization):
     return run
 
 
+def test_a_canceled_delivery_is_resent_only_by_name_and_still_waits(relay, organization):
+    url = f"{relay.started['receiver']}/ok"
+    organization.run_json("endpoints", "create", url, "--name", "prompt")
+    organization.run_json("endpoints", "create", url, "--name", "delayed", "--delay", "1h")
+    receipt = organization.run_json("send", "invoice.paid", stdin=PAYLOAD)["receipt_id"]
+    (waiting,) = organization.run_json("deliveries", "list", "--endpoint", "delayed")
+    organization.run_json("deliveries", "cancel", waiting["id"])
+    organization.run("events", "show", receipt, "--watch", "--timeout", "30")
+
+    whole = organization.run("events", "resend", receipt)
+    assert [each["consumer"] for each in json.loads(whole.stdout)["redriven"]] == ["prompt"]
+    assert b"delayed" in whole.stderr
+    for name in ([waiting["id"]], [receipt, "--endpoint", "delayed"]):
+        notes = organization.run("events", "resend", *name).stderr.decode()
+        assert waiting["scheduled_for"] in notes
+        assert f"send-now {waiting['id']}" in notes
+        (resent,) = organization.run_json("deliveries", "list", "--endpoint", "delayed")
+        assert (resent["waiting_for"], resent["next_attempt_at"]) == ("scheduled", waiting["scheduled_for"])
+        organization.run_json("deliveries", "cancel", waiting["id"])
+
+
 def test_a_customers_event_is_found_read_and_resent(organization, send):
     delivered, endpoint = send("ada", "/ok", "--key", "paid-1")
     failed, _ = send("bob", "/status/400", "--key", "paid-1", "--content-type", "application/zip", payload=b"\xff\x00")

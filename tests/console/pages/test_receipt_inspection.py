@@ -155,3 +155,20 @@ async def test_replaced_event_links_to_the_newer_one(harness, browser):
     page = await browser.get(path(older))
     assert page.values("data-diagnosis") == ["superseded"]
     assert path(newer) in page.values("href")
+
+
+async def test_replaced_delivery_is_resent_only_by_name_and_still_waits(harness, browser):
+    await harness.relay.create(name="ledger", delay_seconds=3600)
+    older, newer = await harness.relay.post_event(), await harness.relay.post_event()
+    await replace(harness.relay, older, newer)
+    url = f"{path(older)}/resend"
+    assert [each for each in (await browser.get(path(older))).values("href") if url in each] == [
+        f"{url}?consumer=ledger"
+    ]
+    assert (await browser.get(url)).values("data-unaffected") == ["ledger"]
+    named = await browser.get(f"{url}?consumer=ledger")
+    assert "scheduled" in named.texts("data-affected")[0]
+    await browser.post(url, {"once": "a"}, csrf=named.csrf)
+    assert await harness.relay.count("deliveries where replaced_by is not null") == 1
+    await browser.post(url, {"once": "b", "consumer": "ledger"}, csrf=named.csrf)
+    assert await harness.relay.count("deliveries where status = 'pending' and due_at = scheduled_for") == 2

@@ -297,7 +297,7 @@ def resend(
     """Send one event, or a chosen set, again. After an outage, use `relay recover` instead.
 
     ID is a receipt ID, an event ID or a delivery ID. An event is resent to the endpoints that have not received it. If
-    all have, it is resent to all.
+    all have, it is resent to all. A canceled or replaced delivery is resent only if its ID or --endpoint names it.
 
     Without ID, --status chooses the set. 'failed' is the dead letters, and the period is when they failed. It includes
     an organization's customers, unless --customer names one. --endpoint always selects a single endpoint.

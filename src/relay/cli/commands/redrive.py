@@ -5,7 +5,8 @@ Requests carry an idempotency key, so a lost response does not cause a second re
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
+from datetime import UTC, datetime
 from typing import Any
 from urllib.parse import quote
 
@@ -21,7 +22,7 @@ from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import show, table
 from relay.command_errors import CommandFailed
-from relay.web.wording.stages import is_canceled_by_script
+from relay.web.wording.stages import is_canceled_by_script, is_withdrawn
 
 
 @api_command(None, "redrive", "relay events resend rcp_0198c0de4b5e7a3c9f10d2b4a6c8e0f1 --endpoint ledger")
@@ -39,8 +40,13 @@ def command(relay: ApiClient, streams: Streams, which: str, consumer: str | None
 
 
 def resend_event(relay: ApiClient, streams: Streams, receipt: dict[str, Any], consumer: str | None) -> None:
-    """Resend an event to the endpoints that have not received it, or to all of them if they have."""
-    deliveries = [each for each in receipt["deliveries"] if consumer in (None, each["consumer"])]
+    """Resend an event to the endpoints that have not received it, or to all of them if they have.
+
+    A canceled or replaced delivery is resent only if `consumer` names its endpoint.
+    """
+    named = [each for each in receipt["deliveries"] if consumer in (None, each["consumer"])]
+    withdrawn = [each for each in named if consumer is None and is_withdrawn(each)]
+    deliveries = [each for each in named if each not in withdrawn]
     if not deliveries or any(each["status"] != "delivered" for each in deliveries):
         _retry_event(relay, streams, receipt["receipt_id"], consumer, "resent")
         return
@@ -54,9 +60,8 @@ def resend_event(relay: ApiClient, streams: Streams, receipt: dict[str, Any], co
         streams.mark_done(f"{len(resent)} deliveries were resent")
         rows = [{name: each[name] for name in ("id", "endpoint_id", "consumer", "generation")} for each in resent]
         _print_receipt({"receipt_id": receipt["receipt_id"], "redriven": rows}, streams, "resent")
-        with best_effort(streams):
-            for note in blocked_notes(relay, resent):
-                streams.note(note)
+        _note_skipped(withdrawn, streams)
+        _note_waits(relay, resent, streams)
     if refusals:
         raise CommandFailed("\n".join(refusals))
 
@@ -73,14 +78,23 @@ def _retry_event(relay: ApiClient, streams: Streams, receipt_id: str, consumer: 
 def resend_delivery(relay: ApiClient, streams: Streams, delivery_id: str) -> None:
     delivery = post_idempotent(relay, f"/v1/deliveries/{delivery_id}/redrive", None)
     streams.mark_done("the delivery was resent")
-    with best_effort(streams):
-        for note in blocked_notes(relay, [delivery]):
-            streams.note(note)
+    _note_waits(relay, [delivery], streams)
     watch_command = suggest("events", "show", delivery["receipt_id"], "--watch")
     streams.result(
         delivery,
         f"Queued to be sent again (Relay-Generation: {delivery['generation']}). Follow it with: {watch_command}",
     )
+
+
+def _note_waits(relay: ApiClient, resent: Sequence[Mapping[str, Any]], streams: Streams) -> None:
+    """Explain why resent deliveries are not sent at once."""
+    for each in resent:
+        if (at := each.get("scheduled_for")) and datetime.fromisoformat(at) > datetime.now(UTC):
+            send_now = suggest("deliveries", "send-now", each["id"])
+            streams.note(f"{each['consumer']}: still scheduled for {at}. To end the wait, run `{send_now}`.")
+    with best_effort(streams):
+        for note in blocked_notes(relay, resent):
+            streams.note(note)
 
 
 def _print_receipt(response: dict[str, Any], streams: Streams, verb: str) -> None:
@@ -105,19 +119,20 @@ def _print_notes(
     if not deliveries:
         reason = "has no subscribers" if consumer is None else f"has no delivery to {consumer}"
         streams.note(f"This {receipt['type']} event {reason}. Run `relay endpoints list` to see subscriptions.")
-    skipped = [each for each in deliveries if each["id"] not in redriven]
-    for text, applies in _SKIP_REASONS.items():
-        if names := dict.fromkeys(each["consumer"] for each in skipped if applies(each)):
-            streams.note(f"{', '.join(names)}: {text}")
+    _note_skipped([each for each in deliveries if each["id"] not in redriven], streams)
     for note in blocked_notes(relay, deliveries):
         streams.note(note)
 
 
+def _note_skipped(skipped: Sequence[Mapping[str, Any]], streams: Streams) -> None:
+    for text, applies in _SKIP_REASONS.items():
+        if names := dict.fromkeys(each["consumer"] for each in skipped if applies(each)):
+            streams.note(f"{', '.join(names)}: {text}")
+
+
 _SKIP_REASONS: Mapping[str, Callable[[Mapping[str, Any]], bool]] = {
     "canceled by its script, not sent. To run it again, pass its delivery ID.": is_canceled_by_script,
-    "canceled or replaced. To send it after all, pass its delivery ID.": lambda each: (
-        bool(each.get("canceled")) and not is_canceled_by_script(each)
-    ),
+    "canceled or replaced. To send it after all, pass its delivery ID.": is_withdrawn,
     "already acknowledged. To resend it, pass its delivery ID.": lambda each: (
         each["status"] == "delivered" and not each.get("canceled")
     ),

@@ -123,6 +123,11 @@ def is_canceled_by_script(delivery: Json) -> bool:
     return bool(delivery.get("canceled")) and delivery.get("canceled_by") in (None, CanceledBy.TRANSFORMATION)
 
 
+def is_withdrawn(delivery: Json) -> bool:
+    """Return whether a user canceled the delivery, or a newer event replaced it. It is resent only by name."""
+    return bool(delivery.get("canceled")) and not is_canceled_by_script(delivery)
+
+
 def cancellation_text(delivery: Json) -> str:
     """Return the status of a canceled delivery."""
     if is_canceled_by_script(delivery):

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
+from datetime import datetime
 from urllib.parse import quote
 from uuid import UUID
 
@@ -42,8 +43,9 @@ from relay.store.dead_letters.idempotency import RequestKey
 from relay.ui import wording
 from relay.ui.rendering import as_json
 from relay.web.auth.caller import require_scope
+from relay.web.wording.durations import format_timestamp
 from relay.web.wording.limits import describe_limit
-from relay.web.wording.stages import cancellation_text, has_no_endpoint, is_dead
+from relay.web.wording.stages import cancellation_text, has_no_endpoint, is_dead, is_withdrawn
 
 MAX_LISTED = 50
 
@@ -153,8 +155,8 @@ async def redrive(visit: PageVisit) -> Response:
     )
 
 
-def resend_plan(receipt: ReceiptShown, consumer: str | None) -> ActionPreview:
-    """Preview sending successful deliveries again. One resend covers at most `MAX_LISTED` of them."""
+def resend_plan(receipt: ReceiptShown, consumer: str | None, now: datetime) -> ActionPreview:
+    """Preview sending finished deliveries again. One resend covers at most `MAX_LISTED` of them."""
     affected: list[DeliveryEffect] = []
     unaffected = []
     for each in receipt.deliveries:
@@ -163,8 +165,12 @@ def resend_plan(receipt: ReceiptShown, consumer: str | None) -> ActionPreview:
         elif not can_resend(receipt, each):
             reason = "endpoint removed or payload erased" if each.status == "delivered" else "not delivered yet"
             unaffected.append(DeliveryEffect(each, reason))
+        elif consumer is None and is_withdrawn(as_json(each)):
+            unaffected.append(DeliveryEffect(each, f"{_completion(each)}; select it on the event's page to send it"))
         elif len(affected) == MAX_LISTED:
             unaffected.append(DeliveryEffect(each, "select it on the event's page to resend it"))
+        elif each.scheduled_for and datetime.fromisoformat(each.scheduled_for) > now:
+            affected.append(DeliveryEffect(each, f"still scheduled for {format_timestamp(each.scheduled_for)}"))
         else:
             affected.append(DeliveryEffect(each, _send_time(each, None)))
     return _plan(affected, unaffected)
@@ -173,13 +179,13 @@ def resend_plan(receipt: ReceiptShown, consumer: str | None) -> ActionPreview:
 async def confirm_resend(visit: PageVisit) -> Response:
     require_scope(visit.caller, Scope.SUPPORT)
     receipt, consumer = await _load_selection(visit)
-    return await _confirm(visit, receipt, consumer, "resend", resend_plan(receipt, consumer))
+    return await _confirm(visit, receipt, consumer, "resend", resend_plan(receipt, consumer, visit.deps.runtime.now()))
 
 
 async def resend(visit: PageVisit) -> Response:
     receipt = await _receipt(visit)
     target = parse_filter(ReceiptToRedrive, visit.form.filled("consumer"))
-    affected = resend_plan(receipt, target.consumer).affected
+    affected = resend_plan(receipt, target.consumer, visit.deps.runtime.now()).affected
     for each in affected:
         await redrive_delivery(visit.client, UUID(each.delivery.id), _idempotency_key(visit, target, each.delivery.id))
     return visit.redirect_with_notice(

@@ -15,7 +15,7 @@ from relay.ui import wording
 from relay.ui.payloads import escape_controls
 from relay.ui.rendering import as_json
 from relay.ui.wording import Status
-from relay.web.wording.stages import has_no_endpoint, is_dead
+from relay.web.wording.stages import has_no_endpoint, is_dead, is_withdrawn
 
 _NEEDS_AN_OPERATOR = (Code.HELD_WHILE_DISABLED, Code.BEHIND_DEAD_LETTER, Code.NO_DISPATCHER)
 _SLOW = (Code.PAUSED, Code.BREAKER, Code.RETRY_AFTER, Code.LEASE_EXPIRED)
@@ -158,9 +158,11 @@ def actions(snapshot: ReceiptSnapshot, subject: DeliveryShown | None, url: str) 
     receipt, selected = snapshot.receipt, snapshot.listing.selected
     main = list(_remedies(snapshot, subject, url))
     others: list[Action] = []
-    if any(can_resend(receipt, each) for each in receipt.deliveries):
+    if resendable := [
+        each for each in receipt.deliveries if can_resend(receipt, each) and not is_withdrawn(as_json(each))
+    ]:
         is_only_one = not main and not snapshot.explanations
-        kind = "finished" if any(each.canceled for each in receipt.deliveries) else "successful"
+        kind = "finished" if any(each.canceled for each in resendable) else "successful"
         label = "Resend" if is_only_one else f"Resend {kind} deliveries"
         (main if is_only_one else others).append(Action(label, f"{url}/resend", Scope.SUPPORT))
     if selected is not None:
@@ -199,6 +201,8 @@ def _delivery_actions(snapshot: ReceiptSnapshot, delivery: DeliveryShown, url: s
         yield Action(f"Resend only to {label}", f"{url}/redrive", Scope.SUPPORT, only, _is_safe_to_resend(delivery))
     if can_resend(receipt, delivery) and len(receipt.deliveries) > 1:
         yield Action(f"Resend only to {label}", f"{url}/resend", Scope.SUPPORT, only)
+    elif can_resend(receipt, delivery) and is_withdrawn(as_json(delivery)):
+        yield Action("Send anyway", f"{url}/resend", Scope.SUPPORT, only)
     if delivery.status == "pending":
         only_for = f" for {label}" if len(receipt.deliveries) > 1 else ""
         yield Action(f"Send now{only_for}", f"{url}/send-now", Scope.SUPPORT, only)
