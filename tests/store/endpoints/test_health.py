@@ -57,6 +57,27 @@ async def test_failure_is_found_behind_large_unattempted_backlog(harness: Harnes
     assert await attempted_receipts(harness, endpoint) == (failed, failed)
 
 
+async def test_success_is_found_behind_canceled_deliveries(harness: Harness) -> None:
+    endpoint = await harness.add_endpoint()
+    sent = await harness.enqueue(1, endpoint)
+    await attempt_all_due(harness, DeliveryTransition.ACK)
+    await harness.enqueue(MANY, endpoint)
+    await harness.sql("select cancel_deliveries(array(select id from deliveries), null)")
+    assert await attempted_receipts(harness, endpoint) == (sent, sent)
+
+
+async def test_scheduled_old_event_has_latest_attempt(harness: Harness) -> None:
+    endpoint = await harness.add_endpoint()
+    (old,) = await harness.enqueue(1, endpoint)
+    await harness.sql("update deliveries set due_at = now() + interval '1 day'")
+    await harness.enqueue(MANY, endpoint)
+    await attempt_all_due(harness, DeliveryTransition.ACK)
+    await harness.sql("update deliveries set due_at = now() where status = 'pending'")
+    await attempt_all_due(harness, DeliveryTransition.ACK)
+    await harness.sql("update deliveries set success_at = success_at + interval '1 minute' where receipt_id = $1", old)
+    assert [each[0] for each in await attempted_receipts(harness, endpoint)] == [old, old]
+
+
 async def test_failure_of_pending_redriven_delivery_is_found(harness: Harness) -> None:
     endpoint = await harness.add_endpoint()
     failed = await harness.enqueue(1, endpoint)

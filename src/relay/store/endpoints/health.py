@@ -155,8 +155,8 @@ class EndpointHealthReader:
             queues = await on(connection).fetch(
                 "endpoint_queues", tenant, endpoints, MAX_COUNTED, into=EndpointQueueHealth
             )
-            # The sample size applies separately to three groups of deliveries: delivered, in flight, and failed or
-            # re-driven. The sample therefore includes at least that many of the latest attempts.
+            # The sample size applies separately to four groups of deliveries: delivered, delivered late, in flight, and
+            # failed or re-driven. The sample therefore includes at least that many of the latest attempts.
             rows = await on(connection).fetch(
                 "recent_attempts", tenant, endpoints, deliveries, max_attempts, LOOKBACK_SECONDS, with_deferrals
             )

@@ -53,10 +53,13 @@ where e.removed_at is null and t.removed_at is null and $1 in (t.id, t.parent);
 -- name: recent_attempts
 -- parameters: tenant, endpoints uuid[], deliveries of each kind, attempts of each endpoint, within seconds,
 --             with deferrals boolean
--- index: endpoints_pkey or endpoints_page, deliveries_to_delivered, deliveries_leased, deliveries_troubled, delivery_attempts_pkey
--- Return attempts, newest first. First attempts happen in id order, so delivered and in-flight ones are found through
+-- index: endpoints_pkey or endpoints_page, deliveries_to_delivered, deliveries_leased, deliveries_troubled, deliveries_late, delivery_attempts_pkey
+-- Return attempts, newest first. Prompt first attempts happen in id order, so delivered and in-flight ones are found through
 -- the newest deliveries. All others are found by claim time, regardless of the event's age or the backlog. The upper
 -- bound of one hour from now excludes the partitions of future days. Cancellations by a script are left out.
+--
+-- Deliveries that were canceled or replaced without an attempt take no place in the sample. The search passes over up
+-- to 100 of them for each place.
 select e.id as endpoint_id, a.*
 from unnest($2::uuid[]) as w (id)
 cross join lateral (
@@ -69,9 +72,21 @@ cross join lateral (
         select n.id, n.receipt_id
         from unnest(array['delivered', 'in_flight']::delivery_status[]) as s (status)
         cross join lateral (
-            select d0.id, d0.receipt_id from deliveries_to(e.id, s.status) d0
-            order by d0.endpoint_id desc, d0.id desc limit $3
+            select d1.id, d1.receipt_id from (
+                select d0.id, d0.receipt_id, d0.attempts from deliveries_to(e.id, s.status) d0
+                order by d0.endpoint_id desc, d0.id desc limit 100 * $3::bigint
+            ) d1
+            where d1.attempts > 0 or s.status = 'in_flight' limit $3
         ) n
+        union
+        select l.id, l.receipt_id from (
+            select d0.id, d0.receipt_id from deliveries d0
+            where d0.endpoint_id = e.id and coalesce(d0.success_at, d0.claimed_at) >= '-infinity'
+              and case when d0.status = 'delivered' and d0.attempts = 1
+                       then may_have_failed(d0.last_error, d0.acked_token, d0.dead_at, d0.due_at, d0.claimed_at)
+                            or is_claimed_late(d0.id, coalesce(d0.success_at, d0.claimed_at)) end
+            order by coalesce(d0.success_at, d0.claimed_at) desc limit $3
+        ) l
         union
         select p.id, p.receipt_id from (
             select d0.id, d0.receipt_id from deliveries d0
