@@ -15,6 +15,7 @@ from relay.portal.app import PAGES
 from relay.services.receipts.models import DeliveryShown
 from relay.ui import wording
 from tests.api.harness import JSON, attempt_record
+from tests.api.v1.test_cancel import replace as replace_event
 from tests.api.v1.test_disabled_periods import disable
 from tests.api.v1.test_recoveries import finish
 from tests.api.v1.test_replays import finish as finish_replay
@@ -108,6 +109,16 @@ async def test_delivery_says_that_its_history_is_incomplete(harness, organizatio
     for is_omitted in (False, True):
         await harness.sql("update deliveries set has_omitted_history = $1", is_omitted)
         assert ("data-history-omitted" in (await ada.open("GET", f"{BASE}/deliveries/{{id}}")).markup) is is_omitted
+
+
+async def test_only_its_customer_can_follow_the_link_to_a_newer_event(harness, organization):
+    bob, ada = await customer(organization, "bob"), await customer(organization, "ada")
+    older, newer = await harness.post_event(), await harness.post_event()
+    await replace_event(harness, older, newer)
+    url, link = f"{BASE}/deliveries/{older['deliveries'][0]['id']}", f"{BASE}/events/{newer['receipt_id']}"
+    assert link in (await ada.open("GET", url)).values("href")
+    assert (await ada.open("GET", link)).status in (200, 303)
+    assert [(await bob.open("GET", each)).status for each in (url, link)] == [404, 404]
 
 
 async def test_token_reaches_only_its_own_customer(harness, organization):

@@ -16,6 +16,7 @@ from relay.domain.auth.credentials import Scope, effective_scopes
 from relay.domain.telemetry.events import RejectReason, RequestRefused
 from tests.api.harness import DEADLINE, JSON, Harness
 from tests.api.openapi_document import operations
+from tests.api.v1.test_never_early import in_minutes
 from tests.support.asgi import Reply, call
 from tests.support.credentials import bearer, signature_headers
 from tests.support.installation import eventually
@@ -385,6 +386,25 @@ async def test_signed_request_cannot_be_replayed_on_another_path(harness: Harnes
         for row in await harness.sql("select receipt_id from deliveries where acked_at is not null")
     ] == [ours.removeprefix("rcp_")]
     assert await harness.count("journal") == 2
+
+
+@pytest.mark.parametrize("header", ["Relay-Deliver-At", "Relay-Ordering-Key"])
+async def test_repeat_of_a_signed_event_cannot_change_an_unsigned_header(harness: Harness, header: str) -> None:
+    await authenticate(harness, "admin")
+    source = await create(harness, SOURCES, name="signer", auth=["hmac"])
+    await harness.create(name="ledger", ordering="key")
+    body = b'{"type":"invoice.paid"}'
+    signed = [("Content-Type", "application/json"), *signature_headers("signer", source["secret"], body)]
+
+    async def send(*more: tuple[str, str]) -> tuple[object, ...]:
+        reply = await call(harness.app, "POST", "/v1/events", headers=[*signed, *more], body=body)
+        (delivery,) = await harness.sql("select coalesce(scheduled_for::text, order_key::text) from deliveries")
+        return reply.status, reply.body, delivery[0]
+
+    first = status, _, effect = await send((header, in_minutes(10)))
+    assert status == 202
+    assert effect is not None
+    assert await send((header, in_minutes(20))) == await send() == first
 
 
 async def test_signed_event_cannot_be_replayed_as_ack(harness: Harness) -> None:

@@ -51,6 +51,18 @@ def orphan(data: str) -> Iterator[None]:
         asyncio.run(run("delete from receipts where id = $1", ORPHAN))
 
 
+def test_canceled_delivery_is_counted_apart(shell: Shell, data: str) -> None:
+    shell.run_json("endpoints", "create", "--pull", "--name", "canceling", "--event-type", "verified.never")
+    (delivery,) = shell.run_json("send", "verified.never", stdin=b"{}")["deliveries"]
+    before = shell.run_json("verify", "--data", data)["canceled"]
+    shell.run_json("deliveries", "cancel", delivery["id"])
+    found = shell.run_json("verify", "--data", data)
+    assert (found["ok"], found["canceled"]) == (True, before + 1)
+    assert found["matched"] == found["delivered"] + found["waiting"] + found["dead"]
+    shown = shell.run("verify", "--data", data, "--text").stdout.decode()
+    assert f"{found['delivered'] - found['canceled']} delivered + {found['canceled']} canceled" in shown
+
+
 def test_consistent_database_passes_with_counts(shell: Shell, data: str) -> None:
     shell.run_json("send", "verified.now", stdin=b"{}")
     found = shell.run_json("verify", "--data", data)
