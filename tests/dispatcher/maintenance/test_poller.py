@@ -48,8 +48,9 @@ async def test_only_loops_without_work_are_idle(harness, receiver, change, busy)
         "update endpoints set status = 'disabled', when_disabled = 'skip'",
     ],
 )
-async def test_endpoint_keeps_no_loop_running_while_queue_is_empty(harness, receiver, change):
-    await harness.endpoint(receiver.url())
+async def test_endpoint_keeps_no_loop_running_without_a_backlog(harness, receiver, change):
+    await harness.event(await harness.endpoint(receiver.url()))
+    await harness.execute("update deliveries set scheduled_for = now() + interval '1 day', due_at = now()")
     await harness.execute(change)
     assert await PendingWork(harness.database).idle_loops() == POLLED
 

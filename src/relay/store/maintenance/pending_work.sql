@@ -2,18 +2,17 @@
 
 -- name: find_pending_work
 -- parameters:
--- index: deliveries_pending, deliveries_to_unscheduled, deliveries_wait_ends_of_all, deliveries_leased, deliveries_received, endpoints_removed, endpoints_expiring, endpoints_ordered, replays_unfinished, recoveries_running, dead_letter_jobs_running, erasures_running, customer_deletions_due, endpoints_notified, tenants_emailed
--- Each column is named after a loop. It must be true whenever that loop has work, and may be true when it has none.
+-- index: deliveries_to_unscheduled, deliveries_wait_ends_of_all, deliveries_leased, deliveries_received, endpoints_removed, endpoints_expiring, endpoints_ordered, replays_unfinished, recoveries_running, dead_letter_jobs_running, erasures_running, customer_deletions_due, endpoints_notified, tenants_emailed
+-- Each column is named after a loop. It must be true whenever that loop has urgent work, and may be true when it has none.
 -- Each `order by` selects an index, so that a check stops at its first entry.
-with pending as (
-    select from deliveries d where d.status = 'pending' order by d.endpoint_id, d.due_at limit 1
-), backlog as (
+with backlog as (
     select from all_backlogs() limit 1
 )
 select
     -- The reaper also runs while leases are valid, because it must notice an outage before they expire.
     (select true from deliveries d where d.status = 'in_flight' order by d.endpoint_id, d.id limit 1)
-    or (select exists (select from pending) from endpoints e where e.removed_at is not null order by e.id limit 1)
+    -- A removed endpoint's scheduled deliveries can wait for the round that even a suspended loop runs.
+    or (select exists (select from backlog) from endpoints e where e.removed_at is not null order by e.id limit 1)
     as reaper,
 
     (select true from deliveries d where d.status = 'in_flight' and d.received_at is not null
