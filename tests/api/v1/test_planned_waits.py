@@ -1,9 +1,11 @@
 """A planned wait is not a problem: ages, backlogs and deadlines count from its end."""
 
+import time
 from datetime import timedelta
 
 import pytest
 
+from relay.dispatcher.pipeline.scanner import Scanner
 from relay.domain.telemetry.events import DeliveriesAcked
 from relay.store.erasure.expiry import PayloadExpiry
 from relay.web.wording.durations import format_timestamp
@@ -169,6 +171,27 @@ async def test_payload_outlasts_retention_but_not_erasure(harness, case):
     assert await harness.count("receipts where past_retention(array[id], 0) = '{}'") == 1
     await case.erase()
     await case.expect("erased")
+
+
+async def test_scan_looks_past_the_next_poll(harness):
+    async with harness.database.connection() as connection:
+        soon, later = await bulk.add_endpoints(connection, 2)
+        await bulk.enqueue(connection, 1, [soon], wait=HOUR / 60)
+        await bulk.enqueue(connection, 1, [later], since=HOUR, wait=2 * HOUR)
+    scanner = Scanner(harness.queue.scans, time.monotonic, poll_seconds=60, slow_seconds=60, narrow_seconds=0)
+    assert list((await scanner.next_page()).due_in) == [soon]
+
+
+@pytest.mark.parametrize("backlog", [2_000, 16_000])
+async def test_large_backlog_does_not_make_a_scan_visit_scheduled_deliveries(harness, backlog):
+    async with harness.database.connection() as connection:
+        busy, late, *others = await bulk.add_endpoints(connection, 100)
+        await bulk.enqueue(connection, backlog, [busy], payload=b"{}", since=3 * HOUR, wait=HOUR / 60)
+        await bulk.enqueue(connection, 1, [late], since=2 * HOUR, wait=HOUR)
+        await bulk.enqueue(connection, len(others), others, wait=2 * HOUR)
+    await harness.sql("update deliveries set scheduled_for = now() - interval '3 hours' where endpoint_id = $1", busy)
+    await harness.sql("update deliveries set scheduled_for = now() where endpoint_id = $1", late)
+    assert set((await harness.queue.scans.page()).due_in) == {busy, late}
 
 
 async def test_scan_finds_every_backlog_among_scheduled_deliveries(harness):

@@ -17,7 +17,7 @@ class Store:
         self.now = 100.0
         self.scanner = Scanner(self, lambda: self.now, poll_seconds=1.0, slow_seconds=0.5, narrow_seconds=5.0)
 
-    async def page(self, after, *, narrow):
+    async def page(self, after, *, narrow, **_):
         self.now += self.seconds
         self.asked = (after, narrow)
         return ScanPage({}, self.resume_after)

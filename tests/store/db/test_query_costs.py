@@ -307,7 +307,7 @@ INDEX_LEVELS = 3
 
 RETRY_AND_ACK = (1800.0, 259200.0, 300.0)
 PERIODIC = {
-    "scan_queue": (FIRST_ENDPOINT, 512, True),
+    "scan_queue": (FIRST_ENDPOINT, 512, True, 2.0),
     "find_ready": (FIRST_ENDPOINT, 64, True, 64, "dispatcher", 30.0, None),
     "find_pending_work": (),
     "measure_queue": RETRY_AND_ACK,

@@ -138,7 +138,7 @@ async def test_narrow_claim_cost_ignores_unvacuumed_deliveries(
     pinned_session: asyncpg.Connection, delivered_rows: int
 ) -> None:
     """A wide scan reads all of the dead rows."""
-    wide = await blocks(pinned_session, "scan_queue", FIRST_ENDPOINT, 512, True, rows=10)
+    wide = await blocks(pinned_session, "scan_queue", FIRST_ENDPOINT, 512, True, 2.0, rows=10)
     first_pending = await pinned_session.fetchval("select min(due_at) from deliveries where status = 'pending'")
     await pinned_session.execute("update endpoint_state set looked_from = $1", first_pending)
     narrow = await blocks(pinned_session, "scan_queue_narrowly", FIRST_ENDPOINT, 512, True, rows=10)

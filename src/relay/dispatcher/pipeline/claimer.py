@@ -106,7 +106,6 @@ class Claimer:
         self._config = config
         self._runtime = runtime
         self._emit = emit
-        self._rotation = Rotation(in_flight, horizon_seconds=2 * config.poll_seconds)
         self._scan_paused_until = self._delays_marked_at = self._identify_at = 0.0
         self.is_idle = False
         """Whether the loop is waiting for deliveries, and so has no use for a free slot."""
@@ -119,6 +118,7 @@ class Claimer:
             slow_seconds=config.slow_seconds,
             narrow_seconds=config.narrow_seconds,
         )
+        self._rotation = Rotation(in_flight, horizon_seconds=self._scanner.horizon_seconds)
 
     def announce(self, endpoints: Collection[UUID]) -> None:
         """Report that these endpoints have new deliveries."""

@@ -47,6 +47,8 @@ class Scanner:
         self._store = store
         self._monotonic = monotonic
         self._poll_seconds = poll_seconds
+        self.horizon_seconds = 2 * poll_seconds
+        """How far a scan looks ahead. This reaches past the next scan, so that a timer can meet each due time."""
         self._slow_seconds = slow_seconds
         self._narrow_seconds = narrow_seconds
         self._after = FIRST_ENDPOINT
@@ -72,7 +74,7 @@ class Scanner:
         started, is_first = self._monotonic(), self._after == FIRST_ENDPOINT
         if is_first:
             self._is_narrow = started < self._narrow_until
-        page = await self._store.page(self._after, narrow=self._is_narrow)
+        page = await self._store.page(self._after, narrow=self._is_narrow, horizon_seconds=self.horizon_seconds)
         if is_first:
             self._is_requested, self._started_at, self._scan = False, started, _ScanTime()
         self._after, self._ended_at = page.resume_after, self._monotonic()

@@ -173,7 +173,7 @@ group by 1;
 --
 -- The skip scan costs about 8 µs per endpoint with a backlog, regardless of its size.
 with recursive past_wait as materialized (
-    select endpoints_past_wait() as endpoints
+    select endpoints_past_wait(now()) as endpoints
 ), endpoint_queue as (
     select n.endpoint_id, n.due_at, 1 as visits from past_wait w, next_backlog($1, w.endpoints) n
     union all

@@ -19,7 +19,7 @@ select case when pg_try_advisory_lock($1) then set_config('idle_session_timeout'
 -- `block_marker` changes whenever the endpoint has been blocked, however briefly, and with each claim that passes its
 -- open circuit breaker. `is_unmarked` flags a block that no claim has recorded yet.
 with recursive past_wait as materialized (
-    select endpoints_past_wait() as endpoints
+    select endpoints_past_wait(now()) as endpoints
 ), dispatchers as materialized (
     select greatest(count(*), 1) as size from heartbeats
     where kind = $5 and reported_at > now() - $6 * interval '1 second'

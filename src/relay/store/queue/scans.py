@@ -58,14 +58,16 @@ class ScanStore:
         self._database = database
         self._limits = limits
 
-    async def page(self, after: UUID = FIRST_ENDPOINT, *, narrow: bool = False) -> ScanPage:
-        """Scan the next endpoints that have pending deliveries.
+    async def page(
+        self, after: UUID = FIRST_ENDPOINT, *, narrow: bool = False, horizon_seconds: float = 0.0
+    ) -> ScanPage:
+        """Scan the next endpoints that have pending deliveries, except those scheduled beyond `horizon_seconds`.
 
         A `narrow` scan reads only the recent part of each endpoint's queue. It stays fast when vacuum cannot remove old
         rows, but it can miss deliveries, and its pages include idle endpoints.
         """
         async with self._database.connection() as connection:
-            return await scan_page(connection, self._limits, after, narrow=narrow)
+            return await scan_page(connection, self._limits, after, narrow=narrow, horizon_seconds=horizon_seconds)
 
     async def identify(self, endpoints: Sequence[UUID]) -> Ownership:
         """Return the holders of those endpoints that exist."""
@@ -83,9 +85,14 @@ class ScanStore:
         return {row["endpoint_id"]: row["deliveries"] for row in rows}
 
 
-async def scan_page(connection: Connection, limits: QueueLimits, after: UUID, *, narrow: bool = False) -> ScanPage:
-    statement = statements.text("scan_queue_narrowly" if narrow else "scan_queue")
-    rows = await connection.fetch(statement, after, SCAN_SIZE, limits.breaker is not None)
+async def scan_page(
+    connection: Connection, limits: QueueLimits, after: UUID, *, narrow: bool = False, horizon_seconds: float = 0.0
+) -> ScanPage:
+    arguments = (after, SCAN_SIZE, limits.breaker is not None)
+    if narrow:
+        rows = await connection.fetch(statements.text("scan_queue_narrowly"), *arguments)
+    else:
+        rows = await connection.fetch(statements.text("scan_queue"), *arguments, horizon_seconds)
     await _rewind(connection, rows)
     claimable = [row for row in rows if row["seconds"] is not None]
     return ScanPage(

@@ -4,11 +4,11 @@
 -- is then reported as `missed_from`, and `rewind_queues` lets the next claim see it.
 
 -- name: scan_queue
--- parameters: after_endpoint uuid, limit integer, breaker boolean
+-- parameters: after_endpoint uuid, limit integer, breaker boolean, horizon seconds
 -- index: deliveries_pending, endpoints_pkey, endpoint_state_pkey
--- Return the next endpoints that may have a backlog, with the seconds until a claim should visit each one.
+-- Return the next endpoints that may have a backlog within the horizon, with the seconds until a claim should visit each.
 with recursive past_wait as materialized (
-    select endpoints_past_wait() as endpoints
+    select endpoints_past_wait(now() + $4::double precision * interval '1 second') as endpoints
 ), pending as (
     select $1::uuid as endpoint_id, null::timestamptz as due_at, 0 as visits
     union all

@@ -13,7 +13,7 @@ returns table (tenant text, endpoint_id uuid) language sql stable as $$
             order by d.endpoint_id desc, d.dead_at desc limit 1
         ) n
     ), past_wait as materialized (
-        select endpoints_past_wait() as endpoints
+        select endpoints_past_wait(now()) as endpoints
     ), pending (endpoint_id) as (
         select '00000000-0000-0000-0000-000000000000'::uuid
         union all

@@ -72,24 +72,54 @@ language sql stable as $$
                order by d.endpoint_id, d.scheduled_for limit p_limit) c)
 $$;
 
--- Return the endpoints that have a pending delivery whose planned wait is over or about to end, in order.
+-- Count the endpoints that have a pending delivery with a planned wait, up to `p_limit`.
+create or replace function count_endpoints_with_waits(p_limit integer) returns integer language sql stable as $$
+    with recursive found (endpoint_id, number) as (
+        select '00000000-0000-0000-0000-000000000000'::uuid, 0
+        union all
+        select n.endpoint_id, f.number + 1 from found f cross join lateral (
+            select d.endpoint_id from deliveries d
+            where d.status = 'pending' and d.scheduled_for is not null and d.endpoint_id > f.endpoint_id
+            order by d.endpoint_id, d.scheduled_for limit 1
+        ) n
+        where f.number < p_limit
+    )
+    select max(f.number) from found f
+$$;
+
+-- Return the endpoints that have a pending delivery whose planned wait ends by `p_until`, in order.
 --
 -- Return null if next_backlog should visit every endpoint with pending deliveries instead. That is cheaper if no
--- planned wait ends later, or if very many are over.
-create or replace function endpoints_past_wait() returns uuid[] language plpgsql stable as $$
+-- planned wait ends later, if few endpoints have planned waits, or if very many waits are over. The two ways are
+-- compared with growing limits, so the cost follows the cheaper one.
+create or replace function endpoints_past_wait(p_until timestamptz) returns uuid[] language plpgsql stable as $$
 declare
-    max_read constant integer := 2000;
-    -- Several scans of the queue, so that a dispatcher can set a timer for the exact time.
-    horizon constant timestamptz := now() + interval '5 seconds';
+    -- A visit to an endpoint takes about as long as reading this many index entries.
+    entries_per_visit constant integer := 200;
+    -- Every page of a scan repeats this function.
+    max_endpoints constant integer := 2000;
+    max_read integer;
+    entries integer;
+    endpoints uuid[];
 begin
-    perform from deliveries d where d.status = 'pending' and d.scheduled_for > horizon order by d.scheduled_for limit 1;
+    perform from deliveries d where d.status = 'pending' and d.scheduled_for > p_until order by d.scheduled_for limit 1;
     if not found then
         return null;
     end if;
-    return (
-        select case when count(*) < max_read then coalesce(array_agg(distinct w.endpoint_id order by w.endpoint_id), '{}') end
-        from (select d.endpoint_id from deliveries d where d.status = 'pending' and d.scheduled_for <= horizon
-              order by d.scheduled_for limit max_read) w);
+    foreach max_read in array array[2000, 16000, 256000] loop
+        select coalesce(sum(c.entries), 0), coalesce(array_agg(c.endpoint_id order by c.endpoint_id), '{}')
+        into entries, endpoints
+        from (select w.endpoint_id, count(*) as entries
+              from (select d.endpoint_id from deliveries d where d.status = 'pending' and d.scheduled_for <= p_until
+                    order by d.scheduled_for limit max_read) w
+              group by w.endpoint_id) c;
+        exit when cardinality(endpoints) >= max_endpoints;
+        if entries < max_read then
+            return endpoints;
+        end if;
+        exit when count_endpoints_with_waits(max_read / entries_per_visit) < max_read / entries_per_visit;
+    end loop;
+    return null;
 end $$;
 
 -- Return the next endpoint after `p_after` that may have a backlog, with its first due time.

@@ -20,7 +20,7 @@ declare
     endpoint record;
     next_id uuid := p_after;
     done_id uuid := next_id;
-    past_wait uuid[] := endpoints_past_wait();
+    past_wait uuid[] := endpoints_past_wait(now());
     remaining integer := p_batch;
     cutoff timestamptz;
     is_stalled boolean;
