@@ -348,6 +348,11 @@ async def test_scheduled_deliveries_cost_nothing_while_they_wait(
         await filler.close()
         async with profiled_session(dsn) as session:
             waiting = await periodic_blocks(session)
+            # This count runs every few minutes. It may read the index, but must not look up each endpoint.
+            for _ in range(2):
+                (counted,) = await session.harness.database.fetch("count_scheduled")
+            assert counted["scheduled"] == SCHEDULED
+            assert session.blocks < SCHEDULED / 20
     assert sum(waiting.values()) <= MAX_RATIO_SCHEDULED * sum(idle.values())
     # No statement makes more than five lookups in the queue's indexes.
     assert {name: blocks for name, blocks in waiting.items() if blocks > idle[name] + 5 * INDEX_LEVELS} == {}

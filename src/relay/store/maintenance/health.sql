@@ -150,16 +150,18 @@ select (select count(*) from all_backlogs()) as pending,
 -- parameters:
 -- index: deliveries_wait_ends_of_all
 -- Count the scheduled deliveries of each organization's customers. The row without an organization has all others.
-select (select t.parent from tenants t where t.id = (select e.tenant from endpoints e where e.id = c.endpoint_id))
-           as organization,
-       sum(c.scheduled)::bigint as scheduled
-from (
-    select w.endpoint_id, count(*) as scheduled from (
-        select d.endpoint_id from deliveries d where d.status = 'pending' and d.scheduled_for > now()
-        order by d.scheduled_for
-    ) w
-    group by w.endpoint_id
-) c
+with by_endpoint as materialized (
+    select array_agg(c.endpoint_id order by c.endpoint_id) as ids, array_agg(c.scheduled order by c.endpoint_id) as counts
+    from (
+        select w.endpoint_id, count(*) as scheduled from (
+            select d.endpoint_id from deliveries d where d.status = 'pending' and d.scheduled_for > now()
+            order by d.scheduled_for
+        ) w
+        group by w.endpoint_id
+    ) c
+)
+select (select t.parent from tenants t where t.id = e.tenant) as organization, sum(e.deliveries)::bigint as scheduled
+from by_endpoint b cross join lateral count_by_tenant(b.ids, b.counts) e
 group by 1;
 
 -- name: measure_lag
