@@ -19,6 +19,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from uuid import UUID
 
+from relay.dispatcher.pipeline.endpoint_queues import BACKLOG_SECONDS
 from relay.dispatcher.pipeline.in_flight import InFlightDeliveries, InFlightDelivery
 from relay.dispatcher.pipeline.outcome_reports import report_attempts, report_failures_and_changes
 from relay.dispatcher.pipeline.pending_outcome import (
@@ -62,11 +63,14 @@ QUIET_SECONDS = 30.0
 PACE_SECONDS = 0.010
 """Minimum time between the starts of two small batches."""
 
-RELAXED_PACE_SECONDS = 0.250
+RELAXED_PACE_SECONDS = 0.400
 """The same, if every outcome is a success that no other delivery is waiting for."""
 
 SOON_SECONDS = 0.050
-"""The longest wait of a success at a suspect endpoint, and of an outcome that a write left behind."""
+"""The longest wait of a success at a suspect endpoint or from a backlog, and of an outcome that a write left behind.
+
+Backlog notices count an endpoint's leases to tell how many slots it uses, and unwritten successes distort that number.
+"""
 
 SMALL_BATCH = 100
 """A batch with at least this many outcomes is not delayed."""
@@ -149,10 +153,11 @@ class Recorder:
 
     def add(self, delivery: InFlightDelivery, result: SendResult, decision: Decision, *, wait_ms: float) -> None:
         """Add an attempt's outcome to the buffer that `run` writes to the database."""
-        self._outcomes.append(build_outcome(delivery, result, decision, wait_ms, self._runtime.monotonic()))
+        outcome = build_outcome(delivery, result, decision, wait_ms, self._runtime.monotonic())
+        self._outcomes.append(outcome)
         is_plain_success = isinstance(decision.verdict, Acked) and decision.control is None
         self._signal_work(is_urgent=not is_plain_success or self._is_awaited())
-        if delivery.is_suspect:
+        if delivery.is_suspect or delivery.claimed_at - outcome.accepted_at >= BACKLOG_SECONDS:
             self._urgent.notify_after(SOON_SECONDS)
 
     def release(self, leases: Sequence[tuple[UUID, UUID]], reason: HandBackReason, delay_seconds: float) -> None:
