@@ -61,6 +61,10 @@ class LatestOnly:
         reply = await self.harness.send("POST", f"/v1/deliveries/{await self.delivery(name)}/redrive")
         assert reply.status < 300, reply
 
+    async def cancel(self, name):
+        reply = await self.harness.send("POST", f"/v1/deliveries/{await self.delivery(name)}/cancel")
+        assert reply.status < 300, reply
+
     async def erase(self, name):
         reply = await self.harness.send("DELETE", f"/v1/receipts/{self.accepted[name]['receipt_id']}/payload")
         assert reply.status < 300, reply

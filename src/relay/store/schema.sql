@@ -1732,6 +1732,8 @@ CREATE INDEX deliveries_dead_of_all ON public.deliveries USING btree (dead_at, i
 
 CREATE INDEX deliveries_dead_reason ON public.deliveries USING btree (tenant, dead_reason, dead_at, id) INCLUDE (receipt_id, endpoint_id) WHERE ((status = 'dead'::public.delivery_status) AND (discarded_at IS NULL));
 
+CREATE INDEX deliveries_due_in_series ON public.deliveries USING btree (endpoint_id, series, scheduled_for NULLS FIRST) WHERE ((series IS NOT NULL) AND (((status <> 'pending'::public.delivery_status) OR (redriven_at IS NOT NULL)) IS FALSE));
+
 CREATE INDEX deliveries_failed ON public.deliveries USING btree (tenant, id) WHERE 
 CASE
     WHEN (status = 'dead'::public.delivery_status) THEN (discarded_at IS NULL)

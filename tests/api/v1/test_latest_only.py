@@ -3,6 +3,7 @@
 import asyncio
 import json
 import os
+from itertools import pairwise
 
 import pytest
 
@@ -129,6 +130,125 @@ async def test_busy_key_keeps_its_place_in_the_endpoints_backlog(harness, latest
             sent.append(claimed.event_id)
             await succeed(harness, claimed)
     assert sent == ["c0", "a2", "c1"]
+
+
+async def test_busy_type_gets_a_turn_although_it_always_follows_a_replaced_event(harness, latest):
+    latest.delay = 0
+    await latest.post("b0", "a0")
+    sent = []
+    for number, (previous, other) in enumerate(pairwise("bcdefghij"), start=1):
+        await latest.post(f"{previous}1", f"{other}0", f"a{number}")
+        ((name, claimed),) = (await latest.claim()).items()
+        sent.append(name[0])
+        await succeed(harness, claimed)
+    assert "a" in sent
+
+
+async def test_failing_endpoint_always_gets_the_newest_event(harness, latest):
+    for number in range(6):
+        await latest.post(f"a{number}0")
+        await latest.sequence()
+        await latest.post(f"a{number}1")
+        await latest.wait(60)
+        ((name, claimed),) = (await latest.claim()).items()
+        assert name == f"a{number}1"
+        await fail(harness, claimed)
+
+
+async def test_type_that_has_lost_its_turns_is_replaced_after_it_fails(harness, latest):
+    latest.delay = 0
+    await latest.post("a0")
+    for number in range(1, 9):
+        await latest.post(f"b{number}", f"a{number}")
+        ((name, claimed),) = (await latest.claim()).items()
+        if name[0] == "a":
+            break
+        await succeed(harness, claimed)
+    await fail(harness, claimed)
+    assert await latest.drain() == [f"b{number}", f"a{number}"]
+
+
+async def test_waiting_for_a_lock_is_not_a_lost_turn(harness, latest):
+    latest.delay = 0
+    await latest.post("a1", "b1", "a2")
+    claimed = await latest.claim()
+    await latest.post("a3")
+    await succeed(harness, claimed["b1"])
+    async with harness.database.transaction() as connection:
+        await connection.execute("select from deliveries where id = $1 for update", await latest.delivery("a3"))
+        for _ in range(3):
+            assert await latest.claim() == {}
+    assert await latest.drain() == ["a3"]
+
+
+async def test_series_that_takes_several_steps_keeps_its_place_in_the_backlog(harness, latest):
+    latest.delay = 0
+    for name, key in (("a0", "k"), ("c0", "quiet")):
+        await latest.post(name, key=key)
+        await latest.sequence()
+    await latest.post(*names("a1", 9))
+    await latest.sequence(batch=1)
+    (claimed,) = (await claim_due(harness.queue, batch=1, token=new_id(), lease_seconds=60)).deliveries
+    assert claimed.event_id == "a18"
+
+
+@pytest.mark.parametrize("delay", [0, 60])
+async def test_due_event_is_found_among_many_scheduled_ones(latest, delay):
+    latest.delay = delay
+    await latest.post(*names("a1", 120), deliver_in=6000)
+    await latest.post("a2")
+    await latest.post(*names("a3", 120), deliver_in=6000)
+    await latest.sequence()
+    await latest.wait(delay)
+    assert await latest.drain() == ["a2"]
+    await latest.wait(6000)
+    assert await latest.drain() == ["a3119"]
+
+
+@pytest.mark.parametrize("change", [{"latest_only": False}, {"on_dead_letter": "skip"}])
+async def test_change_of_options_keeps_a_retrys_backoff(harness, latest, change):
+    latest.delay = 0
+    await latest.post("a1", "b1")
+    await fail(harness, (await latest.claim())["a1"])
+    await harness.sql("update deliveries set due_at = now() + interval '1 hour' where attempts > 0")
+    assert (await harness.send("PATCH", f"{ENDPOINTS}/{latest.endpoint['id']}", change)).status == 200
+    assert await latest.drain() == []
+    await latest.turn(on=True)
+    assert await latest.drain() == []
+    await latest.wait(3600)
+    assert await latest.drain() == ["a1", "b1"]
+
+
+async def test_replacement_that_rolls_back_is_repeated_by_another_sequencer(harness, latest):
+    await latest.post("a1", "a2")
+    await latest.sequence()
+    await latest.wait(60)
+    async with harness.database.connection() as connection:
+        await connection.execute("begin; select advance_order_keys(100, '')")
+        assert (await latest.store.release()).released == 0
+        await connection.execute("rollback")
+    assert await latest.replaced() == {}
+    assert await latest.drain() == ["a2"]
+
+
+async def test_event_that_is_being_canceled_replaces_nothing(harness, latest):
+    latest.delay = 0
+    await latest.post("a1", "a2")
+    async with harness.database.transaction() as connection:
+        await connection.execute("select cancel_deliveries(array[$1::uuid], null)", await latest.delivery("a2"))
+        assert await latest.drain() == []
+    assert await latest.drain() == ["a1"]
+
+
+@pytest.mark.parametrize("action", ["cancel", "erase"])
+async def test_ending_a_survivor_revives_nothing_and_frees_the_key(latest, action):
+    latest.delay = 0
+    for batch in (("a1", "a2"), ("a3", "b1")):
+        await latest.post(*batch)
+        await latest.sequence()
+    await getattr(latest, action)("a3")
+    assert await latest.drain() == ["b1"]
+    assert await latest.replaced() == {"a1": "a2", "a2": "a3"}
 
 
 async def test_only_the_same_key_replaces_and_events_without_one_stay(harness):

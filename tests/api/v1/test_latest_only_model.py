@@ -20,6 +20,7 @@ class Event:
     deliver_at: int
     state: str = "waiting"
     is_resent: bool = False
+    has_failed: bool = False
 
     def may_replace(self, other, now):
         return (
@@ -72,6 +73,7 @@ class Model:
             assert event.state == "waiting"
             assert event.deliver_at <= self.now
             if any(each.may_replace(event, self.now) for each in self.having("waiting")):
+                assert not event.has_failed
                 lost = await self.latest.harness.sql("select turns_lost from deliveries where id = $1", delivery.id)
                 assert lost[0][0] >= 2, "only a series that has lost its turn twice is sent with a newer event waiting"
             queue = [
@@ -89,6 +91,7 @@ class Model:
             is_failed = may_fail and self.chance.random() < 0.3
             await (fail if is_failed else succeed)(self.latest.harness, self.in_flight.pop(name))
             self.events[name].state = "waiting" if is_failed else "sent"
+            self.events[name].has_failed = is_failed
 
     async def resend(self):
         if sent := self.having("sent"):
@@ -101,6 +104,16 @@ class Model:
             event = self.chance.choice(waiting)
             await self.latest.erase(event.name)
             event.state = "erased"
+
+    async def cancel(self):
+        if waiting := self.having("waiting"):
+            event = self.chance.choice(waiting)
+            await self.latest.cancel(event.name)
+            event.state = "canceled"
+
+    async def toggle(self):
+        for on in (False, True):
+            await self.latest.turn(on=on)
 
 
 @pytest.mark.parametrize("seed", range(8))
@@ -116,6 +129,8 @@ async def test_every_event_is_sent_in_order_or_rightly_replaced(harness, seed):
         model.finish: 4,
         model.resend: 1,
         model.erase: 1,
+        model.cancel: 1,
+        model.toggle: 1,
     }
     for operation in chance.choices(list(weights), list(weights.values()), k=150):
         await operation()

@@ -12,16 +12,22 @@ end $$;
 -- Return that head as `ready`, to be released. If `ready` is null, the key has a new mark or a timer, or else nothing
 -- to release. At most `p_count` deliveries are replaced. Each of them marks the key, so the next call continues.
 --
--- `queued_at` is the key's place in its endpoint's queue, if its first head was already due.
+-- `queued_at` is the key's place in its endpoint's queue, if its first head was already released and due. Only a
+-- released delivery can hold that place, so an unfinished call then returns the head that it has reached.
+--
+-- A survivor stands behind the key's other series, where a newer event can replace it again. So that a busy series is
+-- not put off forever, `turns_lost` counts the waits of its survivors, and a head that has the maximum gets an attempt.
 create or replace function replace_at_turn(
     p_endpoint uuid, p_key bigint, p_count integer,
     out ready uuid, out queued_at timestamptz, out replaced integer, out closed closed_receipt[]
 ) language plpgsql as $$
 declare
-    -- A survivor stands behind other series. Without a limit, a busy series could go to the back of the queue forever.
     max_turns_lost constant integer := 2;
     head deliveries;
+    is_new_turn boolean;
+    has_waited boolean;
     survivor uuid;
+    new_survivors uuid[] := '{}';
     wake_at timestamptz;
     step record;
 begin
@@ -34,6 +40,8 @@ begin
             ready := head.id;
             return;
         end if;
+        -- The first head decides both. If it is released, the key still has the turn that an earlier call gave it.
+        is_new_turn := coalesce(is_new_turn, head.due_at = parked_at());
         queued_at := coalesce(queued_at, case when head.due_at <= now() then head.due_at end);
 
         wake_at := replacement_time(head);
@@ -42,11 +50,12 @@ begin
             return;
         end if;
 
-        -- A survivor that is still parked when this call finds it has waited for another series to be sent.
-        if replaced = 0 and head.turns_lost is not null and head.due_at = parked_at() then
+        -- The new count is stored only when the head is released or replaced, so a repeated call counts no wait twice.
+        has_waited := is_new_turn and head.turns_lost is not null and head.id <> all (new_survivors);
+        if head.attempts > 0 then
+            head.turns_lost := 0;
+        elsif has_waited then
             head.turns_lost := least(head.turns_lost + 1, max_turns_lost);
-            update deliveries d set turns_lost = head.turns_lost
-            where d.id = (select d0.id from deliveries d0 where d0.id = head.id for no key update skip locked);
         end if;
 
         select (array_agg(r.id order by r.number desc) filter (where r.deliver_at is null or r.deliver_at <= now()))[1],
@@ -54,6 +63,10 @@ begin
         into survivor, wake_at from replacers_of(head, 'infinity') r;
         if survivor is null or head.turns_lost >= max_turns_lost then
             ready := head.id;
+            if has_waited then
+                update deliveries d set turns_lost = head.turns_lost
+                where d.id = (select d0.id from deliveries d0 where d0.id = head.id for no key update skip locked);
+            end if;
             -- The head can still be replaced if no one has claimed it by then.
             if survivor is null and wake_at is not null then
                 perform set_order_timer(head, wake_at);
@@ -65,9 +78,14 @@ begin
         select * into step from replace_series(head, survivor, p_count - replaced);
         if step.replaced = 0 then
             insert into order_marks (tenant, endpoint_id, order_key) values (head.tenant, p_endpoint, p_key);
-            return;
+            exit;
         end if;
         replaced := replaced + step.replaced;
         closed := closed || step.closed;
+        new_survivors := new_survivors || survivor;
     end loop;
+
+    if queued_at is not null and (head.scheduled_for > now()) is not true then
+        ready := head.id;
+    end if;
 end $$;

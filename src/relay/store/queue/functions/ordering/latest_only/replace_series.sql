@@ -2,6 +2,7 @@
 --
 -- Locked deliveries and receipts are skipped. The survivor takes over the earliest scheduled time among those that were
 -- never attempted. An attempted one passes on nothing, so a failing endpoint gets one new event per delay at most.
+-- It also takes over their lost turns. void_events recognizes a survivor by a `turns_lost` that is not null.
 -- Return the number of replaced deliveries, and the receipts that this closes.
 create or replace function replace_series(
     p_head deliveries, p_survivor uuid, p_count integer,
@@ -21,7 +22,7 @@ begin
         return;
     end if;
 
-    select array_agg(d.id) as ids, max(d.turns_lost) as turns_lost,
+    select array_agg(d.id) as ids, max(d.turns_lost) filter (where d.attempts = 0) as turns_lost,
            min(greatest(d.scheduled_for, now())) filter (where d.attempts = 0) as scheduled_for
     into older
     from (
@@ -29,7 +30,7 @@ begin
         from (select p_head.id, p_head.receipt_id, p_head.journal_day
               union
               select s0.id, s0.receipt_id, s0.journal_day
-              from ends_of_series(p_head.endpoint_id, p_head.series, p_count, 0) s0) s
+              from oldest_in_series(p_head.endpoint_id, p_head.series, p_count) s0) s
         cross join lateral event_in_series(s.journal_day, s.receipt_id) e
         where e.number < survivor.number and e.key = survivor.key and e.type = survivor.type
         order by s.id <> p_head.id, e.number limit p_count
@@ -47,6 +48,6 @@ begin
     closed := cancel_deliveries(older.ids, array_fill(survivor.receipt_id, array[replaced]));
     update deliveries d
     set scheduled_for = case when older.scheduled_for < d.scheduled_for then older.scheduled_for else d.scheduled_for end,
-        turns_lost = greatest(d.turns_lost, older.turns_lost, 0)
+        turns_lost = greatest(d.turns_lost, older.turns_lost, p_head.turns_lost, 0)
     where d.id = p_survivor;
 end $$;

@@ -7,22 +7,36 @@ language sql immutable as $$
     select case when p_latest_only then hashtextextended(ordering_key_of(p_forwarded), hashtextextended(p_type, 0)) end
 $$;
 
--- Return the oldest `p_oldest` and the newest `p_newest` deliveries with a `series`, from each run of order_number_runs.
+-- Return the oldest `p_count` deliveries with a `series`, from each run of order_number_runs.
 --
 -- `is true` matches deliveries_in_series alone. A plan for a small table could otherwise read the endpoint's backlog.
-create or replace function ends_of_series(p_endpoint uuid, p_series bigint, p_oldest integer, p_newest integer)
+create or replace function oldest_in_series(p_endpoint uuid, p_series bigint, p_count integer)
+returns table (id uuid, receipt_id uuid, journal_day date) language sql stable as $$
+    select d.* from order_number_runs() run cross join lateral (
+        select d0.id, d0.receipt_id, d0.journal_day from deliveries d0
+        where d0.endpoint_id = p_endpoint and d0.series = p_series and d0.order_no between run.low and run.high
+          and (d0.status = 'pending' and d0.redriven_at is null) is true
+        order by d0.order_no limit p_count
+    ) d
+$$;
+
+-- Return the deliveries of a series that are checked as survivors: the newest `p_count`, and the `p_count` due first.
+--
+-- The newest is usually the survivor. The others find a due event among any number of events with a future time.
+-- `is false` matches deliveries_due_in_series alone.
+create or replace function candidates_in_series(p_endpoint uuid, p_series bigint, p_count integer)
 returns table (id uuid, receipt_id uuid, journal_day date, scheduled_for timestamptz) language sql stable as $$
     select d.* from order_number_runs() run cross join lateral (
-        (select d0.id, d0.receipt_id, d0.journal_day, d0.scheduled_for from deliveries d0
-         where d0.endpoint_id = p_endpoint and d0.series = p_series and d0.order_no between run.low and run.high
-           and (d0.status = 'pending' and d0.redriven_at is null) is true
-         order by d0.order_no limit p_oldest)
-        union
-        (select d0.id, d0.receipt_id, d0.journal_day, d0.scheduled_for from deliveries d0
-         where d0.endpoint_id = p_endpoint and d0.series = p_series and d0.order_no between run.low and run.high
-           and (d0.status = 'pending' and d0.redriven_at is null) is true
-         order by d0.order_no desc limit p_newest)
+        select d0.id, d0.receipt_id, d0.journal_day, d0.scheduled_for from deliveries d0
+        where d0.endpoint_id = p_endpoint and d0.series = p_series and d0.order_no between run.low and run.high
+          and (d0.status = 'pending' and d0.redriven_at is null) is true
+        order by d0.order_no desc limit p_count
     ) d
+    union
+    (select d.id, d.receipt_id, d.journal_day, d.scheduled_for from deliveries d
+     where d.endpoint_id = p_endpoint and d.series = p_series
+       and (d.status <> 'pending' or d.redriven_at is not null) is false
+     order by d.scheduled_for nulls first limit p_count)
 $$;
 
 -- Return what replacement needs to know about an event. An erased or expired event has no key.
@@ -36,13 +50,13 @@ $$;
 
 -- Return later deliveries that may replace `p_head` once their `deliver_at` has passed, if scheduled before `p_before`.
 --
--- Only the 50 deliveries at each end of the series are read. Keys and types are compared, because hashes can collide.
+-- The limit of 50 bounds a step's cost. Keys and types are compared, because hashes can collide.
 create or replace function replacers_of(p_head deliveries, p_before timestamptz)
 returns table (id uuid, number bigint, deliver_at timestamptz, scheduled_for timestamptz) language sql stable as $$
     select d.id, e.number, (select r.deliver_at from receipts r where r.id = d.receipt_id), d.scheduled_for
     from event_in_series(p_head.journal_day, p_head.receipt_id) head
     cross join lateral (
-        select s.* from ends_of_series(p_head.endpoint_id, p_head.series, 50, 50) s
+        select s.* from candidates_in_series(p_head.endpoint_id, p_head.series, 50) s
         where s.id <> p_head.id and coalesce(s.scheduled_for, '-infinity') < p_before offset 0
     ) d
     cross join lateral event_in_series(d.journal_day, d.receipt_id) e
