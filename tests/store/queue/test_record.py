@@ -30,6 +30,18 @@ async def outcome_of(harness: Harness, receipt: UUID) -> ReceiptOutcome | None:
     return view.outcome
 
 
+@pytest.mark.parametrize("is_retry", [False, True])
+async def test_ack_has_the_time_of_the_response(harness: Harness, is_retry: bool) -> None:
+    await harness.enqueue(1, await harness.add_endpoint())
+    if is_retry:
+        await harness.record(attempt(await harness.claim_one(), DeliveryTransition.RETRY))
+    claimed = await harness.claim_one()
+    await harness.sql("update deliveries set claimed_at = claimed_at - interval '1 second'")
+    await harness.record(attempt(claimed))
+    row = await harness.delivery(claimed.id)
+    assert row["acked_at"] - row["claimed_at"] == timedelta(milliseconds=6)
+
+
 async def test_ack_delivers_and_closes_receipt(harness: Harness) -> None:
     (receipt,) = await harness.enqueue(1, await harness.add_endpoint())
     claimed = await harness.claim_one()

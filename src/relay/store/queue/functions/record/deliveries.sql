@@ -1,5 +1,11 @@
 -- The steps of record_attempts that write deliveries, their attempts and their receipts.
 
+-- Return when an attempt's response arrived. The recorder can write it several hundred milliseconds later.
+create or replace function responded_at(p_claimed_at timestamptz, p_wait_ms real, p_total_ms real) returns timestamptz
+language sql stable as $$
+    select least(now(), p_claimed_at + (p_wait_ms + p_total_ms) * interval '1 millisecond')
+$$;
+
 -- End the leases of locked deliveries and apply their transitions. Return the receipt id of each ack.
 create or replace function transition_deliveries(p_leased finished_attempt[]) returns uuid[] language plpgsql as $$
 declare
@@ -12,7 +18,7 @@ begin
             lease_token = null, lease_until = null,
             due_at = case when a.transition = 'retry' then now() + a.delay_seconds * interval '1 second' else d.due_at end,
             received_at = case when a.transition = 'receive' then now() end,
-            acked_at = case when a.transition = 'ack' then now() end,
+            acked_at = case when a.transition = 'ack' then responded_at(d.claimed_at, a.wait_ms, a.total_ms) end,
             dead_at = case when a.transition = 'bury' then now() end,
             dead_reason = a.dead_reason,
             last_error = case when a.transition in ('ack', 'receive') then d.last_error else a.reason end,
