@@ -72,6 +72,9 @@ SOON_SECONDS = 0.050
 Backlog notices count an endpoint's leases to tell how many slots it uses, and unwritten successes distort that number.
 """
 
+LONE_SECONDS = 5.0
+"""How long the relaxed pace is suspended after a long wait has collected nothing more."""
+
 SMALL_BATCH = 100
 """A batch with at least this many outcomes is not delayed."""
 
@@ -101,6 +104,24 @@ class PendingRelease:
             other.error,
             other.dead_reason,
         )
+
+
+class SuccessPace:
+    """The time between batches of successes.
+
+    A producer that waits for each receipt before it posts again gives the recorder nothing to collect. The relaxed pace
+    would limit it to one event per batch.
+    """
+
+    def __init__(self) -> None:
+        self._relaxed_from = -math.inf
+
+    def seconds(self, now: float) -> float:
+        return SOON_SECONDS if now < self._relaxed_from else RELAXED_PACE_SECONDS
+
+    def observe(self, wait_started: float, wait_ended: float, outcomes: int) -> None:
+        if outcomes == 1 and wait_ended - wait_started > RELAXED_PACE_SECONDS / 2:
+            self._relaxed_from = wait_ended + LONE_SECONDS
 
 
 class Recorder:
@@ -133,6 +154,7 @@ class Recorder:
         self._postponed_outcomes: list[PendingOutcome] = []
         self._postponed_releases: list[PendingRelease] = []
         self._retry_at = 0.0
+        self._pace = SuccessPace()
         self._is_stalled = False
         self._has_work = asyncio.Event()
         self._drained = asyncio.Event()
@@ -213,9 +235,11 @@ class Recorder:
     async def _collect(self, started: float) -> None:
         """Wait for more outcomes to join the next batch, given when the previous one started."""
         if len(self._outcomes) < SMALL_BATCH:
+            now = self._runtime.monotonic()
             has_leftovers = self.postponed or (self._outcomes and self._outcomes[0].finished_at < started)
-            pace = SOON_SECONDS if has_leftovers else RELAXED_PACE_SECONDS
-            await self._urgent.wait(started + pace - self._runtime.monotonic())
+            pace = SOON_SECONDS if has_leftovers else self._pace.seconds(now)
+            await self._urgent.wait(started + pace - now)
+            self._pace.observe(now, self._runtime.monotonic(), len(self._outcomes))
         remaining = started + PACE_SECONDS - self._runtime.monotonic()
         if remaining > 0 and len(self._outcomes) < SMALL_BATCH:
             await self._runtime.sleep(remaining)
