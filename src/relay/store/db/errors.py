@@ -194,8 +194,10 @@ _TRANSLATIONS: tuple[tuple[_Classes, type[Exception], str], ...] = (
 """Rows of (driver exceptions, store exception, message prefix). The first matching row is used."""
 
 _OLDER_PROCESS_RUNNING = "RL409"
-_LIMIT_REACHED = "RL403"
 """The SQLSTATE that `require_release` raises."""
+
+_LIMIT_REACHED = "RL403"
+"""The SQLSTATE that `require_endpoint_limit` raises."""
 
 _POOLER_FULL = re.compile(r"no more connections allowed|client connections exceeded")
 """PgBouncer reports its limits as protocol violations."""
