@@ -7,6 +7,7 @@ statement does both, and the lock is never held across a round trip.
 
 from __future__ import annotations
 
+import asyncio
 from dataclasses import dataclass, replace
 from uuid import UUID
 
@@ -55,11 +56,12 @@ async def create_endpoint(database: Database, vault: Vault, author: AuditActor |
     is_stopped = new.state is not EndpointState.ACTIVE
     has_more_steps = features or config.transformation or is_stopped or needs_space(database.disk, config.event_types)
     if not has_more_steps and not current_shared():
+        deadline = asyncio.get_running_loop().time() + database.timeout
         async with database.connection() as connection:
-            return to_endpoint(await _insert(connection, vault, author, new, announces=True), config)
+            return to_endpoint(await _insert(connection, vault, author, new, commit_by=deadline), config)
     async with database.transaction() as connection:
         async with subscribing(database.disk, connection, config.event_types):
-            row = await _insert(connection, vault, author, new, announces=False)
+            row = await _insert(connection, vault, author, new)
         limit = row["endpoint_limit"]
         for feature in features:
             await on(connection).execute("require_feature", feature)
@@ -74,9 +76,13 @@ async def create_endpoint(database: Database, vault: Vault, author: AuditActor |
 
 
 async def _insert(
-    connection: Connection, vault: Vault, author: AuditActor | None, new: NewEndpoint, *, announces: bool
+    connection: Connection, vault: Vault, author: AuditActor | None, new: NewEndpoint, *, commit_by: float | None = None
 ) -> asyncpg.Record:
-    """Insert the endpoint, and encrypt its secrets with the newest key that is not retired."""
+    """Insert the endpoint, and encrypt its secrets with the newest key that is not retired.
+
+    With `commit_by`, also announce it, unless that time has passed. A caller that timed out may be retrying by then,
+    and would create a second endpoint.
+    """
     public = public_key(new.config.signature, new.secret)
     masked, credentials = split_credentials(new.config)
     document = credentials_document(credentials)
@@ -102,7 +108,7 @@ async def _insert(
                 details=author and audit.details_json(config_details(new.config), author),
                 default_limit=new.default_limit,
                 replacing=new.replacing,
-                announces=announces,
+                commit_seconds=None if commit_by is None else commit_by - asyncio.get_running_loop().time(),
             )
         if row is None:
             raise NoSuchTenant

@@ -3,11 +3,12 @@
 -- name: insert_endpoint
 -- parameters: id, tenant, config masked as JSON, credential, public_key, secret_id, secret encrypted,
 -- credentials encrypted or null, key_id, key_ids, audit_id or null, actor, actor_tenant, action, subject, details,
--- default_limit, replacing, announces
+-- default_limit, replacing, commit_seconds or null
 -- index: endpoints_name, tenants_pkey
 -- Insert an endpoint with its secrets, its state and its audit entry. Return no row if the tenant does not exist, and a
 -- null ID if the encryption key is retired. This takes the locks of hold_tenant and then those of insert_secret.
--- With `announces`, it also runs bump_rules, require_endpoint_limit and append_endpoint_event, after all the inserts.
+-- With `commit_seconds`, it is the whole transaction and must finish in that time. It then also runs bump_rules,
+-- require_endpoint_limit and append_endpoint_event, after all the inserts.
 with owner as materialized (
     select coalesce(t.max_endpoints, $default_limit::integer) as endpoint_limit from tenants t
     where t.id = $tenant and t.removed_at is null for share
@@ -52,8 +53,9 @@ with owner as materialized (
 ), announced as materialized (
     select bump_rules(s.endpoint_id), require_endpoint_limit($tenant, (select o.endpoint_limit from owner o), $replacing),
            append_operational_events(jsonb_build_array(
-               jsonb_build_object('type', 'relay.endpoint.created', 'endpoint_id', s.endpoint_id)))
-    from state s where $announces and (select count(*) from audited) >= 0
+               jsonb_build_object('type', 'relay.endpoint.created', 'endpoint_id', s.endpoint_id))),
+           require_deadline($commit_seconds::double precision)
+    from state s where $commit_seconds is not null and (select count(*) from audited) >= 0
 )
 select m.*, null::text as block_reason, null::timestamptz as block_ends_at, '{}'::jsonb as health,
        has_vendor_source(row(m.*)::endpoints), o.endpoint_limit, exists (select from announced) as is_announced
