@@ -33,5 +33,7 @@ begin
         select e.ordinal
         from (select x.*, row_number() over (partition by x.tenant, x.event_id order by x.ordinal) as occurrence
               from unnest(p_events) x where x.event_id is not null) e
-        where e.occurrence > 1 or receipt_of_event(e.tenant, e.event_id) is not null;
+        -- Any number of events can share an id, so stop at the first.
+        where e.occurrence > 1
+           or exists (select from receipts_with_event_id(e.tenant, e.event_id) r where not r.is_void);
 end $$;
