@@ -134,7 +134,7 @@ class Dispatcher:
         broker's publisher.
         """
         self._announce(endpoints)
-        self._notify_sequencer()
+        self._notify_sequencer(is_scan=not endpoints)
         is_full = self._claimer.is_waiting_for_capacity or not self._in_flight.slots.free()
         return self._broker_loops is None and not is_full
 
@@ -244,9 +244,9 @@ class Dispatcher:
         self._on_capacity_freed()
         self._notify_sequencer()
 
-    def _notify_sequencer(self) -> None:
-        # A claim that finds nothing due reveals the first ordered endpoint. A broker leads to no such claim.
-        if self._sequencer.is_used or self._broker_loops is not None:
+    def _notify_sequencer(self, *, is_scan: bool = False) -> None:
+        # A claim that finds nothing due reveals the first ordered endpoint. A scan or a broker leads to no such claim.
+        if self._sequencer.is_used or is_scan or self._broker_loops is not None:
             self._sequencer.notify()
 
     def _on_capacity_freed(self) -> None:
@@ -255,7 +255,7 @@ class Dispatcher:
 
     def _on_wakeup(self, endpoints: Sequence[UUID]) -> None:
         self._announce(endpoints)
-        self._notify_sequencer()
+        self._notify_sequencer(is_scan=not endpoints)
         self._on_listener_alive()
 
     def _announce(self, endpoints: Sequence[UUID]) -> None:

@@ -8,12 +8,12 @@ from dataclasses import replace
 import pytest
 
 from relay.dispatcher.maintenance.poller import WorkPoller
-from relay.dispatcher.maintenance.sequencer import Sequencer
+from relay.dispatcher.maintenance.sequencer import UNUSED_PACE_SECONDS, Sequencer
 from relay.dispatcher.pipeline.rotation import Rotation
 from relay.domain.endpoints.config import Ordering
 from relay.domain.telemetry.events import Loop, LoopSucceeded
 from relay.store.queue.scans import FIRST_ENDPOINT, ScanPage, ScanStore
-from relay.store.queue.wakeups import FIRST_RESPONDER_LOCK
+from relay.store.queue.wakeups import FIRST_RESPONDER_LOCK, WakeupSender
 from tests.dispatcher.pipeline.test_fairness import until_closed
 from tests.support.dispatching import DEADLINE, TUNING
 from tests.support.manual_receiver import ManualReceiver
@@ -68,6 +68,10 @@ async def test_idle_claimer_sleeps_through_responses(harness, monkeypatch):
     assert 10 <= len(plans) < 20
 
 
+async def never(*_):
+    await asyncio.Event().wait()
+
+
 def count_rounds(harness, loop):
     return sum(each.loop is loop for each in harness.emitted(LoopSucceeded))
 
@@ -76,9 +80,6 @@ def count_rounds(harness, loop):
 async def test_only_an_ordered_endpoint_wakes_an_unused_sequencer(harness, receiver, monkeypatch, ordering):
     notifications, notify = [], Sequencer.notify
 
-    async def never(*_):
-        await asyncio.Event().wait()
-
     monkeypatch.setattr(ScanStore, "page", empty_page)
     monkeypatch.setattr(WorkPoller, "wait_for_work", never)
     monkeypatch.setattr(Sequencer, "notify", lambda self: notifications.append(self) or notify(self))
@@ -86,8 +87,29 @@ async def test_only_an_ordered_endpoint_wakes_an_unused_sequencer(harness, recei
     async with harness.dispatching(NO_POLLING):
         await until_listening(harness)
         await harness.until(lambda: count_rounds(harness, Loop.SEQUENCER) > 0)
+        notifications.clear()
         endpoint = await harness.endpoint(receiver.url("/ok"), ordering=ordering)
         for sent in range(1, 4):
             await harness.events(1, endpoint)
             await until_closed(harness, sent)
     assert bool(notifications) == (ordering is Ordering.ENDPOINT)
+
+
+@pytest.mark.parametrize("is_first_responder_stuck", [False, True])
+async def test_scan_request_wakes_an_unused_sequencer(harness, receiver, monkeypatch, is_first_responder_stuck):
+    monkeypatch.setattr(WorkPoller, "wait_for_work", never)
+    monkeypatch.setattr("relay.dispatcher.maintenance.sequencer.MAX_SUSPENDED_SECONDS", 3_600.0)
+    harness.housekeeping = True
+    async with harness.database.connection() as other:
+        await other.execute("select pg_advisory_lock($1) where $2", FIRST_RESPONDER_LOCK, is_first_responder_stuck)
+        try:
+            async with harness.dispatching(NO_POLLING):
+                await until_listening(harness)
+                await harness.until(lambda: count_rounds(harness, Loop.SEQUENCER) > 0)
+                await asyncio.sleep(2 * UNUSED_PACE_SECONDS)  # Let it follow the listener's first wake-up.
+                endpoint = await harness.endpoint(receiver.url("/ok"), ordering=Ordering.ENDPOINT)
+                await harness.append(harness.database, 1, endpoint)
+                await WakeupSender(harness.database).send([endpoint] if is_first_responder_stuck else ())
+                await until_closed(harness, 1)
+        finally:
+            await other.execute("select pg_advisory_unlock_all()")

@@ -2,8 +2,8 @@
 
 The loop runs when events arrive, when this process records outcomes, and when a key's timer is due. Explicit acks,
 discards and erasures send no notification, so it also polls: often after a release, and less often the longer nothing
-happens. If no endpoint is ordered, it leaves polling to the poller. It is then notified only of endpoints that have
-nothing to claim, and follows that only a few times a second.
+happens. If no endpoint is ordered, it leaves polling to the poller. It is then notified only of scans and of endpoints
+that have nothing to claim, and follows that only a few times a second.
 """
 
 from __future__ import annotations
