@@ -73,7 +73,7 @@ Backlog notices count an endpoint's leases to tell how many slots it uses, and u
 """
 
 LONE_SECONDS = 5.0
-"""How long the relaxed pace is suspended after a long wait has collected nothing more."""
+"""How long the relaxed pace is suspended after a long wait has collected only one event's outcomes."""
 
 SMALL_BATCH = 100
 """A batch with at least this many outcomes is not delayed."""
@@ -119,8 +119,8 @@ class SuccessPace:
     def seconds(self, now: float) -> float:
         return SOON_SECONDS if now < self._relaxed_from else RELAXED_PACE_SECONDS
 
-    def observe(self, wait_started: float, wait_ended: float, outcomes: int) -> None:
-        if outcomes == 1 and wait_ended - wait_started > RELAXED_PACE_SECONDS / 2:
+    def observe(self, wait_started: float, wait_ended: float, events: int) -> None:
+        if events == 1 and wait_ended - wait_started > RELAXED_PACE_SECONDS / 2:
             self._relaxed_from = wait_ended + LONE_SECONDS
 
 
@@ -239,7 +239,8 @@ class Recorder:
             has_leftovers = self.postponed or (self._outcomes and self._outcomes[0].finished_at < started)
             pace = SOON_SECONDS if has_leftovers else self._pace.seconds(now)
             await self._urgent.wait(started + pace - now)
-            self._pace.observe(now, self._runtime.monotonic(), len(self._outcomes))
+            events = {each.record.receipt_id for each in self._outcomes}
+            self._pace.observe(now, self._runtime.monotonic(), len(events))
         remaining = started + PACE_SECONDS - self._runtime.monotonic()
         if remaining > 0 and len(self._outcomes) < SMALL_BATCH:
             await self._runtime.sleep(remaining)
