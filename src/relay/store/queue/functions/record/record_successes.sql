@@ -33,7 +33,8 @@ begin
              success_status_code, success_snippet, success_url, success_headers, acked_at) = (
                 select d.claimed_at + o_wait_ms[i] * interval '1 millisecond', o_wait_ms[i], o_connect_ms[i],
                        o_send_ms[i], o_first_byte_ms[i], o_total_ms[i], o_status_code[i], o_snippet[i],
-                       o_display_url[i], o_headers[i], responded_at(d.claimed_at, o_wait_ms[i], o_total_ms[i])
+                       o_display_url[i], o_headers[i],
+                       ack_time(d.receipt_id, d.scheduled_for, d.claimed_at, o_wait_ms[i] + o_total_ms[i])
                 from (select width_bucket(d.id, o_delivery) as i offset 0) slot)
         where d.id = any (o_delivery) and d.lease_token = o_token[width_bucket(d.id, o_delivery)]
           and d.endpoint_id <> all (unhealthy) and d.claimed_at < d.journal_day + 1
