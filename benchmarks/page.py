@@ -79,7 +79,8 @@ WORKLOADS = (
     Workload(
         "disk",
         "Disk space",
-        "A producer posts 8,000 events at full load, and Relay delivers them. PostgreSQL compresses large payloads.",
+        "A producer posts 30,000 events at full load, and Relay delivers and indexes them. PostgreSQL compresses large "
+        "payloads.",
         ("disk bytes per event", "WAL bytes per event"),
         cases={"small": "500 bytes", "key": "With an idempotency key", "10-kb": "10 KB of JSON"},
     ),

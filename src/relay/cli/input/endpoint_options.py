@@ -155,9 +155,9 @@ def _value_type(option: Option) -> click.ParamType[Any] | type[Any]:
 
 class _Delay(WholeSeconds):
     def convert(self, value: object, param: click.Parameter | None, ctx: click.Context | None) -> int:
-        if seconds := super().convert(value, param, ctx):
-            return seconds
-        self.fail("A delay is at least 1 second. To remove one, use --reset delay.", param, ctx)
+        if not (seconds := super().convert(value, param, ctx)):
+            self.fail("A delay is at least 1 second. To remove one, use --reset delay.", param, ctx)
+        return seconds
 
 
 def _request_flags() -> list[Callable[[F], F]]:
