@@ -12,7 +12,6 @@ from pathlib import Path
 from relay import __version__
 from relay.api.app import openapi_document
 from relay.domain.auth.tenants import TenantConfig
-from relay.ui import snippets
 from scripts.docs import (
     api_examples,
     diagrams,
@@ -108,11 +107,24 @@ SECTIONS = (
 )
 
 RECEIVERS = ROOT / "src" / "relay" / "ui" / "receivers"
+SNIPPETS = {
+    "by-hand.py.txt": ("docs/guides/receiving.md", "def receive(headers"),
+    "by-hand.js.txt": ("docs/guides/receiving.md", "function receive(headers"),
+    "by-hand.go.txt": ("docs/guides/receiving.md", "func receive"),
+    "by-hand.php.txt": ("docs/guides/receiving.md", "function receive(array"),
+    "by-hand.rb.txt": ("docs/guides/receiving.md", "def receive(env"),
+    "by-hand.sh.txt": ("docs/guides/receiving.md", "SECRET='whsec_…'"),
+    "libraries.py.txt": ("docs/guides/receiving.md", "standardwebhooks.Webhook"),
+    "libraries.js.txt": ("docs/guides/receiving.md", "new Webhook("),
+    "ed25519.py.txt": ("docs/guides/receiving.md", "from standardwebhooks import WebhookAsymmetric"),
+    "ed25519.js.txt": ("docs/guides/receiving.md", "import { WebhookAsymmetric }"),
+}
+"""The source of each snippet file: a documentation page, and the start of a line that identifies the code block."""
 
 
 def receivers() -> dict[Path, str]:
     """Return the console's receiver snippets by path, extracted from the tested examples in the documentation."""
-    return {RECEIVERS / name: block(*location).text + "\n" for name, location in snippets.FILES.items()}
+    return {RECEIVERS / name: block(*location).text + "\n" for name, location in SNIPPETS.items()}
 
 
 TENANT_COLUMNS = ROOT / "src" / "relay" / "store" / "fragments" / "tenant_columns.sql"

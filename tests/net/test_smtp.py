@@ -63,7 +63,7 @@ async def test_refused_login_masks_a_quoted_password():
 
 
 async def test_server_without_password_login_points_to_the_guide():
-    assert "email.md" in await login_error("", auth_exclude_mechanism=["PLAIN", "LOGIN"])
+    assert "RELAY_SMTP_URL" in await login_error("", auth_exclude_mechanism=["PLAIN", "LOGIN"])
 
 
 @pytest.mark.parametrize("identity", [AUTHORITY.self_signed("127.0.0.1"), AUTHORITY.issue("other.example")])

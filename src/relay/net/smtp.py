@@ -119,7 +119,10 @@ class Mailer:
             else:
                 return
         if not refusals:
-            raise MailServerUnavailable("The server accepts no password. See docs/guides/email.md#the-mail-server.")
+            raise MailServerUnavailable(
+                "The server accepts no password, and Relay does not support OAuth for email. Remove the user and "
+                "password from RELAY_SMTP_URL, or use another server."
+            )
         raise MailServerUnavailable(f"The login failed: {'; '.join(dict.fromkeys(refusals))}")
 
     def _describe(self, error: Exception) -> str:

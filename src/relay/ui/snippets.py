@@ -20,20 +20,6 @@ from relay.ui.own_format import node_code, python_code
 SECRET_PLACEHOLDER = "whsec_…"  # noqa: S105 - a placeholder, not a secret
 OWN_SECRET_PLACEHOLDER = "YOUR_SECRET"  # noqa: S105 - an imported secret has no prefix
 
-FILES: Mapping[str, tuple[str, str]] = {
-    "by-hand.py.txt": ("docs/guides/receiving.md", "def receive(headers"),
-    "by-hand.js.txt": ("docs/guides/receiving.md", "function receive(headers"),
-    "by-hand.go.txt": ("docs/guides/receiving.md", "func receive"),
-    "by-hand.php.txt": ("docs/guides/receiving.md", "function receive(array"),
-    "by-hand.rb.txt": ("docs/guides/receiving.md", "def receive(env"),
-    "by-hand.sh.txt": ("docs/guides/receiving.md", "SECRET='whsec_…'"),
-    "libraries.py.txt": ("docs/guides/receiving.md", "standardwebhooks.Webhook"),
-    "libraries.js.txt": ("docs/guides/receiving.md", "new Webhook("),
-    "ed25519.py.txt": ("docs/guides/receiving.md", "from standardwebhooks import WebhookAsymmetric"),
-    "ed25519.js.txt": ("docs/guides/receiving.md", "import { WebhookAsymmetric }"),
-}
-"""The source of each snippet file: a documentation page, and the start of a line that identifies the code block."""
-
 _SAFE_SECRET = re.compile(r"[A-Za-z0-9_+/=.-]+", re.ASCII)
 _LANGUAGES = {
     "py": "Python",
@@ -125,9 +111,8 @@ def snippets(profile: str, secret: str = SECRET_PLACEHOLDER) -> list[Snippet]:
 
 
 def _manual_snippets(secret: str) -> Iterator[Snippet]:
-    for name in FILES:
-        if name.startswith("by-hand."):
-            yield Snippet(_LANGUAGES[name.split(".")[1]], _read(name).replace(SECRET_PLACEHOLDER, secret))
+    for language, title in _LANGUAGES.items():
+        yield Snippet(title, _read(f"by-hand.{language}.txt").replace(SECRET_PLACEHOLDER, secret))
 
 
 def _library_snippets(profile: str, secret: str) -> Iterator[Snippet]:

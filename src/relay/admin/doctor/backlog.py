@@ -86,7 +86,7 @@ def _retention_finding(overdue: RetentionBacklog) -> Finding:
         "retention",
         (
             f"Retention is more than a day behind. Days of data awaiting deletion: {days}. Check that a "
-            "dispatcher is running and that no long transaction is using the tables "
-            "(docs/operations/maintenance.md)."
+            "dispatcher is running and that no long transaction is using the tables. "
+            "PostgreSQL's `pg_stat_activity` lists open transactions."
         ),
     )

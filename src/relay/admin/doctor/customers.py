@@ -46,8 +46,7 @@ def _finding(scope: str, activity: CustomerActivity) -> Finding:
         remedy = f"{describe_error(activity.common_error)}. The cause may be on your side. Check {causes}"
     return failure(
         CHECK,
-        f"{summary} {remedy}. Then run `relay recover --tenant '*' --since 2h`, with a time before the outage "
-        "(docs/operations.md#relaymanycustomersfailing).",
+        f"{summary} {remedy}. Then run `relay recover --tenant '*' --since 2h`, with a time before the outage.",
     )
 
 

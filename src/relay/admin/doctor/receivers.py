@@ -121,7 +121,7 @@ def _egress_mismatch(rejected: tuple[EndpointAddress, ...]) -> Findings:
     text = (
         f"{subject}{', …' if len(rejected) > 1 else ''}) would be blocked by the outbound network settings in "
         "this shell. If Relay runs with the same settings, deliveries to blocked endpoints become dead "
-        "letters with the reason `refused`. If Relay runs with other settings (`relay up --dev`, `make run`), "
+        "letters with the reason `refused`. If Relay runs with other settings (as with `relay up --dev`), "
         f"export its values of {', '.join(_EGRESS_SETTINGS)} and run this check again."
     )
     return (warning("egress", text),)

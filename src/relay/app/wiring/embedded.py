@@ -10,8 +10,8 @@ from relay.process.errors import CannotRun
 
 SERVICE_SETTINGS_ADVICE = (
     "Run the command on the server, with the service's DATABASE_URL or RELAY_DATA_DIR. For the systemd units, set "
-    "DATABASE_URL_FILE=/etc/relay/database-url and RELAY_SECRET_KEYS_FILE=/etc/relay/secret-keys "
-    "(docs/tutorial.md#commands-that-need-the-database)."
+    "DATABASE_URL_FILE=/etc/relay/database-url and RELAY_SECRET_KEYS_FILE=/etc/relay/secret-keys, "
+    "and export the settings in /etc/relay/relay.env."
 )
 
 

@@ -42,7 +42,7 @@ def exists(cluster: Path, major: str) -> bool:
             f"{cluster} was created by PostgreSQL {version.strip()[:20]}, but this Relay runs PostgreSQL "
             f"{major}. To keep using it, set RELAY_POSTGRES_BIN to the programs of the version that created it. To "
             "upgrade it, run `relay admin backup FILE --postgres-bin DIR` with those programs, then `relay admin "
-            "restore FILE` with a new data directory (docs/operations/backup.md#upgrade-the-embedded-postgresql)."
+            "restore FILE` with a new data directory."
         )
     if not (cluster / "global" / "pg_control").is_file():
         raise UnusableDataDirectory(

@@ -27,8 +27,8 @@ def command(streams: Streams, add: bool) -> None:
     list encrypts, and all keys decrypt.
 
     To rotate keys, restart every gateway and dispatcher with `old,new` so that all of them can decrypt with the new
-    key. Restart them again with `new,old`, then run `relay admin reencrypt` with `new,old`.
-    See docs/operations/security.md.
+    key. Restart them again with `new,old`, then run `relay admin reencrypt` with `new,old`. Remove only the keys
+    that it reports as retired.
 
     An embedded database keeps its keys in its data directory. Use --add to prepend a new key, restart `relay up`, then
     run `relay admin reencrypt`.
