@@ -53,6 +53,7 @@ FIELDS: dict[str, str] = {
     "detail": "A description of the problem.",
     "why": "A description of the cause.",
     "count": "The number of items affected.",
+    "connections": "The size of the HTTP connection pool.",
     "events": "The number of events.",
     "deliveries": "The number of deliveries.",
     "unrouted": "The number of events that no endpoint subscribes to.",
