@@ -1,4 +1,4 @@
-"""Relay: outbound webhook delivery with a receipt for every event.
+"""Relay: send and receive webhooks, with a receipt for every event.
 
 Importing this package has no side effects. The build reads the version number from this file.
 """

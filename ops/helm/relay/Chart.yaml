@@ -1,6 +1,6 @@
 apiVersion: v2
 name: relay
-description: Webhook delivery with a receipt for every event
+description: Send and receive webhooks, with a receipt for every event
 type: application
 version: 0.5.0-dev.0
 appVersion: 0.5.0.dev0
