@@ -5,6 +5,7 @@ BIN := $(VENV)/bin
 LOCK_VENV := .venv-lock
 HA_VENV := .venv-ha
 DOCS_VENV := .venv-docs
+AUDIT_VENV := .venv-audit
 PIP_TOOLS := pip-tools==7.6.2
 
 # The first suitable Python in this list is used. Choose another with `make setup PYTHON=...`. A distribution's 3.11
@@ -98,7 +99,7 @@ test-fast: $(DEV)  ## Run the quickest directories while you edit (about a minut
 	@$(PYTEST) -m "not slow" $(addprefix tests/,domain settings transports web gateway)
 
 .PHONY: test
-test: $(DEV)  ## Test the rules, the store and the main jobs end to end (about five minutes)
+test: $(DEV)  ## Test the rules, the store and the main jobs end to end (about three minutes)
 	@echo "[1/2] Testing the rules"
 	@$(MAKE) --no-print-directory domain-coverage
 	@echo "[2/2] Testing the store and the main jobs on PostgreSQL"
@@ -116,7 +117,7 @@ $(VENV)/.collected: $(DEV)
 	@touch $@
 
 .PHONY: test-ci
-test-ci:  ## Run what CI runs after `make test`: every check, and the other tests that are not slow (about 15 minutes)
+test-ci:  ## Run what CI runs after `make test`: every check, and the other tests that are not slow (about 13 minutes)
 	@$(MAKE) --no-print-directory -j 3 test-tools check $(VENV)/.collected
 	@$(PYTEST) -m "not slow" --cpu 20 $(CI_TESTS)
 
@@ -158,6 +159,10 @@ test-full:  ## Run `make test`, `make test-ci` and every slow part, then list th
 	printf '%b\n' "$$summary"; \
 	exit $$status
 
+.PHONY: test-compose
+test-compose: $(RUNTIME)  ## Start the Compose stack on Docker, deliver an event, and query the dashboard through Grafana
+	@$(BIN)/python -m scripts.check_compose
+
 FUZZ_SECONDS ?= 600
 
 $(VENV)/.fuzz: requirements-fuzz.lock $(RUNTIME)
@@ -167,6 +172,10 @@ $(VENV)/.fuzz: requirements-fuzz.lock $(RUNTIME)
 .PHONY: fuzz
 fuzz: $(VENV)/.fuzz  ## Fuzz Relay's parsers for ten minutes; FUZZ_SECONDS=60 is shorter
 	@$(BIN)/python -m scripts.fuzz -max_total_time=$(FUZZ_SECONDS)
+
+.PHONY: version
+version: | $(BIN)/python  ## Set the version everywhere, such as VERSION=1.2.0
+	@$(BIN)/python -m scripts.set_version '$(VERSION)'
 
 .PHONY: record-release
 record-release: $(DEV) .tools/typescript  ## Record this version's interface and a sample database in tests/released
@@ -301,10 +310,20 @@ lock: $(LOCK_VENV)/bin/pip-compile  ## Regenerate the lock files; UPGRADE=--upgr
 	$(LOCK) $(UPGRADE) --output-file ops/patroni/requirements.lock ops/patroni/requirements.in
 	$(LOCK) $(UPGRADE) --output-file requirements-docs.lock requirements-docs.in
 	$(LOCK) $(UPGRADE) --output-file requirements-fuzz.lock requirements-fuzz.in
+	$(LOCK) $(UPGRADE) --output-file requirements-audit.lock requirements-audit.in
 
 $(LOCK_VENV)/bin/pip-compile:
 	$(call make_venv,$(LOCK_VENV))
 	$(LOCK_VENV)/bin/python $(PIP_INSTALL) --quiet $(PIP_TOOLS)
+
+$(AUDIT_VENV)/.installed: requirements-audit.lock
+	$(call make_venv,$(AUDIT_VENV))
+	@$(AUDIT_VENV)/bin/python $(INSTALL_LOCKS) requirements-audit.lock
+	@touch $@
+
+.PHONY: audit
+audit: $(AUDIT_VENV)/.installed  ## Check the locked Python and npm packages for known vulnerabilities; needs the internet
+	@$(AUDIT_VENV)/bin/python -m scripts.audit
 
 .PHONY: check-platforms
 check-platforms: $(RUNTIME)  ## Check that every dependency has a wheel on each supported platform
@@ -312,6 +331,6 @@ check-platforms: $(RUNTIME)  ## Check that every dependency has a wheel on each 
 
 .PHONY: clean
 clean:  ## Remove build output and tools, but no data
-	rm -rf $(VENV) $(LOCK_VENV) $(HA_VENV) $(DOCS_VENV) .tools build dist src/*.egg-info .mypy_cache .ruff_cache .pytest_cache .import_linter_cache \
-		.hypothesis .coverage htmlcov
+	rm -rf $(VENV) $(LOCK_VENV) $(HA_VENV) $(DOCS_VENV) $(AUDIT_VENV) .tools build dist src/*.egg-info \
+		.mypy_cache .ruff_cache .pytest_cache .import_linter_cache .hypothesis .coverage htmlcov
 	find src clients examples tests benchmarks scripts -name __pycache__ -type d -prune -exec rm -rf {} +

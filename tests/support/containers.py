@@ -52,6 +52,7 @@ class BuildStage:
     """A Dockerfile stage, including the settings that it inherits. `steps` are not inherited."""
 
     environment: Mapping[str, str] = field(default_factory=dict)
+    labels: Mapping[str, str] = field(default_factory=dict)
     entrypoint: tuple[str, ...] = ()
     command: tuple[str, ...] = ()
     health: tuple[str, ...] = ()
@@ -79,6 +80,9 @@ def _apply_instruction(stage: BuildStage, instruction: str, rest: str) -> BuildS
         case "ENV":
             pairs = dict(word.split("=", 1) for word in shlex.split(rest))
             return replace(stage, environment={**stage.environment, **pairs})
+        case "LABEL":
+            pairs = dict(word.split("=", 1) for word in shlex.split(rest))
+            return replace(stage, labels={**stage.labels, **pairs})
         case "ENTRYPOINT":
             return replace(stage, entrypoint=tuple(json.loads(rest)))
         case "CMD":
