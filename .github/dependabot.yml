@@ -1,0 +1,28 @@
+# Dependabot does not read Python lock files named *.lock, so workflows/locks.yml updates those.
+version: 2
+updates:
+  - package-ecosystem: github-actions
+    directory: /
+    schedule: {interval: monthly}
+    groups:
+      actions: {patterns: ["*"]}
+
+  - package-ecosystem: npm
+    directory: /clients/typescript
+    schedule: {interval: monthly}
+    groups:
+      typescript: {patterns: ["*"]}
+    ignore:
+      # These types match the oldest Node.js that the client supports.
+      - dependency-name: "@types/node"
+        update-types: ["version-update:semver-major"]
+
+  - package-ecosystem: docker-compose
+    directory: /
+    schedule: {interval: monthly}
+    groups:
+      images: {patterns: ["*"]}
+    ignore:
+      # Another major version cannot open an existing volume.
+      - dependency-name: postgres
+        update-types: ["version-update:semver-major"]

@@ -1,0 +1,37 @@
+"""The GitHub workflows agree with the Makefile, and pin the actions that they use."""
+
+import re
+
+import yaml
+
+from tests.docs.tree import ROOT
+
+MAKEFILE = (ROOT / "Makefile").read_text()
+WORKFLOWS = {path.stem: yaml.safe_load(path.read_text()) for path in (ROOT / ".github/workflows").glob("*.yml")}
+STEPS = [step for workflow in WORKFLOWS.values() for job in workflow["jobs"].values() for step in job["steps"]]
+
+
+def make_targets(steps):
+    return [target for step in steps for target in re.findall(r"^make ([\w-]+)", step.get("run", ""), re.MULTILINE)]
+
+
+def test_workflows_call_existing_targets():
+    assert set(make_targets(STEPS)) <= set(re.findall(r"^\.PHONY: (.+)$", MAKEFILE, re.MULTILINE))
+
+
+def test_ci_workflow_runs_the_same_targets_as_the_ci_script():
+    expected = re.findall(r"^make .* (\S+)$", (ROOT / ".ci/run").read_text(), re.MULTILINE)
+
+    assert make_targets(WORKFLOWS["ci"]["jobs"]["test"]["steps"]) == expected
+
+
+def test_nightly_workflow_runs_every_slow_part():
+    parts = re.search(r"^SLOW_PARTS := (.+)$", MAKEFILE, re.MULTILINE)[1].split()
+
+    assert WORKFLOWS["nightly"]["jobs"]["slow"]["strategy"]["matrix"]["part"] == parts
+
+
+def test_actions_are_pinned_to_commits():
+    actions = {step["uses"] for step in STEPS if "uses" in step}
+
+    assert {each for each in actions if not re.fullmatch(r"\./.+|.+@[0-9a-f]{40}", each)} == set()
