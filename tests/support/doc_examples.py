@@ -149,7 +149,6 @@ class ExampleEnvironment:
         yield r"http://127\.0\.0\.1:8080", self.api
         yield r"http://127\.0\.0\.1:9091", self.metrics.removesuffix("/metrics")
         yield r"http://127\.0\.0\.1:9099", self.receiver
-        yield r"\.venv/bin/relay", str(RELAY)
         # The shell's RELAY_METRICS_BIND is for new processes, but `relay top` must read from the running one.
         yield r"\brelay top\b", f"RELAY_METRICS_BIND={urlsplit(self.metrics).netloc} relay top"
         yield r"'?postgresql://[\w:…]+@[\w.,]+/relay'?", _quoted(self.database)

@@ -26,7 +26,7 @@ from tests.support.doc_examples import (
 from tests.support.installation import Installation
 from tests.system.conftest import managed
 
-pytestmark = pytest.mark.requires_tool("bash", "curl", "openssl")
+pytestmark = pytest.mark.requires_tool("bash", "curl", "jq", "openssl")
 
 NOT_RUN = {
     "relay admin loadtest": "too slow; tests/tools/loadtest runs a small version",

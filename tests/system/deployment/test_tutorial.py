@@ -1,4 +1,4 @@
-"""Follow the tutorial's own blocks, from a wheel to a verified delivery and an embedded portal in Chromium.
+"""Follow the tutorial's own blocks, from a clone to a verified delivery and an embedded portal in Chromium.
 
 PostgreSQL, nginx, TLS and Prometheus are real. The paths and ports are replaced, and `Machine` stands in for systemd.
 """
@@ -8,6 +8,7 @@ import json
 import os
 import re
 import shlex
+import shutil
 import ssl
 import sys
 from contextlib import AsyncExitStack, asynccontextmanager, closing, suppress
@@ -26,7 +27,7 @@ from tests.support.doc_blocks import RUN, SHELL, block, blocks
 from tests.support.installation import START_SECONDS, Service, eventually, free_port
 from tests.support.mail import Inbox
 from tests.support.nginx import running_nginx, wait_for_port
-from tests.support.packaging import create_repository, run_offline
+from tests.support.packaging import create_repository
 from tests.support.prometheus import alerts
 from tests.support.tools import downloaded, find_program
 
@@ -129,15 +130,13 @@ class Machine:
 
 
 @pytest.fixture(scope="module")
-def wheel(tmp_path_factory):
-    repository = create_repository(tmp_path_factory.mktemp("repository"))
-    run_offline(sys.executable, "-m", "pip", "wheel", "--no-deps", ".", cwd=repository)
-    return next(repository.glob("relay_webhooks-*.whl"))
+def clone(tmp_path_factory):
+    return create_repository(tmp_path_factory.mktemp("repository"))
 
 
 @pytest.fixture
-async def machine(wheel, server, embedded_installation):
-    """A server that has only the wheel, and a PostgreSQL without Relay's role and database."""
+async def machine(clone, server, embedded_installation):
+    """A server that has only a clone, and a PostgreSQL without Relay's role and database."""
     superuser = server.superuser_dsn.replace("/relay?", "/postgres?")
     connection = await asyncpg.connect(superuser)
     for statement in ("drop database relay", "drop owned by relay", "drop role relay"):
@@ -145,7 +144,7 @@ async def machine(wheel, server, embedded_installation):
     await connection.close()
     async with AsyncExitStack() as stack:
         created = Machine(embedded_installation, superuser, server.dsn, stack)
-        (created.root / wheel.name).symlink_to(wheel)
+        shutil.copytree(clone, created.root, symlinks=True, dirs_exist_ok=True)
         await created.boot()
         yield created
 
