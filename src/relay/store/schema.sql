@@ -1008,7 +1008,8 @@ CREATE TABLE public.order_changes (
     tenant text DEFAULT 'unknown'::text NOT NULL,
     next_step_at timestamp with time zone DEFAULT now() NOT NULL,
     failures integer DEFAULT 0 NOT NULL,
-    last_error text
+    last_error text,
+    keeps_retries boolean
 );
 
 ALTER TABLE public.order_changes ALTER COLUMN id ADD GENERATED ALWAYS AS IDENTITY (

@@ -261,7 +261,7 @@ class EndpointStore:
             await bump_version(lambda: on(connection).execute("bump_rules", endpoint_id))
             is_reordered = any(change.field in ("ordering", "on_dead_letter", "latest_only") for change in changes)
             if is_reordered:
-                await on(connection).execute("add_order_change", tenant, endpoint_id)
+                await on(connection).execute("add_order_change", tenant, endpoint_id, True)
             if changes:
                 await self._audit(connection, row, AuditAction.ENDPOINT_CHANGE, changes=changes)
                 await _report_update(connection, row, [change.field for change in changes])

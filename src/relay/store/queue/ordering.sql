@@ -12,9 +12,10 @@ select r.released, r.endpoints, r.has_more, r.closed,
 from advance_order_keys($1, $2) r;
 
 -- name: add_order_change
--- parameters: tenant, endpoint
+-- parameters: tenant, endpoint, keeps retries boolean
 -- index: endpoints_page or endpoints_pkey
-insert into order_changes (tenant, endpoint_id) select e.tenant, e.id from endpoints e where e.tenant = $1 and e.id = $2;
+insert into order_changes (tenant, endpoint_id, keeps_retries)
+select e.tenant, e.id, $3::boolean from endpoints e where e.tenant = $1 and e.id = $2;
 
 -- name: apply_order_change
 -- parameters: endpoint, batch integer

@@ -97,7 +97,7 @@ class TaskStep:
     async def _hold_order(self) -> None:
         """Stop the release of ordered deliveries, and take the turn from those that have it."""
         await on(self._connection).execute("hold_order", self._task["id"])
-        await on(self._connection).execute("add_order_change", *self._endpoint)
+        await on(self._connection).execute("add_order_change", *self._endpoint, False)
         await on(self._connection).execute("apply_order_change", self._task["endpoint_id"], PAGE_SIZE)
 
     async def _enable(self) -> bool:

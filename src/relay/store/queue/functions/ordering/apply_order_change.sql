@@ -6,6 +6,8 @@ create or replace function apply_order_change(p_endpoint uuid, p_batch integer) 
 declare
     change order_changes;
     batch uuid[];
+    retries deliveries[];
+    retry deliveries;
 begin
     select * into change from order_changes c where p_endpoint is null or c.endpoint_id = p_endpoint
     order by c.id limit 1 for update;
@@ -20,7 +22,14 @@ begin
         ) d
         order by d.id limit p_batch);
     perform from deliveries d where d.id = any (batch) order by d.id for no key update;
+    -- With `keeps_retries`, a delivery that awaits a retry keeps its turn and its backoff, unless its key changes.
+    retries := array(
+        select d from deliveries d
+        where change.keeps_retries and d.id = any (batch) and d.status::text = 'pending' and d.generation_attempts > 0);
     perform from set_order_keys(batch);
+    foreach retry in array retries loop
+        update deliveries d set due_at = retry.due_at where d.id = retry.id and (d.order_key = retry.order_key) is true;
+    end loop;
     if cardinality(batch) = p_batch then
         update order_changes c set reached = batch[p_batch] where c.id = change.id;
         return;

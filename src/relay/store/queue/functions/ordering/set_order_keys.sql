@@ -1,8 +1,7 @@
 -- Apply their endpoints' current ordering options to deliveries that the caller has inserted or locked.
 --
 -- An ordered pending delivery is parked, and one that is no longer ordered becomes due, but not before its scheduled
--- time. A delivery in flight keeps its turn. So does one that awaits a retry, unless its key changes.
--- A dead letter can stop blocking its key, but cannot start to.
+-- time. A delivery in flight keeps its turn. A dead letter can stop blocking its key, but cannot start to.
 --
 -- Return the key of each ordered delivery. The caller must see to it that these keys are marked.
 create or replace function set_order_keys(p_deliveries uuid[])
@@ -36,7 +35,6 @@ begin
         set order_key = target.order_key, order_no = case when target.order_key is not null then target.number end,
             series = case when target.order_key is not null then target.series end,
             due_at = case when d.status <> 'pending' then d.due_at
-                          when d.order_key = target.order_key and d.generation_attempts > 0 then d.due_at
                           when target.order_key is not null then parked_at()
                           when d.due_at = parked_at() then greatest(now(), d.scheduled_for) else d.due_at end
         where d.id = target.id;
