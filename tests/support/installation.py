@@ -243,6 +243,11 @@ class Service:
         for pid in workers:
             kill(pid, signal.SIGKILL)
         self.wait()
+        # A dying worker still holds its listening socket, which would fail the next start.
+        deadline = time.monotonic() + STOP_SECONDS
+        while any(map(_has_open_files, workers)):
+            assert time.monotonic() < deadline, f"the workers of {self} survived SIGKILL"
+            time.sleep(0.005)
 
     def is_running(self) -> bool:
         """Return whether the parent process is alive."""
@@ -435,6 +440,15 @@ async def wait_for_new_worker(service: Service, killed: int) -> int:
     found = await eventually(successor, START_SECONDS, f"{service} has a new worker")
     assert found is not None
     return found
+
+
+def _has_open_files(pid: int) -> bool:
+    """Return whether a process still exists, and is more than a zombie without other threads."""
+    try:
+        status = Path(f"/proc/{pid}/status").read_text()
+    except (FileNotFoundError, ProcessLookupError):
+        return False
+    return not ("State:\tZ" in status and "Threads:\t1\n" in status)
 
 
 def _all_pids() -> list[int]:
