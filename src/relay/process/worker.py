@@ -110,10 +110,13 @@ async def _run_worker(
     loop.add_signal_handler(signal.SIGTERM, shutdown.begin)
     control_socket.watch(lambda: _on_parent_exit(loop, shutdown, limits, log_writer))
     _send_heartbeats(loop, control_socket)
+    listener = socket.socket(fileno=options.listen)
+    # uvloop passes every inheritable descriptor to a child, and a sandbox process would then hold the port.
+    listener.set_inheritable(False)
     await body(
         WorkerContext(
             settings=settings,
-            listener=socket.socket(fileno=options.listen),
+            listener=listener,
             slot=None if options.metrics_dir is None else MetricsSlot(options.metrics_dir, options.slot),
             drain_seconds=limits.drain,
             leaving=shutdown.leaving,
