@@ -7,7 +7,7 @@ import pytest
 
 from relay.admin.doctor.sources import diagnose_secret_copies
 from relay.domain import ids
-from relay.domain.endpoints.implied_links import SECRET_SOURCE
+from relay.domain.endpoints.implied_links import IGNORED_METADATA, SECRET_SOURCE
 from relay.store.endpoints.older_links import check_endpoints
 from relay.store.erasure.customers import CustomerDeletions, DeletionSteps
 from tests.api.harness import ENDPOINTS, JSON, URL
@@ -194,6 +194,22 @@ async def test_handler_built_by_hand_follows_the_secret_but_metadata_alone_does_
     await rotate(harness, code, secret="next")
     assert await link(harness, handler) == ("code", True, "next")
     assert await link(harness, other) == (None, False, other["secret"])
+
+
+async def test_request_that_adds_only_the_metadata_gets_a_warning(harness, code):
+    created = await harness.create(**GENERATED | {"filter": None})
+    assert IGNORED_METADATA in created["warnings"]
+    for metadata, is_added in (({}, False), (GENERATED["metadata"], True), (GENERATED["metadata"], False)):
+        warnings = (await change(harness, created, metadata=metadata)).json().get("warnings", [])
+        assert (IGNORED_METADATA in warnings) is is_added
+
+
+async def test_removing_the_metadata_and_rotating_separates_the_secrets_as_in_0_4_0(harness, code):
+    handler = await harness.create(**GENERATED)
+    await change(harness, handler, metadata={})
+    own = (await harness.send("POST", f"{ENDPOINTS}/{handler['id']}/rotate-secret", {})).json()
+    await rotate(harness, code, secret="next")
+    assert await link(harness, handler) == ("code", False, own["secret"])
 
 
 @pytest.mark.parametrize("become", [sign_in, use_own_key])

@@ -17,6 +17,7 @@ from relay.domain.endpoints.source_link import VendorSecret, has_vendor_profile
 from relay.domain.filters.warnings import can_match_source
 
 SECRET_SOURCE = "relay.secret_from"  # noqa: S105 - a name, not a secret
+IGNORED_METADATA = f"{SECRET_SOURCE} has no effect. Set `source` and `sign_as_vendor`."
 
 Vendors = Mapping[str, VendorSecret]
 

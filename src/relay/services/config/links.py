@@ -11,7 +11,12 @@ from dataclasses import replace
 
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import Endpoint, EndpointConfig
-from relay.domain.endpoints.implied_links import SECRET_SOURCE, with_requested_link, without_implied_link
+from relay.domain.endpoints.implied_links import (
+    IGNORED_METADATA,
+    SECRET_SOURCE,
+    with_requested_link,
+    without_implied_link,
+)
 from relay.domain.endpoints.source_link import follows_secret, forwarding_fields, with_prefix
 from relay.domain.endpoints.vendor_conflicts import added_conflicts, describe_conflict, find_conflicts
 from relay.services.config.models import Fields
@@ -74,7 +79,7 @@ def implied_link(plan: Plan, config: EndpointConfig, secret: Secret | None) -> F
         trusted = with_requested_link(replace(config, source=asked), secret, plan.vendors, WEBHOOKS)
         linked = trusted if trusted.sign_as_vendor else linked
     if asked is not None and not linked.sign_as_vendor:
-        plan.warnings.append(f"{config.name}: {SECRET_SOURCE} has no effect. Set `source` and `sign_as_vendor`.")
+        plan.warnings.append(f"{config.name}: {IGNORED_METADATA}")
     return (
         {} if linked.source not in plan.sources else {"source": linked.source, "sign_as_vendor": linked.sign_as_vendor}
     )

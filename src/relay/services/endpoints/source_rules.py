@@ -12,6 +12,8 @@ from relay.domain.auth.credentials import Scope
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import Endpoint, EndpointConfig
 from relay.domain.endpoints.implied_links import (
+    IGNORED_METADATA,
+    SECRET_SOURCE,
     Vendors,
     gets_api_events,
     held_sources,
@@ -154,10 +156,14 @@ async def read_rotation(ctx: Context, endpoint: Endpoint, secret: Secret) -> End
 
 
 def implied_changes(body: EndpointNew | EndpointChange, old: EndpointConfig | None, new: EndpointConfig) -> list[str]:
-    """Report the link that Relay inferred from a request without the link's fields."""
+    """Report the link that Relay inferred from a request without the link's fields, or that it did not grant."""
     if not _LINK.isdisjoint(body.model_fields_set):
         return []
-    return [*describe_link_change(old or replace(new, source=None, sign_as_vendor=False), new)]
+    old = old or replace(new, source=None, sign_as_vendor=False, metadata={})
+    warnings = [*describe_link_change(old, new)]
+    if new.metadata.get(SECRET_SOURCE) not in (None, old.metadata.get(SECRET_SOURCE)) and not new.sign_as_vendor:
+        warnings.append(IGNORED_METADATA)
+    return warnings
 
 
 async def format_warnings(ctx: Context, endpoint: Endpoint) -> list[str]:
