@@ -13,6 +13,7 @@ RUN sed -n '/^setuptools==/,/[^\\]$/p' requirements-dev.lock > build.lock \
     && python -m pip install --require-hashes --no-deps -r build.lock
 COPY pyproject.toml setup.py README.md LICENSE ./
 COPY ops ops
+COPY docs/operations.md docs/
 COPY clients/python/src clients/python/src
 COPY src src
 RUN python -m pip wheel --no-deps --no-build-isolation --wheel-dir wheels . \

@@ -23,6 +23,7 @@ from scripts.install_test_tools import ROOT, STEP_SECONDS, TOOLS
 SERVER_SOURCES = (
     "src",
     "ops",
+    "docs/operations.md",
     "clients/python/src",
     "pyproject.toml",
     "setup.py",
@@ -56,6 +57,7 @@ def copy_sources(names: Sequence[str], target: Path) -> None:
         if (ROOT / name).is_dir():
             shutil.copytree(ROOT / name, target / name, ignore=LEFTOVERS)
         else:
+            (target / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(ROOT / name, target / name)
 
 

@@ -1,4 +1,4 @@
-# A Kustomize base for Relay. See docs/operations/kubernetes.md for the images and the Secret that it needs.
+# A Kustomize base for Relay. See "Kubernetes" in Relay's manual for the images and the Secret that it needs.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -7,7 +7,9 @@ from pathlib import Path
 
 import pytest
 
+from relay.admin.ops import write_ops_files
 from tests.docs.tree import ROOT, SOURCE, project_files
+from tests.support.prometheus import alerts
 
 CITATION = re.compile(
     r"(?<![\w/.-])(?:docs|examples|scripts|tests|benchmarks)/[\w/.-]*\w|\b(?:README|CONTRIBUTING|CHANGELOG|SECURITY)\.md"
@@ -53,6 +55,20 @@ def test_no_message_help_text_or_page_cites_a_file_of_the_repository():
     ]
     cited = {str(path.relative_to(ROOT)): found for path in (*shipped, HELP_TEXTS) if (found := _citations(path))}
     assert cited == {}
+
+
+def test_no_ops_file_cites_a_file_of_the_repository(tmp_path):
+    written = write_ops_files(tmp_path, overwrite=False)
+    assert {str(path): found for path in written if (found := _citations(path))} == {}
+
+
+def test_runbook_annotations_and_links_lead_to_sections_of_the_written_runbooks(tmp_path):
+    write_ops_files(tmp_path, overwrite=False)
+    (name,) = {re.search(r"DIR/(\S+)#", each["annotations"]["runbook"])[1] for each in alerts().values()}
+    text = (tmp_path / name).read_text(encoding="utf-8")
+    sections = {"#" + each.lower().replace(" ", "-") for each in re.findall(r"(?m)^#+ (.+)", text)}
+    assert {"#" + each["annotations"]["runbook"].rpartition("#")[2] for each in alerts().values()} <= sections
+    assert set(re.findall(r"\]\((.+?)\)", text)) <= sections
 
 
 @pytest.mark.parametrize(

@@ -19,8 +19,9 @@ def create_repository(path):
     """Commit everything that a build needs to a new Git repository, and return its path."""
     for name in ("src", "ops", "clients/python/src"):
         shutil.copytree(ROOT / name, path / name, symlinks=True, ignore=shutil.ignore_patterns("__pycache__", "*-info"))
-    for name in ("pyproject.toml", "setup.py", "MANIFEST.in", "README.md", "LICENSE"):
-        shutil.copy(ROOT / name, path)
+    for name in ("pyproject.toml", "setup.py", "MANIFEST.in", "README.md", "LICENSE", "docs/operations.md"):
+        (path / name).parent.mkdir(exist_ok=True)
+        shutil.copy(ROOT / name, path / name)
     _git(path, "init", "--quiet")
     _git(path, "add", ".")
     _git(path, "commit", "--quiet", "--no-gpg-sign", "--message=Test")

@@ -1,4 +1,4 @@
-# The guide is docs/operations/kubernetes.md.
+# The guide is "Kubernetes" in Relay's manual.
 
 # No image is published. Build and push one from Relay's repository, and name it here:
 #   docker build --tag registry.example.com/relay:1 . && docker push registry.example.com/relay:1

@@ -9,7 +9,8 @@ from tests.docs.tree import ROOT
 
 def test_edited_file_is_replaced_only_with_force(tmp_path):
     written = json.loads(Shell().run("ops-files", str(tmp_path)).stdout)["files"]
-    assert {Path(path).suffix for path in written} == {".yml", ".json", ".service", ".sql", ".yaml", ".tpl", ".txt"}
+    suffixes = {".yml", ".json", ".service", ".sql", ".yaml", ".tpl", ".txt", ".md"}
+    assert {Path(path).suffix for path in written} == suffixes
     edited = Path(written[0])
     edited.write_text("mine")
     assert (Shell().run("ops-files", str(tmp_path)).returncode, edited.read_text()) == (1, "mine")

@@ -1,16 +1,19 @@
-"""The alert rules, dashboard, systemd units, Kubernetes files and shard scripts that ship with Relay.
+"""The alert rules, runbooks, dashboard, systemd units, Kubernetes files and shard scripts that ship with Relay.
 
-A checkout keeps them in the top-level `ops`. `setup.py` runs this module to copy them into a wheel, so it can import
-only the standard library.
+A checkout keeps them in the top-level `ops`, except for the runbooks, which are a page of the manual. `setup.py` runs
+this module to copy them into a wheel, so it can import only the standard library.
 """
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 PACKAGED = Path(__file__).with_name("files")
 _CHECKOUT = (Path(__file__).parent / "../../../../ops").resolve()
 _RULES = Path("prometheus/rules")
+_RUNBOOKS = Path("prometheus/runbooks.md")
+_RUNBOOKS_PAGE = _CHECKOUT.parent / "docs" / "operations.md"
 _CHART = Path("helm/relay")
 _PATTERNS = (
     f"{_RULES}/*.yml",
@@ -35,13 +38,23 @@ class FilesMissing(Exception):
     """This copy of Relay lacks some of the files."""
 
 
+def _find(root: Path, pattern: str) -> list[Path]:
+    if not (sources := sorted(root.glob(pattern))):
+        raise FilesMissing(f"No file matches {root / pattern}. Install Relay from a complete copy of its source.")
+    return sources
+
+
+def _read_runbooks() -> bytes:
+    """Return the runbooks without the manual's comments, and with its links to other pages as plain text."""
+    page = PACKAGED / _RUNBOOKS if PACKAGED.is_dir() else _RUNBOOKS_PAGE
+    text = re.sub(rb"(?m)^<!--.*-->\n", b"", _find(page.parent, page.name)[0].read_bytes())
+    return re.sub(rb"\[([^][]+)\]\([\w/.-]+\.md(?:#[\w-]+)?\)", rb"\1", text)
+
+
 def _read_ops_files() -> dict[Path, bytes]:
     root = PACKAGED if PACKAGED.is_dir() else _CHECKOUT
-    files: dict[Path, bytes] = {}
-    for pattern in _PATTERNS:
-        if not (sources := sorted(root.glob(pattern))):
-            raise FilesMissing(f"No file matches {root / pattern}. Install Relay from a complete copy of its source.")
-        files |= {source.relative_to(root): source.read_bytes() for source in sources}
+    files = {source.relative_to(root): source.read_bytes() for each in _PATTERNS for source in _find(root, each)}
+    files[_RUNBOOKS] = _read_runbooks()
     # In a checkout, the chart has a symbolic link to the rules. Not every archive keeps it.
     return files | {_CHART / "rules" / name.name: content for name, content in files.items() if name.parent == _RULES}
 
