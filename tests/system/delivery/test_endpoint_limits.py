@@ -8,6 +8,7 @@ import time
 from collections.abc import AsyncIterator, Mapping, Sequence
 from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass, field
+from datetime import datetime, timedelta
 from itertools import pairwise
 
 import pytest
@@ -38,9 +39,8 @@ PROBE_SECONDS = 1.0 + 5.0
 """Time until another probe may start: the send timeout plus the grace period."""
 
 COOLDOWN, MAX_COOLDOWN = 0.3, 0.6
-BREAKER_THRESHOLD = 5
 BREAKER = {
-    "breaker_threshold": str(BREAKER_THRESHOLD),
+    "breaker_threshold": "5",
     "breaker_cooldown_secs": str(COOLDOWN),
     "breaker_max_cooldown_secs": str(MAX_COOLDOWN),
 }
@@ -192,13 +192,6 @@ async def failing_endpoint() -> AsyncIterator[FailingEndpoint]:
                 await serving
 
 
-def probes(requests: Sequence[tuple[float, str]]) -> list[tuple[float, str]]:
-    """Return the requests after the first cooldown. A gap before the circuit breaker can open is just a slow start."""
-    gaps = enumerate(pairwise(requests), 1)
-    first = next(index for index, (a, b) in gaps if index >= BREAKER_THRESHOLD and b[0] - a[0] >= COOLDOWN)
-    return list(requests[first:])
-
-
 async def test_circuit_breaker_opens_at_its_threshold_and_a_probe_closes_it(gateways_only: SharedRelay) -> None:
     gateway = gateways_only.gateway
     gateways_only.installation.dispatcher(**BREAKER | {"breaker_threshold": "2"})
@@ -231,15 +224,21 @@ async def test_open_circuit_breaker_sends_one_probe_per_cooldown(
         await Producer([gateway.url]).post(numbered_events(backlog), DEADLINE)
         limits = BREAKER | {"retry_max_attempts": "3"}
         dispatchers = [installation.dispatcher(**limits) for _ in range(DISPATCHERS)]
-        await wait_for_probes(failing, windows)
+        opened = "select clock_timestamp(), opened_at, cooldown_until from endpoint_state where breaker <> 'closed'"
+        ((seen_at, opened_at, cooldown_until),) = await eventually(
+            lambda: installation.fetch(opened), DEADLINE, "the circuit breaker opens"
+        )
+        probed, first_failures = await wait_for_probes(installation, failing, seen_at, windows)
 
-        probed = probes(failing.requests)
-        assert len(failing.requests) - len(probed) <= FIRST_FAILURES
-        gaps = [b[0] - a[0] for a, b in pairwise(failing.requests[-len(probed) - 1 :])]
+        assert first_failures <= FIRST_FAILURES
+        first_probe_at = await installation.value(
+            "select min(claimed_at) from deliveries where claimed_at > $1", seen_at
+        )
+        assert first_probe_at >= cooldown_until >= opened_at + timedelta(seconds=COOLDOWN)
+        gaps = [b[0] - a[0] for a, b in pairwise(probed)]
         print("seconds between probes:", [round(gap, 2) for gap in gaps])  # noqa: T201 - informational
         # A cooldown starts when the failure is recorded, after the request, so the gaps cannot be shorter.
-        assert min(gaps) >= COOLDOWN
-        assert min(gaps[1:]) >= MAX_COOLDOWN
+        assert min(gaps) >= MAX_COOLDOWN
         probed_ids = [delivery for _, delivery in probed]
         assert len(set(probed_ids)) == len(probed_ids), "each probe must use a different delivery"
         gauge = f'relay_breaker_open{{consumer="{endpoint["name"]}"}}'
@@ -254,12 +253,20 @@ async def test_open_circuit_breaker_sends_one_probe_per_cooldown(
     assert await installation.value("select count(*) from deliveries where dead_at is not null") == 0
 
 
-async def wait_for_probes(failing: FailingEndpoint, number: int) -> None:
+async def wait_for_probes(
+    installation: Installation, failing: FailingEndpoint, since: datetime, number: int
+) -> tuple[list[tuple[float, str]], int]:
+    """Return the requests for deliveries that were claimed after `since`, and the number of other requests.
+
+    Arrival times cannot tell them apart: a request that was claimed before the circuit breaker opened can be late.
+    """
     while True:
         await failing.wait_for_requests(len(failing.requests) + 1, DEADLINE)
-        with suppress(StopIteration):
-            if len(probes(failing.requests)) >= number:
-                return
+        requests = list(failing.requests)
+        claimed = await installation.value("select array(select id::text from deliveries where claimed_at > $1)", since)
+        probes = [(at, delivery) for at, delivery in requests if delivery in claimed]
+        if len(probes) >= number:
+            return probes, len(requests) - len(probes)
 
 
 async def reported(dispatchers: Sequence[Service], gauge: str, value: float) -> bool:
