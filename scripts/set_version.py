@@ -45,7 +45,7 @@ def main(version: str) -> None:
         sys.exit(str(error))
     for name, text in texts.items():
         (ROOT / name).write_text(text, encoding="utf-8")
-        print(f"Set {version} in {name}")
+    print(*(f"Set {version} in {name}" for name in texts), sep="\n")
 
 
 if __name__ == "__main__":
