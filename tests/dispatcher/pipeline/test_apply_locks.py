@@ -55,8 +55,7 @@ async def test_failure_at_a_locked_endpoint_does_not_delay_other_tenants(harness
     assert [each.status_code for each in attempts] == [status]
 
 
-async def test_lease_of_a_locked_endpoint_is_released_after_the_apply(harness, receiver, monkeypatch):
-    monkeypatch.setattr("relay.dispatcher.pipeline.recorder.RELAXED_PACE_SECONDS", 3_600.0)
+async def test_lease_of_a_locked_endpoint_is_released_after_the_apply(harness, receiver):
     locked, other = [await harness.endpoint(receiver.url("/ok")) for _ in range(2)]
     receipt = await harness.event(locked)
     await harness.event(other)
@@ -71,7 +70,7 @@ async def test_lease_of_a_locked_endpoint_is_released_after_the_apply(harness, r
             recorder.release([(each.id, each.lease_token) for each in claimed], HandBackReason.GATE, 0.0)
             await harness.until(lambda: bool(harness.emitted(DeliveriesHandedBack)))
             assert (await harness.delivery(receipt)).status is DeliveryStatus.IN_FLIGHT
-        await harness.until(lambda: len(harness.emitted(DeliveriesHandedBack)) == 2)
+        await recorder.drain()
         running.cancel()
     assert (await harness.delivery(receipt)).status is DeliveryStatus.PENDING
     assert [each.count for each in harness.emitted(DeliveriesHandedBack)] == [1, 1]

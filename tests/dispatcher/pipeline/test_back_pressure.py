@@ -124,21 +124,3 @@ async def test_successes_that_hold_up_claims_are_written_without_the_longer_paus
         await receiver.wait_for_async(EVENTS, DEADLINE)
         await harness.until(lambda: closed(harness) >= EVENTS - CONCURRENCY - BATCH)
     assert closed(harness) == EVENTS
-
-
-@pytest.mark.parametrize(
-    "setup",
-    ["update endpoint_state set answered_at = null", "update journal set received_at = now() - interval '1 minute'"],
-    ids=["suspect", "backlog"],
-)
-async def test_awaited_success_is_written_without_the_longer_pause(harness, receiver, monkeypatch, setup):
-    monkeypatch.setattr("relay.dispatcher.pipeline.recorder.RELAXED_PACE_SECONDS", 3_600.0)
-    endpoints = [await harness.endpoint(receiver.url("/ok")) for _ in range(2)]
-    for endpoint in endpoints:
-        await harness.events(1, endpoint)
-    await harness.execute("update endpoints set status = 'paused'; update endpoint_state set answered_at = now()")
-    await harness.execute(setup)
-    async with harness.dispatching():
-        for sent, endpoint in enumerate(endpoints, 1):
-            await harness.execute("update endpoints set status = 'active' where id = $1", endpoint)
-            await harness.until(lambda sent=sent: closed(harness) == sent)

@@ -30,32 +30,6 @@ async def outcome_of(harness: Harness, receipt: UUID) -> ReceiptOutcome | None:
     return view.outcome
 
 
-@pytest.mark.parametrize("is_retry", [False, True])
-async def test_ack_has_the_time_of_the_response(harness: Harness, is_retry: bool) -> None:
-    await harness.enqueue(1, await harness.add_endpoint())
-    if is_retry:
-        await harness.record(attempt(await harness.claim_one(), DeliveryTransition.RETRY))
-    claimed = await harness.claim_one()
-    await harness.sql("update deliveries set claimed_at = time_in_id(receipt_id) - interval '1 second'")
-    await harness.record(attempt(claimed))
-    row = await harness.delivery(claimed.id)
-    assert row["acked_at"] - row["claimed_at"] == timedelta(milliseconds=6)
-
-
-@pytest.mark.parametrize("is_retry", [False, True])
-async def test_ack_from_a_backlog_has_the_time_at_which_its_lease_ended(harness: Harness, is_retry: bool) -> None:
-    await harness.enqueue(1, await harness.add_endpoint())
-    if is_retry:
-        await harness.record(attempt(await harness.claim_one(), DeliveryTransition.RETRY))
-    claimed = await harness.claim_one()
-    await harness.sql(
-        "update deliveries set scheduled_for = now() - '1 h'::interval, claimed_at = now() - '1 s'::interval"
-    )
-    before = await harness.value("select now()")
-    await harness.record(attempt(claimed))
-    assert (await harness.delivery(claimed.id))["acked_at"] >= before
-
-
 async def test_ack_delivers_and_closes_receipt(harness: Harness) -> None:
     (receipt,) = await harness.enqueue(1, await harness.add_endpoint())
     claimed = await harness.claim_one()

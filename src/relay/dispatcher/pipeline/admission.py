@@ -82,7 +82,6 @@ class Admission:
                         requested_at=requested_at,
                         claimed_at=claimed_at,
                         lease_seconds=self._lease_seconds,
-                        is_suspect=delivery.endpoint_id in claim.suspect,
                     )
                 )
             else:

@@ -29,8 +29,7 @@ class InFlightDelivery:
     """A claimed delivery that is being sent. Times are monotonic seconds.
 
     `requested_at` and `claimed_at` are the start and end of the claim query. `lease_ends_at` is the earliest time at
-    which the lease can expire. `started_at` and `trace_entropy` are set when the send starts. `is_suspect` means that
-    claims take one of the endpoint's deliveries at a time until a response is recorded.
+    which the lease can expire. `started_at` and `trace_entropy` are set when the send starts.
     """
 
     __slots__ = (
@@ -38,7 +37,6 @@ class InFlightDelivery:
         "claimed_at",
         "endpoint",
         "is_finished",
-        "is_suspect",
         "lease_ends_at",
         "queue",
         "requested_at",
@@ -56,7 +54,6 @@ class InFlightDelivery:
         requested_at: float,
         claimed_at: float,
         lease_seconds: float,
-        is_suspect: bool = False,
     ) -> None:
         self.claimed = claimed
         self.endpoint = endpoint
@@ -68,7 +65,6 @@ class InFlightDelivery:
         self.lease_ends_at = requested_at + lease_seconds
         self.started_at: float | None = None
         self.is_finished = False
-        self.is_suspect = is_suspect
         self.queue: EndpointQueue | None = None
         self.trace_entropy = b""
         self.vendor_credentials: tuple[str, ...] = ()

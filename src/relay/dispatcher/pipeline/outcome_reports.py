@@ -91,7 +91,7 @@ def _report_endpoint_changes(
 
 def _telemetry(outcome: PendingOutcome, now: float) -> AttemptTelemetry:
     record, decision = outcome.record, outcome.decision
-    is_acked = record.move is DeliveryTransition.ACK
+    total_seconds = max(now - outcome.accepted_at, 0.0)
     return AttemptTelemetry(
         record.delivery_id,
         record.receipt_id,
@@ -109,8 +109,8 @@ def _telemetry(outcome: PendingOutcome, now: float) -> AttemptTelemetry:
         outcome.gate_seconds,
         outcome.send_seconds,
         now - outcome.finished_at,
-        max(now - outcome.accepted_at, 0.0),
-        max(outcome.finished_at - outcome.accepted_at, 0.0) if is_acked else None,
+        total_seconds,
+        total_seconds if record.move is DeliveryTransition.ACK else None,
         outcome.forwarded,
         outcome.trace_entropy,
         record.display_url,

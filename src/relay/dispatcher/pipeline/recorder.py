@@ -19,7 +19,6 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from uuid import UUID
 
-from relay.dispatcher.pipeline.endpoint_queues import BACKLOG_SECONDS
 from relay.dispatcher.pipeline.in_flight import InFlightDeliveries, InFlightDelivery
 from relay.dispatcher.pipeline.outcome_reports import report_attempts, report_failures_and_changes
 from relay.dispatcher.pipeline.pending_outcome import (
@@ -63,17 +62,8 @@ QUIET_SECONDS = 30.0
 PACE_SECONDS = 0.010
 """Minimum time between the starts of two small batches."""
 
-RELAXED_PACE_SECONDS = 0.400
-"""The same, if every outcome is a success that no other delivery is waiting for."""
-
-SOON_SECONDS = 0.050
-"""The longest wait of a success at a suspect endpoint or from a backlog, and of an outcome that a write left behind.
-
-Backlog notices count an endpoint's leases to tell how many slots it uses, and unwritten successes distort that number.
-"""
-
-LONE_SECONDS = 5.0
-"""How long the relaxed pace is suspended after a long wait has collected only one event's outcomes."""
+RELAXED_PACE_SECONDS = 0.050
+"""The same, if every outcome is a success that nothing is waiting for."""
 
 SMALL_BATCH = 100
 """A batch with at least this many outcomes is not delayed."""
@@ -106,24 +96,6 @@ class PendingRelease:
         )
 
 
-class SuccessPace:
-    """The time between batches of successes.
-
-    A producer that waits for each receipt before it posts again gives the recorder nothing to collect. The relaxed pace
-    would limit it to one event per batch.
-    """
-
-    def __init__(self) -> None:
-        self._relaxed_from = -math.inf
-
-    def seconds(self, now: float) -> float:
-        return SOON_SECONDS if now < self._relaxed_from else RELAXED_PACE_SECONDS
-
-    def observe(self, wait_started: float, wait_ended: float, events: int) -> None:
-        if events == 1 and wait_ended - wait_started > RELAXED_PACE_SECONDS / 2:
-            self._relaxed_from = wait_ended + LONE_SECONDS
-
-
 class Recorder:
     """Buffers the results of delivery attempts and writes them to the database in batches."""
 
@@ -154,7 +126,6 @@ class Recorder:
         self._postponed_outcomes: list[PendingOutcome] = []
         self._postponed_releases: list[PendingRelease] = []
         self._retry_at = 0.0
-        self._pace = SuccessPace()
         self._is_stalled = False
         self._has_work = asyncio.Event()
         self._drained = asyncio.Event()
@@ -175,12 +146,9 @@ class Recorder:
 
     def add(self, delivery: InFlightDelivery, result: SendResult, decision: Decision, *, wait_ms: float) -> None:
         """Add an attempt's outcome to the buffer that `run` writes to the database."""
-        outcome = build_outcome(delivery, result, decision, wait_ms, self._runtime.monotonic())
-        self._outcomes.append(outcome)
+        self._outcomes.append(build_outcome(delivery, result, decision, wait_ms, self._runtime.monotonic()))
         is_plain_success = isinstance(decision.verdict, Acked) and decision.control is None
         self._signal_work(is_urgent=not is_plain_success or self._is_awaited())
-        if delivery.is_suspect or delivery.claimed_at - outcome.accepted_at >= BACKLOG_SECONDS:
-            self._urgent.notify_after(SOON_SECONDS)
 
     def release(self, leases: Sequence[tuple[UUID, UUID]], reason: HandBackReason, delay_seconds: float) -> None:
         """Buffer leases for release. Their deliveries become due again after the delay."""
@@ -235,12 +203,7 @@ class Recorder:
     async def _collect(self, started: float) -> None:
         """Wait for more outcomes to join the next batch, given when the previous one started."""
         if len(self._outcomes) < SMALL_BATCH:
-            now = self._runtime.monotonic()
-            has_leftovers = self.postponed or (self._outcomes and self._outcomes[0].finished_at < started)
-            pace = SOON_SECONDS if has_leftovers else self._pace.seconds(now)
-            await self._urgent.wait(started + pace - now)
-            events = {each.record.receipt_id for each in self._outcomes}
-            self._pace.observe(now, self._runtime.monotonic(), len(events))
+            await self._urgent.wait(started + RELAXED_PACE_SECONDS - self._runtime.monotonic())
         remaining = started + PACE_SECONDS - self._runtime.monotonic()
         if remaining > 0 and len(self._outcomes) < SMALL_BATCH:
             await self._runtime.sleep(remaining)

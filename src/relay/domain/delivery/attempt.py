@@ -76,7 +76,7 @@ class AttemptTelemetry(NamedTuple):
     persist_seconds: float
     # The time since the event was accepted, by the database's clock.
     total_seconds: float
-    # `total_seconds` without `persist_seconds` if this attempt was acknowledged, and None otherwise.
+    # Equal to `total_seconds` if this attempt was acknowledged, and None otherwise.
     delivery_seconds: float | None
     # The headers that carry the event's trace context.
     forwarded: tuple[tuple[str, str], ...]

@@ -1,16 +1,5 @@
 -- The steps of record_attempts that write deliveries, their attempts and their receipts.
 
--- Return a success's `acked_at`: the time of its response, which the recorder can write several hundred milliseconds later.
---
--- A success from a backlog is written promptly and gets the time of the write, from which backlog notices compute the
--- length of its lease. The age that marks a backlog is BACKLOG_SECONDS.
-create or replace function ack_time(
-    p_receipt uuid, p_scheduled_for timestamptz, p_claimed_at timestamptz, p_attempt_ms real
-) returns timestamptz language sql stable as $$
-    select case when p_claimed_at - coalesce(p_scheduled_for, time_in_id(p_receipt)) >= interval '1 second' then now()
-                else least(now(), p_claimed_at + p_attempt_ms * interval '1 millisecond') end
-$$;
-
 -- End the leases of locked deliveries and apply their transitions. Return the receipt id of each ack.
 create or replace function transition_deliveries(p_leased finished_attempt[]) returns uuid[] language plpgsql as $$
 declare
@@ -23,8 +12,7 @@ begin
             lease_token = null, lease_until = null,
             due_at = case when a.transition = 'retry' then now() + a.delay_seconds * interval '1 second' else d.due_at end,
             received_at = case when a.transition = 'receive' then now() end,
-            acked_at = case when a.transition = 'ack'
-                            then ack_time(d.receipt_id, d.scheduled_for, d.claimed_at, a.wait_ms + a.total_ms) end,
+            acked_at = case when a.transition = 'ack' then now() end,
             dead_at = case when a.transition = 'bury' then now() end,
             dead_reason = a.dead_reason,
             last_error = case when a.transition in ('ack', 'receive') then d.last_error else a.reason end,

@@ -27,14 +27,13 @@ begin
 
     with delivered as (
         update deliveries d
-        set status = 'delivered', lease_token = null, lease_until = null, received_at = null,
+        set status = 'delivered', acked_at = now(), lease_token = null, lease_until = null, received_at = null,
             dead_at = null, internal_failures = null, cut_short_tries = null, generation_started_at = null,
             (success_at, success_wait_ms, success_connect_ms, success_send_ms, success_first_byte_ms, success_total_ms,
-             success_status_code, success_snippet, success_url, success_headers, acked_at) = (
+             success_status_code, success_snippet, success_url, success_headers) = (
                 select d.claimed_at + o_wait_ms[i] * interval '1 millisecond', o_wait_ms[i], o_connect_ms[i],
                        o_send_ms[i], o_first_byte_ms[i], o_total_ms[i], o_status_code[i], o_snippet[i],
-                       o_display_url[i], o_headers[i],
-                       ack_time(d.receipt_id, d.scheduled_for, d.claimed_at, o_wait_ms[i] + o_total_ms[i])
+                       o_display_url[i], o_headers[i]
                 from (select width_bucket(d.id, o_delivery) as i offset 0) slot)
         where d.id = any (o_delivery) and d.lease_token = o_token[width_bucket(d.id, o_delivery)]
           and d.endpoint_id <> all (unhealthy) and d.claimed_at < d.journal_day + 1
