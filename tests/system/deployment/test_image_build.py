@@ -49,6 +49,8 @@ def _copy(args: list[str], directory: Path, output: Path) -> None:
                 ROOT / source, destination, symlinks=True, ignore=shutil.ignore_patterns("__pycache__", "*.egg-info")
             )
         else:
+            if target.endswith("/"):
+                destination.mkdir(exist_ok=True)
             shutil.copy(ROOT / source, destination)
 
 
