@@ -4,7 +4,6 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from tests.support.installation import eventually
 from tests.svix.harness import load_sdk
 
 MESSAGE = {"eventType": "trial.ending", "payload": {}}
@@ -32,18 +31,6 @@ def test_header_is_the_default(api, app):
 
 
 @pytest.mark.parametrize("time", ["2026-12-01T09:00:00", "9000-01-01T00:00:00Z", 5])
-async def test_invalid_time_is_ignored_as_in_0_4_0_with_a_warning(api, app, receiver, time):
-    endpoint = api.post(f"/app/{app}/endpoint", json={"url": receiver.url()}).raise_for_status().json()
+def test_invalid_time_is_rejected(api, app, time):
     response = api.post(f"/app/{app}/msg", json=MESSAGE | {"deliverAt": time})
-    assert (response.status_code, "deliverAt" in response.json()) == (202, False)
-    assert "deliverAt" in response.headers["Relay-Warning"]
-
-    async def attempts():
-        return api.get(f"/app/{app}/attempt/endpoint/{endpoint['id']}").json()["data"]
-
-    await eventually(attempts, 60, "the message is sent")
-
-
-def test_invalid_header_is_rejected(api, app):
-    response = api.post(f"/app/{app}/msg", json=MESSAGE, headers={"Relay-Deliver-At": "2026-12-01T09:00:00"})
-    assert (response.status_code, response.json()["detail"][0]["loc"]) == (422, ["header", "Relay-Deliver-At"])
+    assert (response.status_code, response.json()["detail"][0]["loc"]) == (422, ["body", "deliverAt"])

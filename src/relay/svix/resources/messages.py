@@ -10,7 +10,6 @@ from datetime import datetime
 from typing import Annotated, Any, TypedDict
 
 import msgspec
-from msgspec.structs import replace
 from pydantic import AfterValidator, AliasChoices, ConfigDict, Field, PlainValidator
 
 from relay.domain.auth.credentials import Scope
@@ -139,7 +138,6 @@ async def create_message(request: Request) -> HttpResponse:
     params = given.transformations_params
     raw_payload = params.raw_payload if params else None
     script_params = params.model_extra if params else None
-    deliver_at, warning = _read_deliver_at(request, given)
     new = NewMessage(
         given.event_type,
         given.payload if raw_payload is None else raw_payload.encode(),
@@ -153,7 +151,7 @@ async def create_message(request: Request) -> HttpResponse:
         given.retention_seconds,
         script_params if script_params and await deps.messages.may_store_script_params(arrived) else None,
         given.tags,
-        deliver_at,
+        _read_deliver_at(request, given),
     )
     try:
         client, published = await _publish(request, new, given.application)
@@ -170,27 +168,21 @@ async def create_message(request: Request) -> HttpResponse:
         published.receipt_id, new.event_id, new.type, new.channels, payload, tags=new.tags, deliver_at=new.deliver_at
     )
     is_checked = with_content and raw_payload is None
-    response = respond(message_out(message, msgspec.Raw(new.payload) if is_checked else None), 202)
-    return replace(response, headers=((b"relay-warning", warning.encode()),)) if warning else response
+    return respond(message_out(message, msgspec.Raw(new.payload) if is_checked else None), 202)
 
 
-def _read_deliver_at(request: Request, given: MessageIn) -> tuple[datetime | None, str | None]:
-    """Return the time in `deliverAt`, or else in the `Relay-Deliver-At` header, unless it has passed, and a warning.
-
-    Version 0.4.0 accepted any `deliverAt` and sent the message at once, so an invalid one is not an error.
-    """
-    header, warning = request.headers.get(b"relay-deliver-at"), None
-    if given.deliver_at is not None:
-        try:
-            return parse_deliver_at(given.deliver_at, request.client.deps.runtime.now()), None
-        except InvalidDeliverAt as failure:
-            warning = f"Relay ignored deliverAt. {failure}."
-    if header is None:
-        return None, warning
+def _read_deliver_at(request: Request, given: MessageIn) -> datetime | None:
+    """Return the time in `deliverAt`, or else in the `Relay-Deliver-At` header, unless it has passed."""
+    location, text = ("body", "deliverAt"), given.deliver_at
+    if text is None:
+        header = request.headers.get(b"relay-deliver-at")
+        if header is None:
+            return None
+        location, text = ("header", "Relay-Deliver-At"), header.decode("latin-1")
     try:
-        return parse_deliver_at(header.decode("latin-1"), request.client.deps.runtime.now()), warning
+        return parse_deliver_at(text, request.client.deps.runtime.now())
     except InvalidDeliverAt as failure:
-        raise invalid(("header", "Relay-Deliver-At"), str(failure)) from None
+        raise invalid(location, str(failure)) from None
 
 
 async def _publish(request: Request, new: NewMessage, application: ApplicationIn | None) -> tuple[Client, Published]:
