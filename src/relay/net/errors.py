@@ -130,7 +130,7 @@ def error_class(code: int, system_error: int, text: str) -> ErrorClass:
     """Classify a nonzero libcurl code, given the transfer's errno (0 for none) and libcurl's message."""
     if code == pycurl.E_COULDNT_CONNECT:
         return CONNECT_CLASSES.get(system_error, ErrorClass.CONNECT_FAILED)
-    if code == pycurl.E_RECV_ERROR and not system_error and "SSL" not in text:
+    if code == pycurl.E_RECV_ERROR and not system_error and "SSL" not in text and "TLS" not in text:
         # Neither TCP nor TLS failed. libcurl also uses this code for malformed chunks and oversized headers.
         return ErrorClass.PROTOCOL
     return CLASSES.get(code, ErrorClass.PROTOCOL)
