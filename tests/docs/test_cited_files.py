@@ -57,14 +57,14 @@ def test_no_message_help_text_or_page_cites_a_file_of_the_repository():
     assert cited == {}
 
 
-def test_no_ops_file_cites_a_file_of_the_repository(tmp_path):
+def test_ops_files_cite_only_each_other(tmp_path):
     written = write_ops_files(tmp_path, overwrite=False)
-    assert {str(path): found for path in written if (found := _citations(path))} == {}
+    assert {each for path in written for each in _citations(path) if tmp_path / each not in written} == set()
 
 
 def test_runbook_annotations_and_links_lead_to_sections_of_the_written_runbooks(tmp_path):
     write_ops_files(tmp_path, overwrite=False)
-    (name,) = {re.search(r"DIR/(\S+)#", each["annotations"]["runbook"])[1] for each in alerts().values()}
+    (name,) = {each["annotations"]["runbook"].partition("#")[0] for each in alerts().values()}
     text = (tmp_path / name).read_text(encoding="utf-8")
     sections = {"#" + each.lower().replace(" ", "-") for each in re.findall(r"(?m)^#+ (.+)", text)}
     assert {"#" + each["annotations"]["runbook"].rpartition("#")[2] for each in alerts().values()} <= sections

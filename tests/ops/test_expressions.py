@@ -49,4 +49,4 @@ def test_alert_names_the_endpoint_and_links_its_runbook(monitored_relay: Monitor
     (alert,) = (each for each in monitored_relay.alerts if each.name == "RelayAddressRefused")
     assert (alert.labels["consumer"], alert.labels["severity"]) == ("inside", "warn")
     assert "inside" in alert.annotations["summary"]
-    assert alert.annotations["runbook"].endswith("runbooks.md#relayaddressrefused")
+    assert alert.annotations["runbook"] == "docs/operations.md#relayaddressrefused"

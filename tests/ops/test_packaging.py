@@ -45,7 +45,7 @@ def test_wheel_from_a_zip_archive_has_the_ops_files_and_the_client(source, tmp_p
     for name in ("helm/relay", "helm/relay/templates", "helm/relay/rules"):
         assert contents(installed / "written" / name) == contents(ROOT / "ops" / name)
     write_ops_files(tmp_path / "from-checkout", overwrite=False)
-    assert contents(installed / "written/prometheus") == contents(tmp_path / "from-checkout/prometheus")
+    assert contents(installed / "written/docs") == contents(tmp_path / "from-checkout/docs")
 
     (installed / "relay_client").mkdir()  # This fails if the wheel has the name of the client's own package.
     (installed / "relay_client/__init__.py").write_text("raise RuntimeError('another version')")

@@ -111,7 +111,7 @@ def test_alert_has_summary_description_and_runbook(rule: dict[str, Any]) -> None
     assert rule["labels"] in ({"severity": "page"}, {"severity": "warn"})
     annotations = rule["annotations"]
     assert set(annotations) == {"summary", "description", "runbook"}
-    assert annotations["runbook"].endswith(f"#{rule['alert'].lower()}")
+    assert annotations["runbook"] == f"docs/operations.md#{rule['alert'].lower()}"
     assert len(annotations["summary"]) < 80
     assert annotations["description"].endswith(".")
 

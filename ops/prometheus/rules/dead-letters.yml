@@ -28,7 +28,7 @@ groups:
           description: >-
             About {{ $value | humanize }} deliveries to {{ $labels.consumer }} were dead-lettered in the last 15
             minutes.
-          runbook: Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaydeadlettersrising
+          runbook: docs/operations.md#relaydeadlettersrising
 
       - alert: RelayDeadLettersFlooding
         expr: sum by (installation, consumer) (relay:dlq_inflow:15m{consumer!=""}) >= 20
@@ -40,7 +40,7 @@ groups:
           description: >-
             About {{ $value | humanize }} deliveries to {{ $labels.consumer }} were dead-lettered in the last 15
             minutes.
-          runbook: Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaydeadlettersflooding
+          runbook: docs/operations.md#relaydeadlettersflooding
 
       - alert: RelayNoRoute
         expr: sum by (installation) (relay:dlq_inflow:15m{reason="no_route"}) > 0
@@ -51,7 +51,7 @@ groups:
           description: >-
             About {{ $value | humanize }} events matched no endpoint in the last 15 minutes and are in the dead-letter
             queue. A subscription is missing, or an event type is new or misspelled.
-          runbook: Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaynoroute
+          runbook: docs/operations.md#relaynoroute
 
       - alert: RelayAddressRefused
         expr: sum by (installation, consumer) (relay:dlq_inflow:15m{reason="refused"}) > 0
@@ -62,4 +62,4 @@ groups:
           description: >-
             SSRF protection blocked deliveries to {{ $labels.consumer }} because its address, port or scheme is not
             allowed. Someone may be trying to reach your internal network.
-          runbook: Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relayaddressrefused
+          runbook: docs/operations.md#relayaddressrefused

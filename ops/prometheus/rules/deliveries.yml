@@ -11,7 +11,7 @@ groups:
           description: >-
             The oldest undelivered event for an active endpoint arrived {{ $value | humanizeDuration }} ago. It is still
             within its retry window or ack deadline.
-          runbook: Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relayreceiptsopenlong
+          runbook: docs/operations.md#relayreceiptsopenlong
 
       - alert: RelayReceiptsStuck
         expr: max by (installation) (receipts_open_age_seconds{stat="max"}) > 900
@@ -22,7 +22,7 @@ groups:
           description: >-
             The oldest undelivered event for an active endpoint arrived {{ $value | humanizeDuration }} ago. It is still
             within its retry window or ack deadline.
-          runbook: Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relayreceiptsstuck
+          runbook: docs/operations.md#relayreceiptsstuck
 
       - alert: RelayQueueLate
         expr: max by (installation) (relay_queue_oldest_pending_age_seconds) > 60
@@ -34,7 +34,7 @@ groups:
           description: >-
             The oldest due delivery is {{ $value | humanizeDuration }} late. Endpoints that are paused, on hold or
             behind an open circuit breaker do not count as late.
-          runbook: Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relayqueuelate
+          runbook: docs/operations.md#relayqueuelate
 
       - alert: RelayConsumerDown
         expr: max by (installation, consumer) (relay_breaker_open) > 0
@@ -47,7 +47,7 @@ groups:
             The circuit breaker for {{ $labels.consumer }} has been open for 10 minutes because the endpoint returns
             errors or does not respond. Its deliveries are deferred without using attempts. Other endpoints are not
             affected.
-          runbook: Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relayconsumerdown
+          runbook: docs/operations.md#relayconsumerdown
 
       # The window bridges the gap while another dispatcher takes over the gauges.
       - alert: RelayManyCustomersFailing
@@ -60,7 +60,7 @@ groups:
           description: >-
             At least half of the recently active customers are failing, so the cause may be on your side.
             `relay doctor` names the organization and the most common error.
-          runbook: Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaymanycustomersfailing
+          runbook: docs/operations.md#relaymanycustomersfailing
 
       - alert: RelaySendsFailHere
         expr: sum by (installation, instance) (rate(relay_deliveries_handed_back_total{reason="local"}[1m])) > 0
@@ -72,7 +72,7 @@ groups:
           description: >-
             The dispatcher cannot send because of a local problem, such as no free file descriptors, no DNS server or no
             free connection. Deliveries back off, and become dead letters after their retry window.
-          runbook: Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaysendsfailhere
+          runbook: docs/operations.md#relaysendsfailhere
 
       - alert: RelayDeliveriesUnaccounted
         expr: max by (installation) (relay_unaccounted_deliveries) > 0
@@ -82,4 +82,4 @@ groups:
           summary: Verification found unaccounted deliveries
           description: >-
             {{ $value }} deliveries are not acknowledged, dead-lettered or pending.
-          runbook: Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaydeliveriesunaccounted
+          runbook: docs/operations.md#relaydeliveriesunaccounted

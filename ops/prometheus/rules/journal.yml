@@ -15,7 +15,7 @@ groups:
           description: >-
             The p99 commit latency over the last 5 minutes is {{ $value | humanizeDuration }}. Senders wait this long
             for a 202.
-          runbook: Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaycommitslow
+          runbook: docs/operations.md#relaycommitslow
 
       - alert: RelayCommitVerySlow
         expr: relay:journal_commit_seconds:p99_5m > 0.05
@@ -27,7 +27,7 @@ groups:
           description: >-
             The p99 commit latency has been above 50 ms for 5 minutes and is now {{ $value | humanizeDuration }}.
             Senders wait this long for a 202.
-          runbook: Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaycommitveryslow
+          runbook: docs/operations.md#relaycommitveryslow
 
       - alert: RelayEventsTurnedAway
         expr: >-
@@ -40,7 +40,7 @@ groups:
           description: >-
             Gateways have returned 5xx ({{ $labels.reason }}) for over a minute, {{ $value | humanize }} times per
             second. Accepted events are safe, but senders must retry the failed ones.
-          runbook: Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relayeventsturnedaway
+          runbook: docs/operations.md#relayeventsturnedaway
 
       - alert: RelayDiskLow
         # The size is 0 with an external database.
@@ -56,7 +56,7 @@ groups:
           summary: Disk space is running low
           description: >-
             New events have {{ $value | humanize1024 }}B left on the embedded database's volume. After that, they get 503.
-          runbook: Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaydisklow
+          runbook: docs/operations.md#relaydisklow
 
       - alert: RelayBackupFailing
         expr: max by (installation) (relay_backup_failing) > 0
@@ -66,7 +66,7 @@ groups:
         annotations:
           summary: Daily backups are failing
           description: No retry has succeeded for 30 minutes. `relay doctor` shows the error.
-          runbook: Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaybackupfailing
+          runbook: docs/operations.md#relaybackupfailing
 
       - alert: RelayBackupOverdue
         # The delay leaves time for the first backup after a start.
@@ -77,7 +77,7 @@ groups:
         annotations:
           summary: There is no recent backup
           description: The database has no backup from the last two days.
-          runbook: Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaybackupoverdue
+          runbook: docs/operations.md#relaybackupoverdue
 
       - alert: RelayVendorEventsRejected
         expr: sum by (installation, provider) (increase(gateway_vendor_rejects_total[1h])) > 0
@@ -86,7 +86,7 @@ groups:
         annotations:
           summary: "A {{ $labels.provider }} source rejected requests"
           description: An ingest URL returned an error in the last hour. The event is lost unless the vendor resends it.
-          runbook: Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relayvendoreventsrejected
+          runbook: docs/operations.md#relayvendoreventsrejected
 
       - alert: RelayQuorumMissing
         expr: sum by (installation) (rate(journal_quorum_failures_total[1m])) > 0
@@ -98,7 +98,7 @@ groups:
           description: >-
             For over a minute, {{ $value | humanize }} appends per second have not reached enough servers in time. Their
             events were not accepted, and senders received 503 journal_quorum.
-          runbook: Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relayquorummissing
+          runbook: docs/operations.md#relayquorummissing
 
       - alert: RelayDurabilityLowered
         expr: >-
@@ -112,7 +112,7 @@ groups:
           description: >-
             The number of copies ({{ $labels.what }}) has dropped to {{ $value }} within the last 6 hours. "confirmed"
             counts the copies that a 202 waits for, and "of" counts all copies that the primary lists.
-          runbook: Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaydurabilitylowered
+          runbook: docs/operations.md#relaydurabilitylowered
 
       - alert: RelayPartitionsRunningOut
         # Require an active reporter, because the gauge is 0 without one.
@@ -128,7 +128,7 @@ groups:
           description: >-
             Relay normally keeps 14 daily partitions ahead and checks every minute. If they run out, new rows go to the
             default partition.
-          runbook: Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaypartitionsrunningout
+          runbook: docs/operations.md#relaypartitionsrunningout
 
       - alert: RelayDefaultPartitionUsed
         expr: >-
@@ -141,4 +141,4 @@ groups:
           description: >-
             The default partition of {{ $labels.table }} has {{ $value }} rows. Either partitions are no longer being
             created or a clock is off by days. These rows must be moved before their day's partition can be created.
-          runbook: Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaydefaultpartitionused
+          runbook: docs/operations.md#relaydefaultpartitionused

@@ -16,7 +16,7 @@ groups:
           summary: No gateway is responding
           description: >-
             No gateway in {{ $labels.installation }} has responded for a minute. Events are not being accepted.
-          runbook: Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaynogateway
+          runbook: docs/operations.md#relaynogateway
 
       - alert: RelayNoDispatcher
         expr: >-
@@ -33,7 +33,7 @@ groups:
           description: >-
             No dispatcher in {{ $labels.installation }} has responded for a minute. Events are accepted but not
             delivered, and queue metrics are unavailable.
-          runbook: Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaynodispatcher
+          runbook: docs/operations.md#relaynodispatcher
 
       - alert: RelayTargetDown
         expr: up{job=~"relay-gateway|relay-dispatcher"} == 0 and max_over_time(up[1d]) == 1
@@ -45,7 +45,7 @@ groups:
           description: >-
             The target was up within the last day but has not responded for 5 minutes. Any other instances take over its
             work.
-          runbook: Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaytargetdown
+          runbook: docs/operations.md#relaytargetdown
 
       - alert: RelayLoopSilent
         # A maintainer that is blocked by locks is not urgent. RelayPartitionsRunningOut covers that case.
@@ -61,7 +61,7 @@ groups:
           summary: "The {{ $labels.loop }} loop on {{ $labels.instance }} has stalled"
           description: >-
             It last succeeded {{ $value | humanizeDuration }} ago. A healthy loop succeeds at least once a minute.
-          runbook: Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relayloopsilent
+          runbook: docs/operations.md#relayloopsilent
 
       - alert: RelayRetentionHeldUp
         # The pruner's other work still succeeds, so RelayLoopSilent does not cover this.
@@ -74,7 +74,7 @@ groups:
           description: >-
             For 3 hours, lock contention or a database outage has prevented the deletion of old events. Tables keep
             growing.
-          runbook: Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relayretentionheldup
+          runbook: docs/operations.md#relayretentionheldup
 
       - alert: RelayRetentionOverdue
         expr: max by (installation, table) (relay_retention_overdue_seconds) > 0
@@ -84,7 +84,7 @@ groups:
         annotations:
           summary: Data is stored past its retention
           description: "Deletion of {{ $labels.table }} is {{ $value | humanizeDuration }} behind."
-          runbook: Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relayretentionoverdue
+          runbook: docs/operations.md#relayretentionoverdue
 
       - alert: RelayJobStuck
         # The loop's other jobs still succeed, so RelayLoopSilent does not cover this.
@@ -95,7 +95,7 @@ groups:
         annotations:
           summary: "A job of the {{ $labels.loop }} loop keeps failing"
           description: A replay, erasure or customer deletion is not advancing. The dispatcher's log has the cause.
-          runbook: Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relayjobstuck
+          runbook: docs/operations.md#relayjobstuck
 
       - alert: RelayBrokerUnused
         # The publisher loop runs only in dispatchers that have a broker.
@@ -110,7 +110,7 @@ groups:
           description: >-
             The dispatcher has mostly been polling for 15 minutes. Deliveries continue, but with more load on the
             database.
-          runbook: Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaybrokerunused
+          runbook: docs/operations.md#relaybrokerunused
 
       - alert: RelayLeasesReaped
         expr: sum by (installation) (increase(relay_leases_reaped_total[10m])) > 0
@@ -121,7 +121,7 @@ groups:
           description: >-
             About {{ $value | humanize }} deliveries were requeued in the last 10 minutes because their leases expired.
             Receivers may get duplicates.
-          runbook: Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relayleasesreaped
+          runbook: docs/operations.md#relayleasesreaped
 
       - alert: RelayWorkersDying
         expr: sum by (installation, job, instance) (increase(relay_workers_lost_total[15m])) >= 3
@@ -131,7 +131,7 @@ groups:
           summary: "Workers of {{ $labels.job }} {{ $labels.instance }} keep crashing"
           description: >-
             About {{ $value | humanize }} workers exited unexpectedly in the last 15 minutes. Each was replaced.
-          runbook: Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relayworkersdying
+          runbook: docs/operations.md#relayworkersdying
 
       - alert: RelayClockSkewed
         expr: abs(relay_clock_skew_seconds) > 2
@@ -142,4 +142,4 @@ groups:
           summary: "The clock on {{ $labels.instance }} is skewed"
           description: >-
             It differs from the database's clock by {{ $value | humanize }} s.
-          runbook: Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relayclockskewed
+          runbook: docs/operations.md#relayclockskewed

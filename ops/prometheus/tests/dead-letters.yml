@@ -45,7 +45,7 @@ tests:
             exp_annotations:
               summary: "crm has new dead letters"
               description: "About 5 deliveries to crm were dead-lettered in the last 15 minutes."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaydeadlettersrising"
+              runbook: "docs/operations.md#relaydeadlettersrising"
       - alertname: RelayDeadLettersFlooding
         eval_time: 30m
         exp_alerts: []
@@ -74,7 +74,7 @@ tests:
             exp_annotations:
               summary: "crm has many new dead letters"
               description: "About 24 deliveries to crm were dead-lettered in the last 15 minutes."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaydeadlettersflooding"
+              runbook: "docs/operations.md#relaydeadlettersflooding"
 
   - name: twenty dead letters at once for a new endpoint
     interval: 15s
@@ -94,7 +94,7 @@ tests:
             exp_annotations:
               summary: "new has many new dead letters"
               description: "About 20 deliveries to new were dead-lettered in the last 15 minutes."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaydeadlettersflooding"
+              runbook: "docs/operations.md#relaydeadlettersflooding"
       - alertname: RelayDeadLettersFlooding
         eval_time: 42m
         exp_alerts: []
@@ -158,7 +158,7 @@ tests:
             exp_annotations:
               summary: "Events match no endpoint"
               description: "About 30 events matched no endpoint in the last 15 minutes and are in the dead-letter queue. A subscription is missing, or an event type is new or misspelled."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaynoroute"
+              runbook: "docs/operations.md#relaynoroute"
 
   - name: a single event matches nothing
     interval: 15s
@@ -180,7 +180,7 @@ tests:
             exp_annotations:
               summary: "Events match no endpoint"
               description: "About 1 events matched no endpoint in the last 15 minutes and are in the dead-letter queue. A subscription is missing, or an event type is new or misspelled."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaynoroute"
+              runbook: "docs/operations.md#relaynoroute"
       - alertname: RelayNoRoute
         eval_time: 41m
         exp_alerts: []
@@ -226,7 +226,7 @@ tests:
             exp_annotations:
               summary: "crm points to an address that is refused"
               description: "SSRF protection blocked deliveries to crm because its address, port or scheme is not allowed. Someone may be trying to reach your internal network."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relayaddressrefused"
+              runbook: "docs/operations.md#relayaddressrefused"
       - alertname: RelayAddressRefused
         eval_time: 41m
         exp_alerts: []
@@ -249,7 +249,7 @@ tests:
             exp_annotations:
               summary: "new points to an address that is refused"
               description: "SSRF protection blocked deliveries to new because its address, port or scheme is not allowed. Someone may be trying to reach your internal network."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relayaddressrefused"
+              runbook: "docs/operations.md#relayaddressrefused"
       - alertname: RelayAddressRefused
         eval_time: 41m
         exp_alerts: []

@@ -26,7 +26,7 @@ tests:
             exp_annotations:
               summary: "A receipt has been open for more than 5 minutes"
               description: "The oldest undelivered event for an active endpoint arrived 6m 0s ago. It is still within its retry window or ack deadline."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relayreceiptsopenlong"
+              runbook: "docs/operations.md#relayreceiptsopenlong"
       - alertname: RelayReceiptsStuck
         eval_time: 15m
         exp_alerts: []
@@ -39,7 +39,7 @@ tests:
             exp_annotations:
               summary: "A receipt has been open for more than 15 minutes"
               description: "The oldest undelivered event for an active endpoint arrived 16m 0s ago. It is still within its retry window or ack deadline."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relayreceiptsstuck"
+              runbook: "docs/operations.md#relayreceiptsstuck"
 
   - name: no receipt is open, or no dispatcher reports
     interval: 1m
@@ -86,7 +86,7 @@ tests:
             exp_annotations:
               summary: "Due deliveries are not being sent"
               description: "The oldest due delivery is 3m 0s late. Endpoints that are paused, on hold or behind an open circuit breaker do not count as late."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relayqueuelate"
+              runbook: "docs/operations.md#relayqueuelate"
 
   - name: 'the queue is empty: its age is NaN'
     interval: 1m
@@ -152,7 +152,7 @@ tests:
             exp_annotations:
               summary: "crm has been failing for 10 minutes"
               description: "The circuit breaker for crm has been open for 10 minutes because the endpoint returns errors or does not respond. Its deliveries are deferred without using attempts. Other endpoints are not affected."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relayconsumerdown"
+              runbook: "docs/operations.md#relayconsumerdown"
 
   - name: a breaker closes in time, and a dispatcher restarts
     interval: 1m
@@ -191,7 +191,7 @@ tests:
             exp_annotations:
               summary: "d:9091 cannot send"
               description: "The dispatcher cannot send because of a local problem, such as no free file descriptors, no DNS server or no free connection. Deliveries back off, and become dead letters after their retry window."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaysendsfailhere"
+              runbook: "docs/operations.md#relaysendsfailhere"
 
   - name: one send failed locally, limits cause hand-backs, a dispatcher restarts
     interval: 15s
@@ -231,7 +231,7 @@ tests:
             exp_annotations:
               summary: "Verification found unaccounted deliveries"
               description: "3 deliveries are not acknowledged, dead-lettered or pending."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaydeliveriesunaccounted"
+              runbook: "docs/operations.md#relaydeliveriesunaccounted"
 
   - name: relay admin verify never ran, or found nothing
     interval: 1m
@@ -263,7 +263,7 @@ tests:
             exp_annotations:
               summary: "Deliveries are failing for many customers"
               description: "At least half of the recently active customers are failing, so the cause may be on your side. `relay doctor` names the organization and the most common error."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaymanycustomersfailing"
+              runbook: "docs/operations.md#relaymanycustomersfailing"
       - alertname: RelayManyCustomersFailing
         eval_time: 17m
         exp_alerts: []

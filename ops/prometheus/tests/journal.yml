@@ -49,7 +49,7 @@ tests:
             exp_annotations:
               summary: "Journal commit p99 is above 30 ms"
               description: "The p99 commit latency over the last 5 minutes is 40ms. Senders wait this long for a 202."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaycommitslow"
+              runbook: "docs/operations.md#relaycommitslow"
       - alertname: RelayCommitVerySlow
         eval_time: 20m
         exp_alerts: []
@@ -77,7 +77,7 @@ tests:
             exp_annotations:
               summary: "Journal commit p99 is above 30 ms"
               description: "The p99 commit latency over the last 5 minutes is 62.5ms. Senders wait this long for a 202."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaycommitslow"
+              runbook: "docs/operations.md#relaycommitslow"
       - alertname: RelayCommitVerySlow
         eval_time: 4m
         exp_alerts: []
@@ -90,7 +90,7 @@ tests:
             exp_annotations:
               summary: "Journal commit p99 is above 50 ms"
               description: "The p99 commit latency has been above 50 ms for 5 minutes and is now 62.5ms. Senders wait this long for a 202."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaycommitveryslow"
+              runbook: "docs/operations.md#relaycommitveryslow"
 
   - name: 'nothing is committed: the quantile is NaN'
     interval: 1m
@@ -167,7 +167,7 @@ tests:
             exp_annotations:
               summary: "Journal commit p99 is above 30 ms"
               description: "The p99 commit latency over the last 5 minutes is 40ms. Senders wait this long for a 202."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaycommitslow"
+              runbook: "docs/operations.md#relaycommitslow"
 
   - name: the database is down, and events keep coming
     interval: 15s
@@ -192,7 +192,7 @@ tests:
             exp_annotations:
               summary: "Gateways are failing to accept events: database_unavailable"
               description: "Gateways have returned 5xx (database_unavailable) for over a minute, 333.3m times per second. Accepted events are safe, but senders must retry the failed ones."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relayeventsturnedaway"
+              runbook: "docs/operations.md#relayeventsturnedaway"
 
   - name: one event fails during a restart, and one with an error
     interval: 15s
@@ -225,7 +225,7 @@ tests:
             exp_annotations:
               summary: "A github source rejected requests"
               description: "An ingest URL returned an error in the last hour. The event is lost unless the vendor resends it."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relayvendoreventsrejected"
+              runbook: "docs/operations.md#relayvendoreventsrejected"
       - alertname: RelayVendorEventsRejected
         eval_time: 70m
         exp_alerts: []
@@ -281,7 +281,7 @@ tests:
             exp_annotations:
               summary: "The quorum is not confirming journal writes"
               description: "For over a minute, 200m appends per second have not reached enough servers in time. Their events were not accepted, and senders received 503 journal_quorum."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relayquorummissing"
+              runbook: "docs/operations.md#relayquorummissing"
       - alertname: RelayEventsTurnedAway
         eval_time: 8m
         exp_alerts: []
@@ -320,7 +320,7 @@ tests:
             exp_annotations:
               summary: "Journal durability has decreased"
               description: "The number of copies (confirmed) has dropped to 1 within the last 6 hours. \"confirmed\" counts the copies that a 202 waits for, and \"of\" counts all copies that the primary lists."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaydurabilitylowered"
+              runbook: "docs/operations.md#relaydurabilitylowered"
 
   - name: 'a gateway starts: its durability is briefly unknown'
     interval: 1m
@@ -370,7 +370,7 @@ tests:
             exp_annotations:
               summary: "delivery_attempts has rows in its default partition"
               description: "The default partition of delivery_attempts has 12 rows. Either partitions are no longer being created or a clock is off by days. These rows must be moved before their day's partition can be created."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaydefaultpartitionused"
+              runbook: "docs/operations.md#relaydefaultpartitionused"
 
   - name: events fall into the default partition; another dispatcher reports nothing
     interval: 1m
@@ -392,7 +392,7 @@ tests:
             exp_annotations:
               summary: "journal has rows in its default partition"
               description: "The default partition of journal has 1 rows. Either partitions are no longer being created or a clock is off by days. These rows must be moved before their day's partition can be created."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaydefaultpartitionused"
+              runbook: "docs/operations.md#relaydefaultpartitionused"
 
   - name: no partition has been made for a week
     interval: 1m
@@ -421,7 +421,7 @@ tests:
             exp_annotations:
               summary: "journal has partitions for only 6 more days"
               description: "Relay normally keeps 14 daily partitions ahead and checks every minute. If they run out, new rows go to the default partition."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaypartitionsrunningout"
+              runbook: "docs/operations.md#relaypartitionsrunningout"
 
   - name: no dispatcher reports because the database is down
     interval: 1m
@@ -476,7 +476,7 @@ tests:
             exp_annotations:
               summary: Disk space is running low
               description: "New events have 1GiB left on the embedded database's volume. After that, they get 503."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaydisklow"
+              runbook: "docs/operations.md#relaydisklow"
       - alertname: RelayDiskLow
         eval_time: 19m
         exp_alerts:
@@ -484,7 +484,7 @@ tests:
             exp_annotations:
               summary: Disk space is running low
               description: "New events have 1MiB left on the embedded database's volume. After that, they get 503."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaydisklow"
+              runbook: "docs/operations.md#relaydisklow"
 
   - name: a backup that succeeds on a retry, and then backups that keep failing
     interval: 1m
@@ -502,7 +502,7 @@ tests:
             exp_annotations:
               summary: Daily backups are failing
               description: No retry has succeeded for 30 minutes. `relay doctor` shows the error.
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaybackupfailing"
+              runbook: "docs/operations.md#relaybackupfailing"
 
   - name: a first backup that takes 20 minutes, a recent one, and one that is three days old
     interval: 1m
@@ -523,7 +523,7 @@ tests:
             exp_annotations:
               summary: There is no recent backup
               description: The database has no backup from the last two days.
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaybackupoverdue"
+              runbook: "docs/operations.md#relaybackupoverdue"
 
   - name: no backup metrics
     interval: 1m

@@ -25,7 +25,7 @@ tests:
             exp_annotations:
               summary: "No gateway is responding"
               description: "No gateway in compose has responded for a minute. Events are not being accepted."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaynogateway"
+              runbook: "docs/operations.md#relaynogateway"
       - alertname: RelayNoDispatcher
         eval_time: 8m
         exp_alerts: []
@@ -40,7 +40,7 @@ tests:
             exp_annotations:
               summary: "relay-gateway g:8080 is down"
               description: "The target was up within the last day but has not responded for 5 minutes. Any other instances take over its work."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaytargetdown"
+              runbook: "docs/operations.md#relaytargetdown"
 
   - name: there is a dispatcher and never was a gateway
     interval: 1m
@@ -59,7 +59,7 @@ tests:
             exp_annotations:
               summary: "No gateway is responding"
               description: "No gateway in compose has responded for a minute. Events are not being accepted."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaynogateway"
+              runbook: "docs/operations.md#relaynogateway"
       - alertname: RelayTargetDown
         eval_time: 15m
         exp_alerts: []
@@ -84,7 +84,7 @@ tests:
             exp_annotations:
               summary: "No dispatcher is responding"
               description: "No dispatcher in compose has responded for a minute. Events are accepted but not delivered, and queue metrics are unavailable."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaynodispatcher"
+              runbook: "docs/operations.md#relaynodispatcher"
       - alertname: RelayNoGateway
         eval_time: 8m
         exp_alerts: []
@@ -106,7 +106,7 @@ tests:
             exp_annotations:
               summary: "No dispatcher is responding"
               description: "No dispatcher in compose has responded for a minute. Events are accepted but not delivered, and queue metrics are unavailable."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaynodispatcher"
+              runbook: "docs/operations.md#relaynodispatcher"
       - alertname: RelayNoGateway
         eval_time: 8m
         exp_alerts:
@@ -116,7 +116,7 @@ tests:
             exp_annotations:
               summary: "No gateway is responding"
               description: "No gateway in compose has responded for a minute. Events are not being accepted."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaynogateway"
+              runbook: "docs/operations.md#relaynogateway"
 
   - name: one of two gateways and one of two dispatchers die
     interval: 1m
@@ -150,7 +150,7 @@ tests:
             exp_annotations:
               summary: "relay-dispatcher d:9091 is down"
               description: "The target was up within the last day but has not responded for 5 minutes. Any other instances take over its work."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaytargetdown"
+              runbook: "docs/operations.md#relaytargetdown"
           - exp_labels:
               severity: warn
               installation: compose
@@ -159,7 +159,7 @@ tests:
             exp_annotations:
               summary: "relay-gateway h:8080 is down"
               description: "The target was up within the last day but has not responded for 5 minutes. Any other instances take over its work."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaytargetdown"
+              runbook: "docs/operations.md#relaytargetdown"
 
   - name: one installation never existed, and the other restarts
     interval: 1m
@@ -257,7 +257,7 @@ tests:
             exp_annotations:
               summary: "The reaper loop on d:9091 has stalled"
               description: "It last succeeded 6m 0s ago. A healthy loop succeeds at least once a minute."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relayloopsilent"
+              runbook: "docs/operations.md#relayloopsilent"
 
   - name: a dump holds the tables over midnight, and another dispatcher's maintainer hangs
     interval: 1m
@@ -288,7 +288,7 @@ tests:
             exp_annotations:
               summary: "The maintainer loop on e:9091 has stalled"
               description: "It last succeeded 35m 0s ago. A healthy loop succeeds at least once a minute."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relayloopsilent"
+              runbook: "docs/operations.md#relayloopsilent"
       - alertname: RelayLoopSilent
         eval_time: 90m
         exp_alerts:
@@ -301,7 +301,7 @@ tests:
             exp_annotations:
               summary: "The maintainer loop on d:9091 has stalled"
               description: "It last succeeded 1h 25m 0s ago. A healthy loop succeeds at least once a minute."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relayloopsilent"
+              runbook: "docs/operations.md#relayloopsilent"
           - exp_labels:
               severity: page
               installation: compose
@@ -311,7 +311,7 @@ tests:
             exp_annotations:
               summary: "The maintainer loop on e:9091 has stalled"
               description: "It last succeeded 1h 5m 0s ago. A healthy loop succeeds at least once a minute."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relayloopsilent"
+              runbook: "docs/operations.md#relayloopsilent"
 
   - name: a loop that this process does not run, one that has just started, and a dispatcher that is gone
     interval: 1m
@@ -356,7 +356,7 @@ tests:
             exp_annotations:
               summary: "The reaper loop on d:9091 has stalled"
               description: "It last succeeded 1h 9m 0s ago. A healthy loop succeeds at least once a minute."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relayloopsilent"
+              runbook: "docs/operations.md#relayloopsilent"
 
   - name: a table of old events stays locked, and two dispatchers try each minute
     interval: 1m
@@ -378,7 +378,7 @@ tests:
             exp_annotations:
               summary: "Retention is blocked"
               description: "For 3 hours, lock contention or a database outage has prevented the deletion of old events. Tables keep growing."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relayretentionheldup"
+              runbook: "docs/operations.md#relayretentionheldup"
       - alertname: RelayRetentionHeldUp
         eval_time: 220m
         exp_alerts: []
@@ -402,7 +402,7 @@ tests:
             exp_annotations:
               summary: "Data is stored past its retention"
               description: "Deletion of journal is 2d 0h 0m 0s behind."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relayretentionoverdue"
+              runbook: "docs/operations.md#relayretentionoverdue"
       - alertname: RelayRetentionOverdue
         eval_time: 100m
         exp_alerts: []
@@ -452,7 +452,7 @@ tests:
             exp_annotations:
               summary: "d:9091 is not using its broker"
               description: "The dispatcher has mostly been polling for 15 minutes. Deliveries continue, but with more load on the database."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaybrokerunused"
+              runbook: "docs/operations.md#relaybrokerunused"
           - exp_labels:
               severity: warn
               installation: compose
@@ -461,7 +461,7 @@ tests:
             exp_annotations:
               summary: "e:9091 is not using its broker"
               description: "The dispatcher has mostly been polling for 15 minutes. Deliveries continue, but with more load on the database."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relaybrokerunused"
+              runbook: "docs/operations.md#relaybrokerunused"
 
   - name: a dispatcher that has no broker
     interval: 1m
@@ -497,7 +497,7 @@ tests:
             exp_annotations:
               summary: "Workers are crashing or stalling"
               description: "About 4 deliveries were requeued in the last 10 minutes because their leases expired. Receivers may get duplicates."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relayleasesreaped"
+              runbook: "docs/operations.md#relayleasesreaped"
       - alertname: RelayLeasesReaped
         eval_time: 22m
         exp_alerts: []
@@ -537,7 +537,7 @@ tests:
             exp_annotations:
               summary: "Workers of relay-gateway g:8080 keep crashing"
               description: "About 4 workers exited unexpectedly in the last 15 minutes. Each was replaced."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relayworkersdying"
+              runbook: "docs/operations.md#relayworkersdying"
       - alertname: RelayWorkersDying
         eval_time: 32m
         exp_alerts: []
@@ -575,7 +575,7 @@ tests:
             exp_annotations:
               summary: "The clock on d:9091 is skewed"
               description: "It differs from the database's clock by 5 s."
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relayclockskewed"
+              runbook: "docs/operations.md#relayclockskewed"
 
   - name: clocks that nearly agree, and one that is corrected in time
     interval: 1m
@@ -613,4 +613,4 @@ tests:
             exp_annotations:
               summary: A job of the eraser loop keeps failing
               description: A replay, erasure or customer deletion is not advancing. The dispatcher's log has the cause.
-              runbook: "Run `relay admin ops-files DIR` and read DIR/prometheus/runbooks.md#relayjobstuck"
+              runbook: "docs/operations.md#relayjobstuck"

@@ -12,8 +12,7 @@ from pathlib import Path
 PACKAGED = Path(__file__).with_name("files")
 _CHECKOUT = (Path(__file__).parent / "../../../../ops").resolve()
 _RULES = Path("prometheus/rules")
-_RUNBOOKS = Path("prometheus/runbooks.md")
-_RUNBOOKS_PAGE = _CHECKOUT.parent / "docs" / "operations.md"
+_RUNBOOKS = Path("docs", "operations.md")
 _CHART = Path("helm/relay")
 _PATTERNS = (
     f"{_RULES}/*.yml",
@@ -46,7 +45,7 @@ def _find(root: Path, pattern: str) -> list[Path]:
 
 def _read_runbooks() -> bytes:
     """Return the runbooks without the manual's comments, and with its links to other pages as plain text."""
-    page = PACKAGED / _RUNBOOKS if PACKAGED.is_dir() else _RUNBOOKS_PAGE
+    page = (PACKAGED if PACKAGED.is_dir() else _CHECKOUT.parent) / _RUNBOOKS
     text = re.sub(rb"(?m)^<!--.*-->\n", b"", _find(page.parent, page.name)[0].read_bytes())
     return re.sub(rb"\[([^][]+)\]\([\w/.-]+\.md(?:#[\w-]+)?\)", rb"\1", text)
 
