@@ -13,7 +13,7 @@ SECRETS = {"LEDGER_SECRET": "whsec_" + "QUJD" * 8, "LEDGER_TOKEN": "hunter"}
 EXPORTED_SECRETS = {
     "ENDPOINT_LEDGER_HEADERS_AUTHORIZATION": "Bearer hunter",
     "ENDPOINT_ON_CALL_SECRET": "123456:hunter" + "A" * 29,
-    "ENDPOINT_CRM_URL_PATH": "hunter/4f9a1c77e2?a=b",
+    "ENDPOINT_CRM_URL_PATH": "hunter/in?a=b",
     "ENDPOINT_ERP_URL": "hunter1",
     "ENDPOINT_ERP_URL_2": "hunter2",
     "ENDPOINT_ERP_HEADERS_X_WORD": "hunter",
@@ -22,9 +22,9 @@ EXPORTED_SECRETS = {
 CREDENTIALS = b"""
 endpoints:
   on-call: {url: 'telegram://-100123', secret: '123456:hunterAAAAAAAAAAAAAAAAAAAAAAAAAAAAA', event_types: [unused]}
-  crm: {url: 'https://example.com/hooks/hunter/4f9a1c77e2?a=b', event_types: [unused]}
+  crm: {url: 'https://example.com/hooks/hunter/in?a=b', event_types: [unused]}
   erp:
-    url: https://example.com/webhooks/stripe?a=hunter1&b=hunter2
+    url: https://example.com/hooks?a=hunter1&b=hunter2
     description: '***'
     event_types: [unused]
     headers: {X-Word: hunter}

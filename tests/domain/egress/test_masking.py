@@ -131,7 +131,12 @@ def test_masked_path_keeps_only_its_conventional_start(path, exported):
     ],
 )
 def test_export_keeps_an_ordinary_path(address):
-    assert mask_for_export(f"https://{address}?a=b") == f"https://{address}?a=***"
+    assert mask_for_export(f"https://{address}") == f"https://{address}"
+
+
+@pytest.mark.parametrize(("rest", "exported"), [("/billing/in?a=b", "/***"), ("?a=b&c=d", "?a=***&c=***")])
+def test_export_keeps_the_released_variables_of_a_url_with_a_query(rest, exported):
+    assert mask_for_export(f"https://example.com/hooks{rest}") == f"https://example.com/hooks{exported}"
 
 
 @pytest.mark.parametrize(

@@ -1,7 +1,8 @@
 """Mask a URL for an export, which is meant to be committed.
 
-A path of plain words stays, so that the file applies elsewhere. Any other may hold a token. It is masked from its
-conventional start to the end of the URL, because the token can span several segments.
+A URL with a path of plain words and no query values stays, so that the file applies elsewhere. Any other may hold a
+token. It is masked from its conventional start to its end, because the token can span several segments. A new export
+therefore needs no variable that an export from 0.4.0 did not need.
 """
 
 from __future__ import annotations
@@ -78,18 +79,18 @@ _CONVENTIONAL_START = re.compile(
 
 
 def mask_for_export(url: str) -> str:
-    """Mask a valid HTTP URL's query values, and its path if that may hold a token."""
+    """Mask a valid HTTP URL if it has a query value, or if its path may hold a token."""
     parts = urlsplit(url)
     host = f".{parts.hostname}".rstrip(".")
     has_token = (
-        url_credentials(url.partition("?")[0])
+        url_credentials(url)
         or not all(map(_is_plain_word, re.split("[/._-]", parts.path)))
         or _NAMED_TOKEN.search(parts.path)
         or _TOKEN_HOST.search(parts.netloc.lower())
         or _TOKEN_URL.search(url)
         or any(host.endswith(f".{domain}") for domain in _TOKEN_DOMAINS)
     )
-    return mask_path(url) if has_token else mask_url(url)
+    return mask_path(url) if has_token else url
 
 
 def mask_path(url: str) -> str:
