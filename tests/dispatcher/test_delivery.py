@@ -108,7 +108,8 @@ async def test_429_holds_endpoint_for_retry_after(harness: DispatchHarness, rece
         # A delivery to a healthy endpoint proves that the claimer has run again.
         await harness.event(await harness.endpoint(receiver.url("/ok")))
         await harness.until(lambda: bool(harness.emitted(ReceiptsClosed)))
-    assert harness.emitted(EndpointThrottled)[0].seconds == 600
+    throttled = harness.emitted(EndpointThrottled)[0]
+    assert (throttled.seconds, throttled.endpoint_id) == (600, f"ep_{endpoint.hex}")
     assert len(receiver.received("/429")) == 1
     views = [await harness.delivery(receipt) for receipt in receipts]
     assert sorted(view.attempts for view in views) == [0, 0, 1]

@@ -110,8 +110,8 @@ def test_broadcast_calls_listeners_in_order() -> None:
         (events.DeadLettered("crm", DeadReason.EXHAUSTED), DEBUG),
         (events.DeadLettered("crm", DeadReason.EXHAUSTED, delivery_ids=(UUID(int=1),)), WARNING),
         (events.DeadLettered("", DeadReason.NO_ROUTE), WARNING),
-        (events.BreakerMoved("crm", BreakerState.OPEN, 1, 30.0), WARNING),
-        (events.BreakerMoved("crm", BreakerState.CLOSED, 0, 0.0), INFO),
+        (events.BreakerMoved("crm", BreakerState.OPEN, 1, 30.0, "ep_1"), WARNING),
+        (events.BreakerMoved("crm", BreakerState.CLOSED, 0, 0.0, "ep_1"), INFO),
     ],
 )
 def test_log_level_depends_on_the_event(event, level):

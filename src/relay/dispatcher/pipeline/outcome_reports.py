@@ -12,6 +12,7 @@ from relay.dispatcher.pipeline.pending_outcome import (
     blocks_endpoint,
 )
 from relay.dispatcher.pipeline.wakeup import Wakeup
+from relay.domain import ids
 from relay.domain.delivery.attempt import AttemptTelemetry
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.telemetry.events import (
@@ -64,9 +65,8 @@ def _report_endpoint_changes(
 ) -> None:
     names = {outcome.record.endpoint_id: outcome.consumer for outcome in batch}
     for transition in recorded.breakers:
-        emit(
-            BreakerMoved(names[transition.endpoint_id], transition.state, transition.trips, transition.cooldown_seconds)
-        )
+        name, endpoint_id = names[transition.endpoint_id], ids.write(ids.ENDPOINT, transition.endpoint_id)
+        emit(BreakerMoved(name, transition.state, transition.trips, transition.cooldown_seconds, endpoint_id))
         # An unblocked endpoint may have deliveries to claim.
         wakeup.notify()
     hold_seconds: dict[UUID, float] = {}
@@ -85,7 +85,7 @@ def _report_endpoint_changes(
         if seconds == math.inf:
             emit(EndpointDisabled(names[endpoint], disable_reasons[endpoint]))
         else:
-            emit(EndpointThrottled(names[endpoint], seconds))
+            emit(EndpointThrottled(names[endpoint], seconds, ids.write(ids.ENDPOINT, endpoint)))
             wakeup.notify_after(seconds)
 
 

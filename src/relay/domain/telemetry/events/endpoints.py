@@ -22,6 +22,7 @@ class BreakerMoved(TelemetryEvent):
     state: BreakerState
     trips: int
     seconds: float
+    endpoint_id: str
 
 
 @telemetry_event(INFO, log_name="lane_held")
@@ -30,6 +31,7 @@ class EndpointThrottled(TelemetryEvent):
 
     consumer: str
     seconds: float
+    endpoint_id: str
 
 
 @telemetry_event(WARNING)
