@@ -6,7 +6,9 @@ import pytest
 
 from relay.admin.doctor.findings import warning
 from relay.admin.doctor.machine import diagnose_settings
+from relay.admin.doctor.running import merge_settings
 from relay.app.dispatcher import log_http_pool, send_limits
+from relay.app.wiring.service_settings import published_settings
 from relay.cli.main import main
 from relay.settings import memory, memory_warnings, read
 
@@ -37,11 +39,23 @@ def test_only_the_default_pool_shrinks(monkeypatch, mib, configured, size, warni
 @pytest.mark.parametrize(("configured", "shown", "warnings"), [("", "1024", 0), ("5000", "5000", 1)])
 def test_config_shows_the_size_that_applies(monkeypatch, capsys, configured, shown, warnings):
     limit_memory(monkeypatch, 512)
+    monkeypatch.setattr("relay.cli.commands.admin.config.hard_open_file_limit", lambda: 65_536)
     monkeypatch.setenv("RELAY_HTTP_POOL", configured)
     assert main(["config", "--json"]) == 0
     out, err = capsys.readouterr()
     values = {row["name"]: row["value"] for row in json.loads(out)}
     assert (values["RELAY_HTTP_POOL"], err.count("RELAY_HTTP_POOL")) == (shown, warnings)
+
+
+def test_config_shows_the_size_that_the_open_file_limit_allows(monkeypatch, capsys):
+    monkeypatch.setattr("relay.cli.commands.admin.config.hard_open_file_limit", lambda: 2_400)
+    assert main(["config"]) == 0
+    assert "600" in capsys.readouterr().err
+
+
+def test_doctor_names_the_pool_of_the_running_service():
+    found = merge_settings(read({}), {"dispatcher": published_settings(read({"RELAY_HTTP_POOL": "3000"}))})
+    assert "RELAY_HTTP_POOL=3000" in found.findings[0].text
 
 
 def test_doctor_warns_about_a_pool_that_does_not_fit(monkeypatch):

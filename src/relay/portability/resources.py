@@ -113,6 +113,11 @@ def open_file_limit() -> int:
     return sys.maxsize if soft == resource.RLIM_INFINITY else soft
 
 
+def hard_open_file_limit() -> int:
+    _, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    return sys.maxsize if hard == resource.RLIM_INFINITY else hard
+
+
 def raise_open_file_limit(desired: int) -> None:
     """Raise the soft limit on open files as far toward `desired` as the system allows."""
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)

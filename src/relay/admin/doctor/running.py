@@ -23,6 +23,7 @@ from relay.store.maintenance.service_settings import running_service_settings
 
 _CHECK = "service settings"
 _QUORUM = "RELAY_JOURNAL_QUORUM"
+_SAME = "Those that affect these checks are the same as in this shell"
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,7 +70,7 @@ def merge_settings(shell: Settings, services: Mapping[str, Mapping[str, str]]) -
             adopted.append(f"{row.name}={text}")
     if gateway and dispatcher and gateway.get(_QUORUM) != dispatcher.get(_QUORUM):
         problems.append(f"The gateway and the dispatcher differ in {_QUORUM}. Give them the same value.")
-    summary = f"Using the running service's {', '.join(adopted)}" if adopted else "The same as in this shell"
+    summary = f"Using the running service's {', '.join(adopted)}" if adopted else _SAME
     findings = [ok(_CHECK, summary)] if adopted or not problems else []
     return RunningSettings(replace(shell, **values), True, (*findings, *(warning(_CHECK, each) for each in problems)))
 

@@ -10,7 +10,9 @@ from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import ALL, read_settings, startup_errors
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import escaped_text, key_values, show, table
-from relay.settings import EffectiveSetting, Origin, effective_settings, memory_warnings, security_warnings
+from relay.net.limits import SendLimits
+from relay.portability.resources import hard_open_file_limit
+from relay.settings import EffectiveSetting, Origin, Settings, effective_settings, memory_warnings, security_warnings
 
 
 @click.command("config", epilog=example("RELAY_WORKERS=2 relay admin config"))
@@ -19,13 +21,16 @@ from relay.settings import EffectiveSetting, Origin, effective_settings, memory_
 def command(streams: Streams) -> None:
     """Show every setting with its effective value and source.
 
-    Secrets are masked. If any settings are invalid, all of the errors are shown instead.
+    The values are those of this shell, so run it with your service's environment and limits. Secrets are masked. If any
+    settings are invalid, all of the errors are shown instead.
     """
     settings = read_settings(ALL)
     with startup_errors():
         broker_address(settings)  # Report the errors that a dispatcher would report at startup.
     for warning in (*security_warnings(settings), *memory_warnings(settings)):
         streams.note(warning)
+    if (size := _http_pool_size(settings)) < settings.http_pool:
+        streams.note(f"The open file limit lowers RELAY_HTTP_POOL to {size}. Raise it to four times that setting.")
     rows = effective_settings(settings)
     if streams.json:
         streams.document([{"name": row.name, "value": row.value or None, "origin": row.origin} for row in rows])
@@ -33,6 +38,11 @@ def command(streams: Streams) -> None:
     lines = key_values((row.name, Text.assemble(escaped_text(row.value), "  ", _origin(row))) for row in rows)
     cells = [(row.name, row.value, _origin(row)) for row in rows]
     show(streams, table(("setting", "value", "from"), cells, wrappable=("from",), fallback=lines))
+
+
+def _http_pool_size(settings: Settings) -> int:
+    limits = SendLimits(connections=settings.global_concurrency, pool=settings.http_pool)
+    return limits.pool_size(hard_open_file_limit())
 
 
 def _origin(row: EffectiveSetting) -> Text:
