@@ -14,12 +14,15 @@ import tomllib
 from contextlib import closing, contextmanager
 from datetime import UTC, datetime
 from pathlib import Path
+from uuid import UUID
 
+import asyncpg
 import psycopg
 import pytest
 from packaging.requirements import Requirement
 
 import relay_client
+from relay.store.search.index import likely_ranges, millisecond_of
 from tests.released.corrections import corrected_chat_path, corrected_responses
 from tests.released.database import data_directory
 from tests.released.database.application import enqueue_in_sql
@@ -160,7 +163,8 @@ def delivered(failed_actions, relay, client, recording, receiver):
     assert relay.dispatcher().started
     for call in recording.checks["closing"]:
         assert_no_differences(repeat(client, [call]))
-    other_paths = {recording.checks["probe_path"], *recording.checks.get("replayed", {})}
+    checks = recording.checks
+    other_paths = {checks["probe_path"], *checks.get("replayed", {}), *checks.get("notices", {})}
     return [request for request in receiver.requests if request.path not in other_paths]
 
 
@@ -252,6 +256,42 @@ def test_an_address_that_was_emailed_a_failure_is_emailed_the_recovery(recording
     wait_until("the emails arrive", lambda: len(inbox.messages) >= len(expected))
 
     assert sorted(message["To"] for message in inbox.messages) == sorted(expected)
+
+
+@since("0.5.0")
+@pytest.mark.usefixtures("delivered")
+def test_an_endpoint_that_was_notified_of_a_problem_is_notified_only_of_its_end(recording, receiver):
+    expected = recording.checks["notices"]
+
+    def arrived():
+        return {
+            path: [json.loads(request.body)["kind"] for request in receiver.requests if request.path == path]
+            for path in expected
+        }
+
+    wait_until("the notices arrive", lambda: all(arrived().values()))
+    assert arrived() == expected
+
+
+@since("0.5.0")
+def test_an_old_search_index_does_not_hide_its_words(recording, database_server, tmp_path):
+    # A search of so few events would find the word even if the index hid it.
+    indexed = recording.checks["indexed"]
+    around = millisecond_of(UUID(indexed["receipt_id"]))
+
+    async def read_ranges(dsn):
+        connection = await asyncpg.connect(dsn)
+        try:
+            return await likely_ranges(connection, [indexed["word"].encode()], [indexed["tenant"]] * 2, around)
+        finally:
+            await connection.close()
+
+    with empty_database(database_server, "indexed") as dsn:
+        asyncio.run(recording.restore(dsn))
+        with closing(Installation(tmp_path, dsn, {**SETTINGS, "RELAY_SECRET_KEYS": recording.secret_keys})) as relay:
+            run(relay, "migrate")
+        ranges, _ = asyncio.run(read_ranges(dsn))
+    assert ranges == [around]
 
 
 @since("0.3.0")
@@ -394,7 +434,9 @@ def test_an_organization_erases_an_old_subject_of_its_customer(recording, databa
 
 
 @since("0.4.0")
-def test_forwarding_endpoints_have_their_sources(relay):
+def test_forwarding_endpoints_have_their_sources(release, relay):
+    if release.name != "0.4.0":
+        pytest.skip("this release stored the sources itself, so its recorded responses have them")
     query = "select substr(name, 9), sign_as_vendor from endpoints where name like 'forward-%' and source = name"
     linked = dict(map(tuple, asyncio.run(relay.fetch(query))))
     assert {name for name, signs in linked.items() if signs} == {"github", "stripe", "rotated"}

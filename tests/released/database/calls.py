@@ -8,7 +8,7 @@ import httpx
 
 from tests.released.database.signatures import source_headers
 
-PROSE_FIELDS = {"detail", "last_error", "state_reason", "title", "User-Agent"}
+PROSE_FIELDS = {"detail", "last_error", "rotation_warning", "state_reason", "title", "User-Agent"}
 """Fields that may be reworded, or that name the running version. They must still be text."""
 
 

@@ -3,6 +3,7 @@
 from tests.released.database.calls import bearer, request, send
 from tests.released.database.receiver import AWS_KEY_ID, AWS_SECRET_KEY
 from tests.released.database.scenario import encode
+from tests.released.database.scheduling import SOON, time_in
 
 ORGANIZATION = {"Relay-Tenant": "acct_saas"}
 APPLICATION = "/api/v1/app/svix-shop"
@@ -139,6 +140,8 @@ class Customers:
     def _svix_backlog(self):
         event = self._svix_message("pending")
         self.scenario.expect(event, {"svix-id": event["id"]})
+        self.scenario.expect(self._svix_message("scheduled", deliverAt=time_in(SOON), tags=["vip", "trial"]))
+        self.scenario.reads += [(f"{APPLICATION}/msg?tag={tag}", self.admin) for tag in ("vip", "other")]
         for name, fields, status in (
             ("reused Svix eventId", {"eventId": "pending"}, 409),
             ("Svix message in another channel", {"channels": ["us"]}, 202),
@@ -146,9 +149,9 @@ class Customers:
             message = encode({"eventType": "invoice.sent", "payload": {}, **fields})
             self.scenario.check("actions", name, request("POST", f"{APPLICATION}/msg", self.admin, message), status)
 
-    def _svix_message(self, event_id):
+    def _svix_message(self, event_id, **fields):
         message = {"eventType": "invoice.sent", "eventId": event_id, "channels": ["eu"], "payload": {"name": "Zoë"}}
-        message["payloadRetentionPeriod"] = 90
+        message |= {"payloadRetentionPeriod": 90, **fields}
         created = self._call_with_key(f"{APPLICATION}/msg", message, f"svix-{event_id}")
         return self.scenario.newest_event(self.application, encode(message["payload"])) | {"id": created["id"]}
 
@@ -163,5 +166,7 @@ class Customers:
         described = request("POST", path, self.admin | {"Idempotency-Key": key}, encode(body))
         response = send(self.scenario.client, described)
         assert response.is_success, response.text
-        self.scenario.check("replays", f"idempotency key {key}", described, response.status_code, **response.json())
+        # `deliverAt` is a deadline, which the restore moves.
+        expected = {name: value for name, value in response.json().items() if name != "deliverAt"}
+        self.scenario.check("replays", f"idempotency key {key}", described, response.status_code, **expected)
         return response.json()

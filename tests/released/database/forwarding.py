@@ -39,22 +39,22 @@ class Forwarding:
         scenario.expect(scenario.ingest(request("POST", ingest_path(stripe), headers, body)))
 
     def _rotations(self):
-        """An endpoint follows its source's secret, unless its metadata no longer names the source."""
-        scenario, rotated = self.scenario, "released-rotated-github-secret"
+        """An endpoint follows its source's secret, until it gets its own."""
+        scenario, rotated, own = self.scenario, "released-rotated-github-secret", "released-own-endpoint-secret"
         headers = scenario.operator | ORGANIZATION
-        for name, change, secret in (
-            ("forward-rotated", {"description": "Edited"}, rotated),
-            ("forward-unlinked", {"metadata": {}}, GITHUB_SECRET),
+        for name, method, action, change, secret in (
+            ("forward-rotated", "PATCH", "", {"description": "Edited"}, rotated),
+            ("forward-unlinked", "POST", "/rotate-secret", {"secret": own}, own),
         ):
             source = self._source(name, "github", ORGANIZATION, secret=GITHUB_SECRET)
-            scenario.call("PATCH", scenario.path(name), change, ORGANIZATION)
+            scenario.call(method, scenario.path(name) + action, change, ORGANIZATION)
             rotate = request("POST", f"/v1/sources/{source['id']}/rotate", headers, encode({"secret": rotated}))
             scenario.check("actions", f"rotate the source {name}", rotate, 200)
             read = request("GET", f"{scenario.path(name)}/secret", headers)
             scenario.check("actions", f"secret of the endpoint {name}", read, 200, secret=secret)
 
     def _routing(self):
-        """These sources share a type prefix, so only the filters keep their events apart."""
+        """These sources share a type prefix, so only each endpoint's `source` keeps their events apart."""
         scenario = self.scenario
         plain, narrowed, widened, retyped = sources = [
             self._source(f"forward-{name}", "token") for name in ("plain", "narrowed", "widened", "retyped")
@@ -72,7 +72,7 @@ class Forwarding:
         for source, requests in (
             (plain, [_posted(plain, "urgent"), _posted(plain, "routine")]),
             (narrowed, [_posted(narrowed, "urgent")]),
-            (widened, [_posted(each, "urgent") for each in sources]),
+            (widened, [_posted(widened, "urgent")]),
             (retyped, [_posted(retyped, "routine")]),
         ):
             scenario.checks["replayed"][f"/{source['name']}"] = [each["body"] for each in requests]

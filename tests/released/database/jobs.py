@@ -1,4 +1,4 @@
-"""Add recoveries, a console's bulk job, payload expiry and a failure email to the scenario."""
+"""Add recoveries, a replay of failures, a console's bulk job, payload expiry and a failure email to the scenario."""
 
 from datetime import UTC, datetime
 
@@ -7,6 +7,7 @@ from tests.released.database.scenario import LATE_RETRY
 
 EXPIRING = {"Relay-Tenant": "acct_expiring"}
 ADDRESS = "ops@example.org"
+LISTED = b'{"listed": true}'
 
 
 class Jobs:
@@ -30,6 +31,7 @@ class Jobs:
         scenario.wait(event, status="delivered")
         scenario.wait_until("the recovery ends", lambda: scenario.call("GET", path)["status"] == "done")
         scenario.event_for("bulk", 422, status="dead")
+        self._listed_failures()
         scenario.event_for("skipping", 410, {"when_disabled": "skip"}, status="dead")
         scenario.call("POST", "/v1/dead-letters/discard", {"consumer": "skipping"})
 
@@ -47,6 +49,26 @@ class Jobs:
         self.console.submit("/console/dead-letters/discard", selection)
         remaining = request("GET", "/v1/dead-letters?consumer=bulk", scenario.operator)
         scenario.check("jobs", "bulk discard", remaining, 200, data=[])
+        self._replay_as_listed()
+
+    def _listed_failures(self):
+        """Leave a discarded dead letter and a distant retry. A retry is listed as failed, and never expires."""
+        scenario = self.scenario
+        retry = {"base_seconds": 21600, "max_seconds": 21600, "window_seconds": 86400}
+        scenario.event_for("listed", 422, {"retry": retry}, status="dead")
+        scenario.call("POST", "/v1/dead-letters/discard", {"consumer": "listed"})
+        scenario.receiver.statuses["/listed"] = 503
+        scenario.wait(scenario.post("listed.event", LISTED), waiting_for="retry")
+
+    def _replay_as_listed(self):
+        """Without `as_listed`, the replay would skip the event, to which its endpoint no longer subscribes."""
+        scenario = self.scenario
+        scenario.call("PATCH", scenario.path("listed"), {"event_types": ["unused.*"]})
+        fields = {"since": "2020-01-01", "mode": "failed", "as_listed": True}
+        path = f"/v1/replays/{scenario.call('POST', scenario.path('listed') + '/replays', fields)['id']}"
+        scenario.reads.append((path, {}))
+        scenario.check("jobs", "replay as listed", request("GET", path, scenario.operator), 200, status="done", count=1)
+        scenario.checks["replayed"]["/listed"] = [LISTED.decode()]
 
     def _expiry_and_email(self):
         scenario = self.scenario

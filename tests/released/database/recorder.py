@@ -20,12 +20,17 @@ from tests.released.database.customers import Customers
 from tests.released.database.destinations import Destinations
 from tests.released.database.emails import Emails
 from tests.released.database.endpoint_options import EndpointOptions
+from tests.released.database.formats import Formats
 from tests.released.database.forwarding import Forwarding
+from tests.released.database.handlers import Handlers
 from tests.released.database.jobs import Jobs
+from tests.released.database.notices import Notices
 from tests.released.database.receiver import running_receiver
 from tests.released.database.restore import SETTINGS
 from tests.released.database.scenario import Scenario
+from tests.released.database.scheduling import Scheduling
 from tests.released.database.scripts import Scripts
+from tests.released.database.search import Search
 from tests.released.database.source_options import SourceOptions
 from tests.released.database.vendors import Vendors
 from tests.support.aws import ISOLATED_ENVIRONMENT, PRINCIPAL
@@ -35,6 +40,7 @@ from tests.support.oidc_provider import oidc_provider
 
 # These two lists describe the version that is being recorded. Each recording keeps its own copy.
 DEADLINE_COLUMNS = [
+    ("deliveries", "scheduled_for"),  # This comes first, because a trigger keeps `due_at` from being earlier.
     ("deliveries", "due_at"),
     ("deliveries", "lease_until"),
     ("endpoints", "previous_secret_expires_at"),
@@ -54,10 +60,14 @@ DEADLINE_COLUMNS = [
     ("email_recipients", "widespread_until"),
     ("rejections", "received_at"),
     ("rejections", "retried_at"),
+    ("rejections", "repeated_at"),
+    ("receipts", "deliver_at"),
+    ("order_timers", "wake_at"),
+    ("search_blocks", "due_at"),
     ("order_changes", "next_step_at"),
     *((table, "next_step_at") for table in ("replays", "erasures", "recoveries", "recovery_tasks", "dead_letter_jobs")),
 ]
-DEADLINE_FIELDS = ["next_attempt_at", "previous_secret_expires_at"]
+DEADLINE_FIELDS = ["next_attempt_at", "previous_secret_expires_at", "scheduled_for", "deliver_at", "deliverAt"]
 
 
 def record(directory: Path) -> None:
@@ -113,6 +123,11 @@ def _record_database(relay, kept_settings, receiver, inbox, application_dsn, tar
             Jobs(scenario, inbox, Console(scenario, browser)),
             Forwarding(scenario),
             SourceOptions(scenario),
+            Handlers(scenario),
+            Formats(scenario),
+            Scheduling(scenario),
+            Search(scenario, relay),
+            Notices(scenario),
             Emails(scenario, inbox),
             scenario,
         ]
@@ -183,7 +198,13 @@ def _read_everything(scenario):
 
 
 def _without_current_time(started, fields):
-    """Drop the times that follow the present: a key's last use, and the next attempt after the sequencer's release."""
+    """Drop the fields that follow the present.
+
+    These are a key's last use, the next attempt after the sequencer's release, and the state of a planned wait.
+    """
+    if fields.get("waiting_for") == "scheduled":
+        del fields["waiting_for"]
+        fields.pop("next_attempt_at", None)
     # The test reads with other keys, so only this one keeps its time.
     if fields.get("name") != "support":
         fields.pop("last_used_at", None)

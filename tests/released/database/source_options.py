@@ -90,7 +90,8 @@ class SourceOptions:
         self._wait_for(path, "total")
         assert scenario.call("POST", f"{path}/retry", headers=TENANT)["rejected"] == 1
         kept, erased = (github_request(source, event, SECRET) for event in ("kept", "erased"))
-        for each in (kept, erased):
+        # The first two are one rejection, and only the repeat has a valid signature.
+        for each in (github_request(source, "kept", "another-secret"), kept, erased):
             assert send(scenario.client, each).status_code == 401
         scenario.wait_until("three are kept", lambda: scenario.call("GET", path, headers=TENANT)["total"] == 3)
         scenario.call("PATCH", f"/v1/sources/{source['id']}", {"secret": SECRET}, TENANT)
@@ -108,8 +109,9 @@ class SourceOptions:
     def _full_source(self):
         """Leave a count of requests that did not fit. Erasing the one that did keeps the recording small."""
         source = self._source("full", "github", secret=SECRET, subject_from="query:user", max_payload_bytes=LARGE_BYTES)
-        large = request("POST", f"{ingest_path(source)}?user=large", {}, b" " * LARGE_BYTES)
-        for field in ("total", "not_kept"):
+        # Equal requests would be one rejection.
+        for field, byte in (("total", b"1"), ("not_kept", b"2")):
+            large = request("POST", f"{ingest_path(source)}?user=large", {}, byte * LARGE_BYTES)
             assert send(self.scenario.client, large).status_code == 401
             self._wait_for(f"/v1/sources/{source['id']}/rejections", field)
         self.scenario.call("POST", "/v1/erasures", {"subject": "large"}, TENANT)

@@ -3,6 +3,8 @@
 Each step waits until its deliveries have settled, so the output has the same shape on every run.
 """
 
+import hmac
+import json
 import shlex
 from collections.abc import Iterator
 from typing import Any
@@ -57,6 +59,10 @@ def collect(relay: Relay) -> Iterator[Fact]:
         _event_commands,
         _shared_verbs,
         _forwarding_source,
+        _handlers,
+        _planned_waits,
+        _own_format,
+        _notices,
         _backups,
     ):
         steps(recorder)
@@ -271,6 +277,60 @@ def _forwarding_source(cli: _Recorder) -> None:
     for options in ("", "--retry", "--discard --yes"):
         cli.run(f"sources rejections store {options}")
     cli.run("sources delete store --yes")
+
+
+def _handlers(cli: _Recorder) -> None:
+    relay = cli.relay
+    create = "sources create code --provider github --secret-file {file} --expect-every 1d"
+    cli.run(create, file=relay.write_file("key", "a-github-secret"))
+    cli.run("sources update code --forward-to {url}", url=relay.receiver.url)
+    tested = cli.run("sources test code --type issues.opened")
+    relay.wait_for_status(tested["deliveries"][0]["id"], "delivered")
+    cli.run("sources show code")
+    cli.run("endpoints list --source code")
+    cli.run("events list --source code")
+    cli.run("sources delete code --yes")
+
+
+def _planned_waits(cli: _Recorder) -> None:
+    relay = cli.relay
+    cli.run("endpoints create {url} --name delayed --type delayed --delay 1h", url=f"{relay.receiver.url}/status/422")
+    send, file = "send delayed {file} --deliver-at 2h --subject grace", relay.write_file("event.json", '{"a": "zebra"}')
+    canceled, hurried = (cli.run(send, file=file)["deliveries"][0]["id"] for _ in range(2))
+    cli.run("deliveries show {scheduled}", scheduled=canceled)
+    cli.run("deliveries cancel {delivery}", delivery=canceled)
+    cli.run("events list --subject grace")
+    cli.run("events list --search zebra")
+    # The pause keeps the attempt from racing with the command's output.
+    cli.run_unrecorded("endpoints pause delayed")
+    cli.run("deliveries send-now {delivery}", delivery=hurried)
+    cli.run_unrecorded("endpoints resume delayed")
+    relay.wait_for_status(hurried, "dead")
+    cli.run("deliveries list --endpoint delayed --status failed")
+    cli.run("events resend --status listed --endpoint delayed --since 1h --dry-run")
+
+
+def _own_format(cli: _Recorder) -> None:
+    relay = cli.relay
+    create = "endpoints create {url} --name formatted --type formatted --hmac-header X-Signature --event-id-header X-Id"
+    cli.run(create, url=relay.receiver.url)
+    cli.run("endpoints rotate-secret formatted --overlap 1h --force")
+    files = {
+        "format": relay.write_file("format.json", json.dumps({"signature": "none", "hmac": {"header": "X-Signature"}})),
+        "file": relay.write_file("key", "a-secret"),
+    }
+    signature = hmac.digest(b"a-secret", b"{}", "sha256").hex()
+    for name, header in (("matching", signature), ("differing", f"sha256={signature}")):
+        files[name] = relay.write_file("request.http", f"X-Signature: {header}\n\n{{}}")
+        cli.run(f"endpoints test-format {{format}} {{{name}}} --secret-file {{file}}", **files)
+
+
+def _notices(cli: _Recorder) -> None:
+    # A new tenant has no problems, so it gets only the tests.
+    cli.relay.call("POST", "/v1/tenants", json={"id": "acct_notified", "name": "Notified"})
+    wait = f"--timeout {program.TIMEOUT_SECONDS}"
+    for command in (f"add {{url}} --after 15m {wait}", f"test {wait}", "list", "remove {url}"):
+        cli.run(f"notices {command} --tenant acct_notified", url=f"{cli.relay.receiver.url}/notices")
 
 
 def _database(cli: _Recorder) -> None:

@@ -93,6 +93,7 @@ def collect(relay: Relay) -> Iterator[Fact]:
         _endpoints,
         _messages,
         _tasks,
+        _scheduled_and_tagged_messages,
         _scripts,
         _imports,
         _portal,
@@ -196,6 +197,28 @@ def _messages(api: _Recorder) -> None:
     api.call(f"POST {_ENDPOINT}/send-example", {"eventType": _TYPE})
     raw = {"eventType": _TYPE, "data": {}, "transformationsParams": {"rawPayload": '{"raw": true}'}}
     api.call("POST /app/{app}/msg", raw, case="with a raw payload")
+
+
+def _scheduled_and_tagged_messages(api: _Recorder) -> None:
+    message = {"eventType": _TYPE, "payload": {}, "channels": ["eu"]}
+    tomorrow = (datetime.now(UTC) + timedelta(days=1)).isoformat()
+    scheduled = api.call("POST /app/{app}/msg", message | {"deliverAt": tomorrow}, case="with a time")
+    api.record(f"GET {_MESSAGE} with a time", api.send(f"GET /app/{{app}}/msg/{scheduled['id']}"))
+    # No value of `tags` or `tag` is invalid, so record their effect.
+    tagged = api.send("POST /app/{app}/msg", message | {"tags": ["vip"]})
+    api.record("POST /app/{app}/msg with tags", tagged)
+    attempts = f"GET /app/{{app}}/attempt/msg/{tagged.json()['id']}"
+    wait_for("an attempt of the tagged message", lambda: api.send(attempts).json()["data"])
+    api.record("GET /app/{app}/msg with tags", api.send("GET /app/{app}/msg", query={"tag": "vip"}))
+    for route in (
+        "GET /app/{app}/msg",
+        f"GET {_ENDPOINT}/msg",
+        "GET /app/{app}/attempt/endpoint/{endpoint}",
+        "GET /app/{app}/attempt/msg/{msg}",
+    ):
+        filled = route.replace("{msg}", tagged.json()["id"])
+        counts = [len(api.send(filled, query={"tag": tag}).json()["data"]) for tag in ("vip", "other")]
+        api.facts.append((f"{route}: parameter tag selects", counts))
 
 
 def _tasks(api: _Recorder) -> None:

@@ -1,0 +1,46 @@
+"""Add an endpoint that subscribes to notices, and two silent sources that Relay has reported to it."""
+
+from tests.released.database.calls import request
+from tests.released.database.scenario import encode
+from tests.released.database.vendors import ingest_path
+
+TENANT = {"Relay-Tenant": "acct_notices"}
+PATH = "/notices"
+SOURCES = ("stays-silent", "speaks-again")
+
+
+class Notices:
+    """The notices' part of a `Scenario`."""
+
+    def __init__(self, scenario):
+        self.scenario = scenario
+        scenario.call("POST", "/v1/tenants", {"id": TENANT["Relay-Tenant"], "name": "Notices"})
+        scenario.tenants.append(TENANT)
+        self.recipient = scenario.call(
+            "POST", "/v1/notices/recipients", {"target": scenario.receiver.url + PATH}, TENANT
+        )
+        fields = {"provider": "token", "expect_every_seconds": 1}
+        self.sources = [scenario.call("POST", "/v1/sources", fields | {"name": name}, TENANT) for name in SOURCES]
+
+    def write_history(self):
+        scenario = self.scenario
+
+        def are_reported():
+            text = b"".join(each.body for each in scenario.receiver.requests if each.path == PATH).decode()
+            (recipient,) = scenario.call("GET", "/v1/notices", headers=TENANT)["data"]
+            return all(name in text for name in SOURCES) and recipient["last_result"] == "delivered"
+
+        scenario.wait_until("both silent sources are reported", are_reported)
+
+    def write_backlog(self):
+        """The upgraded Relay must report the end of one silence, and must not report the other again."""
+        scenario, source, headers = self.scenario, self.sources[1], self.scenario.operator | TENANT
+        recipient = {name: self.recipient[name] for name in ("id", "name", "url", "state")}
+        scenario.check(
+            "actions", "recipients of notices", request("GET", "/v1/notices", headers), 200, data=[recipient]
+        )
+        # Otherwise the source could be silent again before the dispatcher checks it.
+        patient = request("PATCH", f"/v1/sources/{source['id']}", headers, encode({"expect_every_seconds": 86400}))
+        scenario.check("actions", "expect fewer events", patient, 200)
+        scenario.check("actions", "end a silence", request("POST", ingest_path(source), {}, b'{"type": "sent"}'), 200)
+        scenario.checks["notices"] = {PATH: ["source_resumed"]}
