@@ -64,6 +64,16 @@ def test_errors_are_documented_as_problem_documents() -> None:
     assert others == [("readyz", "503")]
 
 
+def test_operations_with_query_parameters_document_a_400() -> None:
+    undocumented = [
+        name
+        for name, operation in operations().items()
+        if any(each.get("in") == "query" and each["name"] != "tenant" for each in operation.get("parameters", []))
+        and "400" not in operation["responses"]
+    ]
+    assert undocumented == []
+
+
 def test_every_operation_has_descriptions() -> None:
     for name, operation in operations().items():
         assert re.fullmatch(r"[A-Z][a-z].+[^.]", operation["summary"]), name

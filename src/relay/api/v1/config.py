@@ -8,6 +8,7 @@ import msgspec
 from fastapi import Query, Request, Response
 
 from relay.api.json_route import ConfigRoute
+from relay.api.openapi.problems import problems
 from relay.api.routing import BODY_ERRORS, ApiClient, Router
 from relay.services.config import service
 from relay.services.config.models import Config, ConfigApplied, ConfigQuery, ConfigToApply
@@ -18,7 +19,13 @@ router = Router("config")
 
 
 @router.operation(
-    "export_config", "GET /config", service.export_config.permission, ErrorCode.LIMIT_REACHED, model=Config
+    "export_config",
+    "GET /config",
+    service.export_config.permission,
+    ErrorCode.LIMIT_REACHED,
+    # As an error code, this would also reject the unknown parameters that earlier releases ignored.
+    responses=problems(ErrorCode.BAD_FILTER),
+    model=Config,
 )
 async def export_config(client: ApiClient, params: Annotated[ConfigQuery, Query()]) -> Response:
     """Export the tenant's settings, catalog, schemas, own endpoints and sources. Credentials appear as `***`."""
