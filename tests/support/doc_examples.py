@@ -30,6 +30,7 @@ JSON = {"content-type": "application/json"}
 SCHEMA = '{"required": ["amount"]}'
 FILES = {
     "invoice.json": '{"amount": 12}',
+    "trial.json": '{"plan": "pro"}',
     "invoice.schema.json": SCHEMA,
     "events.ndjson": '{"type": "invoice.paid", "payload": {"amount": 12}}\n',
     "bot-token.txt": TOKEN,
@@ -276,6 +277,11 @@ class ExampleResources:
         while self._call("GET", f"/deliveries/{delivery}")["status"] != "dead":
             assert time.monotonic() < deadline, "the delivery was not dead-lettered in time"
             time.sleep(POLL_SECONDS)
+
+    def create_waiting_delivery(self) -> None:
+        delayed = {"url": f"{self._environment.receiver}/ok", "name": "delayed", "event_types": ["delayed"]}
+        self._ensure("endpoints", delayed | {"delay_seconds": 3600})
+        self._select_delivery(self._call("POST", "/events", {"type": "delayed"}), "delayed")
 
     def create_pull_endpoint(self) -> None:
         """Create a pull endpoint, and use it in place of sample ids in the next example."""

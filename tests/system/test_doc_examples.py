@@ -115,6 +115,8 @@ def _set_up(resources: ExampleResources, example: str) -> None:
         resources.delete_all(kind)
     if "redrive" in example or "events resend" in example:
         resources.create_dead_letter()
+    if re.search(r"deliveries(?: |/\S+/)(?:cancel|send-now)", example):
+        resources.create_waiting_delivery()
     if re.search(CUSTOMER_COMMAND, example):
         resources.customer(exists="tenants" not in created_kinds)
     if re.search(r"/(?:receive|ack|nack|extend|release) ", example):
