@@ -345,6 +345,8 @@ async def test_scheduled_deliveries_cost_nothing_while_they_wait(
             filler, SCHEDULED, endpoints[10:], payload=b"{}", wait=timedelta(days=1), is_parked=is_parked
         )
         await bulk.analyze(filler)
+        # Before 17, PostgreSQL descends both levels of the endpoints' index for each element of an array.
+        descent_blocks = 2 * spread if filler.get_server_version().major < 17 else 0
         await filler.close()
         async with profiled_session(dsn) as session:
             waiting = await periodic_blocks(session)
@@ -352,7 +354,7 @@ async def test_scheduled_deliveries_cost_nothing_while_they_wait(
             for _ in range(2):
                 (counted,) = await session.harness.database.fetch("count_scheduled")
             assert counted["scheduled"] == SCHEDULED
-            assert session.blocks < SCHEDULED / 20
+            assert session.blocks < SCHEDULED / 20 + 2 * descent_blocks
     assert sum(waiting.values()) <= MAX_RATIO_SCHEDULED * sum(idle.values())
     # No statement makes more than five lookups in the queue's indexes.
     assert {name: blocks for name, blocks in waiting.items() if blocks > idle[name] + 5 * INDEX_LEVELS} == {}
