@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from relay.net.proxy import ProxyAddress
+from relay.portability.resources import fitting_pool_size
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,9 +74,4 @@ class SendLimits:
     """How long libcurl caches the IP addresses that Relay resolved."""
 
     def pool_size(self, open_file_limit: int) -> int:
-        """Return the maximum number of open connections. Every active request can always have one.
-
-        Idle connections grow the pool to at most a quarter of the file descriptors. Anonymous clients may hold half,
-        and the rest is for authenticated clients, the database, other transports and DNS.
-        """
-        return max(self.connections, min(self.pool, open_file_limit // 4))
+        return fitting_pool_size(self.pool, self.connections, open_file_limit)

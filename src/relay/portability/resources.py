@@ -118,6 +118,15 @@ def hard_open_file_limit() -> int:
     return sys.maxsize if hard == resource.RLIM_INFINITY else hard
 
 
+def fitting_pool_size(requested: int, active: int, open_files: int) -> int:
+    """Return the maximum number of outbound connections. Each of the `active` requests can always have one.
+
+    Idle connections grow the pool to at most a quarter of the file descriptors. Anonymous clients may hold half, and
+    the rest is for authenticated clients, the database, other transports and DNS.
+    """
+    return max(active, min(requested, open_files // 4))
+
+
 def raise_open_file_limit(desired: int) -> None:
     """Raise the soft limit on open files as far toward `desired` as the system allows."""
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)

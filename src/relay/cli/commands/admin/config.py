@@ -10,9 +10,8 @@ from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import ALL, read_settings, startup_errors
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import escaped_text, key_values, show, table
-from relay.net.limits import SendLimits
-from relay.portability.resources import hard_open_file_limit
-from relay.settings import EffectiveSetting, Origin, Settings, effective_settings, memory_warnings, security_warnings
+from relay.portability.resources import fitting_pool_size, hard_open_file_limit
+from relay.settings import EffectiveSetting, Origin, effective_settings, memory_warnings, security_warnings
 
 
 @click.command("config", epilog=example("RELAY_WORKERS=2 relay admin config"))
@@ -29,7 +28,8 @@ def command(streams: Streams) -> None:
         broker_address(settings)  # Report the errors that a dispatcher would report at startup.
     for warning in (*security_warnings(settings), *memory_warnings(settings)):
         streams.note(warning)
-    if (size := _http_pool_size(settings)) < settings.http_pool:
+    size = fitting_pool_size(settings.http_pool, settings.global_concurrency, hard_open_file_limit())
+    if size < settings.http_pool:
         streams.note(f"The open file limit lowers RELAY_HTTP_POOL to {size}. Raise it to four times that setting.")
     rows = effective_settings(settings)
     if streams.json:
@@ -38,11 +38,6 @@ def command(streams: Streams) -> None:
     lines = key_values((row.name, Text.assemble(escaped_text(row.value), "  ", _origin(row))) for row in rows)
     cells = [(row.name, row.value, _origin(row)) for row in rows]
     show(streams, table(("setting", "value", "from"), cells, wrappable=("from",), fallback=lines))
-
-
-def _http_pool_size(settings: Settings) -> int:
-    limits = SendLimits(connections=settings.global_concurrency, pool=settings.http_pool)
-    return limits.pool_size(hard_open_file_limit())
 
 
 def _origin(row: EffectiveSetting) -> Text:
