@@ -55,7 +55,7 @@ def test_a_file_has_a_source_and_its_handlers(shell):
     exported = shell.run("export", "--brief").stdout
 
     assert (len(json.loads(applied.stdout)["changes"]), b"hunter" in applied.stdout) == (3, False)
-    assert b"key=${SOURCE_FILED_FORWARD_TO:-***}" in exported
+    assert b"/hook/${SOURCE_FILED_FORWARD_TO_PATH:-***}\n" in exported
     assert shell.run("apply", "-", "--dry-run", "--prune", "--exit-code", stdin=exported).returncode == 0
     assert b"invoices" in shell.run("sources", "delete", "filed", "--yes").stderr
 
