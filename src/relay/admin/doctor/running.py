@@ -23,7 +23,7 @@ from relay.store.maintenance.service_settings import running_service_settings
 
 _CHECK = "service settings"
 _QUORUM = "RELAY_JOURNAL_QUORUM"
-_SAME = "Those that affect these checks are the same as in this shell"
+_SAME = "The settings that these checks use are the same as in this shell"
 
 
 @dataclass(frozen=True, slots=True)

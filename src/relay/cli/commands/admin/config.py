@@ -30,7 +30,9 @@ def command(streams: Streams) -> None:
         streams.note(warning)
     size = fitting_pool_size(settings.http_pool, settings.global_concurrency, hard_open_file_limit())
     if size < settings.http_pool:
-        streams.note(f"The open file limit lowers RELAY_HTTP_POOL to {size}. Raise it to four times that setting.")
+        streams.note(
+            f"The open file limit lowers RELAY_HTTP_POOL to {size}. Raise the limit to four times the setting."
+        )
     rows = effective_settings(settings)
     if streams.json:
         streams.document([{"name": row.name, "value": row.value or None, "origin": row.origin} for row in rows])
