@@ -73,11 +73,10 @@ def answering_until_closed(peer):
     peer.wait_for_close()
 
 
-@pytest.mark.parametrize("kept", [2, 5])
-async def test_connections_that_recent_requests_did_not_use_are_closed(kept):
-    limits = replace(LONG_TIMEOUTS, connections=kept, pool=8)
+async def test_rarely_used_connections_stay_open_while_the_pool_has_space():
+    limits = replace(LONG_TIMEOUTS, connections=2, pool=8)
     with (
-        ScriptedServer(answering_until_closed) as rare,
+        ScriptedServer(responding(OK)) as rare,
         ScriptedServer(responding(OK)) as busy,
         ScriptedDns(on_loopback) as dns,
     ):
@@ -85,8 +84,8 @@ async def test_connections_that_recent_requests_did_not_use_are_closed(kept):
             await visit(harness, rare, 7)
             for _ in range(30):
                 await visit(harness, busy, 1)
-            await rare.wait_until_async(lambda: rare.finished_scripts >= 8 - kept)
-            assert (rare.finished_scripts, busy.connections) == (8 - kept, 1)
+            await visit(harness, rare, 7)
+    assert (rare.connections, busy.connections) == (7, 1)
 
 
 async def test_hanging_requests_do_not_displace_connections_in_use():

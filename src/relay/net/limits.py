@@ -49,8 +49,6 @@ class SendLimits:
     """Maximum number of active requests to one host and port, across all endpoints."""
     pool: int = 0
     """The requested number of open connections, including idle ones. See `pool_size`."""
-    reuse_window: float = 1.5
-    """Beyond `connections`, a connection is closed once it has been idle for this many times `pool_size` requests."""
     idle_seconds: int = 60
     """A connection that has been idle for this long is closed."""
     lifetime_seconds: int = 600

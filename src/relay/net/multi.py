@@ -18,7 +18,6 @@ import pycurl
 from relay.net.limits import SendLimits
 from relay.net.progress import prevent_reuse
 from relay.net.pruner import PoolPruner
-from relay.net.working_set import WorkingSet
 from relay.portability.poller import BROKEN, READ, WRITE, open_poller
 
 FLOOD_CHECK_INTERVAL = 8
@@ -64,9 +63,6 @@ class MultiHandle:
     ) -> None:
         self._loop = loop
         self._connections = connections
-        self._min_kept = limits.connections
-        self._working_set = WorkingSet(int(connections * limits.reuse_window))
-        self._starting: set[pycurl.Curl] = set()
         self._busy_seconds = limits.busy_seconds
         self._clock = clock
         self._on_finished = on_finished
@@ -93,30 +89,23 @@ class MultiHandle:
         # The sender never has more active requests than this, so libcurl can always close an idle connection instead
         # of queueing a request.
         multi.setopt(pycurl.M_MAX_TOTAL_CONNECTIONS, connections)
-        multi.setopt(pycurl.M_MAXCONNECTS, self._min_kept)
+        multi.setopt(pycurl.M_MAXCONNECTS, connections)
         multi.setopt(pycurl.M_PIPELINING, pycurl.PIPE_MULTIPLEX)
         return multi
 
     def add(self, curl: pycurl.Curl) -> None:
         """Add a prepared handle. Its transfer starts at the next `run`."""
         self._multi.add_handle(curl)
-        self._starting.add(curl)
-        self._working_set.note_start()
-        self._resize_pool()
 
     def remove(self, curl: pycurl.Curl) -> None:
         """Remove a handle. An unfinished transfer is aborted and its connection is closed."""
         self._multi.remove_handle(curl)
-        self._starting.discard(curl)
-        self._working_set.note_finish(curl.getinfo(pycurl.CONN_ID))
         self._pruner.note_use()
 
     def run(self) -> None:
         """Start new transfers and process libcurl's timeouts."""
         self._check_idle()
         self._act(pycurl.SOCKET_TIMEOUT, 0)
-        while self._starting:
-            self._working_set.note_busy(self._starting.pop().getinfo(pycurl.CONN_ID))
         self._collect()
         self._arm()
 
@@ -244,11 +233,6 @@ class MultiHandle:
             finished += failed
         if finished:
             self._on_finished(finished)
-        self._resize_pool()
-
-    def _resize_pool(self) -> None:
-        """Make libcurl close the longest-idle connection after each request, until only the working set remains."""
-        self._multi.setopt(pycurl.M_MAXCONNECTS, max(self._min_kept, len(self._working_set)))
 
     # libcurl callbacks. They must not raise.
 
