@@ -107,6 +107,18 @@ def replay_all(world, endpoint, _):
 
 
 @operation(times=1)
+def replay_waiting_retry(world):
+    """Use a new endpoint. After an older one's circuit breaker may have opened, the model cannot require the retry."""
+    customer = world.rng.choice(world.customers)
+    endpoint = steps.create_endpoint(world, customer, consumer="push", types=["stock.low"])
+    retried = steps.event_for(world, endpoint, key="retry", statuses=(RETRY_TOO_LATE, OK))
+    steps.post(world, customer, [retried])
+    replay_since(world, endpoint, world.rng.choice(("failed", "all")), retried)
+    settle(world, endpoint)
+    steps.remove(world, endpoint)
+
+
+@operation(times=1)
 def backfill(world):
     """Replay a batch that is larger than a replay's page to a new, ordered endpoint. A filter keeps this cheap."""
     customer = world.rng.choice(world.customers)
