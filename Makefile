@@ -178,7 +178,7 @@ version: | $(BIN)/python  ## Set the version everywhere, such as VERSION=1.2.0
 	@$(BIN)/python -m scripts.set_version '$(VERSION)'
 
 .PHONY: record-release
-record-release: $(DEV) .tools/typescript  ## Record this version's interface and a sample database in tests/released
+record-release: $(DEV) .tools/npm .tools/typescript  ## Record this version's interface and a sample database in tests/released
 	@PYTHONPATH=clients/python/src $(BIN)/python -m scripts.record_release
 
 .PHONY: failover

@@ -271,6 +271,8 @@ def test_an_endpoint_that_was_notified_of_a_problem_is_notified_only_of_its_end(
 
     wait_until("the notices arrive", lambda: all(arrived().values()))
     assert arrived() == expected
+    for notice in (json.loads(request.body) for request in receiver.requests if request.path in expected):
+        assert notice.keys() >= {"kind", "text", "url"}
 
 
 @since("0.5.0")

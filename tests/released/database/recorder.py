@@ -153,9 +153,9 @@ def _record_database(relay, kept_settings, receiver, inbox, application_dsn, tar
         "verify_output": json.loads(_run(relay, "verify")),
     }
     _write_json(target / "manifest.json", manifest)
+    _run(relay, "backup", str(target / "backup.dump"))  # This comes first, so that the dump has the backup's status.
     (target / "dump.sql").write_text(_dump(relay.dsn), encoding="utf-8")
     (target / "application.sql").write_text(_dump(application_dsn), encoding="utf-8")
-    _run(relay, "backup", str(target / "backup.dump"))
 
 
 def _read_everything(scenario):

@@ -15,6 +15,16 @@ _SECRETS = {
     "RELAY_SECRET_KEYS": "A" * 43 + "=",
     "RELAY_API_KEY": "an-example-api-key",
     "RELAY_TESTKIT_SECRET": "an-example-signing-secret",
+    "RELAY_INITIAL_API_KEY": "rlk_3f9a1c7e5b2d8046a9e1c3b7d5f20864",
+    "RELAY_OIDC_CLIENT_SECRET": "an-example-client-secret",
+    "RELAY_SMTP_URL": "smtp://127.0.0.1",
+}
+_REQUIRED_WITH_SECRETS = {
+    "RELAY_EMAIL_FROM": "relay@example.com",
+    "RELAY_OIDC_CLIENT_ID": "relay",
+    "RELAY_OIDC_ISSUER": "http://localhost",
+    "RELAY_OIDC_ROLES": "groups=helpdesk:acct_default:support",
+    "RELAY_PUBLIC_URL": "http://localhost",
 }
 
 
@@ -25,7 +35,8 @@ def collect(relay: Relay) -> Iterator[Fact]:
     for name, value in _values({"RELAY_ALLOW_PRIVATE_ENDPOINTS": "true"}).items():
         if value != defaults[name]:
             yield f"{name} with RELAY_ALLOW_PRIVATE_ENDPOINTS=true", value
-    from_files = _values({f"{name}_FILE": relay.write_file(name, value) for name, value in _SECRETS.items()})
+    files = {f"{name}_FILE": relay.write_file(name, value) for name, value in _SECRETS.items()}
+    from_files = _values(files | _REQUIRED_WITH_SECRETS)
     for name in _SECRETS:
         yield f"{name}_FILE sets {name}", from_files.get(name) is not None
 
