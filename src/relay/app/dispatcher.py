@@ -195,8 +195,8 @@ def _max_timeout(settings: Settings) -> float:
 
 
 async def _run(dispatcher: Dispatcher, http: ASGIApp, work: WorkerContext) -> None:
-    """Dispatch until asked to stop, and serve metrics until the dispatcher has finished."""
-    closing = asyncio.Event()
+    """Dispatch until asked to stop, and serve metrics until the dispatcher has finished or the parent has exited."""
+    closing = work.close_listener
     limits = AnonymousLimits(connections=ANONYMOUS_CONNECTIONS, memory=ANONYMOUS_BYTES)
     async with asyncio.TaskGroup() as group:
         group.create_task(serve(http, work.listener, stop=closing, ready=work.ready, drain_seconds=1.0, limits=limits))

@@ -25,6 +25,8 @@ class WorkerContext:
     """Set when shutdown begins, no later than `stop`. Its only effect is to make readiness checks fail."""
     stop: asyncio.Event
     """When this is set, the worker must accept no new work, finish within `drain_seconds` and return."""
+    close_listener: asyncio.Event
+    """Set with `stop` if the parent has exited, because a new parent needs the port. A worker may also set it."""
     log_writer: LogHandler
     ready: Callable[[], None]
     """The worker calls this once, when it has started."""

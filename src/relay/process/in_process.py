@@ -54,6 +54,7 @@ class InProcessWorker:
             drain_seconds=self._timeouts.drain,
             leaving=self._shutdown.leaving,
             stop=self._shutdown.stop,
+            close_listener=self._shutdown.close_listener,
             log_writer=next(each for each in logging.getLogger().handlers if isinstance(each, LogHandler)),
             ready=self._ready.set,
         )

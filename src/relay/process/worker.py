@@ -121,6 +121,7 @@ async def _run_worker(
             drain_seconds=limits.drain,
             leaving=shutdown.leaving,
             stop=shutdown.stop,
+            close_listener=shutdown.close_listener,
             log_writer=log_writer,
             ready=lambda: ready(control_socket),
         )
@@ -136,6 +137,7 @@ class Shutdown:
         self._delay_seconds = delay_seconds
         self.leaving = asyncio.Event()
         self.stop = asyncio.Event()
+        self.close_listener = asyncio.Event()
 
     def begin(self) -> None:
         """Start the shutdown. A second call skips the rest of the delay."""
@@ -148,6 +150,10 @@ class Shutdown:
     def stop_now(self) -> None:
         self.leaving.set()
         self.stop.set()
+
+    def stop_as_orphan(self) -> None:
+        self.stop_now()
+        self.close_listener.set()
 
 
 def ready(control_socket: ControlSocket) -> None:
@@ -174,7 +180,7 @@ def _on_parent_exit(
 ) -> None:
     """Stop the worker after its parent process has exited, and force an exit if the stop timeout passes."""
     with contextlib.suppress(RuntimeError):  # The loop is already closed.
-        loop.call_soon_threadsafe(shutdown.stop_now)
+        loop.call_soon_threadsafe(shutdown.stop_as_orphan)
     time.sleep(limits.stop)
     log_writer.flush()
     os._exit(EXIT_CRASHED)

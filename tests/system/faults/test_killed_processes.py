@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import asyncio
+import errno
 import signal
+import socket
 
 import asyncpg
 import pytest
@@ -14,6 +16,7 @@ from tests.support.installation import (
     Installation,
     add_endpoint,
     eventually,
+    free_port,
     kill,
     metrics,
     wait_for_new_worker,
@@ -172,3 +175,25 @@ async def test_workers_exit_when_their_parent_is_killed(installation: Installati
     service.signal(signal.SIGKILL)
     service.wait()
     await installation.wait_for_no_orphans()
+
+
+@pytest.mark.usefixtures("long_timeouts")
+async def test_orphaned_dispatcher_frees_its_port_before_its_request_ends(installation: Installation) -> None:
+    port = free_port()
+
+    async def is_free() -> bool:
+        with socket.socket() as probe:
+            return probe.connect_ex(("127.0.0.1", port)) == errno.ECONNREFUSED
+
+    async with ManualReceiver() as receiver:
+        gateway, killed = installation.gateway(), installation.dispatcher(metrics_bind=f"127.0.0.1:{port}")
+        add_endpoint(gateway, receiver.url)
+        await Producer([gateway.url]).post(numbered_events(1), DEADLINE)
+        request = await receiver.next_request(DEADLINE)
+        killed.signal(signal.SIGKILL)
+        killed.wait()
+        await eventually(is_free, DEADLINE, "the orphaned worker frees its port")
+        assert installation.dispatcher(metrics_bind=f"127.0.0.1:{port}").started
+        request.respond(200)
+        await installation.wait_until_delivered(1, DEADLINE)
+    assert await installation.value("select attempts from deliveries") == 1
