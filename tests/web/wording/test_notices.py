@@ -47,7 +47,7 @@ def test_longest_notices_fit_in_a_chat_message(number):
     names = {"tenant": "acct_" + "c" * 32, "customer": "c.@" * 700}
     endpoints = [
         WatchedEndpoint(uuid4(), "n." * 31, description="d.@" * 700, last_error=error, **names)
-        for error in ("transformation_failed", "signing_failed", "tls_certificate") * 200
+        for error in ("transformation_failed", "signing_failed", "refused_url", "tls_certificate") * 150
     ]
     rejection = max((each.message for each in Rejection), key=len)
     source = WatchedSource(uuid4(), "s." * 50, START, rejected=Rejected(9, START, START), rejection=rejection, **names)
@@ -80,7 +80,7 @@ def test_customer_is_pointed_to_the_button_that_sends_missed_events(kind):
     assert ("Recover" in notice.text, "relay " in notice.text, notice.url) == (True, False, None)
 
 
-@pytest.mark.parametrize("error", ["transformation_failed", "signing_failed"])
+@pytest.mark.parametrize("error", ["transformation_failed", "signing_failed", "refused_url", "refused_address"])
 def test_unsent_request_names_its_customer_and_does_not_blame_the_receiver(error):
     text = write(
         TEAM, Kind.ENDPOINT_FAILING, WatchedEndpoint(uuid4(), "shop", "acct_g", "Globex", last_error=error)

@@ -9,6 +9,7 @@ from uuid import UUID
 
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeadReason
+from relay.domain.delivery.request import ErrorClass
 from relay.domain.egress.masking import mask_endpoint_url
 from relay.domain.endpoints.error_labels import SIGNING_FAILED, error_label
 from relay.domain.notices.changes import MEMORY_TIME, Item
@@ -99,9 +100,12 @@ _WORDING = {
         "settings/sources",
     ),
 }
+_NOT_ALLOWED = "The sender's settings block this URL, so nothing is sent. The delivery's last error has the reason."
 _UNSENT_ADVICE: Mapping[str | None, str] = {
     DeadReason.TRANSFORMATION_FAILED: "An event is not sent if its transformation fails. Fix the script, then resend.",
     SIGNING_FAILED: "An event is not sent without its vendor's signature. The delivery's last error names the remedy.",
+    ErrorClass.REFUSED_URL: _NOT_ALLOWED,
+    ErrorClass.REFUSED_ADDRESS: _NOT_ALLOWED,
 }
 _FAILURES = (Kind.ENDPOINT_FAILING, Kind.ENDPOINT_DISABLED)
 
