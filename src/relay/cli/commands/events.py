@@ -357,7 +357,7 @@ def _resend_period(
         streams.note(_NOT_AS_LISTED)
     types = f" of the types {', '.join(given['types'])}" if given["types"] else ""
     period = f"from {given['since']} to {given['until'] or 'now'}"
-    question = f"Send {endpoint['name']} in {endpoint['tenant']} {events},{types} {period}?"
+    question = f"For {endpoint['name']} in {endpoint['tenant']}, send {events},{types} {period}?"
     confirm_unless(yes or given["dry_run"], printable(question), "Canceled. Nothing was resent.")
     path = f"{ENDPOINTS}/{endpoint['id']}"
     replays.run_replay(relay, streams, path, body | {"mode": mode}, no_wait=given["no_wait"])
