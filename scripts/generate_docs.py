@@ -10,8 +10,8 @@ from dataclasses import dataclass, fields
 from pathlib import Path
 
 from relay import __version__
-from relay.api.app import openapi_document
 from relay.domain.auth.tenants import TenantConfig
+from relay.gateway.api.app import openapi_document
 from scripts.docs import (
     api_examples,
     diagrams,
@@ -106,7 +106,7 @@ SECTIONS = (
     BREAKER_STATES,
 )
 
-RECEIVERS = ROOT / "src" / "relay" / "ui" / "receivers"
+RECEIVERS = ROOT / "src" / "relay" / "gateway" / "ui" / "receivers"
 SNIPPETS = {
     "by-hand.py.txt": ("docs/guides/receiving.md", "def receive(headers"),
     "by-hand.js.txt": ("docs/guides/receiving.md", "function receive(headers"),

@@ -11,7 +11,7 @@ import subprocess
 import sys
 from typing import Any
 
-from relay.api.app import openapi_document
+from relay.gateway.api.app import openapi_document
 from scripts.install_test_tools import ROOT, TOOLS
 
 SCHEMA = ROOT / "clients/typescript/src/schema.ts"

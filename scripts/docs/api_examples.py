@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from relay.api.openapi.page import curl, operations
+from relay.gateway.api.openapi.page import curl, operations
 
 
 def reference(document: Mapping[str, Any]) -> str:

@@ -19,7 +19,6 @@ import asyncpg
 from fastapi import FastAPI
 from starlette.types import ASGIApp
 
-from relay.api import create_api
 from relay.domain import ids
 from relay.domain.delivery.attempt import AttemptRecord
 from relay.domain.delivery.backoff import DEFAULT
@@ -27,8 +26,9 @@ from relay.domain.delivery.lifecycle import ClaimedDelivery, DeadReason, Deliver
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.delivery.request import PhaseTimings
 from relay.domain.egress.policy import EgressPolicy
-from relay.gateway import IngestAuth, IngestLimits, IngestRules, create_gateway
-from relay.gateway.vendors.activity import ActivityRecorder
+from relay.gateway.api import create_api
+from relay.gateway.ingest import IngestAuth, IngestLimits, IngestRules, create_gateway
+from relay.gateway.ingest.vendors.activity import ActivityRecorder
 from relay.sandbox.pool import ValidatorPool, validator_pool
 from relay.sandbox.scripts import ScriptPool, script_pool
 from relay.sandbox.workers import WorkerLimits
@@ -36,7 +36,6 @@ from relay.services import EndpointLimits, ServiceDeps
 from relay.store.auth.audit import AuditLog
 from relay.store.auth.credentials import CredentialStore
 from relay.store.auth.portal import PortalSessions
-from relay.store.auth.rejections import RejectionStore
 from relay.store.auth.signed_requests import SignedRequests
 from relay.store.auth.tenants import TenantStore
 from relay.store.backup.status import BackupStore
@@ -73,6 +72,7 @@ from relay.store.replication.barrier import APPLICATION_NAME as BARRIER
 from relay.store.replication.barrier import Barrier
 from relay.store.search.cursors import SearchCursors
 from relay.store.search.events import EventSearch
+from relay.store.sources.rejections import RejectionStore
 from relay.store.svix.attempts import AttemptStore
 from relay.store.svix.imports import ImportStore
 from relay.store.svix.messages import MessageStore

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
-from relay.api.app import openapi_document
+from relay.gateway.api.app import openapi_document
 
 DOCUMENT = openapi_document("1.2.3")
 

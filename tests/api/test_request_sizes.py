@@ -11,13 +11,13 @@ from hypothesis import strategies as st
 from pydantic import ValidationError
 
 from relay.domain.events.unicode import replace_lone_surrogates
-from relay.gateway.parsing.batch import parse_batch
-from relay.gateway.routes.batch import BYTES_PER_TURN, read_cloudevents
+from relay.gateway.ingest.parsing.batch import parse_batch
+from relay.gateway.ingest.routes.batch import BYTES_PER_TURN, read_cloudevents
+from relay.gateway.svix.resources.authentication import AppPortalAccessIn
 from relay.sandbox.json_schema import MAX_EXPLAINED_SCHEMA_BYTES, SchemaCompileError, check_draft_7
 from relay.services.credentials.tenant_models import MAX_METADATA_BYTES, TenantChange
 from relay.services.endpoints.models import EndpointNew
 from relay.services.request_model import SLICE_LENGTH
-from relay.svix.resources.authentication import AppPortalAccessIn
 from relay.web.problems import MAX_FIELD_ERRORS
 from tests.support.request_models import body_with, collections_of, request_models
 

@@ -6,9 +6,9 @@ from dataclasses import replace
 
 import pytest
 
+from relay.gateway.svix.app import SvixApi
 from relay.store.db import statements
 from relay.store.db.database import Database
-from relay.svix.app import SvixApi
 from tests.api.harness import DEADLINE, JSON, URL, Harness
 from tests.support.asgi import call
 

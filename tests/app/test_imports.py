@@ -25,15 +25,15 @@ ON_FIRST_USE = {
 # Each stage imports its modules after those of the stages before it, as a gateway's processes do.
 GATEWAY = [
     (
-        ["relay.cli.main", "relay.cli.commands.server.gateway"],
+        ["relay.cli.main", "relay.cli.commands.production.gateway"],
         {"asyncpg", "cryptography", "starlette", "pydantic"},
     ),
     (["relay.app.gateway"], {"fastapi", "pycurl", "relay.dispatcher"}),
-    (["relay.app.wiring.apis"], {"relay.console", "relay.portal", "relay.svix.app"}),
+    (["relay.app.wiring.apis"], {"relay.gateway.console", "relay.gateway.portal", "relay.gateway.svix.app"}),
 ]
 DISPATCHER = [
     (
-        ["relay.cli.commands.server.dispatcher", "relay.cli.commands.server.up", "relay.app.dispatcher"],
+        ["relay.cli.commands.production.dispatcher", "relay.cli.commands.get_started.up", "relay.app.dispatcher"],
         {"anyio", "email.message", "fastapi", "pydantic"},
     )
 ]
@@ -53,7 +53,7 @@ def test_a_route_is_built_without_pydantic_1_or_other_routes_models():
     script = """
 from relay.portability.imports import block_import
 block_import("pydantic.v1")
-import sys, relay.api
+import sys, relay.gateway.api
 from relay.services.signals.service import SignalsShown
 print("pydantic.v1.main" in sys.modules, SignalsShown.__pydantic_complete__)
 """

@@ -20,7 +20,7 @@ SERVER_COMMANDS = {
 
 ALLOWED_LATE_IMPORTS = {
     # `keys create --local` writes to the database.
-    ("relay.cli.commands.keys", "relay.admin.local_key"),
+    ("relay.cli.commands.resources.keys", "relay.admin.local_key"),
     # `apply` needs the request models for a variable that is not text.
     ("relay.cli.config_file.variables", "relay.cli.config_file.field_types"),
 }

@@ -17,10 +17,10 @@ from urllib.parse import urlencode
 
 from starlette.types import ASGIApp
 
-from relay.console import ConsoleDeps, IdentityProvider, create_console
-from relay.console.deps import BulkLimits
-from relay.console.sessions import COOKIE
 from relay.domain.runtime import Runtime
+from relay.gateway.console import ConsoleDeps, IdentityProvider, create_console
+from relay.gateway.console.deps import BulkLimits
+from relay.gateway.console.sessions import COOKIE
 from relay.services.receipts.models import ReceiptDetail
 from relay.store.auth.sessions import Sessions
 from relay.store.auth.signed_requests import SignedRequests

@@ -9,10 +9,10 @@ import re
 import pytest
 from starlette.responses import Response
 
-from relay.console.notices import NOTICES, notice
-from relay.console.rendering import ASSETS
-from relay.console.requests import PageVisit
-from relay.console.security_headers import POLICY
+from relay.gateway.console.notices import NOTICES, notice
+from relay.gateway.console.rendering import ASSETS
+from relay.gateway.console.requests import PageVisit
+from relay.gateway.console.security_headers import POLICY
 from tests.api.harness import DEADLINE
 from tests.console.harness import Browser
 from tests.support.asgi import call
@@ -24,7 +24,7 @@ PUBLISHED = {
     "sse.min.js": "98a46496de0c3605fbffdce9167ba427bdd9553184f83f149c261891a92c0136",
     "uplot.min.js": "19c8d4c6ad88929a79f4ae49d6f7161566dfd0ba3d15cc495e974f787eb78f1f",
 }
-"""Digests of the vendored scripts listed in src/relay/ui/static/README.md."""
+"""Digests of the vendored scripts listed in src/relay/gateway/ui/static/README.md."""
 
 
 @pytest.mark.parametrize("path", [HOME, "/console", "/console/nowhere", ASSETS.url("console.css")])

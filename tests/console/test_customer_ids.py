@@ -2,7 +2,7 @@
 
 import re
 
-from relay.console.app import PAGE_MODULES
+from relay.gateway.console.app import PAGE_MODULES
 from tests.api.v1.test_customer_ids import filled
 from tests.support.organizations import create_organization
 

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 from starlette.responses import StreamingResponse
 
-from relay.console.feeds import DATABASE_DOWN, FeedLimits, Feeds, ServerSentEvent
+from relay.gateway.console.feeds import DATABASE_DOWN, FeedLimits, Feeds, ServerSentEvent
 from relay.store.db.errors import StoreUnavailable
 from relay.web.problems import ErrorCode, ProblemError, reject
 from tests.api.harness import DEADLINE

@@ -5,8 +5,8 @@ from urllib.parse import parse_qs, urlsplit
 
 import pytest
 
-from relay.console.links import keep_tenant, tenant_url
-from relay.console.rendering import NAVIGATION
+from relay.gateway.console.links import keep_tenant, tenant_url
+from relay.gateway.console.rendering import NAVIGATION
 from tests.console.pages.test_receipt_inspection import resend_form
 from tests.console.pages.test_receipts import dead_event
 from tests.support.organizations import create_organization

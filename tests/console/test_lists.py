@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from starlette.datastructures import QueryParams
 
-from relay.console.lists import MAX_CURSORS, ListRequest, filter_errors, to_rfc3339
+from relay.gateway.console.lists import MAX_CURSORS, ListRequest, filter_errors, to_rfc3339
 from relay.services.receipts.service import ReceiptQuery
 from relay.web.problems import ErrorCode, ProblemError, reject
 

@@ -10,10 +10,10 @@ import pytest
 from joserfc import jwt
 from joserfc.jwk import ECKey, OctKey
 
-from relay.console.oidc import MAX_RESPONSE_BYTES, IdentityProvider, Login, LoginFailed, OidcOptions
-from relay.console.pages.sign_in.login_cookies import MAX_LOGINS
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.sso import parse_role
+from relay.gateway.console.oidc import MAX_RESPONSE_BYTES, IdentityProvider, Login, LoginFailed, OidcOptions
+from relay.gateway.console.pages.sign_in.login_cookies import MAX_LOGINS
 from tests.console.harness import ConsoleHarness
 from tests.support.asgi import call
 from tests.support.runtime import real_runtime

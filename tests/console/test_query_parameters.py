@@ -8,8 +8,8 @@ from collections.abc import Iterator
 import pytest
 from starlette.routing import Route
 
-from relay.console.app import PAGE_MODULES
-from relay.console.pages.sign_in import routes
+from relay.gateway.console.app import PAGE_MODULES
+from relay.gateway.console.pages.sign_in import routes
 from tests.console.harness import Browser, ConsoleHarness
 
 _PARAMETER = re.compile(r"\{[^}]*\}")

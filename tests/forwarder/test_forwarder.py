@@ -23,7 +23,7 @@ from relay.forwarder.progress import Progress
 from relay.forwarder.publishing import Accepted, Deferred, Throttled, check_relay, publish
 from relay.forwarder.queues import find_queue
 from relay.forwarder.window import BATCH_BYTES, BATCH_ITEMS, MIB, PAUSE_SECONDS, Capacity, Window
-from relay.gateway.parsing.batch import parse_batch
+from relay.gateway.ingest.parsing.batch import parse_batch
 from relay.transports.aws.connector import identity
 from relay.transports.connector import SendFailed
 from tests.support.kafka_stub import AUTHENTICATE, HANDSHAKE, StubBroker

@@ -34,8 +34,8 @@ from relay.domain.vendors.outcomes import VendorEvent
 from relay.domain.vendors.providers import PROVIDERS
 from relay.domain.vendors.receive import receive
 from relay.domain.vendors.request import VendorRequest
-from relay.gateway.parsing import cloudevents, digest, headers, payload
-from relay.gateway.parsing.batch import BatchEvent, parse_batch, parse_cloudevents_batch
+from relay.gateway.ingest.parsing import cloudevents, digest, headers, payload
+from relay.gateway.ingest.parsing.batch import BatchEvent, parse_batch, parse_cloudevents_batch
 from relay.net.request import header_lines
 from relay.settings import parsers
 from relay.settings.conninfo import parse_conninfo

@@ -22,15 +22,14 @@ from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import EndpointConfig
 from relay.domain.runtime import Runtime
 from relay.domain.schemas.name import parse_schema_name
-from relay.gateway import Gateway, IngestLimits, IngestRules, create_gateway
-from relay.gateway.append.appender import AppendTuning
-from relay.gateway.append.wakeups import LocalDispatcher
-from relay.gateway.vendors.challenges import ChallengeLimits
-from relay.gateway.vendors.large_bodies import UploadLimits
+from relay.gateway.ingest import Gateway, IngestLimits, IngestRules, create_gateway
+from relay.gateway.ingest.append.appender import AppendTuning
+from relay.gateway.ingest.append.wakeups import LocalDispatcher
+from relay.gateway.ingest.vendors.challenges import ChallengeLimits
+from relay.gateway.ingest.vendors.large_bodies import UploadLimits
 from relay.sandbox.pool import ValidatorPool
 from relay.sandbox.workers import WorkerLimits
 from relay.store.auth.credentials import CredentialStore
-from relay.store.auth.rejections import RejectionStore
 from relay.store.catalog.schemas import SchemaStore
 from relay.store.db.database import CommitMode, Database
 from relay.store.encryption.vault import Vault, new_key
@@ -39,6 +38,7 @@ from relay.store.history.receipts import ReceiptReader
 from relay.store.journal.append import Journal
 from relay.store.queue.wakeups import WakeupSender
 from relay.store.replication.barrier import APPLICATION_NAME as BARRIER
+from relay.store.sources.rejections import RejectionStore
 from tests.store.timeouts import DEADLINE, AdjustableBarrier, until_available
 from tests.support.asgi import Reply, call
 from tests.support.credentials import CredentialFactory, make_senders

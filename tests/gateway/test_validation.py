@@ -13,7 +13,7 @@ import pytest
 import pytest_asyncio
 
 from relay.domain.telemetry.events import RejectReason, RequestRefused
-from relay.gateway.validation import BEYOND_BOUNDS, UNUSABLE
+from relay.gateway.ingest.validation import BEYOND_BOUNDS, UNUSABLE
 from relay.sandbox.pool import AcceptedSchema, ValidatorPool, validator_pool
 from relay.sandbox.worker import INVALID_JSON
 from relay.services.publisher import NewEvent

@@ -10,8 +10,8 @@ import pytest
 from relay.domain.auth.secret import Secret
 from relay.domain.notices.notice import Email
 from relay.net.smtp import Mailer, MailServerUnavailable, SmtpServer
-from relay.web.wording.notices.others import write_test
-from relay.web.wording.notices.reader import Reader
+from relay.wording.notices.others import write_test
+from relay.wording.notices.reader import Reader
 from tests.net.certificate_authority import CertificateAuthority
 from tests.support.mail import LOGIN, PASSWORD, SENDER, Inbox
 

@@ -4,7 +4,7 @@ import pytest
 
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
-from relay.portal import create_portal
+from relay.gateway.portal import create_portal
 from tests.api.harness import attempt_record
 from tests.api.v1.test_declared_transports import FORMS_WITH_A_SECRET_IN_A_URL, QUEUE, offer
 from tests.portal.test_pages import BASE, Customer, new_session

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from relay.portal.pages.catalog.fields import MAX_DEPTH, MAX_FIELDS, MAX_VALUES, field_table
+from relay.gateway.portal.pages.catalog.fields import MAX_DEPTH, MAX_FIELDS, MAX_VALUES, field_table
 
 
 def table(schema):

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from relay.portal import create_portal
+from relay.gateway.portal import create_portal
 from tests.portal.test_pages import BASE, Customer, new_session
 
 PAGE = f"{BASE}/endpoints/{{id}}"

@@ -10,10 +10,10 @@ import pytest
 from relay.domain.auth.tenants import TenantKind
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
-from relay.portal import create_portal
-from relay.portal.app import PAGES
+from relay.gateway.portal import create_portal
+from relay.gateway.portal.app import PAGES
+from relay.gateway.ui import wording
 from relay.services.receipts.models import DeliveryShown
-from relay.ui import wording
 from tests.api.harness import JSON, attempt_record
 from tests.api.v1.test_cancel import replace as replace_event
 from tests.api.v1.test_disabled_periods import disable

@@ -1,6 +1,6 @@
 """A customer's pull endpoint, which has no URL, in the portal."""
 
-from relay.portal import create_portal
+from relay.gateway.portal import create_portal
 from tests.portal.test_pages import BASE, Customer, new_session
 from tests.support.credentials import bearer
 from tests.support.pull import Consumer

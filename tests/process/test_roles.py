@@ -6,7 +6,7 @@ from relay.app.wiring import telemetry
 from relay.broker import redis_streams
 from relay.dispatcher.broker.consumer import RELEASE_TIMEOUT_SECONDS
 from relay.dispatcher.dispatcher import RECORD_GRACE_SECONDS
-from relay.gateway import APPEND_SECONDS
+from relay.gateway.ingest import APPEND_SECONDS
 from relay.observability.logs import formatting
 from relay.process.roles import LAST_APPENDS_SECONDS, STOP_MARGIN_SECONDS, Role, shutdown_timeouts
 from relay.settings import read

@@ -10,10 +10,10 @@ import pytest
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.vendors.outcomes import Rejection
 from relay.domain.vendors.rejections import KeptRequest, NewRejection
-from relay.store.auth.rejections import RejectionStore
 from relay.store.encryption.keys import register_keys
 from relay.store.erasure.payloads import ErasureStore
 from relay.store.maintenance.retention import Retention
+from relay.store.sources.rejections import RejectionStore
 from tests.store.encryption.test_reencryption import OLD_VAULT, reencrypt
 from tests.store.erasure.test_payloads import ADA, about
 from tests.store.harness import TENANT, Harness, attempt, idempotency_key, new_id

@@ -20,15 +20,15 @@ from relay.domain.auth.tenants import TenantConfig
 from relay.domain.endpoints.signing import SECRET_ENTROPY_BYTES, new_secret
 from relay.domain.runtime import Runtime
 from relay.domain.vendors.options import parse_options
-from relay.gateway import IngestAuth
+from relay.gateway.ingest import IngestAuth
 from relay.store.auth.credentials import CredentialStore
 from relay.store.auth.portal import PortalSessions
 from relay.store.auth.signed_requests import SignedRequests
 from relay.store.auth.snapshot import CredentialReader
 from relay.store.auth.tenants import TenantStore
-from relay.store.auth.vendors import VendorStore
 from relay.store.db.database import Database
 from relay.store.encryption.vault import Vault
+from relay.store.sources.vendors import VendorStore
 from relay.web.auth.authenticator import Authenticator
 from relay.web.auth.caller import CredentialCache
 from relay.web.auth.customers import CustomerCache

@@ -34,7 +34,9 @@ def preload():
     for package in PRELOADED_PACKAGES:
         for module in pkgutil.walk_packages([f"{relay.__path__[0]}/{package}"], f"relay.{package}."):
             import_module(module.name)
-    relay.api.lazy_route.built_routes(route for router in relay.api.v1.ROUTERS for route in router.routes)
+    relay.gateway.api.lazy_route.built_routes(
+        route for router in relay.gateway.api.v1.ROUTERS for route in router.routes
+    )
     gc.freeze()
     gc.enable()
 

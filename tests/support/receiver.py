@@ -21,10 +21,10 @@ import uvloop
 
 from relay.domain.auth.secret import Secret
 from relay.process.sockets import BACKLOG
-from relay.tools.testkit.app import ReceiverApp
-from relay.tools.testkit.arrivals import Arrival
-from relay.tools.testkit.keyring import Keyring
-from relay.tools.testkit.server import serve
+from relay.testkit.app import ReceiverApp
+from relay.testkit.arrivals import Arrival
+from relay.testkit.keyring import Keyring
+from relay.testkit.server import serve
 from relay.web.server.tls import TlsConfig
 from tests.support.certificates import ServerCertificate, issue
 

@@ -2,10 +2,10 @@
 
 from pydantic import BaseModel
 
-from relay.api.lazy_route import built_routes
-from relay.api.v1 import ROUTERS
-from relay.svix.models import Body
-from relay.svix.resources import ROUTES
+from relay.gateway.api.lazy_route import built_routes
+from relay.gateway.api.v1 import ROUTERS
+from relay.gateway.svix.models import Body
+from relay.gateway.svix.resources import ROUTES
 
 assert ROUTES, "importing the routes defines the subclasses of Body"
 

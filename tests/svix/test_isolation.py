@@ -5,7 +5,7 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from relay.svix.resources import ROUTES
+from relay.gateway.svix.resources import ROUTES
 from tests.support.installation import eventually
 from tests.support.receiver import Receiver
 from tests.svix.harness import DEADLINE, Organization, error_of

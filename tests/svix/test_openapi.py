@@ -3,7 +3,7 @@
 import jsonschema_rs
 import pytest
 
-from relay.svix.resources import ROUTES
+from relay.gateway.svix.resources import ROUTES
 from tests.svix.test_isolation import hook_url, owner
 
 __all__ = ["hook_url", "owner"]

@@ -7,9 +7,9 @@ from datetime import UTC, datetime
 import httpx
 
 from relay.domain.svix import ids
-from relay.svix_import.client import PREFIX, Server, SvixClient
-from relay.svix_import.copies import Options
-from relay.svix_import.importer import Importer
+from relay.tools.svix_import.client import PREFIX, Server, SvixClient
+from relay.tools.svix_import.copies import Options
+from relay.tools.svix_import.importer import Importer
 from tests.svix.deliveries import SECRET, URL
 
 CREATED_AT = "2021-03-04T05:06:07Z"

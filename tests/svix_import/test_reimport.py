@@ -10,7 +10,7 @@ import httpx
 import pytest
 
 from relay.command_errors import CommandFailed
-from relay.svix_import.rejected_values import PLACEHOLDER_NAME, PLACEHOLDER_URL
+from relay.tools.svix_import.rejected_values import PLACEHOLDER_NAME, PLACEHOLDER_URL
 from tests.svix.deliveries import SECRET, URL, change_natively, eventually, native_endpoint, post_event, recover
 from tests.svix.harness import DEADLINE
 from tests.svix_import.source import CREATED_AT, Source

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from relay.ui.markdown import MAX_CHARACTERS, summary, to_html
+from relay.gateway.ui.markdown import MAX_CHARACTERS, summary, to_html
 
 
 def tags(text):

@@ -2,7 +2,7 @@
 
 import pytest
 
-from relay.ui.previews import previews
+from relay.gateway.ui.previews import previews
 
 
 @pytest.mark.parametrize(

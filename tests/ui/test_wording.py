@@ -3,7 +3,7 @@ from types import SimpleNamespace
 import pytest
 
 from relay.domain.delivery.lifecycle import DeadReason
-from relay.ui import wording
+from relay.gateway.ui import wording
 
 
 @pytest.mark.parametrize(

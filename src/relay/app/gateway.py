@@ -50,8 +50,8 @@ from relay.domain.delivery.request import OutboundRequest, SendResult
 from relay.domain.events.idempotency import VENDOR_KEY_SECONDS
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Process, ProcessDraining, ProcessStarted, ProcessStopped
-from relay.gateway import APPEND_SECONDS, Gateway, IngestAuth, IngestLimits, IngestRules, create_gateway
-from relay.gateway.append.wakeups import LocalDispatcher
+from relay.gateway.ingest import APPEND_SECONDS, Gateway, IngestAuth, IngestLimits, IngestRules, create_gateway
+from relay.gateway.ingest.append.wakeups import LocalDispatcher
 from relay.observability.metrics import Metrics
 from relay.portability.imports import block_import
 from relay.process.context import WorkerContext
@@ -66,7 +66,6 @@ from relay.settings.loader import LEASE_MARGIN_SECS
 from relay.store.auth.audit import AuditLog
 from relay.store.auth.credentials import CredentialStore
 from relay.store.auth.portal import PortalSessions
-from relay.store.auth.rejections import RejectionStore
 from relay.store.auth.signed_requests import SignedRequests
 from relay.store.auth.snapshot import CredentialReader
 from relay.store.auth.tenants import TenantStore
@@ -104,6 +103,7 @@ from relay.store.replication.barrier import APPLICATION_NAME as BARRIER
 from relay.store.replication.barrier import SERVER_COMMIT_SECONDS, Barrier
 from relay.store.search.cursors import SearchCursors
 from relay.store.search.events import EventSearch
+from relay.store.sources.rejections import RejectionStore
 from relay.store.svix.attempts import AttemptStore
 from relay.store.svix.imports import ImportStore
 from relay.store.svix.messages import MessageStore

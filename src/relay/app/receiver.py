@@ -15,9 +15,9 @@ from relay.process.context import WorkerContext
 from relay.process.roles import Role
 from relay.process.worker import main
 from relay.settings import Settings
-from relay.tools.testkit.app import ReceiverApp
-from relay.tools.testkit.keyring import Keyring
-from relay.tools.testkit.server import serve
+from relay.testkit.app import ReceiverApp
+from relay.testkit.keyring import Keyring
+from relay.testkit.server import serve
 
 
 async def run_receiver(context: WorkerContext) -> None:

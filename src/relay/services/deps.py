@@ -25,7 +25,6 @@ from relay.services.waiting import MAX_LISTENERS, Watcher
 from relay.store.auth.audit import AuditLog
 from relay.store.auth.credentials import CredentialStore
 from relay.store.auth.portal import PortalSessions
-from relay.store.auth.rejections import RejectionStore
 from relay.store.auth.tenants import TenantStore
 from relay.store.backup.status import BackupStore
 from relay.store.catalog.event_types import EventTypeStore
@@ -55,6 +54,7 @@ from relay.store.replays.jobs import ReplayStore
 from relay.store.replication.barrier import Barrier
 from relay.store.search.cursors import SearchCursors
 from relay.store.search.events import EventSearch
+from relay.store.sources.rejections import RejectionStore
 from relay.store.svix.attempts import AttemptStore
 from relay.store.svix.imports import ImportStore
 from relay.store.svix.messages import MessageStore

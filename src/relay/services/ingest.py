@@ -1,4 +1,4 @@
-"""Publish events from Python code and send test events. The HTTP ingest routes are in `relay.gateway`."""
+"""Publish events from Python code and send test events. The HTTP ingest routes are in `relay.gateway.ingest`."""
 
 from __future__ import annotations
 

@@ -14,7 +14,7 @@ from relay.domain.vendors.request import VendorRequest
 from relay.services.fields import DeliveryText, EndpointText, Idempotent, ReceiptText, Timestamp
 from relay.services.readiness import DurabilityShown
 from relay.services.response_model import ResponseModel
-from relay.store.auth.rejections import Verify
+from relay.store.sources.rejections import Verify
 from relay.web.auth.caller import Caller
 
 

@@ -8,7 +8,7 @@ from relay.domain.disk import DiskState
 from relay.services.deps import ServiceDeps
 from relay.services.readiness import OK, DurabilityShown, ReadinessShown
 from relay.store.db.errors import StoreUnavailable
-from relay.web.wording.disk import TITLES
+from relay.wording.disk import TITLES
 
 
 async def check_readiness(deps: ServiceDeps, *, ingest_only: bool = False) -> ReadinessShown:

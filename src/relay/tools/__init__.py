@@ -1,1 +1,1 @@
-"""Tools that ship with Relay: the test receiver and the load tester."""
+"""Occasional tools that ship with Relay: the Svix importer and the load tester."""

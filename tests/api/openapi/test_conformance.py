@@ -23,10 +23,10 @@ from schemathesis.specs.openapi.checks import (
     unsupported_method,
 )
 
-from relay.api.v1.receipts import MAX_WAIT_SECONDS
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
+from relay.gateway.api.v1.receipts import MAX_WAIT_SECONDS
 from relay.store.maintenance.health import DISPATCHER
 from tests.api.harness import DEADLINE, ENDPOINTS, Harness, new_id
 from tests.api.openapi_document import DOCUMENT

@@ -13,9 +13,9 @@ import jsonschema_rs
 import pytest
 from fastapi.routing import APIRoute
 
-from relay import gateway
-from relay.api.lazy_route import built_routes
-from relay.api.openapi import document as documentation
+from relay.gateway import ingest
+from relay.gateway.api.lazy_route import built_routes
+from relay.gateway.api.openapi import document as documentation
 from relay.web.problems import ERRORS, ErrorCode
 from scripts.docs import api_examples
 from tests.api.harness import Harness
@@ -153,7 +153,7 @@ async def test_problem_codes_match_error_table(harness: Harness) -> None:
     [("post_event", {"method_not_allowed", "not_found"}), ("receive_webhook", {"method_not_allowed"})],
 )
 def test_ingest_documents_all_its_error_codes(name, others) -> None:
-    files = Path(gateway.__file__).parent.rglob("*.py")
+    files = Path(ingest.__file__).parent.rglob("*.py")
     sources = "".join(each.read_text() for each in files if (each.parent.name == "vendors") == (name != "post_event"))
     codes = {str(ErrorCode[name]) for name in re.findall(r"ErrorCode\.([A-Z_]+)", sources)}
     responses = str(operations()[name]["responses"])

@@ -5,20 +5,20 @@ import re
 from datetime import UTC, datetime, timedelta
 from urllib.parse import urlencode
 
-from relay import svix
-from relay.api.lazy_route import built_routes
-from relay.console import IdentityProvider, OidcOptions
-from relay.console.app import ROUTES as CONSOLE_ROUTES
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.sso import UserSession, parse_role
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.egress.masking import mask_url
-from relay.portal.app import ROUTES as PORTAL_ROUTES
-from relay.portal.app import create_portal
+from relay.gateway import svix
+from relay.gateway.api.lazy_route import built_routes
+from relay.gateway.console import IdentityProvider, OidcOptions
+from relay.gateway.console.app import ROUTES as CONSOLE_ROUTES
+from relay.gateway.portal.app import ROUTES as PORTAL_ROUTES
+from relay.gateway.portal.app import create_portal
+from relay.gateway.svix.app import SvixApi
+from relay.gateway.svix.resources import ROUTES as SVIX_ROUTES
 from relay.store.auth.sessions import Sessions
-from relay.svix.app import SvixApi
-from relay.svix.resources import ROUTES as SVIX_ROUTES
 from relay.web.middleware import route_by_prefix
 from tests.api.harness import JSON, MAX_BODY_BYTES
 from tests.console.harness import FORM, Browser, ConsoleHarness

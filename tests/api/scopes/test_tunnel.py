@@ -4,8 +4,8 @@ import re
 
 import pytest
 
-from relay import svix
-from relay.svix.app import SvixApi
+from relay.gateway import svix
+from relay.gateway.svix.app import SvixApi
 from relay.web.middleware import route_by_prefix
 from relay.web.public_url import PublicUrlMiddleware
 from tests.api.harness import JSON, MAX_BODY_BYTES

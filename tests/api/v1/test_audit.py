@@ -12,12 +12,12 @@ from urllib.parse import quote
 import pytest
 from fastapi.routing import APIRoute
 
-from relay.api.lazy_route import built_routes
 from relay.domain.auth.audit import AuditActor
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.endpoints.config import EndpointConfig
+from relay.gateway.api.lazy_route import built_routes
 from relay.store.db.errors import WriteRejected
 from relay.store.encryption.vault import Vault, new_key
 from relay.store.endpoints.config import EndpointStore

@@ -10,10 +10,10 @@ from typing import Any
 import asyncpg
 import pytest
 
-from relay.api.authorization import required_permission, required_scope
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope, effective_scopes
 from relay.domain.telemetry.events import RejectReason, RequestRefused
+from relay.gateway.api.authorization import required_permission, required_scope
 from tests.api.harness import DEADLINE, JSON, Harness
 from tests.api.openapi_document import operations
 from tests.api.v1.test_never_early import in_minutes

@@ -11,10 +11,10 @@ from relay.domain import ids
 from relay.domain.delivery.diagnosis_codes import DiagnosisCode
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import EndpointFeedback, OutcomeClass
+from relay.gateway.ui.wording import has_failed
 from relay.services.receipts.models import DeliveryShown
 from relay.store.queue.acks import AckStore
-from relay.ui.wording import has_failed
-from relay.web.wording.durations import format_timestamp
+from relay.wording.durations import format_timestamp
 from tests.api.harness import DEADLINE, ENDPOINTS, attempt_record, new_id
 from tests.api.v1.test_circuit_breaker import Outage
 from tests.api.v1.test_pull import expire_leases

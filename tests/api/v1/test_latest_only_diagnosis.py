@@ -2,7 +2,7 @@
 
 import pytest
 
-from relay.web.wording.durations import format_timestamp
+from relay.wording.durations import format_timestamp
 from tests.support.latest_only import LatestOnly
 
 

@@ -4,8 +4,8 @@ import pytest
 
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
+from relay.gateway.ui.wording import attempt_note
 from relay.services.receipts.models import AttemptShown
-from relay.ui.wording import attempt_note
 from tests.api.harness import attempt_record
 
 ENDPOINT = {"url": "amqps://mq.example.com/?routing_key=orders", "login": {"username": "a", "password": "b"}}

@@ -8,7 +8,7 @@ import pytest
 from relay.dispatcher.pipeline.scanner import Scanner
 from relay.domain.telemetry.events import DeliveriesAcked
 from relay.store.erasure.expiry import PayloadExpiry
-from relay.web.wording.durations import format_timestamp
+from relay.wording.durations import format_timestamp
 from tests.api.v1.test_diagnosis import ENDPOINTS, Case
 from tests.store import bulk
 from tests.store.harness import new_id

@@ -14,10 +14,10 @@ from relay.domain.auth.vendor_sources import NotKept
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.vendors.rejections import MAX_COUNT, MAX_DAYS
-from relay.store.auth.rejections import START, RejectionStore
 from relay.store.encryption.vault import Vault, new_key
 from relay.store.erasure.expiry import PayloadExpiry
 from relay.store.maintenance.retention import Retention
+from relay.store.sources.rejections import START, RejectionStore
 from tests.api.harness import DEADLINE
 from tests.api.v1.test_source_changes import SOURCES, authenticate, create_source, patch
 from tests.api.v1.test_vendor_sources import get, rotate, sql

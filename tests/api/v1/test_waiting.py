@@ -11,9 +11,9 @@ from uuid import UUID
 import httpx
 import pytest
 
-from relay.api.v1.receipts import MAX_WAIT_SECONDS
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
+from relay.gateway.api.v1.receipts import MAX_WAIT_SECONDS
 from relay.services.waiting import Watcher
 from relay.store.history.receipts import ReceiptReader
 from relay.web.problems import ProblemError

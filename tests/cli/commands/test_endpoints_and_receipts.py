@@ -11,7 +11,7 @@ from typing import Any
 import httpx
 import pytest
 
-from relay.cli.commands import redrive
+from relay.cli.commands.resources import redrive
 from tests.cli.conftest import Shell, only_line, run_on_terminal
 from tests.support.installation import LOOPBACK, NO_CA_CONTEXT, START_SECONDS, Service, eventually
 from tests.support.messages import numbers

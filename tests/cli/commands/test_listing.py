@@ -9,7 +9,7 @@ from urllib.parse import parse_qsl, urlsplit
 
 import pytest
 
-from relay.web.wording.disk import HISTORY_OMITTED
+from relay.wording.disk import HISTORY_OMITTED
 from tests.cli.commands.test_endpoints_and_receipts import receiver_url
 from tests.cli.conftest import Shell, only_line, run_on_terminal
 from tests.cli.scripted_api import Call, ScriptedResponse, scripted

@@ -16,7 +16,7 @@ from typing import Any
 import httpx
 import pytest
 
-from relay.gateway.append.problems import UNAVAILABLE
+from relay.gateway.ingest.append.problems import UNAVAILABLE
 from tests.cli.conftest import Shell, only_line, run_on_terminal
 from tests.cli.scripted_api import scripted
 from tests.support.installation import NO_CA_CONTEXT, RELAY, START_SECONDS, Service

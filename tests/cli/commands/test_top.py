@@ -16,7 +16,7 @@ from dataclasses import dataclass
 
 import pytest
 
-from relay.web.wording.signals import COMMIT
+from relay.wording.signals import COMMIT
 from tests.cli.conftest import Shell, only_line
 from tests.support.installation import LOOPBACK, RELAY, START_SECONDS, Service
 from tests.support.scripted_server import Peer, ScriptedServer

@@ -11,9 +11,9 @@ from rich.console import Console
 
 from relay.cli.output.tables import escaped_text
 from relay.cli.output.timeline import MAX_STEPS, ReceiptView, render_receipt
-from relay.web.wording.disk import HISTORY_OMITTED
-from relay.web.wording.durations import format_timestamp
-from relay.web.wording.stages import MAX_TIMELINES
+from relay.wording.disk import HISTORY_OMITTED
+from relay.wording.durations import format_timestamp
+from relay.wording.stages import MAX_TIMELINES
 from tests.support.messages import numbers
 from tests.support.receipts import ID, RECEIPT, RECEIVED, at, attempt, deferral, delivery, receipt, timeline_entry
 

@@ -13,7 +13,7 @@ import pytest
 import pytest_asyncio
 from playwright.async_api import Browser, Page, expect
 
-from relay.console.sessions import COOKIE
+from relay.gateway.console.sessions import COOKIE
 from tests.support.browser import (
     TIMEOUT_MS,
     BrowserProgram,

@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator, Mapping
 import httpx
 from starlette.routing import Route
 
-from relay.console.app import PAGE_MODULES
+from relay.gateway.console.app import PAGE_MODULES
 from tests.support.showcase import Showcase
 
 EXAMPLES: Mapping[str, Callable[[Showcase], list[str]]] = {

@@ -17,7 +17,7 @@ import pytest
 from playwright.async_api import Locator, Page, expect
 from starlette.routing import Route
 
-from relay.console.app import PAGE_MODULES
+from relay.gateway.console.app import PAGE_MODULES
 from tests.console.browser.conftest import Visitor
 from tests.support.browser import WITHOUT_SCRIPT, assert_accessible
 from tests.support.showcase import Showcase

@@ -9,8 +9,8 @@ import pytest
 import pytest_asyncio
 from playwright.async_api import expect
 
-from relay.console.sessions import COOKIE
-from relay.portal.app import create_portal
+from relay.gateway.console.sessions import COOKIE
+from relay.gateway.portal.app import create_portal
 from relay.store.search.events import EventSearch, SearchLimits
 from relay.web.middleware import mount
 from tests.api.harness import Harness

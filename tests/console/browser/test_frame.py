@@ -8,8 +8,8 @@ import httpx
 import pytest
 from playwright.async_api import expect
 
-from relay.console.notices import NOTICES
-from relay.console.rendering import NAVIGATION
+from relay.gateway.console.notices import NOTICES
+from relay.gateway.console.rendering import NAVIGATION
 from tests.console.browser.conftest import Visitor, http_client, session_token, sign_in
 from tests.support.browser import WITHOUT_SCRIPT, PageMonitor
 from tests.support.showcase import Showcase

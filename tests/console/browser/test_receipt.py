@@ -8,7 +8,7 @@ from urllib.parse import urljoin
 import pytest
 from playwright.async_api import Page, expect
 
-from relay.console.notices import NOTICES
+from relay.gateway.console.notices import NOTICES
 from tests.console.browser.conftest import Visitor, wait_until_live
 from tests.support.showcase import RETRY_LATER, Showcase
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from playwright.async_api import expect
 
-from relay.console.notices import NOTICES
+from relay.gateway.console.notices import NOTICES
 from tests.console.browser.conftest import Visitor
 
 

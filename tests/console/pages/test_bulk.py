@@ -10,7 +10,7 @@ from urllib.parse import urlencode
 
 import pytest
 
-from relay.console.deps import BulkLimits
+from relay.gateway.console.deps import BulkLimits
 from relay.store.dead_letters.jobs import BulkSteps
 from relay.store.jobs.history import MAX_RUNNING
 from relay.store.jobs.steps import StepFailed

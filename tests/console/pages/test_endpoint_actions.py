@@ -9,12 +9,12 @@ from typing import Any
 
 import pytest
 
-from relay.console.pages.endpoints.actions import backlog_warning
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
+from relay.gateway.console.pages.endpoints.actions import backlog_warning
+from relay.gateway.ui.rendering import format_capped
 from relay.store.endpoints.health import MAX_COUNTED
-from relay.ui.rendering import format_capped
-from relay.web.wording.signals import format_count
+from relay.wording.signals import format_count
 from tests.console.harness import Browser, ConsoleHarness, Page
 
 PATH = "/console/endpoints"

@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
+from relay.gateway.ui.transformations import TEMPLATES
 from relay.transports.registry import DRIVERS
-from relay.ui.transformations import TEMPLATES
 from tests.api.v1.test_declared_transports import BROKER, FORMS_WITH_A_SECRET_IN_A_URL, password
 from tests.api.v1.test_endpoints import destination
 from tests.console.harness import Browser, ConsoleHarness, Page

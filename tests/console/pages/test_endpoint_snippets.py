@@ -7,7 +7,7 @@ import re
 import pytest
 
 from relay.domain.endpoints.config import SignatureProfile
-from relay.ui.snippets import SECRET_PLACEHOLDER, snippets
+from relay.gateway.ui.snippets import SECRET_PLACEHOLDER, snippets
 from tests.api.harness import ENDPOINTS
 from tests.console.harness import Browser, ConsoleHarness
 

@@ -8,9 +8,9 @@ from typing import Any
 
 import pytest
 
-from relay.console.pages.endpoints import routes as endpoints_page
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
+from relay.gateway.console.pages.endpoints import routes as endpoints_page
 from relay.store.queue.ordering import OrderingStore
 from tests.api.v1.test_customer_signals import fail_all
 from tests.console.harness import Browser, ConsoleHarness, Page

@@ -9,11 +9,11 @@ from urllib.parse import quote, urlencode
 
 import pytest
 
-from relay.console.pages.events.rows import LIMITS
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
+from relay.gateway.console.pages.events.rows import LIMITS
+from relay.gateway.ui.previews import MAX_CHARACTERS
 from relay.store.search.events import EventSearch, SearchLimits
-from relay.ui.previews import MAX_CHARACTERS
 from tests.console.harness import Browser, ConsoleHarness, Page
 from tests.console.pages.test_endpoint_forms import form_fields
 from tests.store.endpoints.test_health import BLOCKING_SQL

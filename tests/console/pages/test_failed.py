@@ -4,7 +4,7 @@ import pytest
 
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
-from relay.web.wording.stages import is_failed
+from relay.wording.stages import is_failed
 from tests.api.v1.test_diagnosis import Case
 from tests.api.v1.test_replays import replay
 from tests.console.pages.test_endpoint_forms import form_fields

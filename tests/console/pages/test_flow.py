@@ -4,7 +4,7 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from relay.console.pages.vendors.routes import ENDPOINTS_IN_LIST
+from relay.gateway.console.pages.vendors.routes import ENDPOINTS_IN_LIST
 from relay.services.endpoints.fan_out import MAX_EXAMINED
 from tests.api.harness import JSON
 from tests.api.v1.test_portal_endpoints import destination

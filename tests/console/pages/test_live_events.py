@@ -14,8 +14,8 @@ from typing import NamedTuple
 import pytest
 from starlette.types import Message
 
-from relay.console.pages.events import live
-from relay.console.pages.events.routes import STREAM
+from relay.gateway.console.pages.events import live
+from relay.gateway.console.pages.events.routes import STREAM
 from tests.api.harness import DEADLINE
 from tests.console.harness import HOST, Browser, ConsoleHarness, Page, values_of
 from tests.console.pages.test_events import HOSTILE, listed

@@ -8,8 +8,8 @@ from dataclasses import replace
 
 import pytest
 
-from relay.console.pages.events.routes import STREAM
 from relay.domain import ids
+from relay.gateway.console.pages.events.routes import STREAM
 from relay.store.encryption.vault import Vault, new_key
 from relay.store.endpoints.config import EndpointStore
 from relay.store.journal.append import Journal

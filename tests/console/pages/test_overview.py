@@ -8,12 +8,12 @@ from typing import Any
 
 import pytest
 
-from relay.console.pages.overview.signals import OPEN_END, STATES
-from relay.console.pages.overview.view import MAX_ROWS, overview
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
+from relay.gateway.console.pages.overview.signals import OPEN_END, STATES
+from relay.gateway.console.pages.overview.view import MAX_ROWS, overview
 from relay.services.signals.service import SignalsShown
-from relay.web.wording.signals import format_count, format_dead_letters, format_seconds
+from relay.wording.signals import format_count, format_dead_letters, format_seconds
 from tests.api.openapi_document import response_example
 from tests.console.harness import Browser, ConsoleHarness
 from tests.support.credentials import bearer

@@ -11,9 +11,9 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from relay.ui.timeline.diagram import MARKER_WIDTH, MIN_WIDTH, Swimlane, scale_for, stations, swimlane
-from relay.ui.timeline.time_scale import LEFT, RIGHT, TimeScale, fit_scale
-from relay.web.wording.timeline import steps
+from relay.gateway.ui.timeline.diagram import MARKER_WIDTH, MIN_WIDTH, Swimlane, scale_for, stations, swimlane
+from relay.gateway.ui.timeline.time_scale import LEFT, RIGHT, TimeScale, fit_scale
+from relay.wording.timeline import steps
 from tests.support.receipts import RECEIVED, at, attempt, deferral, delivery, receipt, timeline_entry
 
 STATES = [

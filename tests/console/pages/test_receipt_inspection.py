@@ -6,10 +6,10 @@ from urllib.parse import urlencode
 
 import pytest
 
-from relay.console.feeds import Feeds, ended_stream
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
-from relay.ui import wording
+from relay.gateway.console.feeds import Feeds, ended_stream
+from relay.gateway.ui import wording
 from tests.api.v1.test_cancel import replace
 from tests.console.pages.test_endpoint_forms import form_fields
 from tests.console.pages.test_receipts import dead_event, partly_dead_event, path, pending_event, why

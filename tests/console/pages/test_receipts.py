@@ -15,20 +15,20 @@ from urllib.parse import quote
 import httpx
 import pytest
 
-from relay.console.feeds import _Feed
-from relay.console.pages.receipts import actions, loader, routes
-from relay.console.pages.receipts.loader import ReceiptPoller, Selection
-from relay.console.pages.receipts.view import durability
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
+from relay.gateway.console.feeds import _Feed
+from relay.gateway.console.pages.receipts import actions, loader, routes
+from relay.gateway.console.pages.receipts.loader import ReceiptPoller, Selection
+from relay.gateway.console.pages.receipts.view import durability
+from relay.gateway.ui import payloads, wording
 from relay.services.context import Client
 from relay.store.db.errors import StoreUnavailable
-from relay.ui import payloads, wording
 from relay.web.auth.caller import ANONYMOUS
 from relay.web.outages import outage_problem
 from relay.web.problems import ProblemError
-from relay.web.wording.limits import describe_limit
+from relay.wording.limits import describe_limit
 from tests.api.harness import DEADLINE, Harness
 from tests.api.matrix import diagonal
 from tests.console.harness import Browser, ConsoleHarness, Page, parse_receipt

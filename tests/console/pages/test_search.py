@@ -5,12 +5,12 @@ from urllib.parse import quote
 
 import pytest
 
-from relay.console.links import tenant_url
-from relay.console.pages.events.listing import PAGE_SIZE
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.svix import ids as svix_ids
+from relay.gateway.console.links import tenant_url
+from relay.gateway.console.pages.events.listing import PAGE_SIZE
 from tests.console.pages.test_events import listed
 from tests.console.pages.test_live_events import live_url, open_stream
 from tests.support.organizations import Organization, create_organization

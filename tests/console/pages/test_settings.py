@@ -10,12 +10,12 @@ from urllib.parse import urlencode
 
 import pytest
 
-from relay.console.notices import NOTICES
-from relay.console.pages.settings.audit import action_label
-from relay.console.pages.settings.durability import describe_commit, describe_durability
-from relay.console.sessions import SESSION_SECONDS
 from relay.domain.auth.audit import AuditAction
 from relay.domain.quorum import ReplicationSettings, parse_standby_names
+from relay.gateway.console.notices import NOTICES
+from relay.gateway.console.pages.settings.audit import action_label
+from relay.gateway.console.pages.settings.durability import describe_commit, describe_durability
+from relay.gateway.console.sessions import SESSION_SECONDS
 from relay.store.maintenance.health import DISPATCHER
 from relay.store.replication.commit_settings import CommitSettings
 from relay.store.replication.quorum import ReplicatedSnapshot, ReplicationStatus, XidEpoch

@@ -6,7 +6,7 @@ import pytest
 
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
-from relay.ui.transformations import TEMPLATES
+from relay.gateway.ui.transformations import TEMPLATES
 from tests.console.pages.test_endpoint_forms import edit, form_fields
 
 CODE = "function handler(w) {\n  console.log(w.env.team);\n  w.payload = w.payload.data.user.name;\n  return w;\n}"

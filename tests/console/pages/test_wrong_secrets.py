@@ -6,7 +6,7 @@ import pytest
 
 from relay.admin.doctor.findings import Level
 from relay.admin.doctor.sources import diagnose_sources
-from relay.store.auth.wrong_secrets import find_wrong_secrets
+from relay.store.sources.wrong_secrets import find_wrong_secrets
 from tests.api.v1.test_rejections import fix, mistyped, retry, send, shown_once
 from tests.api.v1.test_source_changes import create_source
 from tests.support.asgi import call

@@ -12,7 +12,7 @@ import asyncpg
 import pytest
 
 from relay.domain.telemetry.events import AppendCommitted
-from relay.gateway.append.writers import BUSY_REQUESTS, SLOW_APPEND_SECONDS
+from relay.gateway.ingest.append.writers import BUSY_REQUESTS, SLOW_APPEND_SECONDS
 from relay.store.db.database import Database
 from relay.store.db.errors import DataRejected, StoreUnavailable
 from relay.store.journal.append import Journal

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from relay.domain.telemetry.events import AppendCommitted, DurabilityKnown, QuorumLost, QuorumRegained
-from relay.gateway.append.confirmation import QUORUM_UNCERTAIN
+from relay.gateway.ingest.append.confirmation import QUORUM_UNCERTAIN
 from relay.store.journal.append import Journal
 from tests.gateway.harness import Harness, event
 from tests.store.timeouts import SHORT_SECONDS

@@ -20,15 +20,15 @@ from relay.domain.telemetry.events import (
     RequestFailed,
     RequestRefused,
 )
-from relay.gateway.append.appender import (
+from relay.gateway.ingest.append.appender import (
     APPEND_SECONDS,
     MAX_BACKOFF_SECONDS,
     MIN_BACKOFF_SECONDS,
     RESPONSE_TIMEOUT_SECONDS,
     Appender,
 )
-from relay.gateway.append.retries import RETRY_WINDOW_SECONDS
-from relay.gateway.append.submission import Submission
+from relay.gateway.ingest.append.retries import RETRY_WINDOW_SECONDS
+from relay.gateway.ingest.append.submission import Submission
 from relay.store.db.errors import StoreUnavailable
 from relay.store.journal.append import Journal
 from tests.gateway.harness import Harness, event

@@ -12,7 +12,7 @@ from msgspec import structs
 
 from relay.domain.events.envelope import Envelope, JournalPosition
 from relay.domain.events.routing import Rule, RuleSet
-from relay.gateway.append.groups import (
+from relay.gateway.ingest.append.groups import (
     KEY_REUSED,
     MAX_BYTES,
     MAX_ROWS,
@@ -22,8 +22,8 @@ from relay.gateway.append.groups import (
     outcomes,
     select_events,
 )
-from relay.gateway.append.submission import Replayed, Stored, Submission, SubmissionOutcome, SubmissionQueue
-from relay.gateway.route_cache import RoutingTable
+from relay.gateway.ingest.append.submission import Replayed, Stored, Submission, SubmissionOutcome, SubmissionQueue
+from relay.gateway.ingest.route_cache import RoutingTable
 from relay.store.catalog.schemas import SchemaCatalog
 from relay.store.journal.append import Appended, AppendResult, Versions
 from relay.store.journal.routing_rules import RoutingSnapshot

@@ -8,8 +8,8 @@ import asyncpg
 import pytest
 
 from relay.domain.telemetry.events import AppendCommitted
-from relay.gateway.append.groups import MAX_ROWS
-from relay.gateway.routes.batch import BYTES_PER_TURN
+from relay.gateway.ingest.append.groups import MAX_ROWS
+from relay.gateway.ingest.routes.batch import BYTES_PER_TURN
 from tests.gateway.harness import MAX_PAYLOAD_BYTES, TENANT, Harness, element
 from tests.store.timeouts import DEADLINE
 from tests.support.installation import eventually

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from relay.gateway.append.writers import BUSY_REQUESTS, MAX_DELAY_SECONDS, AppendPacer
+from relay.gateway.ingest.append.writers import BUSY_REQUESTS, MAX_DELAY_SECONDS, AppendPacer
 
 
 def test_first_append_is_not_delayed() -> None:

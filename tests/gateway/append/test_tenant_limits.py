@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from relay.gateway.append.groups import MAX_ROWS
+from relay.gateway.ingest.append.groups import MAX_ROWS
 from relay.web.bodies import BodyBudget
 from relay.web.problems import ErrorCode, ProblemError
 from tests.gateway.harness import TENANT, Harness, element

@@ -10,7 +10,7 @@ from uuid import UUID
 import pytest
 
 from relay.domain.delivery.pacing import MAX_PAUSE_SECONDS, SECONDS_PER_ITEM
-from relay.gateway.append.wakeups import DispatcherNotifier
+from relay.gateway.ingest.append.wakeups import DispatcherNotifier
 from relay.store.queue.wakeups import WakeupSender
 from tests.support.runtime import real_runtime
 

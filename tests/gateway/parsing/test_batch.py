@@ -15,7 +15,7 @@ import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
-from relay.gateway.parsing.batch import MAX_EVENTS, BatchEvent, parse_batch
+from relay.gateway.ingest.parsing.batch import MAX_EVENTS, BatchEvent, parse_batch
 from relay.web.problems import ErrorCode, Problem, ProblemError
 from tests.gateway.parsing.test_payload import any_text, ignore_integer, json_values
 

@@ -7,14 +7,14 @@ import json
 import pytest
 
 from relay.domain.events.cloudevents import CloudEvent
-from relay.gateway.parsing.cloudevents import (
+from relay.gateway.ingest.parsing.cloudevents import (
     MAX_HEADER_BYTES,
     ContentMode,
     ParsedCloudEvent,
     read_cloudevent,
     read_mode,
 )
-from relay.gateway.parsing.headers import read_headers
+from relay.gateway.ingest.parsing.headers import read_headers
 from relay.web.problems import ErrorCode, ProblemError
 
 REQUIRED_HEADERS = {"ce-specversion": "1.0", "ce-id": "A-1", "ce-source": "/billing", "ce-type": "invoice.paid"}

@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from relay.gateway.parsing.headers import (
+from relay.gateway.ingest.parsing.headers import (
     DEFAULT_CONTENT_TYPE,
     read_content_type,
     read_headers,

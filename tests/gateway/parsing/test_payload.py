@@ -10,7 +10,7 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 
 from relay.domain.events.unicode import replace_lone_surrogates
-from relay.gateway.parsing.payload import read_event_type
+from relay.gateway.ingest.parsing.payload import read_event_type
 from relay.web.problems import ErrorCode, ProblemError
 
 ACCEPTED = {

@@ -3,7 +3,7 @@
 import pytest
 
 from relay.domain.events.type_from import TypeField
-from relay.gateway.parsing.cloudevents import read_structured_event
+from relay.gateway.ingest.parsing.cloudevents import read_structured_event
 from relay.web.problems import ErrorCode, ProblemError
 from relay.web.source_types import read_source_type
 

@@ -18,7 +18,7 @@ from relay.domain.telemetry.events import (
     RequestRefused,
     RequestServed,
 )
-from relay.gateway.append.groups import MAX_ROWS
+from relay.gateway.ingest.append.groups import MAX_ROWS
 from tests.gateway.harness import BATCH_PATH, JSON, MAX_BATCH_BYTES, MAX_PAYLOAD_BYTES, TENANT, Harness, element, event
 from tests.support.asgi import Reply
 
@@ -281,7 +281,7 @@ async def test_batch_that_overflows_queue_is_rejected_whole(harness: Harness) ->
 
 
 async def test_unstorable_event_is_rejected_alone(harness: Harness, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("relay.gateway.parsing.batch.check_event_type", lambda text: text)
+    monkeypatch.setattr("relay.gateway.ingest.parsing.batch.check_event_type", lambda text: text)
     reply = await harness.post_batch([element(event_id="a"), element("nul\x00inside"), element(event_id="b")])
     assert codes(reply) == ["stored", "unstorable", "stored"]
     rows = await harness.sql("select event_id from journal order by event_id")

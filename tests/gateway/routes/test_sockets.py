@@ -8,8 +8,8 @@ from contextlib import asynccontextmanager
 
 import pytest
 
-from relay.gateway.routes import batch
-from relay.gateway.routes.single import PATH
+from relay.gateway.ingest.routes import batch
+from relay.gateway.ingest.routes.single import PATH
 from relay.web.middleware import route_by_path
 from tests.gateway.harness import MAX_BATCH_BYTES, MAX_PAYLOAD_BYTES, Harness, element, event
 from tests.support.asgi import served

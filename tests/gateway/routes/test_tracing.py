@@ -6,8 +6,8 @@ import pytest
 
 from relay.domain.delivery.trace_context import RequestTrace, parse_traceparent
 from relay.domain.telemetry.events import RequestServed
-from relay.gateway.parsing.headers import TRACEPARENT
-from relay.gateway.routes.tracing import ENTROPY_BYTES, RequestTracer
+from relay.gateway.ingest.parsing.headers import TRACEPARENT
+from relay.gateway.ingest.routes.tracing import ENTROPY_BYTES, RequestTracer
 from tests.gateway.harness import Harness
 
 TRACE, SPAN = "0af7651916cd43dd8448eb211c80319c", "b7ad6b7169203331"

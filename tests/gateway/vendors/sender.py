@@ -8,7 +8,7 @@ from starlette.responses import Response
 
 from relay.domain.auth.secret import Secret
 from relay.domain.vendors.options import parse_options
-from relay.store.auth.vendors import VendorStore
+from relay.store.sources.vendors import VendorStore
 from tests.gateway.harness import TENANT, Harness
 from tests.store.timeouts import DEADLINE
 from tests.support.asgi import call

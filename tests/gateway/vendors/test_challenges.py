@@ -4,7 +4,7 @@ import pytest
 
 from relay.domain.auth.secret import Secret
 from relay.domain.telemetry.events import VendorRequestRejected
-from relay.gateway.vendors.challenges import ChallengeLimits
+from relay.gateway.ingest.vendors.challenges import ChallengeLimits
 from tests.gateway.vendors.sender import Vendor
 from tests.store.timeouts import DEADLINE
 from tests.support.asgi import call

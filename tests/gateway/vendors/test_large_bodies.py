@@ -7,7 +7,7 @@ from contextlib import closing, suppress
 import pytest
 
 from relay.domain.telemetry.events import VendorRequestRejected
-from relay.gateway.vendors.large_bodies import LARGE_BYTES, Upload, UploadLimits, Uploads
+from relay.gateway.ingest.vendors.large_bodies import LARGE_BYTES, Upload, UploadLimits, Uploads
 from relay.web.anonymous import AnonymousLimits
 from relay.web.problems import ProblemError
 from tests.gateway.harness import real_runtime

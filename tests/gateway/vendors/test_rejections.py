@@ -9,7 +9,7 @@ from relay.domain.vendors.options import parse_options
 from relay.domain.vendors.outcomes import Rejection
 from relay.domain.vendors.rejections import MAX_COUNT, KeptRequest, Usage
 from relay.domain.vendors.repeats import stored_fingerprint
-from relay.gateway.vendors.rejections import MAX_WAITING_BYTES, RECHECK_SECONDS, RejectionKeeper
+from relay.gateway.ingest.vendors.rejections import MAX_WAITING_BYTES, RECHECK_SECONDS, RejectionKeeper
 from relay.store.db.errors import StoreUnavailable
 from tests.store.timeouts import DEADLINE
 from tests.support.runtime import real_runtime

@@ -7,7 +7,7 @@ import pytest
 from relay.domain.ids import EPOCH
 from relay.domain.vendors.outcomes import Rejection
 from relay.domain.vendors.providers import PROVIDERS
-from relay.gateway.vendors.responses import last_rejection, rejection_problem
+from relay.gateway.ingest.vendors.responses import last_rejection, rejection_problem
 from tests.domain.auth.test_vendor_sources import SOURCE
 
 

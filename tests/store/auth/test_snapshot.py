@@ -11,11 +11,11 @@ from relay.domain.auth.secret import Secret
 from relay.domain.auth.tenants import TenantKind
 from relay.domain.schemas.name import SchemaName
 from relay.store.auth.snapshot import CredentialReader
-from relay.store.auth.vendors import VendorStore
 from relay.store.catalog.schemas import SchemaStore
 from relay.store.db import statements
 from relay.store.db.calls import StatementRunner
 from relay.store.encryption.vault import Vault, new_key
+from relay.store.sources.vendors import VendorStore
 from tests.store.harness import TENANT
 from tests.support.credentials import CredentialFactory, set_strict_schemas
 

@@ -17,13 +17,13 @@ from relay.domain.endpoints.config import EndpointConfig
 from relay.domain.vendors.options import parse_options
 from relay.domain.vendors.providers import PROVIDERS
 from relay.store.auth.tenants import TenantStore
-from relay.store.auth.vendors import VendorStore
 from relay.store.db import statements
 from relay.store.db.database import Database
 from relay.store.db.errors import OlderProcessRunning
 from relay.store.db.migrate.files import migrations
 from relay.store.db.migrate.functions import function_sources
 from relay.store.db.upgrade_gate import ANNOUNCING_SESSIONS, SCHEMA_SETTING, schema_number
+from relay.store.sources.vendors import VendorStore
 from tests.store.harness import TENANT
 from tests.support.credentials import CredentialFactory
 from tests.support.installation import eventually

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from relay.gateway.append.groups import MAX_BYTES, MAX_ROWS
+from relay.gateway.ingest.append.groups import MAX_BYTES, MAX_ROWS
 from relay.store.db import statements
 from relay.store.journal.append import LARGE_PAYLOAD_BYTES
 from tests.store.harness import TENANT, UNLIMITED, Harness, event, new_id, single_connection

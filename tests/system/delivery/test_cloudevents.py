@@ -12,7 +12,7 @@ from cloudevents.core.bindings.http import HTTPMessage
 from cloudevents.core.v1.event import CloudEvent
 
 from relay.domain.delivery.trace_context import parse_traceparent
-from relay.tools.testkit.arrivals import Arrival
+from relay.testkit.arrivals import Arrival
 from tests.support.installation import Service, add_endpoint, api
 from tests.support.manual_receiver import ManualReceiver
 from tests.support.receiver import Receiver

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from relay.gateway.parsing.headers import MAX_HOPS
+from relay.gateway.ingest.parsing.headers import MAX_HOPS
 from tests.support.database import Server
 from tests.support.installation import Installation, Service, add_endpoint, api, eventually, post
 from tests.support.receiver import Receiver

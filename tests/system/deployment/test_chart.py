@@ -6,13 +6,13 @@ import subprocess
 import pytest
 import yaml
 
-from relay import svix
 from relay.admin.ops import write_ops_files
-from relay.api.app import _with_routes
-from relay.api.lazy_route import built_routes
-from relay.console import app as console
 from relay.domain.auth.vendor_sources import INGEST_PATH
-from relay.portal import app as portal
+from relay.gateway import svix
+from relay.gateway.api.app import _with_routes
+from relay.gateway.api.lazy_route import built_routes
+from relay.gateway.console import app as console
+from relay.gateway.portal import app as portal
 from relay.process.roles import Role, shutdown_timeouts
 from relay.process.worker_pool import KILL_TIMEOUT_SECONDS
 from relay.settings import read

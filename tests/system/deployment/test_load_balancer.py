@@ -10,7 +10,7 @@ from pathlib import Path
 import httpx
 import pytest
 
-from relay.api.v1 import receipts
+from relay.gateway.api.v1 import receipts
 from relay.services.pull import models as pull
 from tests.support.haproxy import SETTINGS, HAProxy
 from tests.support.installation import LOOPBACK, Installation, api, eventually, free_port

@@ -12,7 +12,7 @@ from functools import partial
 
 import pytest
 
-from relay.tools.testkit.arrivals import Arrival
+from relay.testkit.arrivals import Arrival
 from tests.support.cluster import Cluster
 from tests.support.delivery_assertions import event_id_of
 from tests.support.installation import Installation, Service, add_endpoint, eventually

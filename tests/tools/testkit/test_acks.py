@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 
 import httpx
 
-from relay.tools.testkit.acks import RETRY_DELAYS_SECONDS, AckCounts, Acknowledger
+from relay.testkit.acks import RETRY_DELAYS_SECONDS, AckCounts, Acknowledger
 from tests.support.installation import NO_CA_CONTEXT
 from tests.support.receiver import Receiver
 

@@ -5,7 +5,7 @@ import hashlib
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from relay.tools.testkit.arrivals import Arrival, ArrivalLog, IncomingRequest, delivery_id_of
+from relay.testkit.arrivals import Arrival, ArrivalLog, IncomingRequest, delivery_id_of
 
 HeaderList = list[tuple[bytes, bytes]]
 

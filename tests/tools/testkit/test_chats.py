@@ -8,7 +8,7 @@ from typing import Any
 import httpx
 import pytest
 
-from relay.tools.testkit.chat import discord, slack, telegram
+from relay.testkit.chat import discord, slack, telegram
 
 TOKEN = "110201543:AAHdqTcvCH1vGWJxfSeofSAs0K5PALDsaw"
 HOOK = "aB3-_xY0aB3-_xY0"

@@ -1,7 +1,7 @@
 """Tests for which signing secrets apply to which path."""
 
 from relay.domain.auth.secret import Secret
-from relay.tools.testkit.keyring import DEFAULT_NAME, MAX_NAMES, MAX_SECRETS_PER_NAME, Keyring, RegisteredSecrets
+from relay.testkit.keyring import DEFAULT_NAME, MAX_NAMES, MAX_SECRETS_PER_NAME, Keyring, RegisteredSecrets
 
 
 def texts(keyring: Keyring, name: str = "") -> list[str]:

@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from relay.tools.testkit.modes import (
+from relay.testkit.modes import (
     MAX_BODY_KB,
     MAX_BOMB_MB,
     MAX_WAIT_MS,
@@ -26,7 +26,7 @@ from relay.tools.testkit.modes import (
     Trickle,
     plan_reply,
 )
-from relay.tools.testkit.verification import VerificationFailure, VerificationFailureReason
+from relay.testkit.verification import VerificationFailure, VerificationFailureReason
 
 RECEIPT = "rcp_0197c0de01977c0d8197c0de0197c0de"
 DELIVERY = "0197c0de-0197-7c0d-8197-c0de00000001"

@@ -16,7 +16,7 @@ from hypothesis import strategies as st
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import SignatureProfile
 from relay.domain.endpoints.signing import create_signer
-from relay.tools.testkit.verification import VerificationFailureReason, verify
+from relay.testkit.verification import VerificationFailureReason, verify
 
 NOW = 1_764_474_000.0
 BODY = b'{"type":"order.paid","amount":4999}'

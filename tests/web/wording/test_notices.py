@@ -13,9 +13,9 @@ from relay.domain.notices.widespread import Stage, WidespreadFailure
 from relay.domain.telemetry.customers import CustomerActivity
 from relay.domain.vendors.outcomes import Rejection
 from relay.transports.discord.message import MAX_CONTENT_LENGTH
-from relay.web.wording.notices.lists import write_list
-from relay.web.wording.notices.others import write_widespread
-from relay.web.wording.notices.reader import Reader
+from relay.wording.notices.lists import write_list
+from relay.wording.notices.others import write_widespread
+from relay.wording.notices.reader import Reader
 
 START = datetime(2026, 1, 1, 12, 30, 45, tzinfo=UTC)
 TEAM = Reader("acct_default", "default", "default", "https://relay.example.com")

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from relay.web.wording.stages import StageStatus, outstanding_first, stages
-from relay.web.wording.timeline import attempt_result
+from relay.wording.stages import StageStatus, outstanding_first, stages
+from relay.wording.timeline import attempt_result
 from tests.support.receipts import delivery, receipt, timeline_entry
 
 

@@ -7,7 +7,7 @@ from datetime import timedelta
 from itertools import pairwise
 from typing import Any
 
-from relay.web.wording.timeline import Interval, Milestone, Step, steps, waits
+from relay.wording.timeline import Interval, Milestone, Step, steps, waits
 from tests.support.receipts import RECEIVED, attempt, delivery, receipt, timeline_entry
 
 

@@ -39,7 +39,7 @@ from relay.store.db.inspection import DatabaseInspector
 from relay.store.db.migrate import migrations, pending_migrations, reject_later_schema
 from relay.store.disk.forecast import DiskForecast
 from relay.store.encryption.keys import EncryptionKeyMismatch, check_keys
-from relay.web.wording.disk import REMEDY, format_space
+from relay.wording.disk import REMEDY, format_space
 
 _COMMITS = CommitMode.SERVER_DEFAULT
 """A restore waits for synchronous standbys, so that a failover cannot undo the jump in positions."""

@@ -10,7 +10,7 @@ from relay.domain.backups import BackupState
 from relay.store.backup.status import BackupStore
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
-from relay.web.wording.backups import describe_backups
+from relay.wording.backups import describe_backups
 
 
 async def diagnose_backups(database: Database, *, is_embedded: bool) -> Findings:

@@ -12,7 +12,7 @@ from relay.domain.telemetry.customers import CustomerActivity
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
 from relay.store.stats.activity import read_installation_activity
-from relay.web.wording.signals import describe_customers, suggest_remedy
+from relay.wording.signals import describe_customers, suggest_remedy
 
 CHECK = "customers"
 

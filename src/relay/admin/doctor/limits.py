@@ -10,7 +10,7 @@ from relay.app.installation import one_line
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
 from relay.store.endpoints.health import EndpointHealthReader
-from relay.web.wording.limits import describe_bottleneck
+from relay.wording.limits import describe_bottleneck
 
 _CHECK = "backlog"
 

@@ -24,7 +24,7 @@ from relay.settings import BindAddress, Settings, SettingsError, memory_warnings
 from relay.settings.loader import unknown_variable_warnings
 from relay.store.disk.volume import Volume
 from relay.web.server.tls import tls_from_settings
-from relay.web.wording.disk import REMEDY, TITLES, format_space
+from relay.wording.disk import REMEDY, TITLES, format_space
 
 PORT_TIMEOUT_SECONDS = 2.0
 

@@ -16,7 +16,7 @@ from relay.admin.doctor.limits import limit_findings
 from relay.domain import ids
 from relay.domain.telemetry.customers import CustomerActivity
 from relay.store.db.inspection import FailingEndpoint
-from relay.web.wording import signals as wording
+from relay.wording import signals as wording
 
 CHECKS = ("customers", "endpoints", "backlog", "dead letters", notices.CHECK)
 """The checks to list as skipped if the API cannot be read."""

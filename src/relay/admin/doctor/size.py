@@ -12,7 +12,7 @@ from relay.store.db.errors import StoreUnavailable
 from relay.store.disk.forecast import DiskForecast
 from relay.store.maintenance.growth import measure_growth
 from relay.store.maintenance.retention import RetentionPeriods
-from relay.web.wording.disk import REMEDY, format_days_left
+from relay.wording.disk import REMEDY, format_days_left
 
 
 async def diagnose_size(database: Database, periods: RetentionPeriods) -> Findings:

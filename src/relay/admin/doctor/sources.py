@@ -13,12 +13,12 @@ from relay.domain import ids
 from relay.domain.endpoints.flow import Flow, Subscriber, link_warnings
 from relay.domain.endpoints.operational import OperationalEvents, subscription_warnings
 from relay.domain.vendors.setup import read_subscriber
-from relay.store.auth.wrong_secrets import SuspectSource, find_wrong_secrets
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
 from relay.store.encryption.vault import Vault
 from relay.store.endpoints.flow import FlowReader
 from relay.store.endpoints.secret_copies import SecretCopies
+from relay.store.sources.wrong_secrets import SuspectSource, find_wrong_secrets
 
 _CHECK = "sources"
 _MAX_TENANTS = 200

@@ -7,8 +7,9 @@ from typing import TYPE_CHECKING
 
 from starlette.types import ASGIApp
 
-from relay import __version__, svix
-from relay.api import create_api
+from relay import __version__
+from relay.gateway import svix
+from relay.gateway.api import create_api
 from relay.observability.metrics import Metrics
 from relay.portability.imports import LazyModule, require_module
 from relay.services import ServiceDeps
@@ -23,12 +24,12 @@ from relay.web.lazy_app import LazyApp
 from relay.web.middleware import mount, route_by_prefix
 
 if TYPE_CHECKING:
-    from relay import console, portal
-    from relay.svix import app as svix_app
+    from relay.gateway import console, portal
+    from relay.gateway.svix import app as svix_app
 else:
     require_module("jinja2")
-    console, portal = LazyModule("relay.console"), LazyModule("relay.portal")
-    svix_app = LazyModule("relay.svix.app")
+    console, portal = LazyModule("relay.gateway.console"), LazyModule("relay.gateway.portal")
+    svix_app = LazyModule("relay.gateway.svix.app")
 
 API_BODY_BYTES = 1024 * 1024
 """The maximum size of an API request body. The largest valid endpoint definition is about a tenth of this size."""

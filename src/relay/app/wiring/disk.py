@@ -20,7 +20,7 @@ from relay.domain.telemetry.events import (
 )
 from relay.store.db.errors import StoreUnavailable
 from relay.store.disk.forecast import DiskForecast
-from relay.web.wording.disk import REMEDY
+from relay.wording.disk import REMEDY
 
 INTERVAL_SECONDS = 1.0
 SETTLE_SAMPLES = 30

@@ -16,8 +16,8 @@ from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.command_errors import CommandFailed
 from relay.domain.delivery.diagnosis_codes import DiagnosisCode
-from relay.web.wording.limits import DISABLED, PAUSED, blocked_note
-from relay.web.wording.stages import has_no_endpoint, is_outstanding
+from relay.wording.limits import DISABLED, PAUSED, blocked_note
+from relay.wording.stages import has_no_endpoint, is_outstanding
 
 MAX_ENDPOINTS = 5
 """The maximum number of endpoints to fetch when explaining why deliveries are waiting."""

@@ -18,8 +18,8 @@ from relay.cli.output.tables import escaped_text, key_values, table
 from relay.observability.metrics import definitions
 from relay.observability.metrics.definitions import Metric
 from relay.observability.metrics.parser import MetricsSnapshot, Series, counter_increase, quantile
-from relay.web.wording.durations import format_duration
-from relay.web.wording.limits import deferral_reason
+from relay.wording.durations import format_duration
+from relay.wording.limits import deferral_reason
 
 WINDOW_SECONDS = 20.0
 """Rates and quantiles cover this many recent seconds, or the last two samples if those are further apart."""

@@ -12,8 +12,8 @@ from typing import Any
 from rich.text import Text
 
 from relay.cli.output.tables import Columns, escaped_text
-from relay.web.wording.limits import PAUSED, wait_reason
-from relay.web.wording.stages import cancellation_text, entry_labels, is_dead, is_failed, outcome_text
+from relay.wording.limits import PAUSED, wait_reason
+from relay.wording.stages import cancellation_text, entry_labels, is_dead, is_failed, outcome_text
 
 Receipt = Mapping[str, Any]
 

@@ -15,8 +15,8 @@ from rich.console import RenderableType
 from relay.api_client import ApiClient, ApiError
 from relay.cli.output.tables import ShellCommand, escaped_text, table
 from relay.command_errors import CommandFailed
-from relay.web.wording import signals as wording
-from relay.web.wording.signals import Json
+from relay.wording import signals as wording
+from relay.wording.signals import Json
 
 MAX_CONSUMERS = 5
 """The maximum number of endpoints listed with their new dead letters. The screen does not scroll."""

@@ -20,11 +20,11 @@ from relay.cli.output.blocked import next_commands
 from relay.cli.output.receipts import headline, status
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import escaped_text
-from relay.web.wording.disk import HISTORY_OMITTED
-from relay.web.wording.durations import TICKS, format_duration, milliseconds_between, parse_timestamp, with_countdowns
-from relay.web.wording.limits import wait_reason
-from relay.web.wording.stages import StageStatus, stages, timeline_deliveries
-from relay.web.wording.timeline import Interval, Milestone, Step, steps, waits
+from relay.wording.disk import HISTORY_OMITTED
+from relay.wording.durations import TICKS, format_duration, milliseconds_between, parse_timestamp, with_countdowns
+from relay.wording.limits import wait_reason
+from relay.wording.stages import StageStatus, stages, timeline_deliveries
+from relay.wording.timeline import Interval, Milestone, Step, steps, waits
 
 Json = Mapping[str, Any]
 

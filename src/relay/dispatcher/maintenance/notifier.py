@@ -25,8 +25,8 @@ from relay.store.disk.forecast import DiskForecast
 from relay.store.notices.problems import ProblemStore, Suspect
 from relay.store.notices.recipients import Recipient, RecipientStore
 from relay.store.notices.setup import NoticeSetup
-from relay.web.wording.notices import lists, others
-from relay.web.wording.notices.reader import Reader
+from relay.wording.notices import lists, others
+from relay.wording.notices.reader import Reader
 
 if TYPE_CHECKING:
     from relay.net.smtp import Mailer

@@ -15,7 +15,7 @@ from relay.domain.endpoints.own_format import has_one_signature
 from relay.domain.endpoints.signing import is_private_key
 from relay.services.config.plan import Plan
 from relay.services.context import Context
-from relay.store.auth.source_rows import SourceRow
+from relay.store.sources.source_rows import SourceRow
 from relay.transports.registry import DRIVERS
 from relay.web import timestamps
 

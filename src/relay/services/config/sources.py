@@ -26,14 +26,14 @@ from relay.services.config.models import MAX_ENTRIES, ConfigDiff, Fields
 from relay.services.config.plan import Plan, diff, differing, with_floats, without_defaults
 from relay.services.config.secrets import warn_of_source_secret
 from relay.services.context import Client, Context
-from relay.services.credentials import sources, vendors
 from relay.services.credentials.changes import FIRST_KEY
 from relay.services.credentials.models import SourceChange, SourceChanged, SourceNew, SourceRotated
-from relay.services.credentials.vendor_models import SETTING_NAMES, SourceRotation
 from relay.services.endpoints.flow import producer
 from relay.services.parsing import invalid_field, parse_body
-from relay.store.auth.source_rows import SourceRow, VendorRow
+from relay.services.sources import sources, vendors
+from relay.services.sources.vendor_models import SETTING_NAMES, SourceRotation
 from relay.store.endpoints.config import NEWEST
+from relay.store.sources.source_rows import SourceRow, VendorRow
 from relay.web.problems import ErrorCode, ProblemError, reject
 
 _PAGE_SIZE = 100

@@ -1,1 +1,1 @@
-"""API keys, sources and tenants."""
+"""API keys and tenants."""

@@ -21,16 +21,6 @@ from relay.domain.auth.source_names import (
 )
 from relay.domain.auth.vendor_sources import PayloadLimit
 from relay.domain.events.type_from import MAX_TYPE_FROM_LENGTH, check_type_from
-from relay.services.credentials.vendor_models import (
-    SETTING_NAMES,
-    ProviderName,
-    SourceEndpoint,
-    SourceLastDuplicate,
-    SourceLastEvent,
-    SourceLastRejection,
-    VendorSettings,
-    vendor_fields,
-)
 from relay.services.fields import (
     EndpointInput,
     EndpointText,
@@ -46,9 +36,19 @@ from relay.services.fields import (
 )
 from relay.services.request_model import RequestModel
 from relay.services.response_model import ResponseModel
+from relay.services.sources.vendor_models import (
+    SETTING_NAMES,
+    ProviderName,
+    SourceEndpoint,
+    SourceLastDuplicate,
+    SourceLastEvent,
+    SourceLastRejection,
+    VendorSettings,
+    vendor_fields,
+)
 from relay.store.auth.credentials import KeyRow
-from relay.store.auth.source_rows import SourceRow
 from relay.store.endpoints.rows import SourceLink
+from relay.store.sources.source_rows import SourceRow
 from relay.web import timestamps
 
 Name = Annotated[Text, Field(min_length=1, max_length=MAX_NAME_LENGTH), AfterValidator(check_name)]

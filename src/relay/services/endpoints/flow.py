@@ -19,8 +19,8 @@ from relay.services.endpoints import source_rules, vendor_conflicts
 from relay.services.endpoints.warnings import operational_warnings
 from relay.services.parsing import not_found
 from relay.store.auth.credentials import NoSuchSource
-from relay.store.auth.source_rows import SourceRow
 from relay.store.db.errors import StoreUnavailable
+from relay.store.sources.source_rows import SourceRow
 
 
 @query(portal=True)

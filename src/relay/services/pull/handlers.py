@@ -13,8 +13,8 @@ from relay.domain.filters.event import FilterInput
 from relay.domain.filters.pattern import check_filter
 from relay.domain.vendors import original
 from relay.services.context import Context
-from relay.services.credentials.vendor_signing import Vendor, find_vendor, linked_endpoints
 from relay.services.response_model import ResponseModel
+from relay.services.sources.vendor_signing import Vendor, find_vendor, linked_endpoints
 from relay.store.journal.feed import FeedEvent
 from relay.store.journal.filtering import accepts
 from relay.transports.registry import DRIVERS

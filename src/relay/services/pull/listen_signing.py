@@ -16,13 +16,13 @@ from relay.domain.events.source_test import TEST_MARK
 from relay.domain.vendors.passwords import Password
 from relay.domain.vendors.signing import CannotSign, sign_as_vendor
 from relay.services.context import Context, command
-from relay.services.credentials.vendor_signing import find_vendor
 from relay.services.fields import EXAMPLE_RECEIPT, ReceiptInput, ReceiptText, request_config
 from relay.services.parsing import invalid_field
 from relay.services.pull.listen import stored_event
 from relay.services.pull.models import PayloadText
 from relay.services.request_model import RequestModel
 from relay.services.response_model import ResponseModel
+from relay.services.sources.vendor_signing import find_vendor
 
 _EXAMPLE_URL = "http://localhost:3000/stripe"
 

@@ -23,8 +23,8 @@ from relay.services.receipts.models import Diagnosis
 from relay.services.receipts.views import WAITS_FOR_SCHEDULE, next_attempt_at, waiting_for
 from relay.store.history.evidence import DeliveryEvidence, Evidence, LastAttempt, SkippedEndpoint
 from relay.store.history.receipts import Cancellation, DeliveryView, ReceiptView
-from relay.web.wording.durations import format_duration, format_timestamp, milliseconds_between
-from relay.web.wording.limits import describe_limit
+from relay.wording.durations import format_duration, format_timestamp, milliseconds_between
+from relay.wording.limits import describe_limit
 
 MAX_QUOTED = 200
 

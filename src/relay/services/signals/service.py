@@ -13,14 +13,14 @@ from relay.domain.telemetry.signals import DEAD_LETTERS, NormalRange, SignalVerd
 from relay.services.context import Context, query
 from relay.services.fields import EXAMPLE_ENDPOINT, EXAMPLE_RECEIPT, EndpointText, ReceiptText, Timestamp
 from relay.services.response_model import ResponseModel
-from relay.store.auth.wrong_secrets import SuspectSource
 from relay.store.endpoints.health import EndpointSummary
 from relay.store.history.customer_totals import CustomerTotals
 from relay.store.history.signals import DeadLetterInflow, SignalsSnapshot
 from relay.store.history.workload import MAX_COUNTED, BlockedEndpoints, EndpointRef
 from relay.store.queue.limited_backlogs import LimitedBacklog
+from relay.store.sources.wrong_secrets import SuspectSource
 from relay.web import timestamps
-from relay.web.wording.limits import DISABLED, describe_bottleneck
+from relay.wording.limits import DISABLED, describe_bottleneck
 
 _VERDICT = (
     "The signal's status, based on the warning and critical thresholds in `marks`. `unknown` if there is no data."

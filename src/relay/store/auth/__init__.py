@@ -1,1 +1,1 @@
-"""Tenants, sources, API keys, console sessions and the audit log."""
+"""Tenants, credentials, sessions and the audit log."""

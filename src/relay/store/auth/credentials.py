@@ -26,7 +26,6 @@ from relay.domain.auth.vendor_sources import Activity, LastDuplicate, LastEvent,
 from relay.domain.endpoints.source_link import VendorSecret
 from relay.domain.vendors.rejections import MAX_DAYS
 from relay.store.auth import audit
-from relay.store.auth.source_rows import SourceRow, read_source, read_vendor_secrets
 from relay.store.auth.versions import bump_credentials, exclude_applies, require_unchanged
 from relay.store.db.calls import Connection, Queryable, on, read_row
 from relay.store.db.database import Database, set_lock_timeout
@@ -36,6 +35,7 @@ from relay.store.encryption.keys import store_secret
 from relay.store.encryption.vault import Vault
 from relay.store.endpoints.rows import read_transport
 from relay.store.history.signals import delete_tenant_signals
+from relay.store.sources.source_rows import SourceRow, read_source, read_vendor_secrets
 from relay.transports.registry import DRIVERS
 
 

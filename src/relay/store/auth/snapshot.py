@@ -30,9 +30,9 @@ from relay.domain.auth.vendor_sources import VendorCredential, VendorRevision, V
 from relay.domain.endpoints.config import SignatureProfile
 from relay.domain.endpoints.signing import Signer, create_signer
 from relay.domain.events.type_from import parse_type_from
-from relay.store.auth.source_rows import readable_secret
 from relay.store.db.database import Database
 from relay.store.encryption.vault import Vault
+from relay.store.sources.source_rows import readable_secret
 
 PAGE_SIZE = 1_000
 """Number of keys, of sources and of tenants that a full load reads per query."""

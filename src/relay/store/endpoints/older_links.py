@@ -19,7 +19,6 @@ from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import EndpointConfig
 from relay.domain.endpoints.implied_links import SECRET_SOURCE, Vendors, filtered_source, held_sources, with_stored_link
 from relay.domain.filters.pattern import InvalidFilter, check_filter
-from relay.store.auth.source_rows import read_vendor_secrets, readable_secret
 from relay.store.db.calls import on
 from relay.store.db.database import Database
 from relay.store.db.shared_transaction import bump_version
@@ -27,6 +26,7 @@ from relay.store.encryption.vault import Vault
 from relay.store.endpoints.reading import read_endpoints
 from relay.store.endpoints.rows import fits_older_releases
 from relay.store.endpoints.secret_copies import SecretCopies
+from relay.store.sources.source_rows import read_vendor_secrets, readable_secret
 from relay.transports.registry import WEBHOOKS
 
 logger = logging.getLogger(__name__)

@@ -16,10 +16,10 @@ from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import Endpoint
 from relay.domain.endpoints.implied_links import Vendors, gets_api_events, held_sources
 from relay.domain.endpoints.source_link import SecretOrigin
-from relay.store.auth.source_rows import read_vendor_secrets, readable_secret
 from relay.store.db.database import Database
 from relay.store.encryption.vault import Vault
 from relay.store.endpoints.rows import read_config
+from relay.store.sources.source_rows import read_vendor_secrets, readable_secret
 
 _PAGE_SIZE = 500
 _NEWEST = UUID(int=2**128 - 1)

@@ -1,5 +1,0 @@
-"""The HTTP API, except for event ingest. Each route parses a request, calls one use case and renders the result."""
-
-from relay.api.app import create_api
-
-__all__ = ["create_api"]

@@ -1,0 +1,1 @@
+"""The commands under "When something fails" in `relay --help`."""

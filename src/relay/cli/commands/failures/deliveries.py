@@ -1,0 +1,202 @@
+"""`relay deliveries`: list an endpoint's deliveries, show one with its attempts, cancel it or send it now."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+import click
+from rich.console import RenderableType
+
+from relay.api_client import ApiClient
+from relay.cli.api.command import api_command
+from relay.cli.api.customers import include_customers
+from relay.cli.api.idempotency import post_idempotent
+from relay.cli.api.lookup import DELIVERY_ID, locate_endpoint
+from relay.cli.groups import Group
+from relay.cli.input.listing import fetch_list, limit_options
+from relay.cli.input.options import example
+from relay.cli.output.blocked import best_effort, blocked_notes
+from relay.cli.output.receipts import status
+from relay.cli.output.streams import Streams
+from relay.cli.output.suggestions import suggest
+from relay.cli.output.tables import Columns, escaped_text, key_values, show, show_list, table
+from relay.command_errors import CommandFailed
+from relay.wording.disk import HISTORY_OMITTED
+from relay.wording.limits import deferral_reason, wait_reason
+from relay.wording.timeline import is_cancellation
+
+STATUSES = ("pending", "in_flight", "delivered", "dead", "failed")
+
+_OUTCOME_STYLES = {"success": "green", "permanent": "red", "retryable": "yellow", "deferred": "dim"}
+
+_MISSING_ARGUMENT = {
+    "list": "Add --endpoint ID|NAME. To see all endpoints together, run `relay events list`.",
+    "show": "Add the delivery's ID: relay deliveries show ID",
+    "cancel": "Add the delivery's ID: relay deliveries cancel ID",
+    "send-now": "Add the delivery's ID: relay deliveries send-now ID",
+}
+"""The released command reads a verb without its argument as an endpoint's name."""
+
+_COLUMNS: Columns = {
+    "delivery": "id",
+    "receipt": "receipt_id",
+    "type": "type",
+    "event id": "event_id",
+    "status": status,
+    "attempts": "attempts",
+    "waiting for": wait_reason,
+    "next attempt": "next_attempt_at",
+    "dead-letter reason": "reason",
+    "last error": "last_error",
+}
+
+_status_option = click.option(
+    "--status",
+    "wanted",
+    type=click.Choice(STATUSES),
+    help="Filter by status. 'failed' is the dead letters and the deliveries that will be retried.",
+)
+
+
+@click.group("deliveries", Group, epilog=example("relay deliveries list --endpoint ledger"))
+def command() -> None:
+    """List an endpoint's deliveries, show their attempts, and cancel or send waiting ones."""
+
+
+@api_command(command, "list", "relay deliveries list --endpoint ledger --status failed", all_tenants=True)
+@click.option("--endpoint", required=True, metavar="ID|NAME", help="The endpoint whose deliveries to list.")
+@_status_option
+@limit_options
+def list_all(relay: ApiClient, streams: Streams, endpoint: str, wanted: str | None, limit: int | None) -> None:
+    """List an endpoint's deliveries, newest first."""
+    include_customers(relay)
+    _list(relay, streams, locate_endpoint(relay, endpoint), wanted, limit)
+
+
+@api_command(command, "show", "relay deliveries show 0198c0de-4b5e-7a3c-9f10-d2b4a6c8e0f1", all_tenants=True)
+@click.argument("delivery_id", metavar="ID")
+def show_one(relay: ApiClient, streams: Streams, delivery_id: str) -> None:
+    """Show a delivery with its attempts. ID is the UUID in the Relay-Delivery-Id header."""
+    path = _path(delivery_id)
+    include_customers(relay)
+    _show(relay.call("GET", relay.scoped(path)), streams)
+
+
+@api_command(command, "cancel", "relay deliveries cancel 0198c0de-4b5e-7a3c-9f10-d2b4a6c8e0f1")
+@click.argument("delivery_id", metavar="ID")
+def cancel(relay: ApiClient, streams: Streams, delivery_id: str) -> None:
+    """Cancel a waiting delivery. The next event of its ordering key can then be sent."""
+    delivery = post_idempotent(relay, f"{_path(delivery_id)}/cancel", None)
+    streams.mark_done("the delivery was canceled")
+    streams.result(delivery, f"Canceled. To send it after all, run: {suggest('events', 'resend', delivery_id)}")
+
+
+@api_command(command, "send-now", "relay deliveries send-now 0198c0de-4b5e-7a3c-9f10-d2b4a6c8e0f1")
+@click.argument("delivery_id", metavar="ID")
+def send_now(relay: ApiClient, streams: Streams, delivery_id: str) -> None:
+    """Send a waiting delivery now, before its scheduled time or its next retry."""
+    delivery = post_idempotent(relay, f"{_path(delivery_id)}/send-now", None)
+    streams.mark_done("the delivery's wait was ended")
+    if awaited := delivery.get("waiting_for_event"):
+        streams.note(
+            f"The earlier delivery {awaited['delivery_id']} is ahead on its ordering key. "
+            "Send or cancel that one too, unless `latest_only` replaces it."
+        )
+    with best_effort(streams):
+        for note in blocked_notes(relay, [delivery]):
+            streams.note(note)
+    watch_command = suggest("events", "show", delivery["receipt_id"], "--watch")
+    streams.result(delivery, f"Queued to be sent. Follow it with: {watch_command}")
+
+
+def _path(delivery_id: str) -> str:
+    if not DELIVERY_ID.fullmatch(delivery_id):
+        raise click.UsageError("A delivery ID is a UUID. To see an event's deliveries, use `relay events show`.")
+    return f"/v1/deliveries/{delivery_id}"
+
+
+@api_command(None, "deliveries", "relay deliveries list --endpoint ledger", all_tenants=True)
+@click.argument("of", metavar="ENDPOINT|DELIVERY_ID")
+@_status_option
+@limit_options
+def list_or_show(relay: ApiClient, streams: Streams, of: str, wanted: str | None, limit: int | None) -> None:
+    """List an endpoint's deliveries, or show one delivery. An argument that is a UUID identifies a delivery."""
+    if DELIVERY_ID.fullmatch(of):
+        if wanted is not None:
+            raise click.UsageError("--status applies only when listing an endpoint's deliveries.")
+        _show(relay.call("GET", relay.scoped(f"/v1/deliveries/{of}")), streams)
+        return
+    try:
+        path = locate_endpoint(relay, of)
+    except CommandFailed as error:
+        if of not in _MISSING_ARGUMENT:
+            raise
+        raise CommandFailed(_MISSING_ARGUMENT[of]) from error
+    _list(relay, streams, path, wanted, limit)
+
+
+def _list(relay: ApiClient, streams: Streams, endpoint: str, wanted: str | None, limit: int | None) -> None:
+    show_list(
+        streams,
+        fetch_list(relay, f"{endpoint}/deliveries", {"status": wanted}, limit, streams),
+        "No matching deliveries.",
+        _COLUMNS,
+        wrappable=("last error",),
+        optional=("type", "event id", "next attempt", "dead-letter reason", "last error"),
+        shorten=("type", "event id", "waiting for", "last error"),
+        omit=("receipt", "next attempt", "dead-letter reason", "attempts", "waiting for", "event id"),
+    )
+
+
+def _show(delivery: dict[str, Any], streams: Streams) -> None:
+    if streams.json:
+        streams.document(delivery)
+        return
+    shown = {**delivery, "status": status(delivery), "waiting_for": wait_reason(delivery)}
+    if awaited := delivery.get("waiting_for_event"):
+        shown["waiting_for_event"] = f"{awaited['event_id']} ({awaited['receipt_id']})"
+    below = ("attempts", "incomplete", "history_omitted")
+    fields = {name: value for name, value in shown.items() if name not in below and value is not None}
+    show(
+        streams,
+        key_values(fields.items()),
+        escaped_text(""),
+        *_attempts_table(delivery["attempts"], has_none_yet=not delivery.get("history_omitted")),
+    )
+    if delivery.get("incomplete"):
+        show(streams, escaped_text("Older attempts are not shown."))
+    if delivery.get("history_omitted"):
+        show(streams, escaped_text(HISTORY_OMITTED))
+
+
+def _attempts_table(attempts: list[dict[str, Any]], *, has_none_yet: bool) -> Iterator[RenderableType]:
+    if not attempts:
+        yield escaped_text("No attempts yet." if has_none_yet else "No attempt is on record.")
+        return
+    columns = ("at", "attempt", "generation", "outcome", "status", "ms", "waited", "error", "response")
+    yield table(
+        columns, [_attempt_row(each) for each in attempts], wrappable=("error", "response"), optional=columns[4:]
+    )
+
+
+def _attempt_row(attempt: Mapping[str, Any]) -> tuple[object, ...]:
+    """Build the table row for an attempt or a deferral (a postponed send).
+
+    A deferral has no attempt number, and its row shows the time waited instead of a request duration.
+    """
+    reason = f": {deferral_reason(attempt['reason'])}" if attempt["reason"] else ""
+    outcome = escaped_text(f"{attempt['outcome_class']}{reason}", _OUTCOME_STYLES.get(attempt["outcome_class"], ""))
+    is_deferral = attempt["outcome_class"] == "deferred"
+    duration_ms, deferred_ms = attempt["total_ms"], attempt["deferred_for_ms"]
+    return (
+        attempt["at"],
+        "-" if is_deferral else attempt["attempt"],
+        attempt["generation"],
+        "canceled, not sent" if is_cancellation(attempt) else outcome,
+        attempt["status_code"],
+        None if duration_ms is None or is_deferral else f"{duration_ms:.1f}",
+        None if deferred_ms is None else f"{deferred_ms / 1000:.1f} s",
+        attempt["error_class"],
+        attempt["snippet"],
+    )

@@ -1,0 +1,168 @@
+"""`relay notices`: choose who is notified when something fails."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+import click
+
+from relay.api_client import ApiClient
+from relay.cli.api.command import api_command
+from relay.cli.groups import Group
+from relay.cli.input.durations import Seconds, WholeSeconds
+from relay.cli.input.endpoint_options import secret_option
+from relay.cli.input.files import read_secret
+from relay.cli.input.options import example
+from relay.cli.output.escaping import printable
+from relay.cli.output.progress import StatusLine
+from relay.cli.output.streams import Streams
+from relay.cli.output.suggestions import suggest
+from relay.cli.output.tables import key_values, show, table
+from relay.command_errors import CommandFailed
+from relay.wording.signals import format_seconds
+
+Json = Mapping[str, Any]
+
+PATH = "/v1/notices"
+
+_POLL_SECONDS = 0.5
+_FIELDS = {"target": "TARGET", "url": "TARGET", "secret": "--secret-file", "notify_after_seconds": "--after"}
+
+_timeout_option = click.option(
+    "--timeout", type=Seconds(min=0, max=3600), default=30, show_default=True, help="How long to wait for the test."
+)
+
+
+@click.group("notices", Group, epilog=example("relay notices add oncall@example.com"))
+def command() -> None:
+    """Get a message in a chat or by email when something fails, and when it recovers."""
+
+
+@api_command(
+    command,
+    "add",
+    "relay notices add https://hooks.slack.com/services/T0123/B0456/TOKEN",
+    "relay notices add telegram://-1001234567890 --secret-file bot-token.txt",
+    "relay notices add oncall@example.com --after 15m",
+    fields=_FIELDS,
+)
+@click.argument("target")
+@secret_option("File with a chat's token, or your own signing secret. A webhook URL from Slack or Discord needs none.")
+@click.option("--after", type=WholeSeconds(min=1), help="How long a problem lasts before any recipient is notified.")
+@_timeout_option
+def add(
+    relay: ApiClient, streams: Streams, *, target: str, secret_file: str | None, after: int | None, timeout: float
+) -> None:
+    """Send notices to TARGET, starting with a test. Exit with 1 if the test does not arrive.
+
+    TARGET is a Slack or Discord webhook URL, any endpoint URL, or an email address. You can safely repeat the command.
+    """
+    secret = None if secret_file is None else read_secret(secret_file, streams)
+    body = {"target": target, "secret": secret, "notify_after_seconds": after}
+    added = relay.call("POST", f"{PATH}/recipients", body=body)
+    streams.mark_done(f"{added['name']} was added")
+    streams.warn(*added["warnings"])
+    if not streams.json:
+        _show_added(added, streams)
+        if after is not None:
+            streams.note(f"Every recipient is now notified after {after:,} s.")
+    tested: Sequence[Json] = [added]
+    try:
+        tested = _test(relay, streams, added["id"], timeout)
+    finally:  # The secret is shown only once, so no error may hide it.
+        if streams.json:
+            streams.document({**added, **tested[0]})
+    _report(streams, tested)
+
+
+@api_command(command, "list", "relay notices list")
+def list_all(relay: ApiClient, streams: Streams) -> None:
+    """List the recipients, and the result of each one's latest notice."""
+    notices = relay.call("GET", PATH)
+    recipients = notices["data"]
+    if streams.json:
+        streams.document(notices)
+    elif recipients:
+        rows = [(each["name"], each["url"] or "(email)", each["state"], each["last_result"]) for each in recipients]
+        show(streams, table(("recipient", "url", "state", "last notice"), rows, shorten=("url",)))
+        for each in recipients:
+            if each["detail"]:
+                streams.line(printable(f"{each['name']}: {each['detail']}"))
+        streams.line(f"A problem is reported after {format_seconds(notices['notify_after_seconds'])}.")
+    else:
+        streams.line(f"No recipients yet. Add one with: {suggest('notices', 'add', 'TARGET')}")
+    streams.warn(*notices["warnings"])
+
+
+@api_command(command, "test", "relay notices test", fields=_FIELDS)
+@click.argument("target", required=False)
+@_timeout_option
+def test(relay: ApiClient, streams: Streams, target: str | None, timeout: float) -> None:
+    """Send a test notice to every recipient, or only to TARGET. Exit with 1 if one does not arrive."""
+    tested = _test(relay, streams, target, timeout)
+    streams.mark_done("the test was requested")
+    if streams.json:
+        streams.document(tested)
+    _report(streams, tested)
+
+
+@api_command(command, "remove", "relay notices remove oncall@example.com", fields=_FIELDS)
+@click.argument("target")
+def remove(relay: ApiClient, streams: Streams, target: str) -> None:
+    """Stop sending notices to an email address, or to the endpoint with this ID, name or URL.
+
+    An endpoint keeps its other event types, and is deleted if it has none.
+    """
+    removed = relay.call("POST", f"{PATH}/recipients/remove", body={"target": target})
+    streams.mark_done("the recipient was removed")
+    deleted = " The endpoint was deleted." if removed["endpoint_deleted"] else ""
+    streams.result(removed, printable(f"{removed['name']} gets no more notices.{deleted}"))
+    streams.warn(*relay.call("GET", PATH)["warnings"])
+
+
+def _show_added(added: Json, streams: Streams) -> None:
+    streams.line(printable(f"{added['name']} is subscribed to notices."))
+    if added["secret"]:
+        show(streams, key_values([("id", added["endpoint_id"]), ("url", added["url"]), ("secret", added["secret"])]))
+        streams.line("Copy the secret now. Your receiver verifies Relay's signature with it.")
+
+
+def _test(relay: ApiClient, streams: Streams, target: str | None, timeout: float) -> list[Json]:
+    """Request a test, and return its recipients once each has a result or `timeout` seconds have passed."""
+    tested = relay.call("POST", f"{PATH}/test", body={"target": target})["data"]
+    if not tested:
+        raise CommandFailed(f"There are no recipients. Add one with `{suggest('notices', 'add', 'TARGET')}`.")
+    started, progress = time.monotonic(), StatusLine(streams)
+    try:
+        while True:
+            notices = relay.call("GET", PATH)
+            latest = {each["id"]: each for each in notices["data"]}
+            tested = [latest.get(each["id"], each) for each in tested]
+            waited = time.monotonic() - started
+            if waited >= timeout or not any(_result(each) == "pending" for each in tested):
+                break
+            progress.show(f"Waiting for the test notice ({waited:.0f} of {timeout:g} s)")
+            time.sleep(_POLL_SECONDS)
+    finally:
+        progress.show("")
+    streams.warn(*notices["warnings"])
+    return tested
+
+
+def _result(recipient: Json) -> str:
+    return str(recipient["last_result"]) if recipient["state"] == "active" else "failed"
+
+
+def _report(streams: Streams, tested: Sequence[Json]) -> None:
+    failures = []
+    for each in tested:
+        if _result(each) != "delivered":
+            outcome = "has not reached {} yet" if _result(each) == "pending" else "did not reach {}"
+            failures.append(f"The test notice {outcome.format(each['name'])}. {each['detail'] or ''}".strip())
+        elif not streams.json:
+            outcome = "was delivered to" if each["endpoint_id"] else "was accepted by the mail server for"
+            streams.line(printable(f"The test notice {outcome} {each['name']}."))
+    if failures:
+        raise CommandFailed("\n".join([*failures, f"To try again, run `{suggest('notices', 'test')}`."]))

@@ -1,0 +1,1 @@
+"""The commands under "Get started" in `relay --help`."""

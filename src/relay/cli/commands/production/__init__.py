@@ -1,0 +1,1 @@
+"""The commands under "Run in production" in `relay --help`."""

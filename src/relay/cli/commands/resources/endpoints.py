@@ -1,0 +1,420 @@
+"""`relay endpoints`: manage the destinations of events.
+
+A generated secret is shown once, and a secret that the user supplied is never shown. Secrets are read from a file or
+stdin, because other users of the machine can see command-line arguments.
+"""
+
+from __future__ import annotations
+
+from functools import cache, partial
+from typing import Any
+
+import click
+import msgspec
+
+from relay.api_client import ApiClient
+from relay.cli.api.command import api_command, remove
+from relay.cli.api.customers import note_omitted_customers, tenant_columns, with_customers
+from relay.cli.api.lookup import ENDPOINTS, endpoint_path
+from relay.cli.api.rotation import check_overlap, check_single_signature
+from relay.cli.commands.resources import format_test
+from relay.cli.groups import Group
+from relay.cli.input.durations import SECONDS
+from relay.cli.input.endpoint_options import (
+    FIELD_FLAGS,
+    RESETTABLE,
+    changed_headers,
+    endpoint_options,
+    read_body,
+    secret_option,
+)
+from relay.cli.input.files import read_file, read_secret
+from relay.cli.input.filters import filter_options, read_filter
+from relay.cli.input.options import example, yes_option
+from relay.cli.input.stdin import confirm_unless, require_terminal_unless
+from relay.cli.input.transformations import read_transformation, transformation_options
+from relay.cli.output.blocked import best_effort, endpoint_note
+from relay.cli.output.endpoints import show_blocked_keys, show_changes, show_created, show_endpoint, state_text
+from relay.cli.output.escaping import printable
+from relay.cli.output.streams import Streams
+from relay.cli.output.suggestions import suggest
+from relay.cli.output.tables import show, show_fields, show_list, table
+from relay.command_errors import CommandFailed
+from relay.domain.endpoints.own_format import keeps_oldest_secret
+from relay.domain.files.json_text import decode_json
+from relay.transports.registry import CREDENTIALS
+
+endpoint_argument = click.argument("endpoint", metavar="ID|NAME")
+
+
+@click.group("endpoints", Group, epilog=example("relay endpoints list"))
+def command() -> None:
+    """Manage endpoints: the URLs, queues and chats that receive events."""
+
+
+@api_command(command, "list", "relay endpoints list --json", all_tenants=True)
+@click.option("--source", metavar="NAME", help="Only endpoints that have this source.")
+def list_all(relay: ApiClient, streams: Streams, source: str | None) -> None:
+    """List all endpoints, newest first. Use --tenant '*' to include all customers."""
+    query = {**relay.scope, **({"source": source} if source else {})}
+    endpoints = with_customers(relay, streams, list(relay.pages(ENDPOINTS, query)))
+    has_sources = any(each.get("source") for each in endpoints)
+    if_empty = (
+        "No endpoints yet. Add one with: relay endpoints create https://example.com/hooks --event-type 'invoice.*'"
+    )
+    if note_omitted_customers(relay, streams):
+        if_empty = f"Your organization has no {'matching ' if source else ''}endpoints of its own."
+    elif source:
+        if_empty = "No endpoint has this source. Run `relay sources list` to see the sources."
+    show_list(
+        streams,
+        endpoints,
+        f"No endpoint has the source {source}." if source else if_empty,
+        {
+            **tenant_columns(relay),
+            "id": "id",
+            "name": "name",
+            "url": lambda each: each["url"] or "(pull)",
+            **({"source": lambda each: each["source"] or "(any)"} if has_sources else {}),
+            "events": lambda each: ", ".join(each["event_types"]),
+            "state": state_text,
+        },
+        shorten=("customer", "name", "url", "events"),
+        omit=("events",),
+        ids=("tenant", "id"),
+    )
+
+
+@api_command(
+    command,
+    "create",
+    "relay endpoints create https://example.com/hooks --name ledger --event-type 'invoice.*' --rate 50",
+    "relay endpoints create telegram://-1001234567890 --secret-file bot-token.txt",
+    "relay endpoints create discord://1234567890123456789 --secret-file -",
+    "relay endpoints create slack://T0123/B0456 --secret-file webhook-token.txt",
+    common=("--name", "--event-type", "--tenant", "--header", "--rate", "--secret-file"),
+    fields=FIELD_FLAGS,
+)
+@click.argument("url", required=False)
+@click.option("--url", "url_option", metavar="URL", help="The URL, if you do not give it as an argument.")
+@click.option(
+    "--pull", is_flag=True, help="Add a pull endpoint, from which your program fetches the events. It has no URL."
+)
+@endpoint_options(defaults=True)
+@secret_option(
+    "File with your own signing secret or Ed25519 private key. By default, Relay generates one. For a chat endpoint, "
+    "the bot or webhook token."
+)
+def create(
+    relay: ApiClient, streams: Streams, /, url: str | None, url_option: str | None, pull: bool, **given: object
+) -> None:
+    """Create an endpoint at URL. The generated signing secret is shown only once.
+
+    URL starts with https://. For a chat, use telegram:// with a chat ID or @channel, discord:// with a webhook ID, or
+    slack:// with the two IDs in the webhook URL. Add ?thread_id=ID to post in a thread or forum topic. For a queue or
+    bucket, use its scheme, such as sqs://, and its credential flags.
+    """
+    if [pull, url is not None, url_option is not None].count(True) != 1:
+        raise click.UsageError("Give either one URL or --pull.")
+    body = read_body({**given, "url": url_option if url is None else url}, streams) | (
+        {"transport": "pull"} if pull else {}
+    )
+    created = relay.call("POST", ENDPOINTS, body=body)
+    streams.mark_done(
+        f"endpoint {created['id']} was created (to get a new secret, run `relay endpoints rotate-secret`)"
+    )
+    prints_every_field = streams.json or click.get_current_context().info_name == "add"  # As that spelling always did.
+    (show_endpoint if prints_every_field else show_created)(
+        _mask_given_secret(created, body.get("secret"), streams), streams
+    )
+
+
+@api_command(
+    command,
+    "update",
+    "relay endpoints update ledger --rate 50 --event-type 'invoice.*' --event-type 'refund.*'",
+    "relay endpoints update ledger --retry max_attempts=5 --header-file Authorization=token.txt",
+    "relay endpoints update ledger --remove-header X-Team --reset timeout",
+    fields=FIELD_FLAGS,
+)
+@endpoint_argument
+@click.option("--url", help="The new URL.")
+@endpoint_options(defaults=False)
+@click.option("--remove-header", "removed", multiple=True, metavar="NAME", help="A header to remove. Can be repeated.")
+@click.option(
+    "--reset",
+    multiple=True,
+    type=click.Choice(list(RESETTABLE)),
+    help="Reset an option to its default. Can be repeated.",
+)
+def update(
+    relay: ApiClient,
+    streams: Streams,
+    /,
+    endpoint: str,
+    removed: tuple[str, ...],
+    reset: tuple[str, ...],
+    **given: Any,  # noqa: ANN401 - the types depend on the flags
+) -> None:
+    """Update an endpoint, and print what changed. Omitted options keep their values.
+
+    Event types, success statuses, metadata, scopes and the retry policy are replaced entirely. For a vendor source's
+    handler, --retry changes only the numbers that you name.
+    `--oauth2-param NAME=` removes one parameter. To replace all of a queue's credentials, reset them too, as in
+    `--reset aws --aws-role-arn ARN`.
+
+    To change the secret, use `relay endpoints rotate-secret`.
+    """
+    body = read_body(given, streams)
+    for choice, (field, default) in RESETTABLE.items():
+        if choice in reset:
+            if field in body and field not in ("hmac", *CREDENTIALS):
+                raise click.UsageError(f"Use either --reset {choice} or a new value, not both.")
+            body.setdefault(field, default)
+    if not body and not removed:
+        raise click.UsageError("Nothing to change. Pass at least one option, such as --rate 50.")
+    path = endpoint_path(relay, endpoint)
+    current = cache(partial(relay.call, "GET", path))
+    if removed or "headers" in body:
+        body["headers"] = _merge_headers(current(), body.get("headers", {}), removed)
+    for group in ("hmac", "tls", "oauth2", *CREDENTIALS):
+        if body.get(group) and group not in reset:
+            body[group] = _merge_group(current().get(group) or {}, body[group])
+    before = None if streams.json else current()
+    changed = relay.call("PATCH", path, body=body)
+    streams.mark_done("the endpoint was updated")
+    if before is None:
+        show_endpoint(changed, streams)
+    else:
+        show_changes(before, changed, body, streams)
+
+
+def _merge_group(current: dict[str, Any], given: dict[str, Any]) -> dict[str, Any]:
+    """Keep the omitted fields and parameters of an object such as `oauth2`. An empty parameter is removed."""
+    merged = current | given
+    if "params" in given:
+        params = current.get("params", {}) | given["params"]
+        merged["params"] = {name: value for name, value in params.items() if value}
+    return merged
+
+
+def _merge_headers(endpoint: dict[str, Any], given: dict[str, str], removed: tuple[str, ...]) -> dict[str, str]:
+    names = {name.lower() for name in endpoint["headers"]}
+    if missing := [name for name in removed if name.lower() not in names]:
+        raise CommandFailed(f"The endpoint has no header {missing[0]}. Run `relay endpoints show` to list its headers.")
+    return changed_headers(endpoint["headers"], given, removed)
+
+
+def _mask_given_secret(response: dict[str, Any], given: str | None, streams: Streams) -> dict[str, Any]:
+    """Mask a secret that the user supplied, to keep it out of terminals and logs."""
+    if given is None or response.get("public_key"):
+        return response
+    streams.note("The secret is hidden because you supplied it.")
+    return {**response, "secret": "***"}
+
+
+@api_command(command, "show", "relay endpoints show ledger")
+@endpoint_argument
+def show_one(relay: ApiClient, streams: Streams, endpoint: str) -> None:
+    """Show one endpoint, with its backlog if it is failing and any blocked ordering keys."""
+    path = endpoint_path(relay, endpoint)
+    shown = relay.call("GET", path)
+    may_be_blocked = shown.get("health") == "failing" or shown.get("ordering", "none") != "none"
+    health = relay.call("GET", f"{path}/health") if may_be_blocked and not streams.json else {}
+    backlog = {name: health[name] for name in ("pending", "next_attempt_at") if name in health}
+    if health.get("scheduled"):
+        backlog["scheduled"] = health["scheduled"]
+    if detail := health.get("last_error_detail"):
+        shown["last_error"] = f"{health['last_error']}: {detail}"
+    show_endpoint(shown | backlog, streams)
+    if keys := health.get("blocked_keys"):
+        streams.line("")
+        show_blocked_keys(keys, streams)
+
+
+@api_command(command, "blocked-keys", "relay endpoints blocked-keys ledger")
+@endpoint_argument
+def blocked_keys(relay: ApiClient, streams: Streams, endpoint: str) -> None:
+    """List the ordering keys that dead letters block, oldest first. At most 100 are listed."""
+    keys = relay.call("GET", f"{endpoint_path(relay, endpoint)}/health")["blocked_keys"]
+    if streams.json:
+        streams.document(keys)
+    elif keys:
+        show_blocked_keys(keys, streams)
+    else:
+        streams.line("No ordering key is blocked by a dead letter.")
+
+
+def _state_command(action: str, state: str, help_text: str) -> None:
+    @api_command(command, action, f"relay endpoints {action} ledger", help_text=help_text)
+    @endpoint_argument
+    def change_state(relay: ApiClient, streams: Streams, endpoint: str) -> None:
+        changed = relay.call("POST", f"{endpoint_path(relay, endpoint)}/{action}")
+        streams.mark_done(f"the endpoint is {state}")
+        show_endpoint(changed, streams)
+
+
+_state_command("pause", "paused", "Pause an endpoint's deliveries. Nothing is dropped, and new events are queued.")
+_state_command(
+    "disable", "disabled", "Disable an endpoint. Its deliveries are held or skipped, as --when-disabled says."
+)
+_state_command("resume", "active", "Resume deliveries to a paused or disabled endpoint.")
+
+
+@api_command(command, "test", "relay endpoints test ledger")
+@endpoint_argument
+@click.option("--type", "event_type", metavar="TYPE", help="Send this type's example from the event catalog instead.")
+def test(relay: ApiClient, streams: Streams, endpoint: str, event_type: str | None) -> None:
+    """Send a relay.test event to one endpoint, regardless of its subscriptions."""
+    path = endpoint_path(relay, endpoint)
+    accepted = relay.call("POST", f"{path}/test", body=None if event_type is None else {"type": event_type})
+    streams.mark_done(f"the test event was accepted as {accepted['receipt_id']}")
+    with best_effort(streams):
+        shown = relay.call("GET", path)
+        if shown.get("sign_as_vendor"):
+            instead = suggest("sources", "test", shown["source"])
+            streams.warn(f"This is not a vendor's event, so your handler may reject it. To send one, run `{instead}`.")
+        if note := endpoint_note(relay, shown):
+            streams.note(note)
+    watch = suggest("events", "show", accepted["receipt_id"], "--watch")
+    streams.result(accepted, f"Test event accepted. To follow its delivery, run:\n{watch}")
+
+
+@api_command(command, "test-filter", "relay endpoints test-filter ledger --filter-file filter.json", fields=FIELD_FLAGS)
+@endpoint_argument
+@filter_options
+def test_filter(
+    relay: ApiClient, streams: Streams, endpoint: str, filter_text: str | None, filter_file: str | None
+) -> None:
+    """Try a filter on recent events without saving it. By default, try the endpoint's current filter."""
+    pattern = read_filter(filter_text, filter_file, streams)
+    path = endpoint_path(relay, endpoint)
+    body = {"filter": relay.call("GET", path)["filter"] if pattern is None else pattern}
+    tested = relay.call("POST", f"{path}/filter/test", body=body)
+    streams.result(tested, f"The filter matches {tested['matched']} of {tested['examined']} recent events.")
+    streams.warn(*tested.get("warnings", ()))
+    if tested["samples"] and not streams.json:
+        rows = [(each["receipt_id"], each["type"], each["received_at"]) for each in tested["samples"]]
+        show(streams, table(("receipt", "type", "received"), rows, shorten=("type",)))
+
+
+@api_command(
+    command, "test-transformation", "relay endpoints test-transformation ledger --type invoice.paid", fields=FIELD_FLAGS
+)
+@endpoint_argument
+@transformation_options
+@click.option("--receipt", metavar="ID", help="The receipt of a stored event.")
+@click.option("--type", "event_type", metavar="TYPE", help="The type of a sample event.")
+@click.option("--payload-file", type=click.Path(allow_dash=True), metavar="FILE|-", help="The sample. Default: {}.")
+def test_transformation(
+    relay: ApiClient,
+    streams: Streams,
+    /,
+    endpoint: str,
+    receipt: str | None,
+    event_type: str | None,
+    **files: str | None,
+) -> None:
+    """Show the request that a script produces, without saving or sending anything. Exit with 1 if it fails."""
+    sample = files["payload_file"]
+    if bool(receipt) == bool(event_type) or (receipt and sample):
+        raise click.UsageError("Use either --receipt, or --type with an optional --payload-file.")
+    if list(files.values()).count("-") > 1:
+        raise click.UsageError("Only one value can be read from stdin. Pass the other values in files.")
+    payload = msgspec.Raw(b"{}" if sample is None else read_file(sample, decode_json, streams))
+    event: dict[str, object] = {"receipt_id": receipt} if receipt else {"type": event_type, "payload": payload}
+    body = msgspec.json.encode({**event, "transformation": read_transformation(files, streams)})
+    tested = relay.call("POST", f"{endpoint_path(relay, endpoint)}/transformation/test", body=body)
+    for line in tested["logs"]:
+        streams.note(printable(line))
+    streams.warn(*tested.get("warnings", ()))
+    if streams.json:
+        streams.document(tested)
+    elif tested["canceled"]:
+        streams.line("The script canceled the event, so nothing would be sent.")
+    elif not tested["error"]:
+        request = tested.get("request") or tested  # Version 0.3.0 returns only the script's output.
+        headers = (f"{name}: {value}" for name, value in request["headers"].items())
+        for line in (f"{request['method']} {request['url']}", *headers, "", *request["body"].split("\n")):
+            streams.line(printable(line))
+    if error := tested["error"]:
+        if not (receipt or sample):
+            streams.note("The sample payload was {}. To test a real one, use --receipt or --payload-file.")
+        place = f" at line {error['line']}" if error["line"] else ""
+        raise CommandFailed(f"The script failed{place}: {printable(error['message'])}")
+
+
+@api_command(command, "secret", "relay endpoints secret shop --tenant cus_42")
+@endpoint_argument
+def show_secret(relay: ApiClient, streams: Streams, endpoint: str) -> None:
+    """Show the signing secret. This works only in organizations and their customers, and is audited."""
+    shown = relay.call("GET", f"{endpoint_path(relay, endpoint)}/secret")
+    streams.result(shown, shown["secret"])
+
+
+@api_command(
+    command,
+    "rotate-secret",
+    "relay endpoints rotate-secret ledger",
+    "relay endpoints rotate-secret ops-chat --secret-file bot-token.txt",
+    fields={**FIELD_FLAGS, "overlap_seconds": "--overlap"},
+)
+@endpoint_argument
+@click.option("--force", is_flag=True, help="Rotate without asking, even if this expires an older secret early.")
+@click.option(
+    "--overlap",
+    type=SECONDS,
+    help="How long the old secret stays in use. Default: RELAY_SECRET_OVERLAP_SECS (one day).",
+)
+@secret_option("File with your own new secret. For a chat endpoint, the new bot or webhook token.")
+def rotate_secret(
+    relay: ApiClient, streams: Streams, endpoint: str, force: bool, overlap: float | None, secret_file: str | None
+) -> None:
+    """Generate a new signing secret and show it once, or set your own with --secret-file.
+
+    During an overlap period, requests are signed with both the old and the new secret. Rotating again during that
+    period expires the oldest secret immediately, which breaks receivers that still use it. The command then asks for
+    confirmation, or requires --force if there is no terminal.
+
+    It also asks if the endpoint's `hmac` has only one signature. The old secret signs that until the overlap ends.
+    With `signature: none`, it keeps signing even if you rotate again.
+
+    For a chat endpoint, pass the new token with --secret-file. It takes effect immediately.
+    """
+    token = read_secret(secret_file, streams) if secret_file else None
+    body = {name: value for name, value in (("secret", token), ("overlap_seconds", overlap)) if value is not None}
+    path = endpoint_path(relay, endpoint)
+    current = relay.call("GET", path)
+    if not (force or keeps_oldest_secret(current["signature"], current.get("hmac"), overlap)):
+        check_overlap(current, "signs")
+    check_single_signature(current, overlap, streams, force=force)
+    rotated = relay.call("POST", f"{path}/rotate-secret", body=body or None)
+    streams.mark_done(
+        "the secret was replaced"
+        if rotated["previous_secret_expires_at"] is None
+        else (
+            "the secret was rotated (requests are also signed with the old one until "
+            f"{rotated['previous_secret_expires_at']}; to rotate again before then, run `relay endpoints "
+            "rotate-secret --force`)"
+        )
+    )
+    rotated = _mask_given_secret(rotated, token, streams)
+    show_fields(streams, rotated, {name: value for name, value in rotated.items() if name != "warnings"})
+    if current["signature"] in ("stripe", "github"):  # The others' only warning was printed before the rotation.
+        streams.warn(*rotated.get("warnings", ()))
+
+
+@api_command(command, "delete", "relay endpoints delete ledger --yes")
+@endpoint_argument
+@yes_option
+def delete(relay: ApiClient, streams: Streams, endpoint: str, yes: bool) -> None:
+    """Delete an endpoint. Its pending deliveries go to the dead-letter queue."""
+    require_terminal_unless(yes)
+    path = endpoint_path(relay, endpoint)
+    confirm_unless(
+        yes, f"Remove {endpoint}? Its pending deliveries will go to the dead-letter queue.", "Nothing was removed."
+    )
+    remove(relay, streams, path, "the endpoint was removed", id=path.rsplit("/", 1)[-1])
+
+
+command.add_command(format_test.command)

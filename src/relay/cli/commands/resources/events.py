@@ -1,0 +1,385 @@
+"""`relay events`: find, read and resend events. With an organization's key, they cover its customers."""
+
+from __future__ import annotations
+
+import json
+from base64 import b64encode
+from collections.abc import Iterable, Iterator, Mapping
+from http import HTTPStatus
+from itertools import chain
+from typing import Any
+
+import click
+
+from relay.api_client import ApiClient, ApiError
+from relay.cli.api import exact_json
+from relay.cli.api.command import api_command
+from relay.cli.api.customers import include_customers, tenant_columns, with_customers
+from relay.cli.api.lookup import DELIVERY_ID, ENDPOINTS, endpoint_name, only_endpoint
+from relay.cli.commands.admin import replays
+from relay.cli.commands.failures import dlq
+from relay.cli.commands.resources import erase, receipt, redrive
+from relay.cli.groups import Group
+from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP, fetch_batches, limit_options, type_option
+from relay.cli.input.options import endpoint_option, example, yes_option
+from relay.cli.input.stdin import confirm_unless, is_interactive
+from relay.cli.output.escaping import printable
+from relay.cli.output.receipts import event_status, match_text
+from relay.cli.output.streams import Streams
+from relay.cli.output.suggestions import suggest
+from relay.cli.output.tables import Columns, show_list
+from relay.command_errors import CommandFailed
+
+_STATUSES = ("pending", "delivered", "failed", "open", "closed")
+
+_WIDER_STATES = {"pending": "open", "delivered": "closed"}
+"""The state to ask for instead of one that gateways before 0.5.0 reject."""
+
+_COLUMNS: Columns = {
+    "received": "received_at",
+    "receipt": "receipt_id",
+    "type": "type",
+    "event id": "event_id",
+}
+
+_REPLAYS = {
+    "listed": ("failed", "the events that are listed as failed"),
+    "unsuccessful": ("failed", "the events whose delivery failed"),
+    "missing": ("missing", "the events that were never queued"),
+    "all": ("all", "all events, even delivered ones"),
+}
+"""The API's `mode` for each `--status` that starts a replay, and the set's name in the confirmation prompt."""
+
+_RETRIES_LEFT = (
+    "This covers only dead letters. Deliveries shown as 'Failed, will retry' are left to their next retry. "
+    "To resend those too, run `relay recover --since WHEN`, or use --status listed with --endpoint and --since."
+)
+_NOT_AS_LISTED = (
+    "This includes discarded dead letters, and skips events outside the endpoint's current event types and filter. "
+    "To resend the events that are listed as failed, use --status listed."
+)
+
+_ALL_ENDPOINTS = (
+    "To cover all endpoints, use --status failed for the dead letters, or run `relay recover --since WHEN`, which also "
+    "covers waiting retries and skipped events."
+)
+
+_FIELDS = {"since": "--since", "until": "--until", "types": "--type", "type": "--type", "consumer": "--endpoint"}
+
+
+@click.group("events", Group, epilog=example("relay events list --customer cus_42"))
+def command() -> None:
+    """Find, read, resend and erase events. To create one, run `relay send`."""
+
+
+@api_command(
+    command,
+    "list",
+    "relay events list --customer cus_42 --search inv_4711",
+    "relay events list --status failed --type 'invoice.*' --since 2h",
+    all_tenants=True,
+)
+@click.option(
+    "--status",
+    type=click.Choice(_STATUSES),
+    help="Filter by status. 'failed' includes events that will be retried. 'open' is pending or failed.",
+)
+@endpoint_option("Filter by endpoint.")
+@click.option("--source", metavar="NAME", help="Filter by source.")
+@click.option("--subject", metavar="TEXT", help="Filter by exact subject.")
+@receipt.filter_options
+@limit_options
+def list_all(
+    relay: ApiClient, streams: Streams, /, status: str | None, limit: int | None, **filters: str | None
+) -> None:
+    """List and search events, newest first.
+
+    An organization's key includes its customers, unless --customer names one. A search lists partial matches in a
+    second table.
+    """
+    include_customers(relay)
+    filters |= {"consumer": endpoint_name(relay, filters["consumer"]), "state": status}
+    batches = _fetch_events(relay, streams, {**filters, **relay.scope}, limit)
+    first = next(batches, []) if streams.is_live_terminal else list(chain.from_iterable(batches))
+    if not first:
+        _require_endpoint(relay, filters["consumer"])
+        _note_unknown_source(relay, streams, filters["source"])
+    if streams.json or not first:
+        _show_events(relay, streams, first, filters)
+        return
+    for number, (is_whole, events) in enumerate(_split_matches(chain([first], batches))):
+        if number or not is_whole:
+            streams.line(("\n" if number else "") + ("More matches" if is_whole else "Partial matches"))
+        _show_events(relay, streams, events, filters)
+
+
+def _split_matches(batches: Iterable[list[dict[str, Any]]]) -> Iterator[tuple[bool, list[dict[str, Any]]]]:
+    """Split each batch into its whole matches and then its partial ones. An event without a match counts as whole."""
+    for batch in batches:
+        for is_whole in (True, False):
+            if events := [each for each in batch if (each.get("match") or {}).get("whole", True) is is_whole]:
+                yield is_whole, events
+
+
+def _fetch_events(
+    relay: ApiClient, streams: Streams, query: Mapping[str, str | None], limit: int | None
+) -> Iterator[list[dict[str, Any]]]:
+    """Yield batches of events. Filter by status here if the gateway is too old to do it."""
+    state, seen = query["state"] or "", set[str]()
+
+    def is_wanted(event: Mapping[str, Any]) -> bool:
+        if event["receipt_id"] in seen:  # During an upgrade, a newer gateway may have served the first pages.
+            return False
+        if state == "delivered":
+            return str(event["outcome"]).startswith("delivered")
+        deliveries = _with_all_deliveries(relay, event)["deliveries"]
+        return any(each["status"] in ("pending", "in_flight") for each in deliveries)
+
+    try:
+        for batch in fetch_batches(relay, receipt.PATH, query, limit, streams):
+            seen.update(each["receipt_id"] for each in batch)
+            yield batch
+    except ApiError as error:
+        if state not in _WIDER_STATES or (error.problem or {}).get("code") != "bad_filter":
+            raise
+        wider = {**query, "state": _WIDER_STATES[state]}
+        yield from fetch_batches(relay, receipt.PATH, wider, limit and limit - len(seen), streams, is_wanted)
+
+
+def _show_events(
+    relay: ApiClient, streams: Streams, events: list[dict[str, Any]], filters: Mapping[str, str | None]
+) -> None:
+    columns = {**tenant_columns(relay), **_COLUMNS}
+    columns["status"] = lambda event: event_status(_with_all_deliveries(relay, event))
+    if filters["search"]:
+        del columns["event id"]
+        columns["match"] = match_text
+    send = suggest("send", "invoice.paid")
+    show_list(
+        streams,
+        with_customers(relay, streams, receipt.newest_first(events)),
+        "No matching events." if any(filters.values()) else f"No events yet. Send one with `{send}`.",
+        columns,
+        shorten=("customer", "type", "event id", "match"),
+        omit=("event id", "received"),
+        ids=("tenant",),
+    )
+
+
+def _with_all_deliveries(relay: ApiClient, event: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Read an open event again if the list left out some deliveries, because any of them can decide its status."""
+    if event["outcome"] or len(event["deliveries"]) >= event["delivery_count"]:
+        return event
+    return relay.find(relay.scoped(f"{receipt.PATH}/{event['receipt_id']}")) or event
+
+
+def _require_endpoint(relay: ApiClient, name: str | None) -> None:
+    """Raise `CommandFailed` if no endpoint has this name. The API checks that only within a single tenant."""
+    if name and relay.spans_tenants and all(each["name"] != name for each in relay.pages(ENDPOINTS, relay.scope)):
+        raise CommandFailed(f"No endpoint is named {name!r}. Run `relay endpoints list --tenant '*'` to see them.")
+
+
+def _note_unknown_source(relay: ApiClient, streams: Streams, name: str | None) -> None:
+    """Point out a likely typo. A deleted source, a customer's source and an API key are known by their events."""
+    if not name or next(relay.pages(receipt.PATH, {"source": name, "deliveries": "0", **relay.scope}, size=1), None):
+        return
+    try:
+        if any(each["name"] == name for each in relay.pages("/v1/sources")):
+            return
+    except ApiError as error:
+        if error.status != HTTPStatus.FORBIDDEN:
+            raise
+        streams.note(f"No stored event came from a source named {name!r}.")
+    else:
+        streams.note(f"You have no source named {name!r}, and no stored event came from one. See `relay sources list`.")
+
+
+@api_command(
+    command,
+    "show",
+    "relay events show rcp_0198c0de4b5e7a3c9f10d2b4a6c8e0f1 --watch",
+    "relay events show rcp_0198c0de4b5e7a3c9f10d2b4a6c8e0f1 --payload > payload.json",
+    all_tenants=True,
+)
+@click.argument("reference", metavar="ID")
+@click.option("--payload", "only_payload", is_flag=True, help="Print only the payload, exactly as it was sent.")
+@receipt.watch_options
+def show_one(
+    relay: ApiClient, streams: Streams, reference: str, *, only_payload: bool, watch: bool, timeout: float
+) -> None:
+    """Show an event's delivery status, attempts and payload.
+
+    ID is a receipt ID, an event ID or a delivery ID. If several events have that event ID, the newest is shown. In
+    JSON, `payload` is the payload's value or text. `payload_base64` replaces it for other bytes.
+
+    With --watch, shows the progress instead of the payload. It exits with 1 if the event is not delivered in time or
+    needs your action, for example because its endpoint is paused. The output says what to do.
+    """
+    if watch and only_payload:
+        raise click.UsageError("--watch and --payload cannot be used together.")
+    include_customers(relay)
+    if DELIVERY_ID.fullmatch(reference):
+        reference = _receipt_of_delivery(relay, reference) or reference
+    event = receipt.find_receipt(relay, reference, streams)
+    path = f"{receipt.PATH}/{event['receipt_id']}/payload"
+    if watch:
+        receipt.watch_receipt(relay, event, streams, timeout)
+    elif only_payload and not streams.is_live_terminal:
+        with streams.writing() as out:
+            out.buffer.write(relay.read_bytes(path))
+    elif only_payload:
+        streams.line(_payload_text(relay.read_bytes(path), event))
+    elif streams.json:
+        payload = {"payload": None} if event.get("erased_at") else _payload_fields(relay.read_bytes(path))
+        streams.line(exact_json.dumps(event | payload, indent=2))
+    else:
+        receipt.print_receipt(relay, event, streams)
+        text = "It expired or was erased." if event.get("erased_at") else _payload_text(relay.read_bytes(path), event)
+        streams.line(f"\nPayload\n{text}")
+
+
+def _receipt_of_delivery(relay: ApiClient, delivery_id: str) -> str | None:
+    """Return the delivery's receipt ID, or None if there is no such delivery. An event ID can be a UUID too."""
+    delivery = relay.find(relay.scoped(f"/v1/deliveries/{delivery_id}"))
+    return None if delivery is None else str(delivery["receipt_id"])
+
+
+def _payload_fields(body: bytes) -> dict[str, Any]:
+    try:
+        text = body.decode()
+    except UnicodeDecodeError:
+        return {"payload_base64": b64encode(body).decode()}
+    try:
+        value = exact_json.loads(text.encode())
+        json.dumps(value, indent=2, allow_nan=False)  # Python reads some documents that it cannot write as JSON.
+    except (ValueError, RecursionError):
+        return {"payload": text}
+    return {"payload": value}
+
+
+def _payload_text(body: bytes, event: Mapping[str, Any]) -> str:
+    value = _payload_fields(body)
+    if "payload" not in value:
+        save = suggest("events", "show", event["receipt_id"], "--payload")
+        return f"{len(body):,} bytes that are not text. To save them, run: {save} > FILE"
+    is_text = isinstance(value["payload"], str)
+    text = body.decode() if is_text else exact_json.dumps(value["payload"], indent=2, ensure_ascii=False)
+    return "\n".join(map(printable, text.split("\n")))
+
+
+@api_command(
+    command,
+    "resend",
+    "relay events resend rcp_0198c0de4b5e7a3c9f10d2b4a6c8e0f1",
+    "relay events resend --status failed --endpoint ledger --since 2h",
+    "relay events resend --status missing --endpoint ledger --since 7d --dry-run",
+    fields=_FIELDS,
+    all_tenants=True,
+)
+@click.argument("reference", metavar="[ID]", required=False)
+@endpoint_option("Resend only to this endpoint.")
+@click.option("--status", type=click.Choice(["failed", *_REPLAYS]), help="The set to resend. Default: failed.")
+@type_option(multiple=True)
+@click.option("--since", type=TIMESTAMP, metavar="WHEN", help=f"The start of the period: {TIME_FORMATS}.")
+@click.option("--until", type=TIMESTAMP, metavar="WHEN", help="The end of the period. Default: now.")
+@click.option("--reason", type=click.Choice(dlq.REASONS), help="Resend only the dead letters with this reason.")
+@click.option("--limit", type=click.IntRange(1), metavar="N", help="Resend at most N dead letters.")
+@click.option("--dry-run", is_flag=True, help="Count the set without sending it.")
+@click.option("--no-wait", is_flag=True, help="Return as soon as the server has started on the period.")
+@yes_option
+def resend(
+    relay: ApiClient,
+    streams: Streams,
+    /,
+    reference: str | None,
+    consumer: str | None,
+    yes: bool,
+    **given: Any,  # noqa: ANN401 - the types depend on the flags
+) -> None:
+    """Send one event, or a chosen set, again. After an outage, use `relay recover` instead.
+
+    ID is a receipt ID, an event ID or a delivery ID. An event is resent to the endpoints that have not received it. If
+    all have, it is resent to all. A canceled or replaced delivery is resent only if its ID or --endpoint names it.
+
+    Without ID, --status chooses the set. 'failed' is the dead letters, and the period is when they failed. It includes
+    an organization's customers, unless --customer names one. --endpoint always selects a single endpoint.
+
+    The other sets need --endpoint and --since, and the period is when the events arrived. The server resends them
+    even if you interrupt this command. 'listed' is the events that `relay events list --status failed` shows. It waits
+    for retries in progress, and resends those that fail.
+
+    Three sets skip events outside the endpoint's current event types and filter. 'unsuccessful' is the dead letters,
+    even discarded ones, and the deliveries that wait for a retry. 'missing' is the events that were never queued for
+    the endpoint. 'all' is both, and the delivered events too.
+
+    On a terminal, asks for confirmation before resending a set.
+    """
+    chosen = {name: value for name, value in given.items() if value}
+    if reference is None and not (consumer or chosen.keys() - {"dry_run", "no_wait"}):
+        raise click.UsageError("Name an event, or choose a set, as in --status failed.")
+    status, yes = chosen.get("status", "failed"), yes or not is_interactive()
+    if reference is not None:
+        _reject(chosen, tuple(chosen), "an ID")
+        include_customers(relay)
+        _resend_one(relay, streams, reference, consumer)
+    elif status == "failed":
+        _reject(chosen, ("no_wait",), "--status failed")
+        _resend_dead_letters(relay, streams, consumer, given, yes=yes)
+    else:
+        _reject(chosen, ("reason", "limit"), f"--status {status}")
+        _resend_period(relay, streams, consumer, given, yes=yes)
+
+
+def _resend_dead_letters(
+    relay: ApiClient, streams: Streams, consumer: str | None, given: Mapping[str, Any], *, yes: bool
+) -> None:
+    if len(given["types"]) > 1:
+        raise click.UsageError("--status failed takes one --type. Use a pattern such as 'invoice.*'.")
+    include_customers(relay)
+    filters = {name: given[name] for name in ("since", "until", "reason")}
+    filters["type"] = next(iter(given["types"]), None)
+    filters["consumer"] = None if consumer is None else only_endpoint(relay, consumer)["name"]
+    dlq.change(relay, streams, "resend", filters, given["limit"], dry_run=given["dry_run"], yes=yes)
+    if not (given["reason"] or streams.json):
+        streams.note(_RETRIES_LEFT)
+
+
+def _resend_period(
+    relay: ApiClient, streams: Streams, consumer: str | None, given: Mapping[str, Any], *, yes: bool
+) -> None:
+    status = given["status"]
+    if not (consumer and given["since"]):
+        raise click.UsageError(f"--status {status} needs --endpoint and --since. {_ALL_ENDPOINTS}")
+    include_customers(relay)
+    body = {name: given[name] for name in ("since", "until", "types", "dry_run") if given[name]}
+    endpoint, (mode, events) = only_endpoint(relay, consumer), _REPLAYS[status]
+    if status == "listed":
+        body["as_listed"] = True
+    elif status == "unsuccessful" and not streams.json:
+        streams.note(_NOT_AS_LISTED)
+    types = f" of the types {', '.join(given['types'])}" if given["types"] else ""
+    period = f"from {given['since']} to {given['until'] or 'now'}"
+    question = f"For {endpoint['name']} in {endpoint['tenant']}, send {events},{types} {period}?"
+    confirm_unless(yes or given["dry_run"], printable(question), "Canceled. Nothing was resent.")
+    path = f"{ENDPOINTS}/{endpoint['id']}"
+    replays.run_replay(relay, streams, path, body | {"mode": mode}, no_wait=given["no_wait"])
+
+
+def _reject(chosen: Mapping[str, object], names: tuple[str, ...], context: str) -> None:
+    for option in click.get_current_context().command.params:
+        if option.name in names and option.name in chosen:
+            raise click.UsageError(f"{option.opts[0]} cannot be used with {context}.")
+
+
+def _resend_one(relay: ApiClient, streams: Streams, reference: str, endpoint: str | None) -> None:
+    receipt_id = _receipt_of_delivery(relay, reference) if DELIVERY_ID.fullmatch(reference) else None
+    if receipt_id is not None and endpoint is not None:
+        raise click.UsageError("--endpoint cannot be used with a delivery ID.")
+    event = receipt.find_receipt(relay, receipt_id or reference, streams, must_be_unique=True)
+    if receipt_id is not None:
+        redrive.resend_delivery(relay, streams, reference)
+    else:
+        redrive.resend_event(relay, streams, event, endpoint_name(relay, endpoint))
+
+
+command.add_command(erase.command)

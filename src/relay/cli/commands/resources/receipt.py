@@ -1,0 +1,223 @@
+"""Find, print and watch receipts, for `relay events` and the released `relay receipt`.
+
+Watching stops when the receipt closes, when it cannot progress without an operator, or at the timeout.
+"""
+
+from __future__ import annotations
+
+import re
+import time
+from collections.abc import Iterable, Iterator
+from datetime import UTC, datetime
+from itertools import islice
+from typing import Any
+from urllib.parse import quote
+
+import click
+
+from relay.api_client import ApiClient, ApiError
+from relay.cli.api.command import api_command
+from relay.cli.api.customers import name_owner, narrow_to, note_omitted_customers, tenant_columns, with_customers
+from relay.cli.api.lookup import endpoint_name
+from relay.cli.input.durations import Seconds
+from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP, fetch_list, limit_options, type_option
+from relay.cli.input.options import endpoint_option, options
+from relay.cli.output.blocked import blocked_notes
+from relay.cli.output.receipts import RECEIPT_COLUMNS, is_settled, timeline_lines
+from relay.cli.output.streams import Streams
+from relay.cli.output.suggestions import suggest
+from relay.cli.output.tables import escaped_text, show, show_list
+from relay.cli.output.timeline import ReceiptView, diagnosis_text
+from relay.command_errors import CommandFailed
+from relay.wording.stages import timeline_deliveries
+
+PATH = "/v1/receipts"
+
+FIRST_WAIT_SECONDS, MAX_WAIT_SECONDS = 0.25, 5.0
+"""The shortest and longest timeout of a long poll. Short polls at the start let early progress appear quickly."""
+
+POLL_INTERVAL_SECONDS = 1.0
+"""Delay between polls when the server has too many waiting clients to accept a long poll."""
+
+OVERLOADED = 503
+
+_RECEIPT_ID = re.compile("rcp_[0-9a-f]{32}")
+_MAX_EVENT_ID = 256
+
+
+watch_options = options(
+    click.option("--watch", is_flag=True, help="Show progress until the event is delivered."),
+    click.option("--timeout", type=Seconds(0), default=3600.0, show_default=True, help="Maximum time to watch."),
+)
+filter_options = options(
+    click.option("--search", metavar="TEXT", help="Search the IDs, subjects and payloads of all stored events."),
+    type_option(),
+    click.option("--event-id", metavar="ID", help="Filter by the sender's event ID."),
+    click.option(
+        "--since", type=TIMESTAMP, metavar="WHEN", help=f"Only events received at or after this time: {TIME_FORMATS}."
+    ),
+    click.option("--until", type=TIMESTAMP, metavar="WHEN", help="Only events received before this time."),
+)
+
+
+@api_command(None, "receipt", "relay events show rcp_0198c0de4b5e7a3c9f10d2b4a6c8e0f1 --watch", all_tenants=True)
+@click.argument("receipt_id", metavar="[ID]", required=False)
+@watch_options
+@click.option("--state", type=click.Choice(["open", "closed", "failed"]), help="Filter by state.")
+@endpoint_option("Filter by endpoint.")
+@filter_options
+@limit_options
+def command(
+    relay: ApiClient,
+    streams: Streams,
+    /,
+    receipt_id: str | None,
+    watch: bool,
+    timeout: float,
+    limit: int | None,
+    **filters: str | None,
+) -> None:
+    """Show an event's receipt, or list receipts. `relay events show` and `relay events list` replace this command."""
+    if receipt_id is None and watch:
+        raise click.UsageError("--watch requires a receipt ID or an event ID.")
+    if receipt_id is not None and any(filters.values()):
+        raise click.UsageError("Filters apply only when listing receipts. Omit the ID or the filters.")
+    if receipt_id is None:
+        _list(relay, streams, limit, filters)
+    elif watch:
+        watch_receipt(relay, find_receipt(relay, receipt_id, streams), streams, timeout)
+    else:
+        print_receipt(relay, find_receipt(relay, receipt_id, streams), streams)
+
+
+def find_receipt(relay: ApiClient, reference: str, streams: Streams, *, must_be_unique: bool = False) -> dict[str, Any]:
+    """Return the receipt with this ID, or else that of the newest event with this ID. Continue in its tenant."""
+    if reference.startswith("rcp_") and "/" in reference:
+        raise click.UsageError("A receipt ID cannot contain a slash. Pass only the ID, or use --event-id.")
+    receipt = _find(relay, reference, streams, must_be_unique=must_be_unique)
+    narrow_to(relay, receipt)
+    return receipt
+
+
+def _find(relay: ApiClient, reference: str, streams: Streams, *, must_be_unique: bool) -> dict[str, Any]:
+    if _RECEIPT_ID.fullmatch(reference) and (receipt := relay.find(relay.scoped(f"{PATH}/{reference}"))):
+        return receipt
+    is_event_id = 0 < len(reference) <= _MAX_EVENT_ID and reference.isprintable()
+    query = {"event_id": reference, "deliveries": "0", **relay.scope}
+    found = list(islice(relay.pages(PATH, query, size=2), 2)) if is_event_id else []
+    if len(found) > 1 and must_be_unique:
+        listing = suggest("events", "list", "--event-id", reference)
+        raise CommandFailed(f"Several events have this ID. Use a receipt ID from `{listing}`.")
+    if len(found) > 1:
+        streams.note("Several events have this ID. This is the newest. List them with `relay events list --event-id`.")
+    if not found and "/" in reference:  # Even when encoded, a slash would select a different route.
+        raise click.UsageError("No event has this ID, and a receipt ID cannot contain a slash. Pass only the ID.")
+    if not found:
+        note_omitted_customers(relay, streams)
+    # Without a match, the API reports that the receipt was not found.
+    receipt_id = found[0]["receipt_id"] if found else reference
+    return dict(relay.call("GET", relay.scoped(f"{PATH}/{quote(receipt_id, safe='')}")))
+
+
+def newest_first(receipts: Iterable[dict[str, Any]]) -> list[dict[str, Any]]:
+    """Sort the results of several pages, because a search returns whole words before partial matches."""
+    return sorted(receipts, key=lambda each: each["receipt_id"], reverse=True)
+
+
+def _list(relay: ApiClient, streams: Streams, limit: int | None, filters: dict[str, str | None]) -> None:
+    filters["consumer"] = endpoint_name(relay, filters["consumer"])
+    found = fetch_list(relay, PATH, {**filters, **relay.scope}, limit, streams)
+    receipts = with_customers(relay, streams, newest_first(found))
+    is_own = note_omitted_customers(relay, streams)
+    send = suggest("send", "invoice.paid")
+    empty = "No matching receipts." if any(filters.values()) else f"No receipts yet. Send an event with `{send}`."
+    show_list(
+        streams,
+        receipts,
+        "Your organization has no matching receipts of its own." if is_own else empty,
+        {**tenant_columns(relay), **RECEIPT_COLUMNS},
+        optional=("not delivered",),
+        shorten=("type", "state", "not delivered"),
+        omit=("deliveries", "received"),
+    )
+
+
+def print_receipt(relay: ApiClient, receipt: dict[str, Any], streams: Streams) -> None:
+    if streams.json:
+        streams.document(receipt)
+    else:
+        if receipt["state"] != "closed":
+            name_owner(relay, receipt)
+        show(streams, _load_story(relay, receipt))
+
+
+def _load_story(relay: ApiClient, receipt: dict[str, Any]) -> ReceiptView:
+    """Fetch the attempts that are needed to display a receipt."""
+    deliveries = timeline_deliveries(receipt)
+    attempts = {each["id"]: _attempts(relay, each["id"]) for each in deliveries}
+    return ReceiptView(receipt, datetime.now(UTC), attempts)
+
+
+def _attempts(relay: ApiClient, delivery_id: str) -> list[dict[str, Any]]:
+    """Return a delivery's attempts, or an empty list if the delivery was deleted after its receipt was read."""
+    delivery = relay.find(f"/v1/deliveries/{quote(delivery_id, safe='')}")
+    return [] if delivery is None else list(delivery["attempts"])
+
+
+def watch_receipt(relay: ApiClient, receipt: dict[str, Any], streams: Streams, timeout: float) -> None:
+    """Print a receipt's progress until it closes. Raise `CommandFailed` on timeout, or if an operator must act."""
+    deadline = time.monotonic() + timeout
+    path = f"{PATH}/{receipt['receipt_id']}"
+    wait, printed = FIRST_WAIT_SECONDS, 0
+    blockers: set[tuple[str, int, str]] = set()
+    while True:
+        new_entries = timeline_lines(receipt)[printed:]
+        printed += len(new_entries)
+        if not streams.json:
+            show(streams, *new_entries)
+        remaining = deadline - time.monotonic()
+        if is_settled(receipt) or remaining <= 0:
+            break
+        before, blockers = blockers, _blockers(receipt)
+        if blockers - before and not streams.json:
+            show(streams, escaped_text(diagnosis_text(receipt, datetime.now(UTC))))
+        wait = FIRST_WAIT_SECONDS if new_entries else min(2 * wait, MAX_WAIT_SECONDS)
+        receipt = _wait_for_close(relay, path, min(wait, remaining))
+    print_receipt(relay, receipt, streams)
+    if receipt["state"] != "closed":
+        notes = [] if not is_settled(receipt) else list(blocked_notes(relay, receipt["deliveries"]))
+        raise CommandFailed("\n".join([*_why_open(receipt, timeout), *notes]))
+
+
+def _blockers(receipt: dict[str, Any]) -> set[tuple[str, int, str]]:
+    """Return the ID, attempt count and wait reason of each waiting delivery."""
+    return {
+        (each["id"], each["attempts"], each["waiting_for"]) for each in receipt["deliveries"] if each["waiting_for"]
+    }
+
+
+def _wait_for_close(relay: ApiClient, path: str, seconds: float) -> dict[str, Any]:
+    """Return the receipt as soon as it closes, or its current state after `seconds`."""
+    try:
+        receipt: dict[str, Any] = relay.call("GET", f"{path}/wait?timeout={seconds:.3f}")
+    except ApiError as error:
+        if error.status != OVERLOADED:
+            raise
+        time.sleep(min(POLL_INTERVAL_SECONDS, seconds))
+        receipt = relay.call("GET", path)
+    return receipt
+
+
+def _why_open(receipt: dict[str, Any], timeout: float) -> Iterator[str]:
+    """Yield the reasons that the receipt is still open, other than paused or disabled endpoints."""
+    if not is_settled(receipt):
+        yield f"The receipt is still open after {timeout:g} s. The status of each delivery shows why."
+        return
+    redrive_command = f"`{suggest('events', 'resend', receipt['receipt_id'])}`"
+    if not receipt["deliveries"]:
+        yield (
+            f"Not routed: no enabled endpoint subscribed to {receipt['type']}. Resume one or add one with "
+            f"`relay endpoints create`, then run {redrive_command}."
+        )
+    elif any(each["status"] == "dead" and not each.get("discarded_at") for each in receipt["deliveries"]):
+        yield f"The remaining deliveries are in the dead-letter queue. Fix the last error, then run {redrive_command}."

@@ -1,0 +1,142 @@
+"""Resend an event or a single delivery, for `relay events resend` and the released `relay redrive`.
+
+Requests carry an idempotency key, so a lost response does not cause a second re-drive.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from datetime import UTC, datetime
+from typing import Any
+from urllib.parse import quote
+
+import click
+
+from relay.api_client import ApiClient, ApiError
+from relay.cli.api.command import api_command
+from relay.cli.api.idempotency import post_idempotent
+from relay.cli.api.lookup import DELIVERY_ID, endpoint_name
+from relay.cli.input.options import endpoint_option
+from relay.cli.output.blocked import best_effort, blocked_notes
+from relay.cli.output.streams import Streams
+from relay.cli.output.suggestions import suggest
+from relay.cli.output.tables import show, table
+from relay.command_errors import CommandFailed
+from relay.wording.stages import is_canceled_by_script, is_withdrawn
+
+
+@api_command(None, "redrive", "relay events resend rcp_0198c0de4b5e7a3c9f10d2b4a6c8e0f1 --endpoint ledger")
+@click.argument("which", metavar="RECEIPT_ID|DELIVERY_ID")
+@endpoint_option("With a receipt ID, retry only the delivery to this endpoint.")
+def command(relay: ApiClient, streams: Streams, which: str, consumer: str | None) -> None:
+    """Retry an event's unacknowledged deliveries, or resend one delivery. `relay events resend` replaces this."""
+    is_delivery = DELIVERY_ID.fullmatch(which) is not None
+    if is_delivery and consumer is not None:
+        raise click.UsageError("--endpoint (or --consumer) applies only to a receipt ID. Omit it for a delivery ID.")
+    if is_delivery:
+        resend_delivery(relay, streams, which)
+    else:
+        _retry_event(relay, streams, which, endpoint_name(relay, consumer), "re-driven")
+
+
+def resend_event(relay: ApiClient, streams: Streams, receipt: dict[str, Any], consumer: str | None) -> None:
+    """Resend an event to the endpoints that have not received it, or to all of them if they have.
+
+    A canceled or replaced delivery is resent only if `consumer` names its endpoint.
+    """
+    named = [each for each in receipt["deliveries"] if consumer in (None, each["consumer"])]
+    withdrawn = [each for each in named if consumer is None and is_withdrawn(each)]
+    deliveries = [each for each in named if each not in withdrawn]
+    if not deliveries or any(each["status"] != "delivered" for each in deliveries):
+        _retry_event(relay, streams, receipt["receipt_id"], consumer, "resent")
+        return
+    resent, refusals = [], []
+    for each in deliveries:
+        try:
+            resent.append(post_idempotent(relay, f"/v1/deliveries/{each['id']}/redrive", None))
+        except ApiError as error:  # One removed endpoint must not keep the event from the others.
+            refusals.append(f"{each['consumer']}: {error}")
+    if resent:
+        streams.mark_done(f"{len(resent)} deliveries were resent")
+        rows = [{name: each[name] for name in ("id", "endpoint_id", "consumer", "generation")} for each in resent]
+        _print_receipt({"receipt_id": receipt["receipt_id"], "redriven": rows}, streams, "resent")
+        _note_skipped(withdrawn, streams)
+        _note_waits(relay, resent, streams)
+    if refusals:
+        raise CommandFailed("\n".join(refusals))
+
+
+def _retry_event(relay: ApiClient, streams: Streams, receipt_id: str, consumer: str | None, verb: str) -> None:
+    path = f"/v1/receipts/{quote(receipt_id, safe='')}"
+    response = post_idempotent(relay, f"{path}/redrive", {} if consumer is None else {"consumer": consumer})
+    streams.mark_done(f"{len(response['redriven'])} deliveries were {verb}")
+    _print_receipt(response, streams, verb)
+    with best_effort(streams):
+        _print_notes(relay, relay.call("GET", path), response, consumer, streams)
+
+
+def resend_delivery(relay: ApiClient, streams: Streams, delivery_id: str) -> None:
+    delivery = post_idempotent(relay, f"/v1/deliveries/{delivery_id}/redrive", None)
+    streams.mark_done("the delivery was resent")
+    _note_waits(relay, [delivery], streams)
+    watch_command = suggest("events", "show", delivery["receipt_id"], "--watch")
+    streams.result(
+        delivery,
+        f"Queued to be sent again (Relay-Generation: {delivery['generation']}). Follow it with: {watch_command}",
+    )
+
+
+def _note_waits(relay: ApiClient, resent: Sequence[Mapping[str, Any]], streams: Streams) -> None:
+    """Explain why resent deliveries are not sent at once."""
+    for each in resent:
+        if (at := each.get("scheduled_for")) and datetime.fromisoformat(at) > datetime.now(UTC):
+            send_now = suggest("deliveries", "send-now", each["id"])
+            streams.note(f"{each['consumer']}: still scheduled for {at}. To end the wait, run `{send_now}`.")
+    with best_effort(streams):
+        for note in blocked_notes(relay, resent):
+            streams.note(note)
+
+
+def _print_receipt(response: dict[str, Any], streams: Streams, verb: str) -> None:
+    redriven = response["redriven"]
+    if streams.json:
+        streams.document(response)
+    elif not redriven:
+        streams.line(f"Nothing was {verb}.")
+    else:
+        rows = [(each["id"], each["consumer"], each["generation"]) for each in redriven]
+        name = "endpoint" if verb == "resent" else "consumer"
+        show(streams, table((verb, name, "generation"), rows, shorten=(name,)))
+        streams.line(suggest("events", "show", response["receipt_id"], "--watch"))
+
+
+def _print_notes(
+    relay: ApiClient, receipt: dict[str, Any], response: dict[str, Any], consumer: str | None, streams: Streams
+) -> None:
+    """Explain why some deliveries were not re-driven, and why pending deliveries cannot be sent yet."""
+    deliveries = [each for each in receipt["deliveries"] if consumer in (None, each["consumer"])]
+    redriven = {each["id"] for each in response["redriven"]}
+    if not deliveries:
+        reason = "has no subscribers" if consumer is None else f"has no delivery to {consumer}"
+        streams.note(f"This {receipt['type']} event {reason}. Run `relay endpoints list` to see subscriptions.")
+    _note_skipped([each for each in deliveries if each["id"] not in redriven], streams)
+    for note in blocked_notes(relay, deliveries):
+        streams.note(note)
+
+
+def _note_skipped(skipped: Sequence[Mapping[str, Any]], streams: Streams) -> None:
+    for text, applies in _SKIP_REASONS.items():
+        if names := dict.fromkeys(each["consumer"] for each in skipped if applies(each)):
+            streams.note(f"{', '.join(names)}: {text}")
+
+
+_SKIP_REASONS: Mapping[str, Callable[[Mapping[str, Any]], bool]] = {
+    "canceled by its script, not sent. To run it again, pass its delivery ID.": is_canceled_by_script,
+    "canceled or replaced. To send it after all, pass its delivery ID.": is_withdrawn,
+    "already acknowledged. To resend it, pass its delivery ID.": lambda each: (
+        each["status"] == "delivered" and not each.get("canceled")
+    ),
+    "already in progress.": lambda each: each["status"] == "in_flight",
+    "already queued for its first attempt.": lambda each: each["status"] == "pending" and not each["attempts"],
+    "the endpoint was removed. Discard the delivery with `relay dlq discard`.": (lambda each: each["status"] == "dead"),
+}

@@ -1,0 +1,338 @@
+"""`relay sources`: manage event sources. A source's secret is shown only when it is generated."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from datetime import UTC, datetime
+
+import click
+
+from relay.api_client import ApiClient, connect
+from relay.cli.api.command import api_command, remove
+from relay.cli.api.customers import SELECT_CUSTOMER, note_omitted_customers
+from relay.cli.api.field_errors import errors_as_options
+from relay.cli.api.lookup import find_id, find_resource
+from relay.cli.api.rotation import check_overlap
+from relay.cli.commands.resources import rejections, source_test
+from relay.cli.groups import Group
+from relay.cli.input.options import example, json_option, yes_option
+from relay.cli.input.settings import read_settings
+from relay.cli.input.stdin import confirm_unless, require_terminal_unless
+from relay.cli.input.vendor_options import (
+    SOURCE_FIELD_OPTIONS,
+    secret_field,
+    secret_file_option,
+    vendor_fields,
+    vendor_options,
+)
+from relay.cli.output.escaping import printable
+from relay.cli.output.sources import MAX_ENDPOINT_ROWS, is_healthy, print_source, print_sources
+from relay.cli.output.streams import Streams
+from relay.cli.output.suggestions import suggest
+from relay.cli.output.tables import show_fields
+from relay.domain.auth.credentials import Proof
+from relay.domain.vendors.providers import PROVIDERS
+from relay.domain.vendors.setup import ENDPOINTS_CHECKED, Document, Setup, review_setup
+
+PATH = "/v1/sources"
+
+_SECRET_USAGE = {
+    Proof.BEARER: "pass it as a Bearer token in the Authorization header (for `relay send`: export RELAY_API_KEY=…)",
+    Proof.HMAC: "sign requests with it",
+}
+"""How a sender uses the secret with each authentication method."""
+
+source_argument = click.argument("source", metavar="ID|NAME")
+type_from_option = click.option(
+    "--type-from",
+    metavar="header:NAME|body:FIELD",
+    help="Where the source's requests carry the event type, such as header:X-GitHub-Event or body:event.type.",
+)
+
+
+@click.group("sources", Group, epilog=example("relay sources list"))
+def command() -> None:
+    """Manage sources: the applications and vendors that send events."""
+
+
+@api_command(command, "list", "relay sources list --json")
+def list_all(relay: ApiClient, streams: Streams) -> None:
+    """List the tenant's sources, newest first."""
+    if not streams.json:
+        note_omitted_customers(relay, streams, SELECT_CUSTOMER)
+    sources = list(relay.pages(PATH))
+    if streams.json:
+        streams.document(sources)
+    elif sources:
+        print_sources(streams, sources, _review(relay, sources))
+        streams.warn(*(text for each in sources for text in each.get("warnings", ())))
+    else:
+        create_command = suggest("sources", "create", "billing", "--auth", "hmac")
+        streams.line(f"No sources yet. Create one with `{create_command}`, or with --provider for a vendor.")
+
+
+@api_command(command, "show", "relay sources show billing")
+@source_argument
+def show_one(relay: ApiClient, streams: Streams, source: str) -> None:
+    """Show a source, its endpoints' health, and a vendor's URL, last event, last rejection and remaining steps."""
+    found = find_resource(relay, "source", source)
+    if streams.json:
+        _print(streams, relay, found)
+        return
+    setup = _review(relay, [found]).get(found["id"])
+    print_source(
+        streams, found, setup, _read_endpoints(relay, found, setup), has_rejections=_has_rejections(relay, found)
+    )
+    streams.warn(*found.get("warnings", ()))
+
+
+def _read_endpoints(relay: ApiClient, source: Document, setup: Setup | None) -> list[Document]:
+    """Return the endpoints that a source feeds, unhealthy ones first. The first ones also have their backlog."""
+    # Earlier releases list no `endpoints`, and reject the filter.
+    linked = relay.pages("/v1/endpoints", {"source": source["name"]}) if source.get("endpoints") else ()
+    by_id = {each["id"]: each for each in (*linked, *(setup.subscribers if setup else ()))}
+    endpoints = sorted(by_id.values(), key=lambda each: (is_healthy(each), each["name"]))
+    for index, each in enumerate(endpoints[:MAX_ENDPOINT_ROWS]):
+        health = relay.find(f"/v1/endpoints/{each['id']}/health") or {}  # The endpoint may have just been deleted.
+        endpoints[index] = {**each, "pending": health.get("pending"), "dead": health.get("dead")}
+    return endpoints
+
+
+def _has_rejections(relay: ApiClient, source: Document) -> bool:
+    """Return whether the source has kept rejections. Its `last_rejection` outlasts them, and may not have been kept."""
+    if not source.get("last_rejection"):
+        return False
+    page = relay.find(f"{PATH}/{source['id']}/rejections?limit=1")  # Earlier releases lack the route.
+    return bool(page and page["data"])
+
+
+def _review(relay: ApiClient, sources: Sequence[Document]) -> dict[str, Setup]:
+    vendors = [each for each in sources if each.get("provider") in PROVIDERS]
+    endpoints = relay.call("GET", f"/v1/endpoints?limit={ENDPOINTS_CHECKED}") if vendors else {}
+    return {each["id"]: review_setup(each, endpoints, datetime.now(UTC)) for each in vendors}
+
+
+def _print(streams: Streams, relay: ApiClient, source: Document) -> None:
+    if streams.json:
+        streams.document(source)
+    else:
+        print_source(
+            streams, source, _review(relay, [source]).get(source["id"]), has_rejections=_has_rejections(relay, source)
+        )
+    streams.warn(*source.get("warnings", ()))
+
+
+@command.command(
+    "create",
+    epilog=example(
+        "relay sources create payments --provider stripe --secret-file secret.txt",
+        "relay sources create code --provider github --forward-to https://app.example.com/github",
+        "relay sources create billing --auth hmac",
+        "relay sources create warehouse --auth mtls --auth hmac --subject warehouse.example.com",
+        "relay sources create jira --auth bearer --type-from body:webhookEvent",
+    ),
+)
+@click.argument("name")
+@click.option(
+    "--provider",
+    type=click.Choice(list(PROVIDERS)),
+    metavar="NAME",
+    help=f"Receive a vendor's webhooks at a new URL. One of {', '.join(PROVIDERS)}.",
+)
+@click.option("--forward-to", metavar="URL", help="Also create an endpoint for this vendor source's events.")
+@click.option(
+    "--auth",
+    multiple=True,
+    type=click.Choice([proof.value for proof in Proof]),
+    help="Authentication method. Repeat to require several methods on every request.",
+)
+@click.option("--subject", metavar="NAME", help="For mtls: a name in the client certificate, or sha256:FINGERPRINT.")
+@type_from_option
+@vendor_options
+@json_option
+@click.pass_obj
+def create(
+    streams: Streams,
+    /,
+    name: str,
+    *,
+    provider: str | None,
+    forward_to: str | None,
+    auth: tuple[str, ...],
+    subject: str | None,
+    type_from: str | None,
+    **given: object,
+) -> None:
+    """Create a source for a vendor (--provider) or for your own application (--auth).
+
+    You can set a vendor's secret later. An application's secret is generated, and shown only once.
+
+    With --forward-to, your handler gets only this source's events, authenticated as the vendor does.
+    """
+    if bool(provider) == bool(auth):
+        raise click.UsageError("Use either --auth for your own application, or --provider for a vendor.")
+    if provider == "hmac" and not given["hmac_header"]:
+        raise click.UsageError("--hmac-header: Name the header that holds the signature, such as X-Signature.")
+    settings = read_settings()
+    body = {
+        "name": name,
+        "provider": provider,
+        "auth": list(auth) or None,
+        "certificate_subject": subject,
+        "type_from": type_from,
+        "forward_to": forward_to,
+        "tenant": None if forward_to else settings.tenant,
+        **vendor_fields(given, streams),
+    }
+    with (
+        connect(settings, tenant_header=bool(forward_to)) as relay,
+        errors_as_options(SOURCE_FIELD_OPTIONS | {"forward_to": "--forward-to"}),
+    ):
+        created = relay.call("POST", PATH, body={field: value for field, value in body.items() if value is not None})
+    action, purpose = ("show", "see its URL") if provider else ("rotate-secret", "get a new secret")
+    streams.mark_done(f"source {created['id']} was created (run `{suggest('sources', action, name)}` to {purpose})")
+    endpoint = None if streams.json else created.pop("endpoint", None)
+    with connect(settings) as relay:
+        _print(streams, relay, created)
+    if endpoint:
+        _print_verification(streams, endpoint)
+    elif not streams.json:
+        _print_secret_usage(streams, created["auth"])
+
+
+def _print_verification(streams: Streams, endpoint: Document) -> None:
+    if (conflicts := endpoint.get("conflicts")) and not endpoint["sign_as_vendor"]:
+        streams.line("\nThe requests lack the vendor's signature, so verify Relay's.")
+        streams.line(printable(f"With the vendor's signature, {', and '.join(conflicts)}."))
+    elif endpoint.get("sign_as_vendor") or endpoint["secret"] is None:
+        streams.line("\nYour handler verifies Relay's requests as it does the vendor's.")
+    else:
+        enable = suggest("endpoints", "update", endpoint["id"], "--sign-as-vendor")
+        streams.line(f"\nThe requests lack the vendor's signature. After Relay is fully upgraded, run `{enable}`.")
+    if endpoint["secret"] is not None:
+        streams.line(f"You need this secret only to verify the endpoint's own signature ({endpoint['signature']}):")
+        streams.line(endpoint["secret"])
+
+
+def _print_secret_usage(streams: Streams, auth: list[str]) -> None:
+    uses = [_SECRET_USAGE[Proof(each)] for each in auth if Proof(each) in _SECRET_USAGE]
+    if uses:
+        streams.line(f"\nThe secret is shown only once. To send events, {' and '.join(uses)}.")
+
+
+@api_command(
+    command,
+    "update",
+    "relay sources update warehouse --subject warehouse-2.example.com",
+    "relay sources update warehouse --auth hmac --no-certificate",
+    fields=SOURCE_FIELD_OPTIONS | {"forward_to": "--forward-to"},
+)
+@source_argument
+@click.option("--forward-to", metavar="URL", help="Add a handler at this URL. The source keeps its other endpoints.")
+@click.option(
+    "--auth",
+    multiple=True,
+    type=click.Choice([proof.value for proof in Proof]),
+    help="New authentication method. Repeat to require several methods on every request.",
+)
+@click.option("--subject", metavar="NAME", help="New client certificate name, or sha256:FINGERPRINT.")
+@click.option("--no-certificate", is_flag=True, help="Remove the client certificate. Requires --auth.")
+@type_from_option
+@click.option("--no-type-from", is_flag=True, help="Read the event type from its default place again.")
+@vendor_options
+def update(  # noqa: PLR0913 - one argument per option
+    relay: ApiClient,
+    streams: Streams,
+    /,
+    source: str,
+    *,
+    forward_to: str | None,
+    auth: tuple[str, ...],
+    subject: str | None,
+    no_certificate: bool,
+    type_from: str | None,
+    no_type_from: bool,
+    **given: object,
+) -> None:
+    """Update a source's authentication or options.
+
+    The change applies to its next request, even on an open connection. Adding bearer or hmac authentication generates a
+    new secret, which is shown only once.
+
+    --secret-file revokes a vendor's earlier secrets at once. An empty value, as in --id-from '', restores a vendor
+    option's default.
+    """
+    if subject is not None and no_certificate:
+        raise click.UsageError("--subject and --no-certificate cannot be used together.")
+    if type_from is not None and no_type_from:
+        raise click.UsageError("--type-from and --no-type-from cannot be used together.")
+    body = vendor_fields(given, streams) | ({} if forward_to is None else {"forward_to": forward_to})
+    if auth:
+        body["auth"] = list(auth)
+    if subject is not None or no_certificate:
+        body["certificate_subject"] = subject
+    if type_from is not None or no_type_from:
+        body["type_from"] = type_from
+    if not body:
+        raise click.UsageError("Nothing to change. Add an option, such as --auth, --type-from or --secret-file.")
+    if no_certificate and not auth:
+        raise click.UsageError("--no-certificate requires --auth with the remaining authentication methods.")
+    found = find_resource(relay, "source", source)
+    is_takeover = "secret" in body and found.get("takeover_requires")
+    if "hmac" in body and not is_takeover:
+        body["hmac"] = (found.get("hmac") or {}) | body["hmac"]
+    changed = relay.call("PATCH", f"{PATH}/{found['id']}", body=body)
+    streams.mark_done("the source was changed")
+    endpoint = None if streams.json else changed.pop("endpoint", None)
+    _print(streams, relay, changed)
+    if endpoint:
+        _print_verification(streams, endpoint)
+        move = suggest("endpoints", "update", "NAME", "--url", "URL")
+        streams.line(f"\nAny earlier handler still gets the events too. To move a handler, use `{move}`.")
+
+
+@api_command(command, "rotate-secret", "relay sources rotate-secret billing", fields=SOURCE_FIELD_OPTIONS)
+@source_argument
+@secret_file_option
+@click.option("--force", is_flag=True, help="Rotate even if the previous secret would expire early.")
+def rotate(relay: ApiClient, streams: Streams, source: str, secret_file: str | None, force: bool) -> None:
+    """Rotate a source's secret. A generated secret is shown only once.
+
+    For a vendor, pass its new secret with --secret-file. The provider token gets a new URL instead.
+
+    The old secret stays valid for a grace period. Rotating again during that period expires the oldest secret
+    immediately, which breaks senders that still use it. The command then asks for confirmation, or requires --force if
+    there is no terminal.
+    """
+    body = secret_field(secret_file, streams)
+    found = find_resource(relay, "source", source)
+    if body and not found.get("provider"):
+        raise click.UsageError("Omit --secret-file: Relay generates the secret of a source without a provider.")
+    if not force:
+        check_overlap(found, "is valid")
+    rotated = relay.call("POST", f"{PATH}/{found['id']}/rotate", body=body or None)
+    streams.mark_done(f"the secret was rotated (the old one is valid until {rotated['previous_secret_expires_at']})")
+    show_fields(streams, rotated, {name: value for name, value in rotated.items() if value and name != "warnings"})
+    streams.warn(*rotated.get("warnings", ()))
+    if not streams.json and rotated.get("ingest_url") != found.get("ingest_url"):
+        streams.line("\nThe URL has changed. Paste it at the vendor before the previous one expires.")
+    elif not streams.json and body:
+        handlers = suggest("endpoints", "list", "--source", found["name"])
+        streams.line("\nGive your handlers the new secret now.")
+        streams.line("The old one also signs during the overlap if the vendor's format lists several signatures.")
+        streams.line(printable(f"To list the handlers, run `{handlers}`."))
+
+
+@api_command(command, "delete", "relay sources delete billing --yes")
+@source_argument
+@yes_option
+def delete(relay: ApiClient, streams: Streams, source: str, yes: bool) -> None:
+    """Delete a source and its API keys. Its next request is rejected."""
+    require_terminal_unless(yes)
+    found = find_id(relay, "source", source)
+    confirm_unless(yes, f"Remove {source}? Its next request will be rejected.", "Canceled. The source was not removed.")
+    remove(relay, streams, f"{PATH}/{found}", "the source was removed", id=found)
+
+
+command.add_command(rejections.command)
+command.add_command(source_test.command)

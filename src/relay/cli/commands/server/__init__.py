@@ -1,1 +1,0 @@
-"""Commands that run Relay's processes."""

@@ -1,0 +1,111 @@
+"""Assemble the API application, which returns every error as a problem document (RFC 9457)."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import cache, partial
+from typing import Any
+
+from fastapi import FastAPI, Request, Response
+from fastapi.exceptions import RequestValidationError
+from starlette.exceptions import HTTPException
+from starlette.routing import Match, Route
+
+from relay.gateway.api import health
+from relay.gateway.api.authorization import AuthMiddleware
+from relay.gateway.api.json_route import relative
+from relay.gateway.api.lazy_route import built_routes
+from relay.gateway.api.openapi import document as documentation
+from relay.gateway.api.openapi import page
+from relay.gateway.api.v1 import ROUTERS
+from relay.services.config.models import MAX_CONFIG_BYTES
+from relay.services.deps import ServiceDeps
+from relay.services.parsing import body_error, filter_error
+from relay.web.auth.replay_guard import ReplayGuard
+from relay.web.bodies import BodyReader
+from relay.web.head import head_as_get
+from relay.web.lazy_app import LazyValue
+from relay.web.middleware import ErrorMiddleware
+from relay.web.problems import ErrorCode, Problem
+
+_DESCRIPTION = """Relay accepts events, stores them durably and delivers them to every endpoint that subscribes to their
+type. Each event has a receipt that tracks its deliveries."""
+
+
+def create_api(
+    deps: ServiceDeps,
+    *,
+    replay_guard: ReplayGuard,
+    max_body_bytes: int,
+    exposition: Callable[[str], tuple[str, bytes]],
+    version: str,
+    public_metrics: bool = True,
+) -> FastAPI:
+    """Create the API application.
+
+    `exposition` renders the metrics. It takes an `Accept` header and returns the content type and the body.
+    """
+    app = _with_routes(version)
+    app.state.deps = deps
+    app.state.exposition = exposition
+    app.state.public_metrics = public_metrics
+    app.state.bodies = BodyReader(max_body_bytes)
+    app.state.config_bodies = BodyReader(MAX_CONFIG_BYTES)
+    app.add_exception_handler(RequestValidationError, _validation_error)
+    app.add_exception_handler(HTTPException, _routing_error)
+    app.add_middleware(AuthMiddleware, deps=deps, replay_guard=replay_guard, bodies=app.state.bodies)
+    app.add_middleware(ErrorMiddleware)
+    app.add_middleware(head_as_get)
+    # Building the document takes 0.3 s and 10 MiB, so the first request for it does that in a thread.
+    app.state.document = LazyValue(partial(openapi_document, version))
+    return app
+
+
+@cache
+def openapi_document(version: str) -> dict[str, Any]:
+    """Return the OpenAPI document. It is cached, so do not modify it."""
+    return documentation.describe(_with_routes(version))
+
+
+def _with_routes(version: str) -> FastAPI:
+    app = FastAPI(
+        title="Relay",
+        version=version,
+        description=_DESCRIPTION,
+        openapi_url=None,
+        redirect_slashes=False,
+        # FastAPI's own telemetry would bypass Relay's redaction.
+        telemetry={"tracing": False, "metrics": False, "logs": False, "auto_configure": False},
+    )
+    # `include_router` would produce 405 responses with an incomplete `Allow` header.
+    for routes in (*(router.routes for router in ROUTERS), health.router.routes, page.router.routes):
+        app.router.routes.extend(routes)
+    return app
+
+
+def _response(problem: Problem) -> Response:
+    response = problem.to_response()
+    headers = {name.decode(): value.decode() for name, value in response.headers}
+    return Response(response.body, response.status, headers, response.media_type.decode())
+
+
+async def _validation_error(_: Request, error: Exception) -> Response:
+    if not isinstance(error, RequestValidationError):
+        raise error
+    in_query = [each for each in error.errors() if each["loc"][0] == "query"]
+    rejection = filter_error(relative(in_query)) if in_query else body_error(relative(error.errors()))
+    return _response(rejection.problem)
+
+
+async def _routing_error(request: Request, error: Exception) -> Response:
+    if not isinstance(error, HTTPException):
+        raise error
+    if error.status_code == 404:
+        return _response(Problem(ErrorCode.NOT_FOUND, "No such path exists. See /docs for the available routes."))
+    if error.status_code == 405:
+        routes = built_routes(r for r in request.app.routes if r.matches(request.scope)[0] is not Match.NONE)
+        methods = {method for r in routes if isinstance(r, Route) for method in r.methods or ()}
+        allowed = ", ".join(sorted(methods | {"HEAD"} if "GET" in methods else methods))
+        headers = ((b"allow", allowed.encode()),)
+        return _response(Problem(ErrorCode.METHOD_NOT_ALLOWED, f"Allowed methods: {allowed}.", headers=headers))
+    return _response(Problem(ErrorCode.MALFORMED, "The request could not be parsed."))

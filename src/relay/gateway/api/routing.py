@@ -1,0 +1,173 @@
+"""Declare API operations, and parse the parameters that they share."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Awaitable, Callable
+from functools import partial
+from typing import Annotated, Any, TypeVar
+from uuid import UUID
+
+from fastapi import APIRouter, Depends, Path, Query, Request, Response, params
+from fastapi.datastructures import Default
+from fastapi.dependencies.utils import get_flat_params
+from fastapi.responses import JSONResponse
+from fastapi.routing import APIRoute
+from pydantic.config import JsonDict
+from starlette.routing import BaseRoute, compile_path
+
+from relay.domain import ids
+from relay.domain.auth.credentials import Scope
+from relay.gateway.api.json_route import FilterRoute, JsonRoute
+from relay.gateway.api.lazy_route import LazyRoute
+from relay.gateway.api.openapi.problems import Responses, problems
+from relay.gateway.api.owners import finding_owner
+from relay.services.context import Client
+from relay.services.erasure import EXAMPLE_ERASURE
+from relay.services.fields import (
+    EXAMPLE_DELIVERY,
+    EXAMPLE_ENDPOINT,
+    EXAMPLE_KEY,
+    EXAMPLE_RECEIPT,
+    EXAMPLE_RECOVERY,
+    EXAMPLE_REPLAY,
+    EXAMPLE_SOURCE,
+    PageQuery,
+    id_schema,
+)
+from relay.services.parsing import parse_delivery_id, parse_id, parse_tenant_id
+from relay.web.auth.caller import Permission
+from relay.web.bodies import HALF_CLOSED
+from relay.web.problems import ErrorCode
+from relay.web.queries import check_query_names
+
+F = TypeVar("F", bound=Callable[..., Any])
+
+CALLER = "relay.caller"
+"""The key of the authenticated caller in the ASGI scope."""
+
+_PREFIX = "/v1"
+
+READ_METHODS = frozenset({"GET", "HEAD", "OPTIONS"})
+
+BODY_ERRORS = (
+    ErrorCode.MALFORMED,
+    ErrorCode.BODY_TIMEOUT,
+    ErrorCode.OVERLOADED,
+    ErrorCode.PAYLOAD_TOO_LARGE,
+    ErrorCode.CONTENT_TYPE,
+)
+LIST_ERRORS = (ErrorCode.BAD_FILTER, ErrorCode.BAD_CURSOR)
+
+
+class Router:
+    """A group of operations under `/v1` that share an OpenAPI tag."""
+
+    def __init__(self, tag: str) -> None:
+        self._tag = tag
+        self.routes: list[BaseRoute] = []
+        self.permissions: list[tuple[re.Pattern[str], str, Permission]] = []
+
+    def operation(
+        self,
+        operation_id: str,
+        request_line: str,
+        permission: Permission | Scope,
+        *errors: ErrorCode,
+        status: int = 200,
+        responses: Responses | None = None,
+        route_class: type[APIRoute] = JsonRoute,
+        raw: bool = False,
+        model: type | None = None,
+    ) -> Callable[[F], F]:
+        """Register a route handler. The first sentence of its docstring becomes the OpenAPI summary.
+
+        `operation_id` is public and must not change. Callers without `permission` are rejected before the body is
+        parsed. Set `raw` if `responses` declares its own content type. Set `model` if the handler serializes that
+        model itself.
+        """
+        method, path = request_line.split()
+        if method not in READ_METHODS:
+            errors = (*errors, ErrorCode.JOURNAL_QUORUM)
+        if isinstance(permission, Scope):
+            permission = Permission(permission)
+        if permission.portal and permission.scope is not Scope.READ and ErrorCode.RATE_LIMITED not in errors:
+            errors = (*errors, ErrorCode.RATE_LIMITED)
+        pattern = compile_path(_PREFIX + path)[0]
+        self.permissions.append((pattern, method, permission))
+
+        def build(handler: F) -> BaseRoute:
+            router = APIRouter(prefix=_PREFIX, tags=[self._tag])
+            router.add_api_route(
+                path,
+                finding_owner(handler, takes_filter=route_class is FilterRoute),
+                methods=[method],
+                operation_id=operation_id,
+                status_code=status,
+                response_model=model or Default(None),
+                responses={**(responses or {}), **problems(*errors)},
+                # Operations that can return `bad_filter` reject unknown query parameters.
+                dependencies=[Depends(_reject_unknown_parameters)] if ErrorCode.BAD_FILTER in errors else [],
+                response_class=Response if raw else Default(JSONResponse),
+                route_class_override=route_class,
+            )
+            return router.routes[0]
+
+        def register(handler: F) -> F:
+            self.routes.append(LazyRoute(pattern, partial(build, handler)))
+            return handler
+
+        return register
+
+
+async def _reject_unknown_parameters(request: Request) -> None:
+    parameters = get_flat_params(request.scope["route"].dependant)
+    known = [
+        each.validation_alias or each.alias
+        for each in parameters
+        if not isinstance(each.field_info, (params.Path, params.Header))
+    ]
+    given = (name for name, _ in request.query_params.multi_items())
+    check_query_names(
+        given, known, no_parameters_hint="This operation takes no query parameters. Use the request body."
+    )
+
+
+async def request_client(request: Request) -> Client:
+    caller, selected = request.scope[CALLER], request.headers.get("relay-tenant")
+    names_none = selected is None and "tenant" not in request.query_params
+    return Client(request.app.state.deps, caller, selected, looks_in_customers=caller.is_organization and names_none)
+
+
+async def _until_disconnected(request: Request) -> Callable[[], Awaitable[bool]]:
+    async def wait() -> bool:
+        """Wait for the client to disconnect, and return whether it may still read a response."""
+        while (message := await request.receive())["type"] != "http.disconnect":
+            pass
+        return HALF_CLOSED in message
+
+    return wait
+
+
+def _path_id(resource: str, schema: JsonDict, parse: Callable[[str], object]) -> object:
+    # `parse` validates the id instead of FastAPI, so that a malformed id returns 404.
+    parameter = Path(alias="id", description=f"The {resource}'s id.", json_schema_extra=schema)
+
+    async def dependency(text: str = parameter) -> object:
+        return parse(text)
+
+    return Depends(dependency)
+
+
+ApiClient = Annotated[Client, Depends(request_client)]
+UntilDisconnected = Annotated[Callable[[], Awaitable[bool]], Depends(_until_disconnected)]
+PageParams = Annotated[PageQuery, Query()]
+EndpointId = Annotated[UUID, _path_id("endpoint", id_schema(EXAMPLE_ENDPOINT), partial(parse_id, ids.ENDPOINT))]
+ReceiptId = Annotated[UUID, _path_id("receipt", id_schema(EXAMPLE_RECEIPT), partial(parse_id, ids.RECEIPT))]
+DeliveryId = Annotated[UUID, _path_id("delivery", id_schema(EXAMPLE_DELIVERY), parse_delivery_id)]
+ReplayId = Annotated[UUID, _path_id("replay", id_schema(EXAMPLE_REPLAY), partial(parse_id, ids.REPLAY))]
+RecoveryId = Annotated[UUID, _path_id("recovery", id_schema(EXAMPLE_RECOVERY), partial(parse_id, ids.RECOVERY))]
+KeyId = Annotated[UUID, _path_id("key", id_schema(EXAMPLE_KEY), partial(parse_id, ids.KEY))]
+SourceId = Annotated[UUID, _path_id("source", id_schema(EXAMPLE_SOURCE), partial(parse_id, ids.SOURCE))]
+ErasureId = Annotated[UUID, _path_id("erasure", id_schema(EXAMPLE_ERASURE), partial(parse_id, ids.ERASURE))]
+TenantInPath = Annotated[str, _path_id("tenant", {"examples": ["acct_acme"]}, parse_tenant_id)]

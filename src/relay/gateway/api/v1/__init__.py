@@ -1,0 +1,39 @@
+"""The routes under `/v1`."""
+
+from relay.gateway.api.v1 import (
+    aws,
+    config,
+    credentials,
+    endpoints,
+    erasures,
+    export,
+    notices,
+    portal,
+    pull,
+    receipts,
+    recoveries,
+    rejections,
+    replays,
+    schemas,
+    signals,
+    source_tests,
+)
+
+ROUTERS = (
+    endpoints.router,
+    aws.router,
+    pull.router,
+    replays.router,
+    recoveries.router,
+    receipts.router,
+    export.router,
+    erasures.router,
+    signals.router,
+    notices.router,
+    schemas.router,
+    config.router,
+    credentials.router,
+    rejections.router,
+    source_tests.router,
+    portal.router,
+)

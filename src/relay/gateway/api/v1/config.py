@@ -1,0 +1,52 @@
+"""Routes that export and apply a tenant's configuration."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+import msgspec
+from fastapi import Query, Request, Response
+
+from relay.gateway.api.json_route import ConfigRoute
+from relay.gateway.api.openapi.problems import problems
+from relay.gateway.api.routing import BODY_ERRORS, ApiClient, Router
+from relay.services.config import service
+from relay.services.config.models import Config, ConfigApplied, ConfigQuery, ConfigToApply
+from relay.web.problems import ErrorCode
+from relay.web.public_url import base_url
+
+router = Router("config")
+
+
+@router.operation(
+    "export_config",
+    "GET /config",
+    service.export_config.permission,
+    ErrorCode.LIMIT_REACHED,
+    # As an error code, this would also reject the unknown parameters that earlier releases ignored.
+    responses=problems(ErrorCode.BAD_FILTER),
+    model=Config,
+)
+async def export_config(client: ApiClient, params: Annotated[ConfigQuery, Query()]) -> Response:
+    """Export the tenant's settings, catalog, schemas, own endpoints and sources. Credentials appear as `***`."""
+    config = await service.export_config(client, brief=params.brief)
+    return Response(msgspec.json.encode(config), media_type="application/json")
+
+
+@router.operation(
+    "apply_config",
+    "POST /config/apply",
+    service.apply_config.permission,
+    *BODY_ERRORS,
+    ErrorCode.INVALID,
+    ErrorCode.LIMIT_REACHED,
+    ErrorCode.UPGRADE_IN_PROGRESS,
+    route_class=ConfigRoute,
+)
+async def apply_config(client: ApiClient, body: ConfigToApply, request: Request) -> ConfigApplied:
+    """Apply a configuration. Relay validates all of it first. Masked secrets keep their values.
+
+    Omitted fields keep theirs too, unless you set `reset_omitted`.
+    Up to 250 changes are made in one transaction. If the request is interrupted, repeat it.
+    """
+    return await service.apply_config(client, body, base_url(request.scope))

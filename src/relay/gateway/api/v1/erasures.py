@@ -1,0 +1,49 @@
+"""Routes that erase payloads."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+from fastapi import Query, Response
+
+from relay.gateway.api.routing import BODY_ERRORS, ApiClient, ErasureId, ReceiptId, Router
+from relay.services import erasure
+from relay.services.erasure import ErasureNew, ErasureQuery, ErasureShown
+from relay.web.problems import ErrorCode
+
+router = Router("erasures")
+
+
+@router.operation(
+    "erase_payload", "DELETE /receipts/{id}/payload", erasure.erase_payload.permission, ErrorCode.NOT_FOUND, status=204
+)
+async def erase_payload(client: ApiClient, receipt_id: ReceiptId) -> Response:
+    """Erase an event's payload. This also erases its forwarded headers and the endpoints' stored responses.
+
+    Undelivered deliveries are discarded with the reason `erased`. The receipt remains. This cannot be undone.
+    """
+    await erasure.erase_payload(client, receipt_id)
+    return Response(status_code=204)
+
+
+@router.operation(
+    "create_erasure",
+    "POST /erasures",
+    erasure.create_erasure.permission,
+    *BODY_ERRORS,
+    ErrorCode.INVALID,
+    ErrorCode.NOT_FOUND,
+    status=202,
+)
+async def create_erasure(client: ApiClient, params: Annotated[ErasureQuery, Query()], body: ErasureNew) -> ErasureShown:
+    """Erase the payloads of a subject's events. This covers every event that the tenant accepted before the request.
+
+    A small erasure is already `done` in the response. A larger one continues in the background.
+    """
+    return await erasure.create_erasure(client, body, params.tenant)
+
+
+@router.operation("get_erasure", "GET /erasures/{id}", erasure.get_erasure.permission, ErrorCode.NOT_FOUND)
+async def get_erasure(client: ApiClient, erasure_id: ErasureId) -> ErasureShown:
+    """Retrieve an erasure's progress."""
+    return await erasure.get_erasure(client, erasure_id)

@@ -1,0 +1,43 @@
+"""The transformation editor in the console."""
+
+from __future__ import annotations
+
+from starlette.responses import Response
+from starlette.routing import Route
+
+from relay.domain import ids
+from relay.gateway.console.pages.endpoints.actions import current_endpoint_url
+from relay.gateway.console.pages.endpoints.view import PATH
+from relay.gateway.console.requests import PageVisit, page_endpoint
+from relay.gateway.ui.transformations import CHAT_SCRIPTS, TEMPLATES, template_names
+from relay.gateway.ui.wording import endpoint_label
+from relay.services.endpoints.transformation_editor import BUTTONS, FIELDS, Editor, open_editor, submit_editor
+
+
+async def show(visit: PageVisit) -> Response:
+    return _page(visit, await open_editor(visit.client, visit.path_id(ids.ENDPOINT), CHAT_SCRIPTS))
+
+
+async def submit(visit: PageVisit) -> Response:
+    form = visit.form.filled(*FIELDS, *BUTTONS)
+    result = await submit_editor(visit.client, visit.path_id(ids.ENDPOINT), form, TEMPLATES)
+    if isinstance(result, Editor):
+        return _page(visit, result)
+    return visit.redirect_with_notice(current_endpoint_url(visit), result)
+
+
+def _page(visit: PageVisit, editor: Editor) -> Response:
+    return visit.page(
+        "endpoints/transformation.html",
+        status=422 if editor.errors else 200,
+        title=f"Transformation for {endpoint_label(editor.endpoint)}",
+        back=current_endpoint_url(visit),
+        editor=editor,
+        templates=template_names(editor.endpoint.transport),
+    )
+
+
+routes = [
+    Route(f"{PATH}/{{id}}/transformation", page_endpoint(show), methods=["GET"]),
+    Route(f"{PATH}/{{id}}/transformation", page_endpoint(submit), methods=["POST"]),
+]

@@ -1,0 +1,112 @@
+"""The rows of a table of events. Render them with the macro `event_table` in `events/rows.html`."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass
+
+from relay.domain import ids
+from relay.gateway.console.requests import PageVisit
+from relay.gateway.ui import wording
+from relay.gateway.ui.previews import PREVIEW_BYTES, previews
+from relay.gateway.ui.wording import Status
+from relay.services.receipts.models import ReceiptShown, SearchMatch
+from relay.services.receipts.service import get_payload_starts
+from relay.services.receipts.views import WAITS_FOR_SCHEDULE
+from relay.services.search import label_tenants
+from relay.store.history.lookup import TenantLabel
+from relay.store.history.statuses import EventStatus
+from relay.wording.limits import DISABLED, PAUSED
+
+_OUTCOMES: Mapping[str, Status] = {
+    "delivered": Status("Delivered", "good"),
+    "delivered_after_redrive": Status("Delivered", "good", "After a resend"),
+    "closed_incomplete": Status("Discarded", "wait"),
+    "no_subscribers": Status("No subscribers", "wait"),
+    "expired": Status("Expired", "bad"),
+}
+_CANCELED = Status("Not delivered", "wait", "Canceled or replaced")
+
+LIMITS = {
+    DISABLED: "Endpoint disabled",
+    PAUSED: "Endpoint paused",
+    "breaker": "Circuit breaker open",
+    "rate_limit": "Rate limited",
+    "retry_after": "Asked to slow down",
+    "order": "Behind an earlier event",
+    "endpoint_concurrency": "At concurrency limit",
+    "dispatcher_capacity": "Dispatcher busy",
+}
+"""The reasons that a delivery may be blocked. If several apply, the first one is shown."""
+
+
+@dataclass(frozen=True, slots=True)
+class EventRow:
+    """An event in a table. `customer` is None for the page's own tenant, and `preview` is None if erased."""
+
+    receipt_id: str
+    event_id: str
+    type: str
+    source: str
+    customer: TenantLabel | None
+    received_at: str
+    status: Status
+    progress: str
+    preview: str | None
+    match: SearchMatch | None = None
+
+
+async def event_rows(visit: PageVisit, receipts: Sequence[ReceiptShown]) -> list[EventRow]:
+    """Return the rows for a page of `list_receipts`, which needs no deliveries. This takes at most four queries."""
+    if not receipts:
+        return []
+    listed = {ids.parse(ids.RECEIPT, each.receipt_id): each for each in receipts}
+    tenants = {each.tenant for each in receipts}
+    statuses = await visit.deps.statuses.summarize(tenants, listed)
+    waiting = [key for key, each in statuses.items() if each.outcome is None and not each.dead]
+    limits = await visit.deps.statuses.blocking_limits(tenants, waiting)
+    lines = previews(await get_payload_starts(visit.client, listed, PREVIEW_BYTES))
+    customers = tenants - {visit.caller.tenant}
+    labels = await label_tenants(visit.organization_client, customers) if customers else {}
+    return [
+        EventRow(
+            receipt_id=each.receipt_id,
+            event_id=each.event_id,
+            type=each.type,
+            source=each.source,
+            customer=labels.get(each.tenant),
+            received_at=each.received_at,
+            status=_status(statuses[key], limits.get(key, ()), is_erased=each.erased_at is not None),
+            progress=_progress(statuses[key]),
+            preview=lines.get(key),
+            match=each.match,
+        )
+        for key, each in listed.items()
+        if key in statuses
+    ]
+
+
+def _status(status: EventStatus, limits: Collection[str], *, is_erased: bool) -> Status:
+    if status.is_canceled:
+        return _CANCELED if status.had_cancellation else Status("Not sent", "wait", "Canceled by a script")
+    if is_erased and not 0 < status.acked == status.expected:
+        return wording.ERASED
+    if status.outcome is not None:
+        finished = _OUTCOMES[status.outcome]
+        note = f"{status.canceled} of {status.expected} canceled or replaced"
+        return Status(finished.label, finished.tone, note) if status.canceled and status.had_cancellation else finished
+    cause = wording.stored_error_label(status.last_error)
+    if status.dead or status.reason is not None:
+        return Status("Failed", "bad", cause if status.reason is None else "No matching endpoint")
+    limit = next((text for each, text in LIMITS.items() if each in limits), "")
+    if status.retrying:
+        return Status("Failed, will retry", "warn", limit if DISABLED in limits or PAUSED in limits else cause or limit)
+    if WAITS_FOR_SCHEDULE in limits and not limit:
+        return Status("Scheduled", "wait")
+    return Status("Pending", "wait", limit or ("Waiting for ack" if status.received else ""))
+
+
+def _progress(status: EventStatus) -> str:
+    text = f"{status.acked - status.canceled} of {status.expected} delivered"
+    others = ((status.dead + status.retrying, "failed"), (status.canceled, "canceled"))
+    return ", ".join([text, *(f"{count} {name}" for count, name in others if count)])

@@ -1,0 +1,71 @@
+"""The schema pages. A schema's text is stored and shown exactly as it was entered."""
+
+from __future__ import annotations
+
+import msgspec
+from starlette.responses import Response
+from starlette.routing import Route
+
+from relay.gateway.console.lists import FROM, ListRequest, form_errors
+from relay.gateway.console.pages.settings.durability import PATH
+from relay.gateway.console.requests import PageVisit, page_endpoint
+from relay.gateway.ui import payloads
+from relay.services.event_types import check_example, list_event_types
+from relay.services.fields import PageQuery
+from relay.services.schemas import get_schema, put_schema
+from relay.web.json_bodies import decode_json
+from relay.web.problems import ErrorCode, ProblemError, reject
+
+SCHEMAS = f"{PATH}/schemas"
+
+PAGE_SIZE = 50
+
+
+async def show_schemas(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
+    listing = ListRequest.read(SCHEMAS, visit.request.query_params, ())
+    result = await list_event_types(visit.client, listing.params(PageQuery, limit=PAGE_SIZE))
+    return visit.page(
+        "settings/schemas.html",
+        status=422 if errors else 200,
+        title="Schemas",
+        types=result.data,
+        links=listing.links(result.next_cursor),
+        form=visit.form,
+        errors=errors or {},
+    )
+
+
+async def show_schema(visit: PageVisit) -> Response:
+    name = visit.request.path_params["name"]
+    event_type, _, version = name.rpartition("/")
+    text = await get_schema(visit.client, event_type, version)
+    indented = payloads.shown(text).pretty or text.decode("utf-8", "replace")
+    return visit.page("settings/schema.html", title=name, name=name, text=indented)
+
+
+async def add_schema(visit: PageVisit) -> Response:
+    event_type, version = visit.form.text("type"), visit.form.text("version")
+    if not (event_type and version):
+        return await show_schemas(visit, {"type": "Enter an event type and a version, such as invoice.paid and v1."})
+    text = visit.form.raw("schema").encode()
+    try:
+        _require_json(text)
+        await put_schema(visit.client, event_type, version, text)
+    except ProblemError as rejection:
+        return await show_schemas(visit, form_errors(rejection, ()))
+    warnings = await check_example(visit.client, event_type)
+    return visit.redirect_with_notice(SCHEMAS, "example_mismatch" if warnings else "schema_put")
+
+
+def _require_json(text: bytes) -> None:
+    try:
+        decode_json(msgspec.json.decode, text)
+    except msgspec.ValidationError:
+        raise reject(ErrorCode.MALFORMED, "A number in the schema is too large.") from None
+
+
+routes = [
+    Route(SCHEMAS, page_endpoint(show_schemas, FROM), methods=["GET"]),
+    Route(SCHEMAS, page_endpoint(add_schema), methods=["POST"]),
+    Route(f"{SCHEMAS}/{{name:path}}", page_endpoint(show_schema), methods=["GET"]),
+]

@@ -1,0 +1,236 @@
+"""Wait for a quorum of database servers to confirm appended events, and cancel events that are not confirmed in time.
+
+A confirmed event gets a 202. A canceled ("voided") event is not delivered unless the client sends it again with the
+same idempotency key. If neither outcome is certain, the response says that the event may be delivered.
+
+With a quorum of 1, this module waits only if the server has synchronous standbys, and it cancels nothing.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any, assert_never
+from uuid import UUID
+
+from relay.domain import ids
+from relay.domain.runtime import Runtime
+from relay.domain.telemetry.events import Listener, QuorumFailed
+from relay.gateway.ingest.append.groups import AppendGroup, GroupMember
+from relay.gateway.ingest.append.submission import Submission, resolve_all
+from relay.store.db.errors import StoreUnavailable, WriteRejected
+from relay.store.journal.append import Appended, AppendResult, Journal, VoidResult
+from relay.store.replication.barrier import Barrier, cancel_and_wait
+from relay.store.replication.quorum import VOID_AFTER_SECONDS
+from relay.web.problems import ErrorCode, Problem
+
+VOID_SECONDS = 0.5
+"""How long to wait for the database to cancel an unconfirmed event before reporting its outcome as unknown."""
+
+QUORUM_TIMED_OUT = Problem(
+    ErrorCode.JOURNAL_QUORUM,
+    (
+        "The event was not accepted because too few database replicas confirmed it in time. Send it again. If "
+        "it had an Idempotency-Key, use the same one."
+    ),
+)
+QUORUM_UNAVAILABLE = Problem(
+    ErrorCode.JOURNAL_QUORUM,
+    "Relay is not accepting events because too few database replicas are available. Send the event again later.",
+)
+QUORUM_UNCERTAIN = Problem(
+    ErrorCode.JOURNAL_QUORUM,
+    (
+        "Relay could not confirm that enough database replicas stored the event, but it may still be "
+        "delivered. Send it again with the same Idempotency-Key to avoid a duplicate."
+    ),
+)
+UNCONFIRMED = Problem(
+    ErrorCode.DATABASE_UNAVAILABLE,
+    (
+        "The event was stored and may be delivered, but Relay could not confirm that it was replicated. Send "
+        "it again with the same Idempotency-Key to avoid a duplicate."
+    ),
+)
+
+_WRITTEN_HERE = frozenset({AppendResult.APPENDED, AppendResult.REVIVED})
+
+OnConfirmed = Callable[[AppendGroup, Sequence[Appended]], None]
+
+logger = logging.getLogger(__name__)
+
+
+@dataclass(frozen=True, slots=True)
+class ConfirmationResult:
+    """The result of waiting for the replicas to confirm one append.
+
+    If `confirmed` is false, Relay tried to cancel (void) the new events, and `void_results` has the outcome for each.
+    """
+
+    confirmed: bool
+    void_results: Mapping[UUID, VoidResult]
+    # For duplicate requests: the receipt ids of the original events that were not canceled. None if the lookup failed.
+    not_voided: set[UUID] | None
+
+    def problem_for(self, receipt: UUID, result: AppendResult) -> Problem | None:
+        """Return the error to send to the client if the event was not safely replicated, or None."""
+        match result:
+            case AppendResult.CONFLICT | AppendResult.RATE_LIMITED:
+                return None
+            case AppendResult.REPLAYED:
+                if self.not_voided is None:
+                    return UNCONFIRMED
+                if receipt not in self.not_voided:
+                    return QUORUM_TIMED_OUT
+                return None if self.confirmed else QUORUM_UNCERTAIN
+            case AppendResult.APPENDED | AppendResult.REVIVED:
+                void_result = self.void_results.get(receipt)
+                if self.confirmed or void_result is VoidResult.CONFIRMED:
+                    return None
+                if void_result is None:
+                    return UNCONFIRMED
+                return QUORUM_TIMED_OUT if void_result is VoidResult.VOID else QUORUM_UNCERTAIN
+            case _:
+                assert_never(result)
+
+
+class QuorumConfirmer:
+    """Waits for the replicas to confirm appended events, and passes the confirmed events to `finish`."""
+
+    def __init__(
+        self,
+        *,
+        journal: Journal,
+        barrier: Barrier,
+        finish: OnConfirmed,
+        runtime: Runtime,
+        emit: Listener,
+        void_seconds: float = VOID_SECONDS,
+    ) -> None:
+        self._void_seconds = void_seconds
+        self._journal = journal
+        self._barrier = barrier
+        self._finish = finish
+        self._runtime = runtime
+        self._emit = emit
+        self._tasks: dict[asyncio.Task[Any], Sequence[Submission]] = {}
+        self.waiting = 0
+        self.payload_bytes = 0
+
+    @property
+    def is_busy(self) -> bool:
+        return bool(self._tasks)
+
+    @property
+    def submissions(self) -> list[Submission]:
+        return [each for group in self._tasks.values() for each in group]
+
+    def submit(self, group: AppendGroup, appended: Sequence[Appended]) -> None:
+        """Wait for the quorum in the background, then set the outcome of each submission in `group`."""
+        task = asyncio.create_task(self._confirm(group, appended), name="confirm")
+        requests, size = len(group.submissions), sum([len(each.envelope.payload) for each in group.submissions])
+        self.waiting += requests
+        self.payload_bytes += size
+
+        def on_done(ended: asyncio.Task[None]) -> None:
+            del self._tasks[ended]
+            self.waiting -= requests
+            self.payload_bytes -= size
+
+        self._tasks[task] = group.submissions
+        task.add_done_callback(on_done)
+
+    async def drain(self, timeout: float) -> int:
+        """Wait up to `timeout` seconds for the pending confirmations. Return how many events remained unconfirmed."""
+        if not self._tasks:
+            return 0
+        _, unfinished = await asyncio.wait(set(self._tasks), timeout=timeout)
+        abandoned = sum(len(self._tasks[task]) for task in unfinished)
+        for task in unfinished:
+            await cancel_and_wait(task)
+        return abandoned
+
+    async def _confirm(self, group: AppendGroup, appended: Sequence[Appended]) -> None:
+        appended_at = self._runtime.monotonic()
+        timeline = max((result.timeline for result in appended), default=0) or None
+        try:
+            confirmed = await self._barrier.confirmed(timeline)
+            void_results = {} if confirmed else await self._void_unconfirmed(group, appended, appended_at)
+            confirmation = ConfirmationResult(confirmed, void_results, await self._not_voided(appended))
+            self._respond(group, appended, confirmation)
+        except asyncio.CancelledError:
+            resolve_all(group.submissions, UNCONFIRMED)
+            raise
+        except Exception:
+            logger.exception("confirmation_met_bug")
+            resolve_all(group.submissions, UNCONFIRMED)
+
+    def _respond(self, group: AppendGroup, appended: Sequence[Appended], confirmation: ConfirmationResult) -> None:
+        accepted: list[tuple[GroupMember, Appended]] = []
+        for member, result in zip(group.members, appended, strict=True):
+            problem = confirmation.problem_for(_receipt(member, result), result.result)
+            if problem is None:
+                accepted.append((member, result))
+            else:
+                resolve_all([member.submission, *member.followers], problem)
+        self._finish(
+            AppendGroup([member for member, _ in accepted], (), group.missing_endpoint),
+            [result for _, result in accepted],
+        )
+
+    async def _not_voided(self, appended: Sequence[Appended]) -> set[UUID] | None:
+        """Return the receipt ids of the original events of duplicate requests, except for events that were canceled.
+
+        The original event can be canceled while its duplicate waits for the replicas. Return None if the lookup fails.
+        """
+        replayed = {each.earlier for each in appended if each.result is AppendResult.REPLAYED and each.earlier}
+        if not replayed:
+            return set()
+        try:
+            return await self._journal.not_voided(sorted(replayed))
+        except StoreUnavailable as error:
+            logger.warning("standing_unknown", extra={"fields": {"count": len(replayed), "detail": str(error)}})
+            return None
+
+    async def _void_unconfirmed(
+        self, group: AppendGroup, appended: Sequence[Appended], appended_at: float
+    ) -> Mapping[UUID, VoidResult]:
+        """Cancel the events of an unconfirmed append. Return the result for each, or an empty mapping on failure or
+        timeout.
+        """
+        self._emit(QuorumFailed(len(group.submissions)))
+        pairs = zip(group.members, appended, strict=True)
+        written = {_receipt(member, result): result for member, result in pairs if result.result in _WRITTEN_HERE}
+        if not self._barrier.standbys_needed:  # Dispatchers do not wait either, so they may have sent the events.
+            return dict.fromkeys(written, VoidResult.UNKNOWN)
+        # Dispatchers rely on no event being voided sooner than `VOID_AFTER_SECONDS` after its append.
+        await self._runtime.sleep(max(0.0, appended_at + VOID_AFTER_SECONDS - self._runtime.monotonic()))
+        if not written:
+            return {}
+        voiding = asyncio.create_task(self._void(written), name="void")
+        self._tasks[voiding] = ()
+        voiding.add_done_callback(self._tasks.__delitem__)
+        await asyncio.wait([voiding], timeout=self._void_seconds)
+        return voiding.result() if voiding.done() else {}
+
+    async def _void(self, written: Mapping[UUID, Appended]) -> Mapping[UUID, VoidResult]:
+        try:
+            return await self._journal.void(
+                sorted(written),
+                lsn_before=min(result.lsn_before for result in written.values()),
+                timeline=max(result.timeline for result in written.values()),
+                standbys=self._barrier.standbys_needed,
+                names=self._barrier.names,
+                standby_setting=self._barrier.standby_setting,
+            )
+        except (StoreUnavailable, WriteRejected) as error:
+            first = ids.write(ids.RECEIPT, min(written))
+            fields = {"count": len(written), "receipt_id": first, "detail": str(error)}
+            logger.warning("void_failed", extra={"fields": fields})
+            return {}
+
+
+def _receipt(member: GroupMember, result: Appended) -> UUID:
+    return result.earlier or member.submission.envelope.receipt_id

@@ -1,0 +1,277 @@
+"""Choose the events to write together in one append, and derive each request's outcome. This module does no I/O.
+
+The idempotency keys in one append must be distinct. If several requests share a key, only the first is appended, and
+its result determines the outcome of the later requests.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from typing import assert_never
+from uuid import UUID
+
+from msgspec import Struct
+
+from relay.domain import ids
+from relay.domain.auth.tenants import Customer
+from relay.domain.filters.payload import TooComplex
+from relay.domain.runtime import Runtime
+from relay.gateway.ingest.append.submission import Replayed, Stored, Submission, SubmissionOutcome, SubmissionQueue
+from relay.gateway.ingest.append.tenant_limits import rate_limited
+from relay.gateway.ingest.route_cache import EventRoute, RoutingTable
+from relay.gateway.ingest.routes import responses
+from relay.store.journal.append import Appended, AppendResult, IdempotencyKey, NewEvent
+from relay.store.journal.payload_memory import LARGE_BYTES
+from relay.store.replication.barrier import Durability
+from relay.web.auth.caller import Caller
+from relay.web.problems import ErrorCode, Problem
+
+MAX_ROWS = 2_000
+"""Maximum deliveries per append. Larger appends would only add latency. An event with no deliveries counts as one."""
+
+MAX_BYTES = 4 * 1024 * 1024
+
+MAX_BATCH_ROWS = 20_000
+MAX_BATCH_BYTES = 32 * 1024 * 1024
+"""An append may exceed `MAX_ROWS` and `MAX_BYTES` up to these limits, to avoid splitting a batch request."""
+
+KEY_REUSED = Problem(
+    ErrorCode.IDEMPOTENCY_KEY_REUSED,
+    ("This Idempotency-Key was already used with a different event type or body. Use a new key for a new request."),
+)
+
+NO_ENDPOINT = Problem(ErrorCode.NOT_FOUND, "The endpoint no longer exists.")
+
+RecheckCaller = Callable[[Caller], Problem | None]
+"""A function that returns an error if a caller's credential is no longer valid, and None otherwise."""
+
+
+class Unfilterable(Exception):
+    """The filters cannot examine this submission's payload."""
+
+    def __init__(self, submission: Submission) -> None:
+        super().__init__()
+        self.submission = submission
+
+
+class GroupMember(Struct, frozen=True):
+    """One event in an append.
+
+    `head` and `tail` are the parts of the response body before and after the journal position. `followers` are later
+    requests with the same idempotency key, in arrival order.
+    """
+
+    submission: Submission
+    event: NewEvent
+    endpoints: tuple[UUID, ...]
+    head: bytes
+    tail: bytes
+    followers: list[Submission]
+
+
+class AppendGroup(Struct, frozen=True):
+    """The events that are written together in one append, and the requests waiting for them, in arrival order.
+
+    Submissions in `missing_endpoint` are not written, because their target endpoint was removed.
+    """
+
+    members: Sequence[GroupMember]
+    submissions: Sequence[Submission]
+    missing_endpoint: Sequence[Submission] = ()
+
+    @property
+    def customers(self) -> list[Customer]:
+        """The distinct customers that the submissions are for."""
+        return list({customer for each in self.submissions if (customer := each.caller.customer) is not None})
+
+    @property
+    def requests(self) -> int:
+        """The number of HTTP requests whose events are in this append. A batch request counts once."""
+        count, last = 0, None
+        for member in self.members:
+            batch = member.submission.batch
+            count += batch is None or batch is not last
+            last = batch
+        return count
+
+
+class RoutedEvent(Struct, frozen=True):
+    """An event that was chosen for an append, before its endpoints' filters apply."""
+
+    submission: Submission
+    route: EventRoute
+    followers: list[Submission]
+
+
+class Selection(Struct, frozen=True):
+    """An `AppendGroup` whose members are not built yet. `rejected` has those whose credential is no longer valid."""
+
+    events: Sequence[RoutedEvent]
+    submissions: Sequence[Submission]
+    missing_endpoint: Sequence[Submission]
+    rejected: Sequence[tuple[Submission, Problem]]
+
+
+def is_large(routes: RoutingTable, request: Sequence[Submission]) -> bool:
+    """Return whether a request alone exceeds `MAX_ROWS` or `MAX_BYTES`, or has a large payload to filter."""
+    rows = size = 0
+    for submission in request:
+        route = _route(submission, routes)
+        if route.rules and len(submission.envelope.payload) > LARGE_BYTES:
+            return True
+        rows += len(route.endpoints) or 1
+        size += len(submission.envelope.payload)
+    return rows > MAX_ROWS or size > MAX_BYTES
+
+
+def select_events(
+    queue: SubmissionQueue, routes: RoutingTable, recheck_caller: RecheckCaller, *, one_request: bool = False
+) -> Selection:
+    """Remove the events for the next append from the front of the queue.
+
+    The events of a batch request stay together, up to `MAX_BATCH_ROWS` and `MAX_BATCH_BYTES`.
+    """
+    events: list[RoutedEvent] = []
+    missing_endpoint: list[Submission] = []
+    rejected: list[tuple[Submission, Problem]] = []
+    credentials = routes.versions.credentials
+    by_key: dict[tuple[str, str, str], RoutedEvent] = {}
+    count = rows = size = 0
+    max_group_size: int | None = None
+    for submission in queue:
+        if not events:
+            max_group_size = submission.max_group_size
+        elif submission.max_group_size != max_group_size:
+            break  # Keep new events out of the retries of a rejected append, which would delay them.
+        elif one_request and not _is_same_batch(events[-1].submission, submission):
+            break
+        if submission.caller.version != credentials and (problem := recheck_caller(submission.caller)) is not None:
+            rejected.append((submission, problem))
+            count += 1
+            continue
+        key_scope = submission.scoped_key
+        if key_scope is not None and key_scope in by_key:
+            by_key[key_scope].followers.append(submission)
+            count += 1
+            continue
+        route = _route(submission, routes)
+        if submission.target_endpoint is not None and not route.endpoints:
+            # If stored, the event would become a dead letter, and a re-drive would send it to other endpoints.
+            missing_endpoint.append(submission)
+            count += 1
+            continue
+        rows += len(route.endpoints) or 1
+        size += len(submission.envelope.payload)
+        if events and (
+            len(events) == max_group_size
+            or ((rows > MAX_ROWS or size > MAX_BYTES) and _can_split(events[-1].submission, submission, rows, size))
+        ):
+            break
+        events.append(RoutedEvent(submission, route, []))
+        count += 1
+        if key_scope is not None:
+            by_key[key_scope] = events[-1]
+    # Dequeue last, so that an exception above loses no submission.
+    return Selection(events, _without(queue.take(count), rejected), missing_endpoint, rejected)
+
+
+async def build_group(
+    selection: Selection, routes: RoutingTable, durability: Durability, runtime: Runtime, *, in_turns: bool = True
+) -> AppendGroup:
+    """Apply the filters, and build the deliveries and responses. `in_turns` lets other tasks run meanwhile.
+
+    Raises `Unfilterable`.
+    """
+    members, rows = [], 0
+    for event in selection.events:
+        if in_turns and rows > MAX_ROWS:
+            rows = 0
+            await runtime.sleep(0)
+        rows += len(event.route.endpoints)
+        partition = routes.partition(event.submission.envelope.tenant)
+        try:
+            route = await event.route.narrowed_to(event.submission.envelope) if event.route.rules else event.route
+        except TooComplex:
+            raise Unfilterable(event.submission) from None
+        members.append(_build_member(event, route, partition, durability, runtime.entropy))
+    return AppendGroup(members, selection.submissions, selection.missing_endpoint)
+
+
+def outcomes(member: GroupMember, appended: Appended) -> Iterator[tuple[Submission, SubmissionOutcome | None]]:
+    """Yield (submission, outcome) for the request that sent this event and for later requests with the same key.
+
+    An outcome of None means that the submission must be queued again.
+    """
+    leader = member.submission
+    body: bytes | None
+    match appended.result:
+        case AppendResult.APPENDED:
+            body = b"%b%b%b" % (member.head, str(appended.position).encode(), member.tail)
+            yield leader, Stored(body)
+        case AppendResult.REVIVED:
+            body = appended.response or b""
+            yield leader, Stored(body)
+        case AppendResult.REPLAYED:
+            body = appended.response or b""
+            yield leader, Replayed(body)
+        case AppendResult.CONFLICT:
+            body = None
+            yield leader, KEY_REUSED
+        case AppendResult.RATE_LIMITED:
+            problem = rate_limited(appended.wait_seconds)
+            yield from ((each, problem) for each in (leader, *member.followers))
+            return
+        case _:
+            assert_never(appended.result)
+    for follower in member.followers:
+        same = follower.fingerprint == leader.fingerprint
+        if body is None:
+            # The first request conflicts with the stored event, but a request with other content may match it.
+            yield follower, KEY_REUSED if same else None
+        else:
+            yield follower, Replayed(body) if same else KEY_REUSED
+
+
+def _without(taken: list[Submission], rejected: list[tuple[Submission, Problem]]) -> list[Submission]:
+    if not rejected:
+        return taken
+    rejected_set = {submission for submission, _ in rejected}
+    return [submission for submission in taken if submission not in rejected_set]
+
+
+def _can_split(last: Submission, following: Submission, rows: int, size: int) -> bool:
+    """Return whether the append may end after `last`. `rows` and `size` are its totals if `following` were added."""
+    return not _is_same_batch(last, following) or rows > MAX_BATCH_ROWS or size > MAX_BATCH_BYTES
+
+
+def _is_same_batch(first: Submission, second: Submission) -> bool:
+    return first.batch is not None and first.batch is second.batch
+
+
+def _route(submission: Submission, routes: RoutingTable) -> EventRoute:
+    envelope, only = submission.envelope, submission.target_endpoint
+    if only is not None:
+        return routes.route_to(envelope.tenant, only)
+    if submission.is_source_test:
+        return routes.route_test(envelope.tenant, envelope.type, envelope.source)
+    return routes.route(envelope.tenant, envelope.type, envelope.source)
+
+
+def _build_member(
+    routed: RoutedEvent, route: EventRoute, partition: int, durability: Durability, entropy: Callable[[int], bytes]
+) -> GroupMember:
+    submission = routed.submission
+    envelope = submission.envelope
+    presented = submission.caller.presented
+    is_from_vendor = presented.vendor is not None
+    may_be_unwanted = is_from_vendor or bool(routed.route.rules)
+    deliveries = ids.delivery_ids(envelope.receipt_id, len(route.endpoints), entropy)
+    head = responses.head(envelope)
+    tail = responses.tail(envelope.received_at, durability, deliveries, route.targets)
+    key = None
+    if submission.key is not None and submission.fingerprint is not None:
+        signed = presented.signed is not None
+        key = IdempotencyKey(submission.key, submission.fingerprint, head, tail, signed, is_from_vendor)
+    fan_out = tuple(zip(deliveries, route.endpoints, strict=True))
+    event = NewEvent(envelope, partition, key, fan_out, may_be_unwanted and not fan_out)
+    return GroupMember(submission, event, route.endpoints, head, tail, routed.followers)

@@ -1,0 +1,90 @@
+"""Complete a confirmed append: wake the dispatchers, respond to the senders, and emit telemetry."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Sequence
+
+from relay.domain.delivery.lifecycle import DeadReason
+from relay.domain.events.receipt import ReceiptOutcome
+from relay.domain.runtime import Runtime
+from relay.domain.telemetry.events import (
+    AppendCommitted,
+    DeadLettered,
+    EventsAccepted,
+    Listener,
+    ReceiptsClosed,
+)
+from relay.gateway.ingest.append.groups import (
+    NO_ENDPOINT,
+    AppendGroup,
+    GroupMember,
+    outcomes,
+)
+from relay.gateway.ingest.append.submission import Submission, resolve_all
+from relay.gateway.ingest.append.tenant_limits import BlockedTenants
+from relay.gateway.ingest.append.wakeups import DispatcherNotifier
+from relay.store.journal.append import Appended, AppendResult
+
+_STORED = (AppendResult.APPENDED, AppendResult.REVIVED)
+
+
+class Responder:
+    """The last step of an append. It passes the requests that need another append to `put_back`."""
+
+    def __init__(
+        self,
+        *,
+        wakeups: DispatcherNotifier,
+        blocked: BlockedTenants,
+        put_back: Callable[[list[Submission]], None],
+        runtime: Runtime,
+        emit: Listener,
+    ) -> None:
+        self._wakeups = wakeups
+        self._blocked = blocked
+        self._put_back = put_back
+        self._runtime = runtime
+        self._emit = emit
+
+    def finish(self, group: AppendGroup, appended: Sequence[Appended], *, is_leased: bool = False) -> None:
+        """Resolve the group's requests. `is_leased` means that a dispatcher already holds the deliveries."""
+        new = [member for member, each in zip(group.members, appended, strict=True) if each.result in _STORED]
+        # Wake the dispatchers before responding, so that they work in the meantime.
+        if not is_leased:
+            for endpoints, events in Counter([member.endpoints for member in new if member.endpoints]).items():
+                self._wakeups.notify(endpoints, events=events)
+        closed = 0
+        retries: list[Submission] = []
+        for member, result in zip(group.members, appended, strict=True):
+            if result.result in _STORED:
+                closed += result.is_closed
+            elif result.result is AppendResult.RATE_LIMITED:
+                self._blocked.block(member.event.envelope.tenant, result.wait_seconds, self._runtime.monotonic())
+            for submission, outcome in outcomes(member, result):
+                if outcome is None:
+                    retries.append(submission)
+                else:
+                    submission.resolve(outcome)
+        if retries:
+            self._put_back(retries)
+        # Report an endpoint as removed only now, because only a successful append proves that the routing rules were
+        # current.
+        resolve_all(group.missing_endpoint, NO_ENDPOINT)
+        if new:
+            self._emit_stored(new, closed)
+
+    def _emit_stored(self, new: Sequence[GroupMember], closed: int) -> None:
+        """Emit telemetry for new events. `closed` counts the events that closed as `no_subscribers`."""
+        fan_outs = [member.event.fan_out for member in new]
+        deliveries = sum(map(len, fan_outs))
+        now = self._runtime.monotonic()
+        unrouted = fan_outs.count(()) - closed
+        self._emit(
+            AppendCommitted(len(new), deliveries, tuple([now - member.submission.accepted_at for member in new]))
+        )
+        self._emit(EventsAccepted(len(new), deliveries, unrouted))
+        if unrouted:
+            self._emit(DeadLettered("", DeadReason.NO_ROUTE, unrouted))
+        if closed:
+            self._emit(ReceiptsClosed(ReceiptOutcome.NO_SUBSCRIBERS, closed))

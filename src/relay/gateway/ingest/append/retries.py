@@ -1,0 +1,92 @@
+"""Decide which events of a failed append to queue again, and fail the others."""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Sequence
+
+from relay.domain import ids
+from relay.domain.runtime import Runtime
+from relay.domain.telemetry.events import (
+    JournalCouldNotWrite,
+    Listener,
+)
+from relay.gateway.ingest.append.groups import (
+    AppendGroup,
+)
+from relay.gateway.ingest.append.problems import BUSY, OVERLOADED, UNSTORABLE, append_outage
+from relay.gateway.ingest.append.submission import Submission, resolve_all
+from relay.gateway.ingest.append.writers import Writer
+from relay.store.db.errors import CannotWrite, DataRejected, DiskFull, StoreUnavailable, WriteRejected
+from relay.store.journal.append import Journal
+from relay.web.problems import INTERNAL_ERROR, Problem
+
+RETRY_WINDOW_SECONDS = 5.0
+"""How long to keep retrying an event after a failed append."""
+
+logger = logging.getLogger(__name__)
+
+
+class AppendRetries:
+    """The ways to recover from a failed append. Each event is retried for at most `window_seconds`."""
+
+    def __init__(self, *, journal: Journal, runtime: Runtime, emit: Listener, window_seconds: float) -> None:
+        self._journal = journal
+        self._runtime = runtime
+        self._emit = emit
+        self._window_seconds = window_seconds
+
+    def retry_or_fail(self, writer: Writer, submissions: Sequence[Submission], problem: Problem) -> None:
+        """Requeue the submissions for another attempt. Fail those past the retry time limit with `problem`."""
+        accepted_after = self._runtime.monotonic() - self._window_seconds
+        writer.queue.put_back([each for each in submissions if each.accepted_at > accepted_after])
+        resolve_all([each for each in submissions if each.accepted_at <= accepted_after], problem)
+
+    async def retry_repeats(self, writer: Writer, group: AppendGroup, error: DiskFull) -> None:
+        """Reject the new events of an append that does not fit, and retry those that are already stored."""
+        members = group.members
+        if all(member.submission.is_repeat for member in members):
+            raise error
+        found = [members[index] for index in await self._journal.find_repeats([each.event for each in members])]
+        for member in found:
+            for submission in (member.submission, *member.followers):
+                submission.is_repeat, submission.max_group_size = True, len(found)
+        problem = append_outage(error)
+        if new := [each for each in group.submissions if not each.is_repeat]:
+            self.log_failure(error)
+            resolve_all(new, problem)
+        self.retry_or_fail(writer, [each for each in group.submissions if each.is_repeat], problem)
+
+    def let_others_pass(self, writer: Writer, group: AppendGroup, contended: set[str]) -> None:
+        """Move the contended tenants' requests to the back of the queue, and retry the others on their own."""
+        for submission in group.submissions:
+            submission.max_group_size = len(group.members)
+        self.retry_or_fail(writer, group.submissions, BUSY)
+        for submission in writer.queue.take_requests(
+            lambda request: any(each.envelope.tenant in contended for each in request)
+        ):
+            submission.max_group_size = None
+            writer.queue.append(submission)
+
+    def bisect(self, writer: Writer, group: AppendGroup, error: WriteRejected) -> None:
+        """Retry a rejected append in two halves, to find the event that the database rejects.
+
+        Once an append of a single event is rejected, that event fails. Finding one bad event among n takes about 2 log
+        n appends.
+        """
+        retries = group.submissions
+        if len(group.members) == 1:
+            leader = group.members[0].submission
+            # Retry later requests with the same idempotency key, because their content may differ.
+            retries = [*group.members[0].followers, *group.missing_endpoint]
+            fields = {"receipt_id": ids.write(ids.RECEIPT, leader.envelope.receipt_id), "detail": str(error)}
+            logger.error("event_refused_by_database", extra={"fields": fields})
+            leader.resolve(UNSTORABLE if isinstance(error, DataRejected) else INTERNAL_ERROR)
+        for submission in retries:
+            submission.max_group_size = (len(group.members) + 1) // 2
+        self.retry_or_fail(writer, retries, OVERLOADED)
+
+    def log_failure(self, error: StoreUnavailable) -> None:
+        logger.warning("append_failed", extra={"fields": {"detail": str(error)}})
+        if isinstance(error, CannotWrite):
+            self._emit(JournalCouldNotWrite())

@@ -1,0 +1,178 @@
+"""Assemble, start and drain one process's gateway."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+from starlette.types import ASGIApp
+
+from relay.domain.auth.vendor_sources import INGEST_PATH, PayloadLimit
+from relay.domain.runtime import Runtime
+from relay.domain.telemetry.events import Listener
+from relay.gateway.ingest.append.appender import DEFAULT_TUNING, Appender, AppendTuning
+from relay.gateway.ingest.append.capacity import MAX_WAITING
+from relay.gateway.ingest.append.wakeups import DispatcherNotifier, LocalDispatcher
+from relay.gateway.ingest.publisher import JournalPublisher
+from relay.gateway.ingest.route_cache import RouteCache
+from relay.gateway.ingest.routes import batch, single
+from relay.gateway.ingest.routes.batch import BatchHandler
+from relay.gateway.ingest.routes.handler import IngestDeps
+from relay.gateway.ingest.routes.senders import IngestAuth
+from relay.gateway.ingest.routes.single import EventHandler
+from relay.gateway.ingest.validation import PayloadValidator
+from relay.gateway.ingest.vendors.activity import ActivityRecorder
+from relay.gateway.ingest.vendors.challenges import ChallengeLimits, Challenges
+from relay.gateway.ingest.vendors.events import VendorEvents
+from relay.gateway.ingest.vendors.large_bodies import UploadLimits, Uploads
+from relay.gateway.ingest.vendors.rejections import RejectionKeeper
+from relay.gateway.ingest.vendors.retrier import RejectionRetrier
+from relay.gateway.ingest.vendors.route import VendorHandler
+from relay.sandbox.pool import ValidatorPool
+from relay.store.auth.credentials import CredentialStore
+from relay.store.catalog.schemas import SchemaStore
+from relay.store.endpoints.config import EndpointStore
+from relay.store.journal.append import Journal
+from relay.store.queue.wakeups import WakeupSender
+from relay.store.replication.barrier import Barrier
+from relay.store.sources.rejections import RejectionStore
+from relay.web.auth.caller import CredentialCache
+from relay.web.middleware import route_by_path, route_by_prefix
+
+
+@dataclass(frozen=True, slots=True)
+class IngestLimits:
+    """The gateway's size limits and options.
+
+    `payload_bytes` limits one event, `batch_bytes` one batch request, and `max_waiting` the number of queued events.
+    `traces` enables tracing of ingest requests.
+    """
+
+    payload_bytes: int
+    batch_bytes: int
+    max_waiting: int = MAX_WAITING
+    traces: bool = False
+    tuning: AppendTuning = DEFAULT_TUNING
+    is_payload_limit_default: bool = False
+    challenges: ChallengeLimits = field(default_factory=ChallengeLimits)
+    uploads: UploadLimits = field(default_factory=UploadLimits)
+
+
+@dataclass(frozen=True, slots=True)
+class IngestRules:
+    """The stores that provide routing rules and schemas, and that record the activity of sources.
+
+    `endpoints` and `catalog` share database connections with journal appends. `schemas`, which loads individual
+    schemas, `sources` and `rejections` must use separate connections, so that they cannot delay an append.
+    """
+
+    endpoints: EndpointStore
+    catalog: SchemaStore
+    schemas: SchemaStore
+    validator_pool: ValidatorPool
+    sources: CredentialStore
+    rejections: RejectionStore
+
+
+@dataclass(frozen=True, slots=True)
+class Gateway:
+    """A running gateway. `routes` maps paths to ASGI apps, and services publish through `publisher`."""
+
+    routes: dict[str, ASGIApp]
+    publisher: JournalPublisher
+    route_cache: RouteCache
+    credential_cache: CredentialCache
+    appender: Appender
+    wakeups: DispatcherNotifier
+    runtime: Runtime
+    vendors: VendorHandler
+    activity: ActivityRecorder
+    keeper: RejectionKeeper
+    retrier: RejectionRetrier
+    vendor_events: VendorEvents
+    challenges: Challenges
+
+    def app(self, fallback: ASGIApp) -> ASGIApp:
+        """Return an app that serves the ingest routes, and passes other requests to `fallback`."""
+        return route_by_path(self.routes, route_by_prefix(INGEST_PATH.rstrip("/"), self.vendors, fallback))
+
+    async def start(self) -> None:
+        """Preload the routing rules and credentials for the first event. Raises `StoreUnavailable`."""
+        await self.route_cache.current()
+        await self.credential_cache.cached()
+
+    async def drain(self, timeout: float) -> int:
+        """Reject new events, store the queued ones, and stop all background tasks.
+
+        Return the number of events that were still unfinished after `timeout` seconds.
+        """
+        deadline = self.runtime.monotonic() + timeout
+        abandoned = await self.appender.drain(timeout)
+        await self.wakeups.finish(max(0.0, deadline - self.runtime.monotonic()))
+        await self.challenges.finish(max(0.0, deadline - self.runtime.monotonic()))
+        await self.keeper.finish(max(0.0, deadline - self.runtime.monotonic()))
+        await self.activity.finish(max(0.0, deadline - self.runtime.monotonic()))
+        return abandoned
+
+
+def create_gateway(  # noqa: PLR0913 - All are keyword arguments.
+    *,
+    journal: Journal,
+    rules: IngestRules,
+    senders: IngestAuth,
+    wakeups: WakeupSender,
+    runtime: Runtime,
+    emit: Listener,
+    barrier: Barrier,
+    limits: IngestLimits,
+    local_dispatcher: LocalDispatcher | None = None,
+) -> Gateway:
+    """Create a gateway.
+
+    `wakeups` must not share a database connection with journal appends. Keep `barrier` (which waits for replica
+    confirmations) and the validator pool running until `Gateway.drain` returns.
+    """
+    route_cache = RouteCache(rules.endpoints, rules.catalog)
+    validator = PayloadValidator(
+        route_cache=route_cache, schemas=rules.schemas, pool=rules.validator_pool, runtime=runtime
+    )
+    notifier = DispatcherNotifier(wakeups, runtime, local_dispatcher)
+    appender = Appender(
+        journal=journal,
+        credential_cache=senders.credential_cache,
+        validator=validator,
+        wakeups=notifier,
+        runtime=runtime,
+        emit=emit,
+        barrier=barrier,
+        max_waiting=limits.max_waiting,
+        tuning=limits.tuning,
+    )
+    deps = IngestDeps(appender, senders, validator, runtime, emit, limits.payload_bytes, limits.traces)
+    batches = BatchHandler(deps, max_body_bytes=limits.batch_bytes)
+    routes: dict[str, ASGIApp] = {
+        single.PATH: EventHandler(deps, max_body_bytes=limits.payload_bytes, batches=batches),
+        batch.PATH: batches,
+    }
+    publisher = JournalPublisher(appender, senders, validator, runtime, emit, limits.payload_bytes)
+    activity = ActivityRecorder(rules.sources, runtime)
+    events = VendorEvents(deps, journal, activity, PayloadLimit(limits.payload_bytes, limits.is_payload_limit_default))
+    keeper = RejectionKeeper(rules.rejections, activity, runtime)
+    challenges = Challenges(rules.rejections, runtime, limits.challenges)
+    uploads = Uploads(runtime, limits.uploads)
+    vendors, cache = VendorHandler(deps, events, keeper, activity, challenges, uploads), senders.credential_cache
+    retrier = RejectionRetrier(events, cache, runtime)
+    return Gateway(
+        routes,
+        publisher,
+        route_cache,
+        cache,
+        appender,
+        notifier,
+        runtime,
+        vendors,
+        activity,
+        keeper,
+        retrier,
+        events,
+        challenges,
+    )

@@ -1,0 +1,280 @@
+"""Parse the JSON array of a batch request, in Relay's format or the CloudEvents batch format.
+
+Each payload is a byte-for-byte slice of the request. An invalid element fails only that element. Null in an optional
+field means absent, except in `tenant`, where that would send a customer's event to another tenant.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from datetime import datetime
+from typing import Any, NamedTuple
+
+import msgspec
+
+from relay.domain.events.cloudevents import CloudEvent
+from relay.domain.events.deliver_at import InvalidDeliverAt, parse_deliver_at
+from relay.domain.events.idempotency import MAX_KEY_CHARACTERS, InvalidIdempotencyKey, check_key
+from relay.domain.events.ordering_key import InvalidOrderingKey, check_ordering_key
+from relay.domain.events.routing import InvalidEventType, check_event_type
+from relay.domain.events.subject import InvalidSubject, subject_digest
+from relay.domain.events.unicode import allow_lone_surrogates
+from relay.domain.schemas.name import InvalidSchemaName, SchemaName, parse_schema_name
+from relay.gateway.ingest.parsing.cloudevents import read_structured_event
+from relay.web.json_bodies import decode_json, decode_string
+from relay.web.problems import ErrorCode, Problem, ProblemError, reject
+
+MAX_EVENTS = 1_000
+
+_ABSENT = msgspec.Raw(b"")
+_NULL = msgspec.Raw(b"null")
+
+# Separators are skipped with a regex for speed, because a body can contain millions of spaces.
+_BETWEEN_ELEMENTS = re.compile(rb"[ \t\n\r,]*")
+
+_FORMAT_HINT = (
+    'Each event must be an object with "type", "payload" and optionally "event_id", "ordering_key", "schema", '
+    '"subject", "deliver_at" and "tenant".'
+)
+_NO_TYPE = Problem(ErrorCode.TYPE_MISSING, "The event has no type. Add a string `type` next to its `payload`.")
+_NO_PAYLOAD = Problem(ErrorCode.MALFORMED, f"The event has no payload. {_FORMAT_HINT}")
+_BAD_ID = Problem(
+    ErrorCode.MALFORMED,
+    (
+        f"`event_id` is the idempotency key and must be 1 to {MAX_KEY_CHARACTERS} visible ASCII characters without "
+        "spaces."
+    ),
+)
+_FIELD_OF_ERROR = {InvalidSubject: "subject", InvalidOrderingKey: "ordering_key", InvalidDeliverAt: "deliver_at"}
+_BAD_TENANT = Problem(ErrorCode.MALFORMED, "`tenant` must be a string: a tenant's id or a customer's uid.")
+
+
+class BatchEvent(NamedTuple):
+    """One event in a batch. `tenant` is an id or uid that overrides the request's tenant.
+
+    A `deliver_at` that has passed is None, but still overrides the request's time, because `has_deliver_at` is true.
+    """
+
+    type: str
+    event_id: str | None
+    payload: bytes
+    tenant: str | None = None
+    subject_digest: bytes | None = None
+    ordering_key: str | None = None
+    schema: SchemaName | None = None
+    deliver_at: datetime | None = None
+    has_deliver_at: bool = False
+
+
+class BatchCloudEvent(NamedTuple):
+    """One event in a CloudEvents batch. `payload` is the whole element."""
+
+    event: CloudEvent
+    payload: bytes
+
+
+class _EventFields(msgspec.Struct, forbid_unknown_fields=True):
+    type: str | msgspec.UnsetType = msgspec.UNSET
+    event_id: str | None = None
+    payload: msgspec.Raw = _ABSENT
+    tenant: str | msgspec.UnsetType = msgspec.UNSET
+    subject: msgspec.Raw = _NULL
+    ordering_key: msgspec.Raw = _NULL
+    schema: msgspec.Raw = _NULL
+    deliver_at: msgspec.Raw = _NULL
+
+
+class _RawEventFields(msgspec.Struct, forbid_unknown_fields=True):
+    type: msgspec.Raw = _ABSENT
+    event_id: msgspec.Raw = _NULL
+    payload: msgspec.Raw = _ABSENT
+    tenant: msgspec.Raw = _ABSENT
+    subject: msgspec.Raw = _NULL
+    ordering_key: msgspec.Raw = _NULL
+    schema: msgspec.Raw = _NULL
+    deliver_at: msgspec.Raw = _NULL
+
+
+# Decoding a list would allocate an object for each of possibly millions of elements before the length could be checked.
+# With this struct, the decoder keeps one more than the limit and skips the rest.
+_Array = msgspec.defstruct(
+    "_Array", [(f"element_{index}", msgspec.Raw, _ABSENT) for index in range(MAX_EVENTS + 1)], array_like=True
+)
+_array = msgspec.json.Decoder(_Array)
+_members = msgspec.json.Decoder(_EventFields)
+_untyped = msgspec.json.Decoder(_RawEventFields)
+
+_SURROGATE_SUBSTITUTE = rb"\uffff"
+"""The JSON escape that replaces lone Unicode surrogates, which the decoder rejects.
+
+U+FFFF is invalid in an event type or event id, so the replacement cannot make an invalid value valid.
+"""
+
+_DISGUISES = ((rb"\ud", b"\\n\xfe"), (rb"\uD", b"\\n\xff"))
+"""Reversible replacements that hide surrogate escapes from the decoder.
+
+UTF-8 never contains these last bytes, and the decoder does not check the encoding of the values that it skips.
+"""
+
+
+def parse_batch(body: bytes, max_payload_bytes: int, now: datetime) -> list[BatchEvent | Problem]:
+    """Return an event or a problem for each element, in order.
+
+    Raises `ProblemError` (`malformed`, `payload_too_large`) unless the body is an array of at most `MAX_EVENTS`
+    elements.
+    """
+    decoded, raw = _read_array(body, _FORMAT_HINT)
+    elements = [_parse_event(each, max_payload_bytes, now) for each in raw]
+    if decoded is not body:
+        _restore_payloads(elements, raw, body)
+    return elements
+
+
+def parse_cloudevents_batch(body: bytes, max_payload_bytes: int) -> Iterator[tuple[BatchCloudEvent | Problem, int]]:
+    """Yield a CloudEvent or a problem for each element, with its size. Raises the same errors as `parse_batch`."""
+    _, raw = _read_array(body, "Each element must be a CloudEvent.")
+    for each in _slices(raw, body):
+        yield _parse_cloudevent(each, max_payload_bytes), len(each)
+
+
+def _parse_cloudevent(payload: bytes, max_payload_bytes: int) -> BatchCloudEvent | Problem:
+    if len(payload) > max_payload_bytes:
+        return _too_large(max_payload_bytes)
+    try:
+        return BatchCloudEvent(read_structured_event(payload), payload)
+    except ProblemError as error:
+        return error.problem
+
+
+def _too_large(max_payload_bytes: int) -> Problem:
+    detail = f"The payload can be at most {max_payload_bytes} bytes."
+    return Problem(ErrorCode.PAYLOAD_TOO_LARGE, detail, {"limit_bytes": max_payload_bytes})
+
+
+def _read_array(body: bytes, format_hint: str) -> tuple[bytes, list[msgspec.Raw]]:
+    try:
+        decoded, raw = decode_json(_split, body)
+    except msgspec.ValidationError:
+        raise reject(ErrorCode.MALFORMED, f"A batch must be a JSON array. {format_hint}") from None
+    if len(raw) > MAX_EVENTS:
+        raise reject(
+            ErrorCode.PAYLOAD_TOO_LARGE,
+            f"A batch can have at most {MAX_EVENTS} events. Split it into smaller batches.",
+            limit_events=MAX_EVENTS,
+        )
+    return decoded, raw
+
+
+@allow_lone_surrogates
+def _split(text: bytes) -> tuple[bytes, list[msgspec.Raw]]:
+    """Split a JSON array into undecoded elements, and return them with the `text` that was split.
+
+    At most `MAX_EVENTS` + 1 elements are returned, which is enough to detect an oversized batch.
+    """
+    return text, [each for each in msgspec.structs.astuple(_array.decode(text)) if each is not _ABSENT]
+
+
+def _parse_event(raw: msgspec.Raw, max_payload_bytes: int, now: datetime) -> BatchEvent | Problem:
+    try:
+        members = _members.decode(raw)
+    except msgspec.ValidationError:
+        fields = _parse_with_duplicates(raw)
+        if isinstance(fields, Problem):
+            return fields
+        members = fields
+    payload = bytes(members.payload)
+    event_id, has_time = members.event_id, members.deliver_at != _NULL
+    if members.type is msgspec.UNSET or not members.type:
+        return _NO_TYPE
+    try:
+        check_event_type(members.type)
+        if event_id is not None:
+            check_key(event_id)
+        subject = None if members.subject == _NULL else subject_digest(decode_string(members.subject) or "")
+        key = None if members.ordering_key == _NULL else check_ordering_key(decode_string(members.ordering_key) or "")
+        schema = None if members.schema == _NULL else parse_schema_name(decode_string(members.schema) or "")
+        deliver_at = parse_deliver_at(decode_string(members.deliver_at), now) if has_time else None
+    except (InvalidSubject, InvalidOrderingKey, InvalidDeliverAt) as error:
+        return Problem(ErrorCode.MALFORMED, f"Invalid `{_FIELD_OF_ERROR[type(error)]}`. {error}.")
+    except (InvalidEventType, InvalidSchemaName) as error:
+        name = "type" if isinstance(error, InvalidEventType) else "`schema`"
+        return Problem(ErrorCode.MALFORMED, f"Invalid {name}: {error}.")
+    except InvalidIdempotencyKey:
+        return _BAD_ID
+    if not payload:
+        return _NO_PAYLOAD
+    if len(payload) > max_payload_bytes:
+        return _too_large(max_payload_bytes)
+    tenant = None if members.tenant is msgspec.UNSET else members.tenant
+    return BatchEvent(members.type, event_id, payload, tenant, subject, key, schema, deliver_at, has_time)
+
+
+def _parse_with_duplicates(raw: msgspec.Raw) -> _EventFields | Problem:
+    """Parse an element leniently after strict parsing has failed.
+
+    Strict parsing rejects a repeated field if any of its values has the wrong type. Here, only the last value counts.
+    """
+    try:
+        members = _untyped.decode(raw)
+    except msgspec.ValidationError as error:
+        return _decode_problem(str(error))
+    event_type, event_id = decode_string(members.type), decode_string(members.event_id)
+    if not event_type:
+        return _NO_TYPE
+    if event_id is None and members.event_id != _NULL:
+        return _BAD_ID
+    tenant = decode_string(members.tenant)
+    if tenant is None and members.tenant:
+        return _BAD_TENANT
+    return _EventFields(
+        event_type,
+        event_id,
+        members.payload,
+        msgspec.UNSET if tenant is None else tenant,
+        members.subject,
+        members.ordering_key,
+        members.schema,
+        members.deliver_at,
+    )
+
+
+def _decode_problem(error: str) -> Problem:
+    if "unknown field" in error:
+        name = error.partition("`")[2].rpartition("`")[0]
+        return Problem(ErrorCode.MALFORMED, f"Unknown field {name[:64]!a}. {_FORMAT_HINT}")
+    return Problem(ErrorCode.MALFORMED, _FORMAT_HINT)
+
+
+def _restore_payloads(elements: list[BatchEvent | Problem], raw: Sequence[msgspec.Raw], body: bytes) -> None:
+    """Restore the original bytes from `body` in each payload whose lone Unicode surrogates were replaced for decoding.
+
+    The replacement has the same length as the original, so byte offsets stay valid.
+    """
+    for index, (each, original) in enumerate(zip(raw, _slices(raw, body), strict=True)):
+        element = elements[index]
+        if isinstance(element, BatchEvent) and _SURROGATE_SUBSTITUTE in element.payload and bytes(each) != original:
+            elements[index] = element._replace(payload=_original_payload(original))
+
+
+def _slices(raw: Sequence[msgspec.Raw], body: bytes) -> Iterator[bytes]:
+    """Yield each element's original bytes. Only whitespace and a comma separate the elements."""
+    offset = body.index(b"[") + 1
+    for each in raw:
+        offset = _match_end(_BETWEEN_ELEMENTS.match(body, offset), offset)
+        yield body[offset : offset + len(each)]
+        offset += len(each)
+
+
+def _original_payload(element: bytes) -> bytes:
+    """Return the payload of a valid element that contains lone surrogates."""
+    for escape, disguise in _DISGUISES:
+        element = element.replace(escape, disguise)
+    payload = bytes(_untyped.decode(element).payload)
+    for escape, disguise in _DISGUISES:
+        payload = payload.replace(disguise, escape)
+    return payload
+
+
+def _match_end(match: re.Match[Any] | None, offset: int) -> int:
+    return offset if match is None else match.end()

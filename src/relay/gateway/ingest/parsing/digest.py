@@ -1,0 +1,41 @@
+"""Check a request body against its `Relay-Content-Digest` header, which has the syntax of RFC 9530.
+
+A body that does not match can contain another request's credentials, for example if two processes wrote to one socket.
+Check it before anything parses it, and never quote the body or the header in an error.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import re
+from binascii import a2b_base64
+
+from relay.gateway.ingest.parsing.headers import CONTENT_DIGEST, Headers
+from relay.web.problems import ErrorCode, reject
+
+_MEMBER = re.compile(rb"([a-z*][a-z0-9_.*-]*)=:([A-Za-z0-9+/]*)={0,2}:(?:;[ -~]*)?")
+_SHA256_CHARACTERS = 43
+
+
+def check_digest(headers: Headers, body: bytes) -> bytes:
+    """Return the body unchanged, or raise `ProblemError` (`malformed`, `digest_mismatch`)."""
+    value = headers.get(CONTENT_DIGEST)
+    if value is not None and _parse_sha256(value) != hashlib.sha256(body).digest():
+        raise reject(
+            ErrorCode.DIGEST_MISMATCH,
+            "The body does not match Relay-Content-Digest, so nothing was stored. Send the request again on a new "
+            "connection. If this continues, check that no processes share a connection and no proxy changes the body.",
+        )
+    return body
+
+
+def _parse_sha256(value: bytes) -> bytes:
+    """Return the header's SHA-256 digest. Digests of other algorithms are ignored."""
+    members = [_MEMBER.fullmatch(each.strip(b" \t")) for each in value.split(b",")]
+    digests = {each[2] for each in members if each and each[1] == b"sha-256"}
+    if all(members) and len(digests) == 1 and len(digest := digests.pop()) == _SHA256_CHARACTERS:
+        return a2b_base64(digest + b"=")
+    raise reject(
+        ErrorCode.MALFORMED,
+        "Invalid Relay-Content-Digest header. Send one SHA-256 digest of the body, in the form `sha-256=:<base64>:`.",
+    )

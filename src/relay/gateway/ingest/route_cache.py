@@ -1,0 +1,138 @@
+"""Cache the routing rules and the schema catalog.
+
+If an append was based on outdated rules or schemas, the database rejects it and the cache is reloaded. Each snapshot is
+immutable, so routes computed from it stay valid until it is replaced.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from itertools import compress
+from operator import attrgetter
+from uuid import UUID
+
+from msgspec import Struct
+
+from relay.domain.auth.source_names import tenant_partition
+from relay.domain.events.envelope import Envelope
+from relay.domain.events.routing import Rule, RuleSet
+from relay.domain.filters.event import FilterInput
+from relay.gateway.ingest.routes import responses
+from relay.store.catalog.schemas import SchemaCatalog, SchemaStore
+from relay.store.endpoints.config import EndpointStore
+from relay.store.journal.append import Versions
+from relay.store.journal.filtering import apply_rules
+from relay.store.journal.routing_rules import RoutingSnapshot
+
+_MAX_CACHED_ROUTES = 10_000
+
+_ENDPOINT, _IS_CONDITIONAL = attrgetter("endpoint_id"), attrgetter("is_conditional")
+
+
+class EventRoute(Struct, frozen=True):
+    """The endpoints that receive an event type. `targets` has each endpoint's JSON fragment for the 202 response.
+
+    `rules` has each endpoint's rule if any of them is conditional, and is empty otherwise.
+    """
+
+    endpoints: tuple[UUID, ...]
+    targets: tuple[bytes, ...]
+    rules: tuple[Rule, ...] = ()
+
+    @classmethod
+    def to(cls, rules: tuple[Rule, ...]) -> EventRoute:
+        """Return the route to the endpoints of `rules`."""
+        return cls(
+            tuple(map(_ENDPOINT, rules)),
+            tuple(map(responses.target, rules)),
+            rules if any(map(_IS_CONDITIONAL, rules)) else (),
+        )
+
+    async def narrowed_to(self, envelope: Envelope) -> EventRoute:
+        """Return the route without the endpoints that do not accept this event. Requires `rules`.
+
+        Raises `TooComplex`.
+        """
+        event = FilterInput(
+            envelope.event_id,
+            envelope.type,
+            envelope.source,
+            envelope.received_at,
+            envelope.payload,
+            channels=envelope.channels,
+            content_type=envelope.content_type,
+            forwarded=envelope.forwarded,
+        )
+        accepted = await apply_rules(self.rules, event)
+        if all(accepted):
+            return self
+        return EventRoute(tuple(compress(self.endpoints, accepted)), tuple(compress(self.targets, accepted)))
+
+
+class RoutingTable:
+    """A snapshot of the routing rules, with a cache of computed routes."""
+
+    def __init__(self, snapshot: RoutingSnapshot, catalog: SchemaCatalog) -> None:
+        self.versions: Versions = snapshot.versions
+        self.mark = snapshot.mark
+        self.catalog = catalog
+        self._rules: RuleSet = snapshot.rules
+        self._partitions = snapshot.partitions
+        self._cache: dict[tuple[str, str, str], EventRoute] = {}
+
+    def partition(self, tenant: str) -> int:
+        stored = self._partitions.get(tenant)
+        return tenant_partition(tenant) if stored is None else stored
+
+    def route(self, tenant: str, event_type: str, source: str) -> EventRoute:
+        key = (tenant, event_type, source)
+        cached = self._cache.get(key)
+        if cached is None:
+            if len(self._cache) >= _MAX_CACHED_ROUTES:
+                # Clients can send any number of distinct types.
+                self._cache.clear()
+            rules = [
+                rule for rule in self._rules.route(tenant, event_type) if rule.admits(source) or rule.filters_source
+            ]
+            cached = self._cache[key] = EventRoute.to(tuple(rules))
+        return cached
+
+    def route_test(self, tenant: str, event_type: str, source: str) -> EventRoute:
+        """Return the route of a source's test, which has only that source's own endpoints."""
+        return EventRoute.to(tuple(rule for rule in self._rules.route(tenant, event_type) if rule.source == source))
+
+    def route_to(self, tenant: str, endpoint: UUID) -> EventRoute:
+        """Return a route to one specific endpoint. It is empty if the endpoint does not exist."""
+        rules = [rule for rule in self._rules.for_tenant(tenant) if rule.endpoint_id == endpoint]
+        return EventRoute(tuple(rule.endpoint_id for rule in rules), tuple(map(responses.target, rules)))
+
+
+class RouteCache:
+    """The latest routing table that this process has loaded. `loaded` is None while it must be reloaded."""
+
+    def __init__(self, endpoints: EndpointStore, schemas: SchemaStore) -> None:
+        self._endpoints = endpoints
+        self._schemas = schemas
+        self._catalog: SchemaCatalog | None = None
+        self._loading = asyncio.Lock()
+        self._snapshot: RoutingSnapshot | None = None
+        self.loaded: RoutingTable | None = None
+
+    async def current(self) -> RoutingTable:
+        """Return the routing table. Concurrent callers share one load. Raises `StoreUnavailable`."""
+        if self.loaded is not None:
+            return self.loaded
+        async with self._loading:
+            if self.loaded is None:
+                snapshot = self._snapshot = await self._endpoints.snapshot(self._snapshot)
+                # The schema catalog changes less often than the routing rules, so it is loaded separately. If the
+                # catalog is newer than the snapshot, the append fails and triggers a reload.
+                if self._catalog is None or self._catalog.version != snapshot.versions.schemas:
+                    self._catalog = await self._schemas.catalog(self._catalog)
+                self.loaded = RoutingTable(snapshot, self._catalog)
+            return self.loaded
+
+    def invalidate(self, stale: RoutingTable) -> None:
+        """Force a reload of the routing table, unless a newer table has already replaced `stale`."""
+        if self.loaded is stale:
+            self.loaded = None

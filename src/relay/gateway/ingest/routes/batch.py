@@ -1,0 +1,312 @@
+"""`POST /v1/events/batch`: accept up to 1,000 events and return a result for each.
+
+Events are handled in order and independently. Each is stored, rejected or recognized as a duplicate, just as if it had
+been sent alone. With `?atomic=true`, one invalid event rejects the whole batch before any is stored, and an error
+during the write fails the request.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Sequence
+from dataclasses import replace
+from typing import assert_never
+from urllib.parse import parse_qs
+
+import msgspec
+from msgspec import structs
+from starlette.types import Scope
+
+from relay.domain import ids
+from relay.domain.events.ordering_key import with_ordering_key
+from relay.domain.telemetry.events import IdempotentReplay
+from relay.gateway.ingest.append.submission import Replayed, Stored, Submission, SubmissionOutcome, Validated
+from relay.gateway.ingest.parsing.batch import BatchCloudEvent, BatchEvent, parse_batch, parse_cloudevents_batch
+from relay.gateway.ingest.parsing.cloudevents import STRUCTURED_CONTENT_TYPE, is_cloudevents_batch
+from relay.gateway.ingest.parsing.digest import check_digest
+from relay.gateway.ingest.parsing.envelope import PostedEvent, RequestInfo, build_submission
+from relay.gateway.ingest.parsing.headers import (
+    CLOUDEVENT,
+    CONTENT_TYPE,
+    EVENT_TYPE,
+    IDEMPOTENCY_KEY,
+    SCHEMA,
+    EventOptions,
+    Forwarded,
+    Headers,
+    read_json_content_type,
+    read_options,
+)
+from relay.gateway.ingest.routes.handler import IngestHandler
+from relay.gateway.ingest.routes.senders import effective_key
+from relay.gateway.ingest.routes.tracing import RequestTracer
+from relay.gateway.ingest.validation import ValidationRequest
+from relay.sandbox.pool import OVERLOADED
+from relay.web.auth.authenticator import TENANT, Authenticated
+from relay.web.auth.caller import Caller
+from relay.web.auth.certificates import get_peer
+from relay.web.bodies import RequestBody
+from relay.web.problems import ErrorCode, Problem, ProblemError, reject
+from relay.web.responses import JSON, HttpResponse
+
+BYTES_PER_TURN = 128 * 1024
+
+PATH = "/v1/events/batch"
+
+VALIDATION_TIMEOUT_SECONDS = 10.0
+"""Time limit for validating one batch. Events that are not validated in time fail with `overloaded`."""
+
+_SINGLE_EVENT_HEADERS = {
+    IDEMPOTENCY_KEY: "A batch cannot have an Idempotency-Key header. Give each event its own id instead.",
+    EVENT_TYPE: "A batch cannot have a Relay-Event-Type header. Give each event a `type` instead.",
+    SCHEMA: "A batch cannot have a Relay-Schema header. Give each event a `schema` instead.",
+    CLOUDEVENT: "A batch cannot have ce- headers. Send CloudEvents as application/cloudevents-batch+json.",
+}
+
+
+class BatchHandler(IngestHandler):
+    """The ASGI app for `POST /v1/events/batch`. It also handles the CloudEvents batches sent to `/v1/events`."""
+
+    async def accept(
+        self,
+        scope: Scope,
+        headers: Headers,
+        request_body: RequestBody,
+        arrived: float,
+        trace: RequestTracer | None,
+    ) -> HttpResponse:
+        now = self._runtime.now()
+        authenticated = await self._authenticate(scope, headers, request_body)
+        is_cloudevents = is_cloudevents_batch(headers)
+        _check_headers(headers, is_cloudevents=is_cloudevents)
+        options, is_atomic = read_options(headers, now), _is_atomic(scope["query_string"])
+        body = authenticated.body
+        if body is None:
+            body = check_digest(headers, await self._body_reader.read(request_body))
+        limit, sleep = self._max_payload_bytes, self._runtime.sleep
+        elements = await read_cloudevents(body, limit, sleep) if is_cloudevents else parse_batch(body, limit, now)
+        del body
+        context = options.trace_context if trace is None else trace.forwarded_context(options.trace_context)
+        posted = [_posted_event(authenticated, each, index, context, options) for index, each in enumerate(elements)]
+        if is_atomic:
+            posted = [_require_id(each) for each in posted]
+        selected, callers = await self._callers(authenticated.caller, headers, elements)
+        authenticated = structs.replace(authenticated, caller=selected)
+        validated = await self._validate(callers, posted)
+        request = RequestInfo(selected, now, arrived, self._runtime.monotonic(), options.hops)
+        prepared = await self._build_submissions(request, callers, posted, validated)
+        if is_atomic and (problem := _first_problem(prepared)):
+            await self._senders.recheck(authenticated.caller)
+            raise ProblemError(problem)
+        submissions = [each for each in prepared if isinstance(each, Submission)]
+        if submissions:
+            # This check comes last because it writes to the database.
+            await self._senders.check_replay(
+                authenticated,
+                PATH,
+                None,
+                None,
+                [(each.caller.tenant, each.key) for each in submissions if each.key is not None],
+            )
+        else:
+            await self._senders.recheck(authenticated.caller)
+        self._appender.submit_batch(submissions)
+        outcomes = [await each.outcome if isinstance(each, Submission) else each for each in prepared]
+        stored = sum(isinstance(each, Stored) for each in outcomes)
+        if trace is not None and stored:
+            trace.record_publish(
+                request.validated - arrived, self._runtime.monotonic() - arrived, authenticated.caller, stored
+            )
+        if is_atomic and (problem := _first_problem(outcomes)):
+            raise ProblemError(problem)
+        if is_cloudevents:
+            _raise_cloudevents_error(outcomes)
+        return self._response(outcomes)
+
+    async def _authenticate(self, scope: Scope, headers: Headers, request_body: RequestBody) -> Authenticated:
+        """Authenticate in the credential's own tenant, because each event can name another one."""
+        own_headers = {name: value for name, value in headers.items() if name != TENANT}
+        authenticated = await self._senders.authenticate(get_peer(scope), own_headers, request_body, self._body_reader)
+        return structs.replace(authenticated, caller=structs.replace(authenticated.caller, ignores_type_from=True))
+
+    async def _callers(
+        self, caller: Caller, headers: Headers, elements: Sequence[BatchEvent | BatchCloudEvent | Problem]
+    ) -> tuple[Caller, list[Caller | Problem]]:
+        """Return the caller in the request's tenant, and the caller in each event's tenant."""
+        default = headers[TENANT].decode("latin-1") if TENANT in headers else caller.tenant
+        tenants = [
+            each.tenant if isinstance(each, BatchEvent) and each.tenant is not None else default for each in elements
+        ]
+        switched = await self._senders.switch(caller, {default, *tenants})
+        selected = switched[default]
+        if isinstance(selected, Problem):
+            raise ProblemError(selected)
+        return selected, [switched[tenant] for tenant in tenants]
+
+    async def _validate(
+        self, callers: Sequence[Caller | Problem], posted: Sequence[PostedEvent | Problem]
+    ) -> list[Validated | Problem]:
+        """Validate each event against its schema. Errors in `posted` and `callers` are returned unchanged."""
+        deadline = self._runtime.monotonic() + VALIDATION_TIMEOUT_SECONDS
+        validated: list[Validated | Problem] = []
+        for caller, each in zip(callers, posted, strict=True):
+            if isinstance(each, Problem):
+                validated.append(each)
+            elif isinstance(caller, Problem):
+                validated.append(caller)
+            elif self._runtime.monotonic() > deadline:
+                validated.append(OVERLOADED)
+            else:
+                validated.append(await self._validator.validate(ValidationRequest.of(caller, each)))
+        return validated
+
+    async def _build_submissions(
+        self,
+        request: RequestInfo,
+        callers: Sequence[Caller | Problem],
+        posted: Sequence[PostedEvent | Problem],
+        validated: Sequence[Validated | Problem],
+    ) -> list[Submission | Problem]:
+        """Build the submissions in turns with other requests, because each payload is hashed."""
+        entropy, built_bytes = self._runtime.entropy(ids.ENTROPY_BYTES * len(posted)), 0
+        prepared: list[Submission | Problem] = []
+        for index, (caller, event, result) in enumerate(zip(callers, posted, validated, strict=True)):
+            if isinstance(result, Problem):
+                prepared.append(result)
+                continue
+            assert isinstance(event, PostedEvent), "an event that failed parsing cannot pass validation"
+            assert isinstance(caller, Caller), "an event without a tenant cannot pass validation"
+            if caller is not request.caller:
+                request = structs.replace(request, caller=caller)
+            event_entropy = entropy[index * ids.ENTROPY_BYTES : (index + 1) * ids.ENTROPY_BYTES]
+            prepared.append(build_submission(request, event, result, event_entropy, self._runtime))
+            built_bytes += len(event.payload)
+            if built_bytes >= BYTES_PER_TURN:
+                built_bytes = 0
+                await self._runtime.sleep(0)
+        return prepared
+
+    def _response(self, outcomes: Sequence[SubmissionOutcome]) -> HttpResponse:
+        """Return a 202 response with one result per event, or raise `ProblemError` if the whole request failed."""
+        # Return 401 if the credential was revoked before any event was accepted.
+        if not any(isinstance(each, Stored | Replayed) for each in outcomes):
+            for each in outcomes:
+                if isinstance(each, Problem) and each.kind.status == 401:
+                    raise ProblemError(each)
+        # If every event failed with the same server error, return that status, so that clients retry.
+        first = outcomes[0] if outcomes else None
+        if isinstance(first, Problem) and first.kind.status >= 500 and all(each is first for each in outcomes):
+            raise ProblemError(first)
+        limited = [each for each in outcomes if isinstance(each, Problem) and each.code is ErrorCode.RATE_LIMITED]
+        if limited and len(limited) == len(outcomes):
+            raise ProblemError(limited[0])
+        body = b'{"data":[%b]}' % b",".join([self._result(each) for each in outcomes])
+        return HttpResponse(202, JSON, body, limited[0].headers if limited else ())
+
+    def _result(self, outcome: SubmissionOutcome) -> bytes:
+        match outcome:
+            case Stored(body):
+                return body
+            case Replayed(body):
+                self._emit(IdempotentReplay())
+                return body
+            case Problem():
+                self._count_problem(outcome)
+                return b'{"error":%b}' % msgspec.json.encode(outcome.document())
+            case _:
+                assert_never(outcome)
+
+
+def _posted_event(
+    authenticated: Authenticated,
+    element: BatchEvent | BatchCloudEvent | Problem,
+    index: int,
+    forwarded: Forwarded,
+    defaults: EventOptions,
+) -> PostedEvent | Problem:
+    if isinstance(element, BatchEvent):
+        key = effective_key(authenticated, element.event_id, index)
+        return PostedEvent(
+            element.type,
+            element.event_id,
+            key,
+            "application/json",
+            element.payload,
+            with_ordering_key(forwarded, element.ordering_key or defaults.ordering_key),
+            requested_schema=element.schema,
+            subject_digest=element.subject_digest or defaults.subject_digest,
+            deliver_at=element.deliver_at if element.has_deliver_at else defaults.deliver_at,
+        )
+    if isinstance(element, BatchCloudEvent):
+        event, forwarded = element.event, with_ordering_key(forwarded, defaults.ordering_key)
+        return PostedEvent(
+            event.type,
+            event.id,
+            event.key,
+            STRUCTURED_CONTENT_TYPE,
+            element.payload,
+            forwarded,
+            subject_digest=defaults.subject_digest,
+            deliver_at=defaults.deliver_at,
+        )
+    return element
+
+
+def _is_atomic(query: bytes) -> bool:
+    values = parse_qs(query.decode("latin-1"), keep_blank_values=True).get("atomic", ["false"])
+    if len(values) > 1 or values[0].lower() not in ("true", "false"):
+        raise reject(ErrorCode.MALFORMED, "Pass `atomic` once, as true or false.")
+    return values[0].lower() == "true"
+
+
+def _require_id(event: PostedEvent | Problem) -> PostedEvent | Problem:
+    if isinstance(event, PostedEvent) and event.event_id is None:
+        return Problem(ErrorCode.MALFORMED, "Set `event_id`. An atomic batch needs it, so that a retry is safe.")
+    return event
+
+
+def _first_problem(results: Sequence[Submission | SubmissionOutcome]) -> Problem | None:
+    """Return the first rejected event's problem, with the event's position in the batch as `index`."""
+    for index, each in enumerate(results):
+        if isinstance(each, Problem):
+            return replace(each, extra={**each.extra, "index": index})
+    return None
+
+
+def _raise_cloudevents_error(outcomes: Sequence[SubmissionOutcome]) -> None:
+    """Fail the whole request if any event is worth sending again, or if every event was rejected.
+
+    CloudEvents senders read only the status. A retry is safe, because every CloudEvent has an idempotency key.
+    """
+    problems = [each for each in outcomes if isinstance(each, Problem)]
+    for each in problems:
+        if each.kind.status >= 500 or each.code is ErrorCode.RATE_LIMITED:
+            raise ProblemError(each)
+    if problems and len(problems) == len(outcomes):
+        # As in any batch, a revoked credential takes precedence over the events' own errors.
+        raise ProblemError(next((each for each in problems if each.kind.status == 401), problems[0]))
+
+
+async def read_cloudevents(
+    body: bytes, max_payload_bytes: int, sleep: Callable[[float], Awaitable[None]]
+) -> list[BatchCloudEvent | Problem]:
+    """Parse a batch in turns with other requests, because a valid CloudEvent can have any number of attributes."""
+    elements, parsed_bytes = [], 0
+    for element, size in parse_cloudevents_batch(body, max_payload_bytes):
+        elements.append(element)
+        parsed_bytes += size
+        if parsed_bytes >= BYTES_PER_TURN:
+            parsed_bytes = 0
+            await sleep(0)
+    return elements
+
+
+def _check_headers(headers: Headers, *, is_cloudevents: bool) -> None:
+    read_json_content_type(headers)
+    if not is_cloudevents and b"cloudevents" in headers[CONTENT_TYPE].lower():
+        raise reject(
+            ErrorCode.CONTENT_TYPE,
+            "A batch must be application/json, or application/cloudevents-batch+json without Relay-Event-Type.",
+        )
+    for header, message in _SINGLE_EVENT_HEADERS.items():
+        if header in headers:
+            raise reject(ErrorCode.MALFORMED, message)

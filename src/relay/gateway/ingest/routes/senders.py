@@ -1,0 +1,151 @@
+"""Authenticate and authorize ingest requests, and protect signed requests against replay.
+
+An event's tenant and source are determined only by authentication. Nothing is stored for a request that is rejected
+here.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+
+from msgspec import structs
+
+from relay.domain.auth.credentials import Scope
+from relay.domain.auth.references import uid_first
+from relay.domain.auth.signed_requests import derived_idempotency_key, fingerprint
+from relay.domain.auth.tenants import Customer
+from relay.gateway.ingest.parsing.digest import check_digest
+from relay.gateway.ingest.parsing.headers import Headers
+from relay.store.auth.signed_requests import SignedRequests
+from relay.store.db.errors import StoreUnavailable
+from relay.web.auth.authenticator import Authenticated, Authenticator
+from relay.web.auth.caller import (
+    CUSTOMER_CHANGED,
+    TYPE_FROM_CHANGED,
+    Caller,
+    CredentialCache,
+    in_tenant,
+    require_scope,
+    tenant_gone,
+)
+from relay.web.auth.certificates import Peer
+from relay.web.auth.replay_guard import ReplayGuard
+from relay.web.bodies import BodyReader, RequestBody
+from relay.web.outages import outage_problem
+from relay.web.problems import Problem, ProblemError
+
+_SEND_AGAIN = "Send the event again in a moment."
+
+
+class IngestAuth:
+    """The authentication checks of the ingest routes."""
+
+    def __init__(self, *, authenticator: Authenticator, requests: SignedRequests) -> None:
+        self._authenticator = authenticator
+        self._replay_guard = ReplayGuard(requests)
+
+    @property
+    def credential_cache(self) -> CredentialCache:
+        return self._authenticator.credential_cache
+
+    async def authenticate(
+        self, peer: Peer | None, headers: Headers, request_body: RequestBody, body_reader: BodyReader
+    ) -> Authenticated:
+        """Identify the sender. Raise `ProblemError` unless it has a valid credential with the ingest scope."""
+
+        async def read_signed_body() -> bytes:
+            return check_digest(headers, await body_reader.read(request_body))
+
+        try:
+            authenticated = await self._authenticator.authenticate(peer, headers, read_signed_body)
+        except StoreUnavailable as error:
+            raise ProblemError(outage_problem(error, _SEND_AGAIN)) from None
+        require_scope(authenticated.caller, Scope.INGEST)
+        request_body.authenticate(authenticated.caller.tenant)
+        return authenticated
+
+    async def switch(self, caller: Caller, tenants: Collection[str]) -> dict[str, Caller | Problem]:
+        """Switch a caller from its own tenant to each of `tenants`, which are looked up in one query."""
+        try:
+            return await self._authenticator.switch(caller, tenants)
+        except StoreUnavailable as error:
+            raise ProblemError(outage_problem(error, _SEND_AGAIN)) from None
+
+    async def with_current_customer(self, caller: Caller) -> Caller:
+        """Look the caller's customer up again, because its uid may now name another. Raise `ProblemError` if not."""
+        assert caller.customer is not None, "only a customer can be outdated"
+        current = await self._current_customer(caller.actors_tenant, caller.customer)
+        if current is None:
+            raise ProblemError(tenant_gone(caller))
+        return structs.replace(caller, tenant=current.id, customer=current)
+
+    async def _current_customer(self, home: str, cached: Customer) -> Customer | None:
+        key = (home, uid_first(cached.uid) if cached.uid else cached.id)
+        try:
+            return (await self._authenticator.customers.latest([key])).get(key)
+        except StoreUnavailable as error:
+            raise ProblemError(outage_problem(error, _SEND_AGAIN)) from None
+
+    async def recheck(self, caller: Caller) -> None:
+        """Raise `ProblemError` if the caller's credential is no longer valid, or its customer has changed.
+
+        Appending an event already includes this check. Call this method only for requests that append nothing.
+        """
+        try:
+            rejection = self.credential_cache.recheck(await self.credential_cache.latest(), caller)
+        except StoreUnavailable as error:
+            raise ProblemError(outage_problem(error, _SEND_AGAIN)) from None
+        if rejection is not None:
+            raise ProblemError(rejection)
+        if caller.customer and caller.customer != await self._current_customer(caller.actors_tenant, caller.customer):
+            raise ProblemError(CUSTOMER_CHANGED)
+
+    async def with_changed_type_from(self, caller: Caller) -> Caller | None:
+        """Return the updated caller if its source's `type_from` has changed since it was cached, or else None.
+
+        If the database is unavailable, a caller without `type_from` is assumed to be unchanged.
+        """
+        cache = self.credential_cache
+        try:
+            if (await cache.cached()).source(caller.actors_tenant, caller.own_source) is None:
+                return None
+            credentials = await cache.latest()
+        except StoreUnavailable as error:
+            if caller.type_from is None:
+                return None
+            raise ProblemError(outage_problem(error, _SEND_AGAIN)) from None
+        if cache.recheck(credentials, caller) is not TYPE_FROM_CHANGED:
+            return None
+        current = cache.identify(credentials, caller.presented)
+        if isinstance(current, Caller):
+            current = in_tenant(current, credentials, caller.tenant, caller.customer)
+        return current if isinstance(current, Caller) else None
+
+    async def check_replay(
+        self,
+        authenticated: Authenticated,
+        path: str,
+        key: str | None,
+        event_type: str | None,
+        keys: Sequence[tuple[str, str]] = (),
+    ) -> None:
+        """Raise `ProblemError` (`signature_invalid`) if a signature is reused for a different request.
+
+        `key` is the idempotency key of a single-event request. `keys` has the tenant and idempotency key of every
+        event in the request. Unsigned requests always pass.
+        """
+        if authenticated.digest is None:
+            return
+        try:
+            await self._replay_guard.check(authenticated, fingerprint(path, key, event_type), keys)
+        except StoreUnavailable as error:
+            raise ProblemError(outage_problem(error, _SEND_AGAIN)) from None
+
+
+def effective_key(authenticated: Authenticated, key: str | None, index: int | None = None) -> str | None:
+    """Return the idempotency key to use: the client's `key`, or for a signed request without one, a key derived from
+    the request's digest.
+    """
+    if key is not None or authenticated.digest is None:
+        return key
+    return derived_idempotency_key(authenticated.digest, index)

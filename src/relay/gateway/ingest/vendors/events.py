@@ -1,0 +1,203 @@
+"""Verify a vendor's request and append its event, both when it arrives and when a rejection is retried.
+
+A redelivery is an idempotent replay whose content is not compared. Like the first copy, it waits for the quorum. It
+becomes an event only if retention removed the first copy before that reached any endpoint.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from datetime import datetime
+from uuid import UUID
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from relay.domain import ids
+from relay.domain.auth.credentials import CredentialSet
+from relay.domain.auth.vendor_sources import LastDuplicate, LastEvent, PayloadLimit, VendorSource
+from relay.domain.events.idempotency import ANY_CONTENT, vendor_keys
+from relay.domain.events.ordering_key import with_ordering_key
+from relay.domain.events.size_limit import size_limit_as_headers
+from relay.domain.events.source_test import TEST_MARK
+from relay.domain.events.subject import subject_digest
+from relay.domain.telemetry.events import IdempotentReplay
+from relay.domain.vendors.capture import original_of_test
+from relay.domain.vendors.compression import ExpandsTooFar
+from relay.domain.vendors.original import original_as_headers
+from relay.domain.vendors.outcomes import Outcome, Rejection, VendorEvent
+from relay.domain.vendors.receive import read_event, receive
+from relay.domain.vendors.rejections import RETRIED_MARK
+from relay.domain.vendors.request import VendorRequest
+from relay.gateway.ingest.append.groups import KEY_REUSED
+from relay.gateway.ingest.append.problems import STALE
+from relay.gateway.ingest.append.submission import NOT_VALIDATED, Replayed, Submission
+from relay.gateway.ingest.parsing.envelope import PostedEvent, RequestInfo, build_submission
+from relay.gateway.ingest.parsing.headers import (
+    CONTENT_TYPE,
+    DEFAULT_CONTENT_TYPE,
+    HOPS,
+    Headers,
+    read_any_content_type,
+    read_hops,
+    read_trace_context,
+)
+from relay.gateway.ingest.routes.handler import IngestDeps
+from relay.gateway.ingest.routes.responses import receipt_of
+from relay.gateway.ingest.routes.tracing import RequestTracer
+from relay.gateway.ingest.vendors.activity import ActivityRecorder
+from relay.gateway.ingest.vendors.responses import UNSUPPORTED_SOURCE
+from relay.services.publisher import EventAccepted
+from relay.store.journal.append import Journal
+from relay.web.auth.caller import CUSTOMER_CHANGED, REVOKED
+from relay.web.bodies import too_large
+from relay.web.problems import Problem, ProblemError
+
+MAX_TRIES = 4
+"""How often one request is tried while its source or its idempotency key keeps changing."""
+
+
+class Arrival(Struct):
+    """A request's context, with the credentials that it was last checked against. `arrived` is monotonic time.
+
+    `retry_key` identifies a retried request, in case its event has no ID.
+    """
+
+    headers: Headers
+    arrived: float
+    trace: RequestTracer | None
+    credentials: CredentialSet
+    retry_key: bytes | None = None
+
+
+class VendorEvents:
+    """The steps between a vendor's request and its durable event."""
+
+    def __init__(self, deps: IngestDeps, journal: Journal, activity: ActivityRecorder, limit: PayloadLimit) -> None:
+        self._limit = limit
+        self._deps = deps
+        self._journal = journal
+        # Redeliveries take turns, so that they never hold all the connections for appends.
+        self._reviewing = asyncio.Lock()
+        self._activity = activity
+
+    def size_limit(self, source: VendorSource) -> int:
+        return source.size_limit(self._limit)
+
+    def verify(self, source: VendorSource, sent: VendorRequest, at: datetime) -> Outcome | Problem:
+        """Verify and read a request as of the time `at`."""
+        if source.options is None:
+            return UNSUPPORTED_SOURCE
+        limit = self.size_limit(source)
+        try:
+            sent = sent.decompressed(limit)
+        except ExpandsTooFar:
+            return too_large(limit).problem
+        if len(sent.body) > limit:
+            return too_large(limit).problem
+        secrets = source.secrets(self._deps.runtime.monotonic())
+        outcome = receive(source.options, secrets, source.verify_token, sent, at.timestamp())
+        if outcome is Rejection.SECRET_MISSING and source.revision.secret_id is not None:
+            return Rejection.SECRET_UNREADABLE
+        return outcome
+
+    async def append(
+        self, arrival: Arrival, source: VendorSource, event: VendorEvent
+    ) -> LastEvent | LastDuplicate | None:
+        """Make the event durable. Return None, with nothing stored, if the source has changed."""
+        runtime, arrived, trace = self._deps.runtime, arrival.arrived, arrival.trace
+        caller = self._deps.senders.credential_cache.vendor_caller(arrival.credentials, source)
+        # This is the only Relay header that counts. Without it, an endpoint at an ingest URL would loop forever.
+        hops = read_hops(arrival.headers) if arrival.headers.get(HOPS, b"").isdigit() else 0
+        info = RequestInfo(caller, runtime.now(), arrived, runtime.monotonic(), hops)
+        posted = self._posted_event(arrival, source, event)
+        for _ in range(MAX_TRIES):
+            submission = await self._submit(info, posted, _keys(arrival, source, event))
+            outcome = submission.outcome.result()
+            if outcome is REVOKED or outcome is CUSTOMER_CHANGED:
+                return None
+            if isinstance(outcome, Problem):
+                raise ProblemError(outcome)
+            receipt_id = receipt_of(outcome.body)
+            if not isinstance(outcome, Replayed):
+                if trace is not None:
+                    trace.record_publish(info.validated - arrived, runtime.monotonic() - arrived, caller, 1)
+                    trace.record_event(posted.type, submission.envelope.event_id, receipt_id, posted.forwarded)
+                self._activity.record(source.id, accepted := LastEvent(runtime.now(), posted.type, receipt_id))
+                return accepted
+            if duplicate := await self._review_duplicate(submission, receipt_id):
+                self._deps.emit(IdempotentReplay())
+                self._activity.record(source.id, duplicate)
+                return duplicate
+        raise ProblemError(STALE)
+
+    async def append_test(self, source_id: UUID, request: VendorRequest) -> EventAccepted:
+        """Make an unsigned request a durable test event. It has no idempotency key, and is not the last event."""
+        runtime, cache = self._deps.runtime, self._deps.senders.credential_cache
+        credentials, arrived = await cache.cached(), runtime.monotonic()
+        source = credentials.vendor_by_id(source_id)
+        if source is None or source.options is None:
+            raise ProblemError(STALE)
+        if len(request.body) > (limit := self.size_limit(source)):
+            raise too_large(limit)
+        event = read_event(source.options, request)
+        event = replace(
+            event, forwarded=(*event.forwarded, TEST_MARK), original=original_of_test(source.options, request)
+        )
+        arrival = Arrival({CONTENT_TYPE: request.header("content-type")}, arrived, None, credentials)
+        info = RequestInfo(cache.vendor_caller(credentials, source), runtime.now(), arrived, arrived, 0)
+        posted = self._posted_event(arrival, source, event)
+        submission = build_submission(info, posted, NOT_VALIDATED, runtime.entropy(ids.ENTROPY_BYTES), runtime)
+        submission.is_source_test = True
+        self._deps.appender.submit(submission)
+        outcome = await submission.outcome
+        if isinstance(outcome, Problem):
+            raise ProblemError(STALE if outcome in (REVOKED, CUSTOMER_CHANGED) else outcome)
+        return EventAccepted.model_validate_json(outcome.body)
+
+    async def _submit(
+        self, info: RequestInfo, posted: PostedEvent, keys: list[tuple[str | None, bytes | None]]
+    ) -> Submission:
+        """Try the keys in turn. Return the finished submission of the first that does not conflict."""
+        runtime = self._deps.runtime
+        while True:
+            submission = build_submission(info, posted, NOT_VALIDATED, runtime.entropy(ids.ENTROPY_BYTES), runtime)
+            submission.key, submission.fingerprint = keys.pop(0)
+            self._deps.appender.submit(submission)
+            if await submission.outcome is not KEY_REUSED or not keys:
+                return submission
+
+    async def _review_duplicate(self, submission: Submission, first: UUID) -> LastDuplicate | None:
+        """Return None if the first copy is lost. Its key is then free."""
+        envelope, key = submission.envelope, submission.scoped_key
+        assert key is not None, "only a request with a key is replayed"
+        async with self._reviewing:
+            first_type, is_lost = await self._journal.review_duplicate(
+                key, first, has_subject=envelope.subject_digest is not None
+            )
+        return None if is_lost else LastDuplicate(self._deps.runtime.now(), envelope.type, first, first_type)
+
+    def _posted_event(self, arrival: Arrival, source: VendorSource, event: VendorEvent) -> PostedEvent:
+        try:
+            content_type = read_any_content_type({CONTENT_TYPE: arrival.headers.get(CONTENT_TYPE, b"")})
+        except ProblemError:
+            # The vendor may never retry, so keep a mislabeled body as opaque bytes.
+            content_type = DEFAULT_CONTENT_TYPE
+        context = read_trace_context(arrival.headers)
+        if arrival.trace is not None:
+            context = arrival.trace.forwarded_context(context)
+        forwarded = with_ordering_key(context + event.forwarded, event.ordering_key) + original_as_headers(
+            event.original
+        )
+        if (limit := self.size_limit(source)) > self._deps.max_payload_bytes:
+            forwarded += size_limit_as_headers(limit)
+        if arrival.retry_key is not None:
+            forwarded += (RETRIED_MARK,)
+        subject = None if event.subject is None else subject_digest(event.subject)
+        return PostedEvent(event.type, event.id, None, content_type, event.payload, forwarded, subject_digest=subject)
+
+
+def _keys(arrival: Arrival, source: VendorSource, event: VendorEvent) -> list[tuple[str | None, bytes | None]]:
+    if event.key is not None:
+        return [*vendor_keys(source.id, source.revision.overrides.get("id_from", ""), event.key, event.hook)]
+    return [(None, None) if arrival.retry_key is None else (f"rejection {arrival.retry_key.hex()}", ANY_CONTENT)]

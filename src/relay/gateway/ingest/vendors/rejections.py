@@ -1,0 +1,148 @@
+"""Keep rejected requests, at a cost that anonymous senders cannot raise.
+
+One task writes them on one API connection, and sources take turns. The requests that wait for it share a bounded
+buffer. Once a source is full, new requests are only counted, and one of them checks the database again each second.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from collections import Counter
+from dataclasses import dataclass, field
+from datetime import datetime
+from uuid import UUID
+
+from relay.domain import fair_share, ids
+from relay.domain.auth.vendor_sources import NotKept, VendorSource
+from relay.domain.events.subject import subject_digest
+from relay.domain.runtime import Runtime
+from relay.domain.vendors.outcomes import Rejection
+from relay.domain.vendors.receive import read_subject
+from relay.domain.vendors.rejections import KeptRequest, NewRejection, Usage
+from relay.domain.vendors.repeats import max_repeats, stored_fingerprint
+from relay.domain.vendors.request import VendorRequest
+from relay.gateway.ingest.vendors.activity import ActivityRecorder
+from relay.store.db.errors import KeysRetired, StoreUnavailable
+from relay.store.journal import payload_memory
+from relay.store.replication.barrier import cancel_and_wait
+from relay.store.sources.rejections import RejectionStore
+
+MAX_WAITING_BYTES = 32 * 1024 * 1024
+_OVERHEAD_BYTES = 8 * 1024
+"""What a waiting request costs beyond its content. This also bounds their number."""
+
+BATCH = 50
+RECHECK_SECONDS = 1.0
+
+RESPONSE_SECONDS = 2.0
+"""How long a response waits for the write. Slack gives up after three seconds."""
+
+logger = logging.getLogger(__name__)
+
+
+@dataclass(slots=True)
+class _Waiting:
+    rejection: NewRejection
+    cost: int
+    is_done: asyncio.Event = field(default_factory=asyncio.Event)
+
+
+class RejectionKeeper:
+    """One process's unwritten rejections."""
+
+    def __init__(self, store: RejectionStore, activity: ActivityRecorder, runtime: Runtime) -> None:
+        self._store = store
+        self._activity = activity
+        self._runtime = runtime
+        self._queues: dict[tuple[str, UUID], list[_Waiting]] = {}
+        self._held: Counter[UUID] = Counter()
+        self._total = 0
+        # Each source's usage after its latest write, and when that gets outdated. The oldest is first.
+        self._usage: dict[UUID, tuple[Usage, float]] = {}
+        self._writing: asyncio.Task[None] | None = None
+
+    async def keep(
+        self, source: VendorSource, cause: Rejection, request: KeptRequest, at: datetime, limit: int
+    ) -> None:
+        """Store the request, or count it as not kept. `limit` is the source's size limit."""
+        assert source.options is not None, "only a supported source verifies requests"
+        cost, digest = request.size + _OVERHEAD_BYTES, stored_fingerprint(source.options, request, cause)
+        has_memory = fair_share.fits(cost, held=self._held[source.id], total=self._total, limit=MAX_WAITING_BYTES)
+        if not (has_memory and self._may_fit(source.id, cause, request, digest)):
+            self._activity.record(source.id, NotKept(1, at, at))
+            return
+        rejection_id = ids.uuid7(int(at.timestamp() * 1000), self._runtime.entropy(ids.ENTROPY_BYTES))
+        subject, repeats = _subject(source, request, limit), max_repeats(request, limit)
+        waiting = _Waiting(NewRejection(rejection_id, at, cause, subject, request, digest, repeats), cost)
+        self._queues.setdefault((source.tenant, source.id), []).append(waiting)
+        self._held[source.id] += cost
+        self._total += cost
+        if self._writing is None or self._writing.done():
+            self._writing = asyncio.create_task(self._write_all(), name="keeping rejections")
+        try:
+            async with asyncio.timeout(RESPONSE_SECONDS):
+                await waiting.is_done.wait()
+        except TimeoutError:
+            return  # The write continues.
+
+    async def finish(self, timeout: float) -> None:
+        """Write the waiting rejections within `timeout` seconds, and stop."""
+        if self._writing is not None:
+            await asyncio.wait([self._writing], timeout=timeout)
+            await cancel_and_wait(self._writing)
+
+    def _may_fit(self, source_id: UUID, cause: Rejection, request: KeptRequest, digest: bytes) -> bool:
+        usage, until = self._usage.get(source_id) or (Usage(), 0.0)
+        now = self._runtime.monotonic()
+        is_repeat = digest in usage.fingerprints
+        size = request.size - len(request.body) if is_repeat else request.size
+        if usage.admits(cause, size, is_repeat=is_repeat) or until + RECHECK_SECONDS < now:
+            return True
+        return now >= until and not self._held[source_id]
+
+    async def _write_all(self) -> None:
+        while self._queues:
+            turn = next(iter(self._queues))
+            queue = self._queues.pop(turn)
+            if queue[BATCH:]:
+                self._queues[turn] = queue[BATCH:]
+            await self._write(*turn, queue[:BATCH])
+
+    async def _write(self, tenant: str, source_id: UUID, batch: list[_Waiting]) -> None:
+        kept: set[UUID] = set()
+        try:
+            async with payload_memory.turn(tenant, max(each.cost for each in batch)):
+                kept, usage = await self._store.keep(tenant, source_id, [each.rejection for each in batch])
+            self._remember(source_id, usage, has_room=len(kept) == len(batch))
+        except Exception as error:
+            bug = None if isinstance(error, StoreUnavailable | KeysRetired) else error
+            fields = {"count": len(batch), "detail": str(error)}
+            logger.warning("rejections_not_kept", exc_info=bug, extra={"fields": fields})
+        finally:
+            for each in batch:
+                if each.rejection.id not in kept:
+                    at = each.rejection.received_at
+                    self._activity.record(source_id, NotKept(1, at, at))
+                self._held[source_id] -= each.cost
+                self._total -= each.cost
+                each.is_done.set()
+            if not self._held[source_id]:
+                del self._held[source_id]
+
+    def _remember(self, source_id: UUID, usage: Usage, *, has_room: bool) -> None:
+        """Note the usage of a source that turned a request away, and forget the usage of sources that are idle."""
+        now = self._runtime.monotonic()
+        self._usage.pop(source_id, None)
+        while self._usage and self._usage[oldest := next(iter(self._usage))][1] + RECHECK_SECONDS < now:
+            del self._usage[oldest]
+        if not has_room:
+            self._usage[source_id] = usage, now + RECHECK_SECONDS
+
+
+def _subject(source: VendorSource, request: KeptRequest, limit: int) -> bytes | None:
+    if source.options is None or source.options.subject_from is None:
+        return None
+    sent = VendorRequest("POST", request.target, request.headers, request.body).decompressed(limit)
+    subject = read_subject(source.options, sent)
+    return None if subject is None else subject_digest(subject)

@@ -1,0 +1,105 @@
+"""Verify a kept rejection again as of its arrival, and append its event."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from datetime import datetime
+from functools import partial
+from uuid import UUID
+
+from relay.domain.auth.credentials import CredentialSet
+from relay.domain.auth.vendor_sources import LastDuplicate, VendorSource
+from relay.domain.runtime import Runtime
+from relay.domain.vendors.options import VendorOptions
+from relay.domain.vendors.outcomes import Outcome, Rejection, Reply
+from relay.domain.vendors.rejections import KeptRequest, Retried
+from relay.domain.vendors.repeats import Copy, event_headers, fingerprint, shown_cause
+from relay.domain.vendors.request import VendorRequest
+from relay.gateway.ingest.append.problems import STALE
+from relay.gateway.ingest.parsing.headers import read_headers
+from relay.gateway.ingest.vendors.events import MAX_TRIES, Arrival, VendorEvents
+from relay.gateway.ingest.vendors.responses import UNSUPPORTED_SOURCE
+from relay.store.sources.rejections import Results, Verify
+from relay.web.auth.caller import CredentialCache
+from relay.web.problems import ErrorCode, Problem, ProblemError
+
+_REMOVED = Problem(ErrorCode.NOT_FOUND, "The source was removed.")
+
+_FAULTS_OF_ONE_REQUEST = (
+    ErrorCode.MALFORMED,
+    ErrorCode.PAYLOAD_TOO_LARGE,
+    ErrorCode.RELAY_LOOP,
+    ErrorCode.UNSTORABLE,
+)
+"""Any other error ends the retry, so that no event passes an earlier one."""
+
+
+class RejectionRetrier:
+    """The gateway's implementation of `relay.services.publisher.Retrier`."""
+
+    def __init__(self, events: VendorEvents, cache: CredentialCache, runtime: Runtime) -> None:
+        self._events = events
+        self._cache = cache
+        self._runtime = runtime
+
+    async def for_source(self, source_id: UUID, base_url: str) -> Verify:
+        await self._cache.latest()  # Another gateway may have stored the fix.
+        return partial(self._retry, source_id, base_url)
+
+    async def _retry(self, source_id: UUID, base_url: str, copies: Sequence[Copy]) -> Results:
+        """Retry each event among the copies. There are several if a changed option now tells them apart."""
+        _, options = _find_source(await self._cache.cached(), source_id)
+        events: dict[object, list[Copy]] = {}
+        for copy in copies:
+            events.setdefault(event_headers(options, copy.request), []).append(copy)
+        return [await self._retry_event(source_id, base_url, each) for each in events.values()]
+
+    async def _retry_event(self, source_id: UUID, base_url: str, copies: Sequence[Copy]) -> Retried | str:
+        causes = []
+        for copy in copies:
+            try:
+                result = await self._append(source_id, base_url, copy.request, copy.received_at)
+            except ProblemError as error:
+                if error.problem.code not in _FAULTS_OF_ONE_REQUEST:
+                    raise
+                result = str(error.problem.code)
+            if isinstance(result, Retried):
+                return result
+            causes.append(result)
+            await self._runtime.sleep(0)  # Many copies must not stall other requests.
+        return shown_cause(causes)
+
+    async def _append(self, source_id: UUID, base_url: str, kept: KeptRequest, at: datetime) -> Retried | str:
+        credentials = await self._cache.cached()
+        for _ in range(MAX_TRIES):
+            source, options = _find_source(credentials, source_id)
+            outcome = self._verify(source, kept.origin, kept, at)
+            if outcome is Rejection.URL_SIGNATURE_MISMATCH and base_url != kept.origin:
+                # The mistake may have been in RELAY_PUBLIC_URL.
+                outcome = self._verify(source, base_url, kept, at)
+            if isinstance(outcome, Rejection):
+                return outcome
+            if isinstance(outcome, Reply):
+                return Retried.HANDSHAKE
+            # Copies in several rejections share this key. The same content after another wrong secret is a new event.
+            key = fingerprint(options, kept, str(source.revision.secret_id))
+            arrival = Arrival(read_headers(kept.headers), self._runtime.monotonic(), None, credentials, key)
+            if activity := await self._events.append(arrival, source, outcome):
+                return Retried.DUPLICATE if isinstance(activity, LastDuplicate) else Retried.ACCEPTED
+            credentials = await self._cache.latest()
+        raise ProblemError(STALE)
+
+    def _verify(self, source: VendorSource, origin: str, kept: KeptRequest, at: datetime) -> Outcome:
+        outcome = self._events.verify(source, VendorRequest("POST", origin + kept.target, kept.headers, kept.body), at)
+        if isinstance(outcome, Problem):
+            raise ProblemError(outcome)
+        return outcome
+
+
+def _find_source(credentials: CredentialSet, source_id: UUID) -> tuple[VendorSource, VendorOptions]:
+    source = credentials.vendor_by_id(source_id)
+    if source is None:
+        raise ProblemError(_REMOVED)
+    if source.options is None:
+        raise ProblemError(UNSUPPORTED_SOURCE)
+    return source, source.options

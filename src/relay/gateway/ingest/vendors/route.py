@@ -1,0 +1,251 @@
+"""`/in/<token>`: accept one event from a vendor, or respond to its handshake.
+
+An event is verified against the cached source, and the append fails if that source has changed. Every other outcome is
+confirmed against the latest credentials, so a new URL or secret works at once on every gateway.
+
+A compressed body is expanded and verified without an `await` in between, and stays expanded only if it is authentic.
+Anonymous requests therefore hold one expanded body at most, beyond the bytes that `relay.web.anonymous` counts.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from contextlib import closing
+from datetime import timedelta
+from functools import partial
+from uuid import UUID
+
+from starlette.types import Scope
+
+from relay.domain import ids
+from relay.domain.auth.credentials import CredentialSet
+from relay.domain.auth.vendor_sources import INGEST_PATH, Rejected, VendorSource
+from relay.domain.fair_share import Owner
+from relay.domain.telemetry.events import VendorRequestRejected
+from relay.domain.vendors.outcomes import Outcome, Rejection, Reply, VendorEvent
+from relay.domain.vendors.providers import PROVIDERS
+from relay.domain.vendors.rejections import (
+    KeptRequest,
+    awaits_challenge,
+    is_verification_test,
+    is_worth_keeping,
+    needed_headers,
+)
+from relay.domain.vendors.request import VendorRequest
+from relay.gateway.ingest.append.problems import STALE
+from relay.gateway.ingest.parsing.headers import Headers
+from relay.gateway.ingest.routes.handler import IngestDeps, IngestHandler
+from relay.gateway.ingest.routes.tracing import RequestTracer
+from relay.gateway.ingest.vendors import responses
+from relay.gateway.ingest.vendors.activity import ActivityRecorder
+from relay.gateway.ingest.vendors.challenges import Challenges
+from relay.gateway.ingest.vendors.events import MAX_TRIES, Arrival, VendorEvents
+from relay.gateway.ingest.vendors.large_bodies import LARGE_BYTES, Upload, Uploads, expands_to_large
+from relay.gateway.ingest.vendors.rejections import RejectionKeeper
+from relay.store.db.errors import StoreUnavailable
+from relay.web.anonymous import REPORT_SECONDS, mark_authenticated
+from relay.web.bodies import Disconnected, RequestBody
+from relay.web.outages import outage_problem
+from relay.web.problems import ErrorCode, Problem, ProblemError
+from relay.web.public_url import base_url
+from relay.web.responses import HttpResponse
+
+_SUCCESS = {name: responses.reply_response(provider.success) for name, provider in PROVIDERS.items()}
+
+logger = logging.getLogger(__name__)
+
+
+class _Request(Arrival):
+    """A request to an ingest URL, with the source that it was last checked against."""
+
+    token: str = ""
+    source: VendorSource | None = None
+    owner: Owner = ()
+    # Whether a rejection becomes the source's `last_rejection`, and whether it is also kept and counted.
+    is_shown: bool = True
+    is_counted: bool = True
+    may_expand_to_large: bool = False
+    # The wait for a turn, which does not count toward a signature's age.
+    waited: timedelta = timedelta()
+
+
+class VendorHandler(IngestHandler):
+    """The ASGI app for all ingest URLs."""
+
+    accepts_any_method = True
+    masked_path = INGEST_PATH + "{token}"
+
+    def __init__(
+        self,
+        deps: IngestDeps,
+        events: VendorEvents,
+        keeper: RejectionKeeper,
+        activity: ActivityRecorder,
+        challenges: Challenges,
+        uploads: Uploads,
+    ) -> None:
+        super().__init__(deps, deps.max_payload_bytes)
+        self._cache = deps.senders.credential_cache
+        self._events = events
+        self._keeper = keeper
+        self._activity = activity
+        self._challenges = challenges
+        self._uploads = uploads
+        self._logged_at: dict[UUID, float] = {}
+
+    async def accept(
+        self,
+        scope: Scope,
+        headers: Headers,
+        request_body: RequestBody,
+        arrived: float,
+        trace: RequestTracer | None,
+    ) -> HttpResponse:
+        token, request = scope["path"].removeprefix(INGEST_PATH).removesuffix("/"), None
+        try:
+            request = _Request(headers, arrived, trace, await self._cache.cached(), token=token)
+            request.source = request.credentials.vendor_source(token, arrived)
+            source = request.source or self._find_source(request, await self._cache.latest_paced())
+            request.owner = request.credentials.owner_of(source)
+            if request_body.account is not None:
+                request_body.account.assign(request.owner)
+            with closing(Upload(self._uploads, request.owner)) as upload:
+                sent = await self._read(scope, request, source, request_body, upload)
+                return await self._respond(scope, request, source, sent)
+        except StoreUnavailable as error:
+            problem = outage_problem(error, "Send the event again in a moment.")
+        except ProblemError as error:
+            problem = error.problem
+        if request is not None and not _is_visit(scope):
+            self._record(request, problem)
+        raise ProblemError(problem)
+
+    async def _read(
+        self, scope: Scope, request: _Request, source: VendorSource, body: RequestBody, upload: Upload
+    ) -> VendorRequest:
+        """Read the request, and wait for its turn if it is large."""
+        limit, body.spool = self._events.size_limit(source), upload
+        with_body = partial(VendorRequest, scope["method"], _url(scope, source), scope["headers"])
+        try:
+            sent = with_body(await self._body_reader.read(body, limit, partial(self._latest_limit, request)))
+            if limit > LARGE_BYTES and sent.header("content-encoding"):
+                request.may_expand_to_large = bool(upload.size) or expands_to_large(sent)
+            if size := upload.size + (limit if request.may_expand_to_large else 0):
+                read_at = self._runtime.now()
+                await upload.take_turn(size, expands=request.may_expand_to_large)
+                request.waited = self._runtime.now() - read_at
+            return with_body(upload.read()) if upload.size else sent
+        except (Disconnected, asyncio.CancelledError):  # The server cancels a request that it sheds.
+            self._record(request, responses.INCOMPLETE)
+            raise
+
+    def _record(self, request: _Request, problem: Problem) -> None:
+        if request.source is not None and request.is_shown:
+            rejection = responses.last_rejection(problem, request.source, self._runtime.now())
+            self._activity.record(request.source.id, rejection)
+            if request.is_counted:
+                self._count(request.source)
+            if problem.code in (ErrorCode.OVERLOADED, ErrorCode.BODY_TIMEOUT):
+                self._log_dropped(request.source.id, problem)
+
+    def _count(self, source: VendorSource) -> None:
+        now = self._runtime.now()
+        self._activity.record(source.id, Rejected(1, now, now))
+        if source.provider in PROVIDERS:
+            self._emit(VendorRequestRejected(source.provider))
+
+    def _log_dropped(self, source_id: UUID, problem: Problem) -> None:
+        now = self._runtime.monotonic()
+        self._logged_at = {each: at for each, at in self._logged_at.items() if now < at + REPORT_SECONDS}
+        if source_id not in self._logged_at:
+            self._logged_at[source_id] = now
+            fields = {"source_id": ids.write(ids.SOURCE, source_id), "detail": problem.detail}
+            logger.warning("vendor_request_dropped", extra={"fields": fields})
+
+    def _find_source(self, request: _Request, latest: CredentialSet) -> VendorSource:
+        request.credentials = latest
+        request.source, until = latest.ingest_url(request.token)
+        if request.source is None:
+            raise ProblemError(responses.UNKNOWN_URL)
+        if self._runtime.monotonic() >= until:
+            raise ProblemError(responses.EXPIRED_URL)
+        return request.source
+
+    async def _respond(
+        self, scope: Scope, request: _Request, source: VendorSource, sent: VendorRequest
+    ) -> HttpResponse:
+        for _ in range(MAX_TRIES):
+            source, outcome = await self._verify(request, source, sent)
+            provider = PROVIDERS[source.provider]
+            if provider.uses_basic_authentication and sent.header("authorization"):
+                self._challenges.forget(source.id, sent.body)
+            if isinstance(outcome, Rejection):
+                request.is_shown = not is_verification_test(provider, sent, outcome)
+                is_held = awaits_challenge(provider, outcome) and self._hold(scope, request, source, sent.body)
+                request.is_counted = request.is_shown and not is_held
+                if request.is_counted:
+                    await self._keep(scope, request, source, sent.body, outcome)
+                raise ProblemError(responses.rejection_problem(outcome, provider))
+            if isinstance(outcome, Reply):
+                return responses.reply_response(outcome)
+            mark_authenticated(scope)
+            try:
+                appended = await self._events.append(request, source, outcome)
+            except ProblemError as error:
+                if error.problem.code is ErrorCode.RATE_LIMITED:  # The vendor may never retry.
+                    await self._keep(scope, request, source, sent.body, Rejection.RATE_LIMITED)
+                raise
+            if appended:
+                return responses.reply_response(outcome.reply) if outcome.reply else _SUCCESS[source.provider]
+            source = self._find_source(request, await self._cache.latest())
+        raise ProblemError(STALE)
+
+    def _hold(self, scope: Scope, request: _Request, source: VendorSource, body: bytes) -> bool:
+        async def reject() -> None:
+            self._count(source)
+            await self._keep(scope, request, source, body, Rejection.SIGNATURE_MISSING)
+
+        return self._challenges.hold(source, body, KeptRequest("", _target(scope), scope["headers"], body).size, reject)
+
+    async def _verify(
+        self, request: _Request, cached: VendorSource, sent: VendorRequest
+    ) -> tuple[VendorSource, Outcome]:
+        source, outcome = cached, self._receive(request, cached, sent)
+        if not isinstance(outcome, VendorEvent):
+            if request.may_expand_to_large:
+                self._uploads.rest(request.owner)
+            source = self._find_source(request, await self._cache.latest_paced())
+            if source is not cached:
+                outcome = self._receive(request, source, sent)
+        if isinstance(outcome, Problem):
+            raise ProblemError(outcome)
+        return source, outcome
+
+    def _receive(self, request: _Request, source: VendorSource, sent: VendorRequest) -> Outcome | Problem:
+        return self._events.verify(source, sent, self._runtime.now() - request.waited)
+
+    async def _latest_limit(self, request: _Request) -> int:
+        return self._events.size_limit(self._find_source(request, await self._cache.latest_paced()))
+
+    async def _keep(self, scope: Scope, request: _Request, source: VendorSource, body: bytes, cause: Rejection) -> None:
+        if source.options is None or not is_worth_keeping(source.options, scope["method"], cause):
+            return
+        kept = KeptRequest(base_url(scope), _target(scope), needed_headers(source.options, scope["headers"]), body)
+        arrived_at = self._runtime.now() - timedelta(seconds=self._runtime.monotonic() - request.arrived)
+        await self._keeper.keep(source, cause, kept, arrived_at, self._events.size_limit(source))
+
+
+def _is_visit(scope: Scope) -> bool:
+    """Return whether the request can hold no event, as when a browser or a link preview opens the URL."""
+    return scope["method"] in ("GET", "HEAD", "OPTIONS") and not scope["query_string"]
+
+
+def _url(scope: Scope, source: VendorSource) -> str:
+    """Return the URL that the vendor called. Its origin is slow to build, and is omitted unless it is signed."""
+    return base_url(scope) + _target(scope) if source.options and source.options.signs_url else _target(scope)
+
+
+def _target(scope: Scope) -> str:
+    query = scope["query_string"].decode("latin-1")
+    return f"{scope['path']}{'?' if query else ''}{query}"

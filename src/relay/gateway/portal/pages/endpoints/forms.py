@@ -1,0 +1,148 @@
+"""Add and edit endpoints.
+
+An edit sends only the fields that the customer changed. Sending an unchanged URL would cost the endpoint its access to
+private networks.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from typing import Any
+
+import msgspec
+from starlette.responses import Response
+
+from relay.domain import ids
+from relay.gateway.portal.pages.catalog.routes import current_event_types, summarize
+from relay.gateway.portal.requests import Visit, page
+from relay.gateway.portal.wording import form_errors
+from relay.gateway.ui import credential_fields
+from relay.services.endpoints.aws import get_aws_identity
+from relay.services.endpoints.filter_models import FilterTested, FilterToTest
+from relay.services.endpoints.filters import try_filter
+from relay.services.endpoints.models import EndpointChange, EndpointNew, EndpointShown
+from relay.services.endpoints.service import change_endpoint, create_endpoint, get_endpoint, list_transports
+from relay.services.parsing import invalid_field, parse_body
+from relay.transports.registry import DRIVERS, transport_for_url
+from relay.web.problems import ErrorCode, ProblemError
+
+_EMPTY = dict.fromkeys(("url", "description", "event_types", "filter", "headers"), "")
+
+
+async def current_endpoint(visit: Visit) -> EndpointShown:
+    return (await get_endpoint(visit.client, visit.path_id(ids.ENDPOINT))).value
+
+
+def filter_text(endpoint: EndpointShown) -> str:
+    return json.dumps(endpoint.filter, ensure_ascii=False, indent=2) if endpoint.filter else ""
+
+
+async def show_new(visit: Visit) -> Response:
+    return await _form(visit, None)
+
+
+async def add(visit: Visit) -> Response:
+    try:
+        created = await create_endpoint(visit.client, parse_body(EndpointNew, _changes(visit.form, _EMPTY)))
+    except ProblemError as rejection:
+        if rejection.problem.code is ErrorCode.LIMIT_REACHED:
+            message = f"You have reached your endpoint limit of {rejection.problem.extra['limit']}. Delete one first."
+            return await _form(visit, None, {"": message})
+        return await _form(visit, None, _errors(visit, rejection))
+    if not DRIVERS[created.value.transport].is_webhook:
+        return visit.redirect(f"/endpoints/{created.value.id}", "destination_added")
+    return visit.redirect(f"/endpoints/{created.value.id}", "added_with_key" if created.value.public_key else "added")
+
+
+async def show_edit(visit: Visit) -> Response:
+    return await _form(visit, await current_endpoint(visit))
+
+
+async def save(visit: Visit) -> Response:
+    endpoint, endpoint_id = await current_endpoint(visit), visit.path_id(ids.ENDPOINT)
+    try:
+        if "preview" in visit.form:
+            given = parse_body(FilterToTest, {"filter": _parse_filter(visit.form.get("filter", ""))})
+            return await _form(visit, endpoint, preview=await try_filter(visit.client, endpoint_id, given))
+        change = parse_body(EndpointChange, _changes(visit.form, _values(endpoint)))
+        await change_endpoint(visit.client, endpoint_id, change)
+    except ProblemError as rejection:
+        return await _form(visit, endpoint, _errors(visit, rejection))
+    return visit.redirect(f"/endpoints/{endpoint.id}", "saved")
+
+
+async def _form(
+    visit: Visit,
+    endpoint: EndpointShown | None,
+    errors: Mapping[str, str] | None = None,
+    preview: FilterTested | None = None,
+) -> Response:
+    transports = [
+        each for each in await list_transports(visit.client) if endpoint is None or each == endpoint.transport
+    ]
+    values = {**(_EMPTY if endpoint is None else _values(endpoint)), **visit.form}
+    values["url"] = credential_fields.mask_login(values["url"])
+    return visit.render(
+        "endpoints/form.html",
+        errors,
+        endpoint=endpoint,
+        values=values | credential_fields.cleared_secrets(visit.form),
+        drivers=[DRIVERS[each] for each in transports],
+        trust_policy=(await get_aws_identity(visit.client)).trust_policy,
+        credentials=credential_fields.sections(transports, is_operator=False),
+        catalog=(await summarize(await current_event_types(visit))).items(),
+        preview=preview,
+    )
+
+
+def _errors(visit: Visit, rejection: ProblemError) -> dict[str, str]:
+    return form_errors(rejection, DRIVERS[transport_for_url(visit.form.get("url", ""))])
+
+
+def _values(endpoint: EndpointShown) -> dict[str, str]:
+    return {
+        "url": endpoint.url or "",
+        # A text input cannot hold line breaks.
+        "description": " ".join((endpoint.description or "").split()),
+        "event_types": "" if endpoint.event_types == ["*"] else "\n".join(endpoint.event_types),
+        "filter": filter_text(endpoint),
+        "headers": "\n".join(f"{name}: {value}" for name, value in endpoint.headers.items()),
+        **credential_fields.form_values(endpoint.model_dump()),
+    }
+
+
+def _changes(form: Mapping[str, str], before: Mapping[str, str]) -> dict[str, Any]:
+    """Return the request fields whose form values differ from `before`. Raise `ProblemError` if one is malformed."""
+    body = {
+        "url": form.get("url"),
+        "description": form.get("description") or None,
+        "event_types": form.get("event_types", "").replace(",", " ").split() or ["*"],
+        "filter": _parse_filter(form.get("filter", "")),
+        "headers": _parse_headers(form.get("headers", "")),
+    }
+    edited = {name: value for name, value in body.items() if form.get(name, before[name]) != before[name]}
+    return edited | credential_fields.edited_body(form, before)
+
+
+def _parse_filter(text: str) -> object:
+    try:
+        return msgspec.json.decode(text or "null")
+    except (msgspec.DecodeError, RecursionError):
+        raise invalid_field("filter", "This is not valid JSON.") from None
+
+
+def _parse_headers(text: str) -> dict[str, str]:
+    lines = [line.partition(":") for line in text.split("\n") if line.strip()]
+    headers = {name.strip(): value.strip() for name, colon, value in lines if colon}
+    if len(headers) < len(lines):
+        raise invalid_field("headers", "A header has no value or appears twice.")
+    return headers
+
+
+routes = [
+    page("GET", "/endpoints/new", show_new, is_form=True),
+    page("POST", "/endpoints/new", add),
+    page("GET", "/endpoints/{id}/edit", show_edit, is_form=True),
+    page("POST", "/endpoints/{id}/edit", save),
+]

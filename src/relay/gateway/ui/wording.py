@@ -1,0 +1,236 @@
+"""Describe endpoints, deliveries and errors in plain words. Every template can use this module as `wording`.
+
+A portal's reader has never heard of Relay, so nothing here repeats a stored error, which may name settings.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from datetime import datetime
+from itertools import pairwise
+from typing import NamedTuple
+
+from relay.domain.delivery.lifecycle import CanceledBy, DeadReason
+from relay.domain.delivery.outcome import OutcomeClass
+from relay.domain.delivery.results import SERVICE_ERRORS
+from relay.domain.endpoints import error_labels
+from relay.domain.transformations.runs import RunResult
+from relay.services.endpoints.models import EndpointShown
+from relay.services.receipts.models import AttemptShown, DeliveryDetail, DeliveryShown
+from relay.wording import endpoints
+from relay.wording.stages import is_failed
+
+
+class Status(NamedTuple):
+    """A badge's label and tone, and a sentence that explains them."""
+
+    label: str
+    tone: str
+    explanation: str = ""
+
+
+Named = endpoints.Named
+endpoint_caption, endpoint_label = endpoints.endpoint_caption, endpoints.endpoint_label
+is_generated_name = endpoints.is_generated_name
+
+ERASED = Status("Erased", "wait")
+"""The status of an event whose payload was erased before it reached every endpoint."""
+
+FAILING = Status("Failing", "bad", "Deliveries to this endpoint are failing.")
+
+_ENDPOINT_STATES = {
+    "active": Status("Active", "good"),
+    "paused": Status("Paused", "warn", "This endpoint is paused. New events wait until you resume it."),
+    "disabled": Status("Disabled", "bad", "This endpoint is disabled and receives nothing until you re-enable it."),
+}
+
+
+_INTERNAL_HEADERS = frozenset(
+    {"Relay-Receipt-Id", "Relay-Received-At", "Relay-Journal-Position", "Relay-Generation", "Relay-Hops", "User-Agent"}
+)
+
+_UNITS = ((86_400, "day"), (3600, "hour"), (60, "minute"), (1, "second"))
+
+_DEAD_REASONS: Mapping[object, str] = {
+    DeadReason.EXHAUSTED: "Ran out of attempts",
+    DeadReason.PERMANENT_FAILURE: "Rejected by the endpoint",
+    DeadReason.REFUSED: "Address not allowed",
+    DeadReason.NO_ROUTE: "No subscribers",
+    DeadReason.TOO_LARGE: "Payload too large",
+    DeadReason.ENDPOINT_REMOVED: "Endpoint deleted",
+    DeadReason.SOURCE_CHANGED: "Source changed",
+    DeadReason.ENDPOINT_DISABLED: "Endpoint disabled",
+    DeadReason.TOO_OLD: "Not delivered in time",
+    DeadReason.EVENT_MISSING: "Event no longer stored",
+    DeadReason.ERASED: "Payload erased",
+    DeadReason.INTERNAL_ERROR: error_labels.OUR_ERROR,
+}
+
+_FINAL_FAILURES: Mapping[object, str] = {
+    DeadReason.EXHAUSTED: "This delivery ran out of attempts, so we stopped retrying.",
+    DeadReason.PERMANENT_FAILURE: "Your endpoint does not accept this event, so we will not retry it.",
+    DeadReason.REFUSED: "We cannot send to this URL. Change it to a public HTTPS URL.",
+    DeadReason.TRANSFORMATION_FAILED: "The endpoint's transformation failed, so this event was not sent.",
+    DeadReason.TOO_LARGE: "This event is too large for the endpoint.",
+    DeadReason.ENDPOINT_REMOVED: "The endpoint was deleted, so we stopped sending this event.",
+    DeadReason.SOURCE_CHANGED: "The endpoint's source changed, so we stopped sending this event.",
+    DeadReason.ENDPOINT_DISABLED: "The endpoint was disabled, so we stopped sending this event.",
+    DeadReason.TOO_OLD: "This delivery did not finish in time, so we stopped trying.",
+    DeadReason.ERASED: "The event's content was deleted, so we stopped sending it.",
+}
+
+_WAITS: Mapping[object, str] = {
+    "paused": "It will be sent when the endpoint is active again.",
+    "order": "Events are sent in order, and another event must be delivered first.",
+    "breaker": "Deliveries to this endpoint keep failing, so we are waiting before we try again.",
+    "retry_after": "Your endpoint asked us to slow down, so we are waiting.",
+}
+
+
+def error_label(code: str, default: str = error_labels.OUR_ERROR) -> str:
+    """Return a few words for an error class, an endpoint's `last_error` or a dead letter's reason."""
+    return _DEAD_REASONS.get(code) or error_labels.error_label(code, default)
+
+
+def duration(seconds: float) -> str:
+    """Format a length of time in its largest unit and the next, such as "5 days" or "1 hour 30 minutes"."""
+    if 0 < seconds < 1:
+        return f"{seconds * 1000:.0f} ms"
+    if seconds < 60:
+        return _amount(round(seconds, 1), "second")
+    whole = round(seconds)
+    (size, unit), (next_size, next_unit) = next(pair for pair in pairwise(_UNITS) if whole >= pair[0][0])
+    first, second = whole // size, whole % size // next_size
+    return f"{_amount(first, unit)} {_amount(second, next_unit)}" if second else _amount(first, unit)
+
+
+def _amount(number: float, unit: str) -> str:
+    return f"{number:,g} {unit}{'' if number == 1 else 's'}"
+
+
+def source_label(source: str) -> str:
+    """Return a source's name, or describe a sender that is not a source, such as `key:billing`."""
+    kind, _, name = source.partition(":")
+    if kind in ("key", "org", "operator") and name:
+        return f"API ({name})"
+    return {"anonymous": "API", "user:console": "Console", "portal:test": "Portal"}.get(source, source)
+
+
+def endpoint_status(endpoint: EndpointShown) -> Status:
+    if endpoint.state == "active" and endpoint.health == "failing":
+        return FAILING
+    return _ENDPOINT_STATES[endpoint.state]
+
+
+def endpoint_error(endpoint: EndpointShown) -> str:
+    """Return a few words on why an endpoint is failing, or an empty string if that is not known."""
+    return error_label(endpoint.last_error) if endpoint.last_error else ""
+
+
+def is_our_error(endpoint: EndpointShown) -> bool:
+    return endpoint_error(endpoint) == error_labels.OUR_ERROR
+
+
+_CANCELED = {
+    CanceledBy.NEWER_EVENT: Status("Replaced", "wait", "A newer event replaced this one."),
+    CanceledBy.USER: Status("Canceled", "wait", "This delivery was canceled while it was waiting."),
+    CanceledBy.TRANSFORMATION: Status("Not sent", "wait", "The endpoint's transformation canceled this delivery."),
+}
+
+
+def delivery_status(delivery: DeliveryShown | DeliveryDetail) -> Status:
+    if delivery.canceled:
+        return _CANCELED[delivery.canceled_by or CanceledBy.TRANSFORMATION]
+    if delivery.status == "delivered":
+        return Status("Delivered", "good", "Your endpoint accepted this event.")
+    if delivery.status == "dead":
+        return Status("Failed", "bad", _FINAL_FAILURES.get(delivery.reason, "An error on our side stopped this event."))
+    if delivery.waiting_for == "ack":
+        return Status("Sent", "wait", "Your endpoint received this event but has not confirmed it yet.")
+    will_retry = is_failed(dict(delivery))
+    if delivery.status == "in_flight" and will_retry:
+        return Status("Failed, will retry", "warn", "We are trying again now.")
+    if delivery.status == "in_flight":
+        return Status("Sending", "wait", "This event is being sent.")
+    waiting = _WAITS.get("paused" if delivery.endpoint_state in ("paused", "disabled") else delivery.waiting_for)
+    if will_retry:
+        plan = "We will try again automatically." if has_failed(delivery) else "This event is queued to be resent."
+        return Status("Failed, will retry", "warn", waiting or plan)
+    if delivery.waiting_for == "scheduled":
+        return Status("Scheduled", "wait", "This event is scheduled for later.")
+    return Status("Pending", "wait", waiting or "This event is queued to be sent.")
+
+
+def listed_status(delivery: DeliveryShown) -> Status:
+    """Return a delivery's status in a list. It says "Failed" only if the list of failed deliveries has it."""
+    if delivery.discarded_at:
+        return ERASED if delivery.reason == DeadReason.ERASED else Status("Discarded", "wait")
+    return delivery_status(delivery)
+
+
+def has_failed(delivery: DeliveryShown | DeliveryDetail) -> bool:
+    """Return whether a delivery failed for good, or is waiting after a failed attempt."""
+    if delivery.status != "pending":
+        return delivery.status == "dead"
+    # A resent delivery keeps its last error, and is due from the moment that it was resent.
+    is_resent = delivery.redriven_at is not None and (delivery.next_attempt_at or "") <= delivery.redriven_at
+    return delivery.last_error is not None and not is_resent
+
+
+def failure_cause(delivery: DeliveryShown) -> str:
+    """Return a few words on why a delivery failed, or an empty string if it has not failed or the cause is internal."""
+    if not has_failed(delivery):
+        return ""
+    if delivery.reason == DeadReason.TRANSFORMATION_FAILED:
+        return error_label(DeadReason.TRANSFORMATION_FAILED)
+    return stored_error_label(delivery.last_error)
+
+
+def stored_error_label(error: str | None) -> str:
+    """Return a few words for a delivery's `last_error`, or an empty string if its cause is internal."""
+    code = error_code(error)
+    return error_label(code) if code else ""
+
+
+def error_code(last_error: str | None) -> str:
+    """Return the code that starts a stored error, such as `http_503`, or an empty string if it has no label."""
+    code = re.split(r"[ :]", last_error or "")[0]
+    if code.isdecimal():
+        return f"http_{code}"
+    return code if error_labels.error_label(code, "") else ""
+
+
+def _was_stopped_by_script(attempt: AttemptShown) -> bool:
+    return attempt.transformation is not None and attempt.transformation.result is not RunResult.TRANSFORMED
+
+
+def attempt_note(attempt: AttemptShown) -> str:
+    """Describe an attempt without an HTTP status. Only queue and script errors are quoted. Others name settings."""
+    if _was_stopped_by_script(attempt):
+        return (attempt.reason or "").removeprefix("not sent: ")
+    if attempt.error_class in SERVICE_ERRORS:
+        return (attempt.reason or "").removeprefix(f"{attempt.error_class}: ")
+    return "There was no response." if attempt.error_class else attempt.snippet or ""
+
+
+def attempt_status(attempt: AttemptShown) -> Status:
+    tone = "good" if attempt.outcome_class is OutcomeClass.SUCCESS else "bad"
+    if attempt.status_code is not None:
+        return Status(f"HTTP {attempt.status_code}", tone)
+    if _was_stopped_by_script(attempt):
+        return Status("Not sent", "wait" if tone == "good" else tone)
+    if attempt.error_class is None:  # This is a queue's confirmation, or a pull consumer's ack or nack.
+        return Status("Acknowledged" if tone == "good" else "Rejected", tone)
+    return Status(error_label(attempt.error_class, "Interrupted on our side"), tone)
+
+
+def main_headers(headers: Mapping[str, str]) -> dict[str, str]:
+    """Return a request's headers without those that only describe Relay's own processing."""
+    return {name: value for name, value in headers.items() if name not in _INTERNAL_HEADERS}
+
+
+def overlap_end(endpoint: EndpointShown, now: datetime) -> str | None:
+    """Return the time when the previous secret expires, unless it has passed."""
+    until = endpoint.previous_secret_expires_at
+    return until if until and datetime.fromisoformat(until) > now else None

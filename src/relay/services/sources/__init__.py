@@ -1,0 +1,1 @@
+"""Sources: the applications and vendors that send events, with their handlers, tests and rejected requests."""

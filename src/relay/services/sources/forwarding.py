@@ -1,0 +1,270 @@
+"""Create the endpoint of a source's `forward_to`, and update a source's endpoints when the source changes."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator, Awaitable, Callable, Container, Mapping
+from dataclasses import replace
+from datetime import datetime
+from functools import partial
+from itertools import chain, count
+from typing import TypeVar
+
+from relay.domain.auth.credentials import Scope
+from relay.domain.auth.vendor_sources import stored_options
+from relay.domain.endpoints.config import DEFAULT_TRANSPORT, Endpoint, EndpointConfig
+from relay.domain.endpoints.implied_links import named_sources, with_requested_link
+from relay.domain.endpoints.source_link import (
+    INHERITED_SCHEME,
+    VENDOR_PROFILES,
+    VendorSecret,
+    describe_link_change,
+    follows_secret,
+    forwarding_fields,
+    with_prefix,
+)
+from relay.domain.endpoints.vendor_conflicts import describe_conflict, find_conflicts
+from relay.services.context import Context, query
+from relay.services.endpoints import handlers, service, validation
+from relay.services.endpoints.models import MAX_NAME_LENGTH, EndpointChange, EndpointCreated, EndpointNew
+from relay.services.endpoints.rotation import generate_secret
+from relay.services.endpoints.source_rules import controls_secret
+from relay.services.parsing import invalid_field, parse_body
+from relay.services.sources.vendor_models import SourceEndpoint
+from relay.store.endpoints.config import EndpointStore, Rotation
+from relay.store.sources.source_rows import SourceRow, VendorRow
+from relay.transports.registry import WEBHOOKS
+from relay.web.problems import ErrorCode, ProblemError
+
+T = TypeVar("T")
+
+_EARLIER_EVENTS = (
+    "It no longer gets the events that the earlier secret accepted. Pending ones become `source_changed` dead letters. "
+    "If they are a deleted source's, rotate this source to that secret within 30 days, set the new secret again, and "
+    "re-drive them. Otherwise, resend them to an endpoint without `sign_as_vendor`."
+)
+
+
+def check_url(ctx: Context, url: str) -> str:
+    """Return the URL as an endpoint stores it."""
+    return validation.validate_url(ctx.deps, DEFAULT_TRANSPORT, url, public_only=ctx.is_restricted).url
+
+
+async def create_first_endpoint(ctx: Context, source: SourceRow, url: str) -> SourceEndpoint:
+    """Create a new source's handler, unless a deleted source of the same name left it behind."""
+    if found := await _reuse_endpoint(ctx, source, url):
+        return found
+    return await _despite_upgrade(partial(_create_endpoint, ctx, source, url))
+
+
+async def create_handler(ctx: Context, source: SourceRow, url: str, name: str | None) -> EndpointCreated:
+    """Create the endpoint that a new source's `forward_to` would, under any name."""
+    name = name or await suggest_name(ctx.client, source.name)
+    return await _despite_upgrade(partial(_store_handler, ctx, source, url, name=name))
+
+
+async def _despite_upgrade(create: Callable[..., Awaitable[T]]) -> T:
+    try:
+        return await create()
+    except ProblemError as error:
+        if error.problem.code is not ErrorCode.UPGRADE_IN_PROGRESS:
+            raise
+    # The request works in 0.4.0, so it must also work while a process of 0.4.0 is running.
+    return await create(sign_as_vendor=False)
+
+
+async def add_endpoint(ctx: Context, source: SourceRow, url: str) -> SourceEndpoint:
+    """Give a source a handler at this URL, beside any others. Repeating this changes nothing."""
+    if found := await _reuse_endpoint(ctx, source, url):
+        return found
+    return await _create_endpoint(ctx, source, url, name=await suggest_name(ctx.client, source.name))
+
+
+@query(Scope.ADMIN)
+async def suggest_name(ctx: Context, source: str) -> str:
+    """Return a name for the source's next handler."""
+    return unused_name(source, {each.config.name async for each in service.all_endpoints(ctx, ctx.tenant)})
+
+
+def unused_name(name: str, taken: Container[str]) -> str:
+    numbered = (f"{name}-{n}"[-MAX_NAME_LENGTH:] for n in count(2))
+    return next(each for each in chain([name], numbered) if each not in taken)
+
+
+async def _reuse_endpoint(ctx: Context, source: SourceRow, url: str) -> SourceEndpoint | None:
+    wanted = (source.name, check_url(ctx, url))
+    found = [each async for each in _related(ctx, source) if (each.config.source, each.config.url) == wanted]
+    vendor = await _load_vendor(ctx, source)
+    found = [each for each in found if vendor and vendor.may_sign_at(each.config)]
+    if not found:
+        return None
+    conflicts = _source_conflicts(source)
+    change = parse_body(EndpointChange, {} if found[0].config.sign_as_vendor or conflicts else {"sign_as_vendor": True})
+    shown = (await service.change_endpoint(ctx.client, found[0].id, change)).value
+    return SourceEndpoint(
+        id=shown.id, signature=shown.signature, sign_as_vendor=shown.sign_as_vendor, conflicts=conflicts, secret=None
+    )
+
+
+async def _store_handler(ctx: Context, source: SourceRow, url: str, **overrides: object) -> EndpointCreated:
+    assert source.vendor is not None, "only a vendor source accepts forward_to"
+    fields = forwarding_fields(source.name, source.vendor.provider, url) | overrides
+    if _source_conflicts(source):
+        fields["sign_as_vendor"] = False
+    return (await service.create_endpoint(ctx.client, parse_body(EndpointNew, fields))).value
+
+
+async def _create_endpoint(ctx: Context, source: SourceRow, url: str, **overrides: object) -> SourceEndpoint:
+    try:
+        created = await _store_handler(ctx, source, url, **overrides)
+    except ProblemError as error:
+        if error.problem.code is not ErrorCode.INVALID:
+            raise
+        detail = f"Cannot create an endpoint named {source.name}. {error.problem.detail.removeprefix('/name: ')}"
+        raise invalid_field("forward_to", detail) from None
+    secret = None if source.vendor and source.vendor.provider in VENDOR_PROFILES else created.secret
+    return SourceEndpoint(
+        id=created.id,
+        signature=created.signature,
+        sign_as_vendor=created.sign_as_vendor,
+        conflicts=_source_conflicts(source),
+        secret=secret,
+    )
+
+
+async def check_links(ctx: Context) -> None:
+    """Link an earlier release's handlers and mark the copies of secrets, before a source's change hides both."""
+    if ctx.client.is_planned:
+        async for endpoint in service.all_endpoints(ctx, ctx.tenant):
+            if named_sources(endpoint.config):  # An apply has locked only these.
+                await service.with_checked_link(ctx, endpoint)
+    else:
+        await ctx.endpoints.check_links(ctx.tenant)
+    await ctx.endpoints.copies.mark(ctx.tenant)
+
+
+async def adopt_endpoints(ctx: Context, source: SourceRow) -> list[str]:
+    """Connect a new source to the endpoints that already name it, and return warnings."""
+    vendor, warnings = await _load_vendor(ctx, source), []
+    async for endpoint in _related(ctx, source):
+        config = endpoint.config
+        if config.source is None and vendor is not None and controls_secret(ctx):
+            warnings += await _link(
+                ctx, endpoint, with_requested_link(config, None, {source.name: vendor}, WEBHOOKS), source
+            )
+        elif _signs_for(config, source) and (
+            vendor is None or follows_secret(config, None) != follows_secret(config, vendor)
+        ):
+            warnings.append(await _stop_signing(ctx, endpoint, "the new source has another provider"))
+    return warnings + await share_secret(ctx, source, 0.0, {})
+
+
+async def read_cutoffs(ctx: Context, source: SourceRow) -> dict[str, datetime]:
+    """Return the time before which each of the source's handlers gets no events, if there is one."""
+    linked = service.all_endpoints(ctx, source.tenant, source.name)
+    names = {each.id: each.config.name async for each in linked if each.config.sign_as_vendor}
+    signing = await ctx.deps.destinations.signing_sources(dict.fromkeys(names, source.name)) if names else {}
+    return {names[key]: each.replaced_at for key, each in signing.items() if each.replaced_at}
+
+
+async def share_secret(
+    ctx: Context, source: SourceRow, overlap_seconds: float, old_cutoffs: Mapping[str, datetime]
+) -> list[str]:
+    """Copy the vendor's secret to the endpoints that follow it, and return warnings. Repeating this changes nothing."""
+    vendor, warnings = await _load_vendor(ctx, source), []
+    if vendor is None:
+        return []
+    if vendor.has_inherited_scheme:
+        warnings.append(INHERITED_SCHEME)
+    if ctx.is_restricted and not vendor.is_customers:
+        overlap_seconds = 0.0  # The organization's secret must not sign the events that the customer's now accepts.
+    async for endpoint in _related(ctx, source):
+        config = endpoint.config
+        current, _ = await ctx.endpoints.copies.read(endpoint, {})
+        if not _signs_for(config, source):
+            if vendor.secret is not None and current.value == vendor.secret and not config.sign_as_vendor:
+                # A script for 0.4.0 may give the endpoint the secret first.
+                linked = with_requested_link(config, vendor.secret, {source.name: vendor}, WEBHOOKS)
+                warnings += await _link(ctx, endpoint, linked, source)
+        elif not vendor.may_sign_at(config):
+            warnings.append(await _stop_signing(ctx, endpoint, "the customer directs it, and the secret is yours"))
+        elif vendor.has_inherited_scheme:
+            cause, remedy = "the customer chose how the source signs", "Turn it on after you update the source."
+            warnings.append(await _stop_signing(ctx, endpoint, cause, remedy))
+        elif follows_secret(config, vendor) and vendor.secret is not None and current.value != vendor.secret:
+            is_outdated = current.value != vendor.previous_secret  # It may still be the organization's.
+            await _store(ctx).rotate_secret(
+                source.tenant,
+                endpoint.id,
+                secret_id=ctx.new_id(),
+                secret=vendor.secret,
+                overlap_seconds=0.0 if is_outdated and ctx.is_restricted else overlap_seconds,
+                profile=config.signature,
+            )
+        else:
+            conflicts = _find_conflicts(config, source)
+            warnings += (f"{config.name}: {describe_conflict(each, is_signing=True)}" for each in conflicts)
+    cutoffs = await read_cutoffs(ctx, source)
+    return warnings + [f"{name}: {_EARLIER_EVENTS}" for name, at in cutoffs.items() if at != old_cutoffs.get(name)]
+
+
+def _find_conflicts(config: EndpointConfig, source: SourceRow) -> list[str]:
+    vendor = source.vendor
+    return find_conflicts(config, stored_options(vendor.provider, vendor.overrides), vendor.secret) if vendor else []
+
+
+def _source_conflicts(source: SourceRow) -> list[str]:
+    """Return the conflicts that even a handler with the default settings has."""
+    return _find_conflicts(EndpointConfig(name=source.name, url=""), source)
+
+
+def _signs_for(config: EndpointConfig, source: SourceRow) -> bool:
+    return config.sign_as_vendor and config.source == source.name
+
+
+async def _link(ctx: Context, endpoint: Endpoint, linked: EndpointConfig, source: SourceRow) -> list[str]:
+    if linked == endpoint.config or linked.source != source.name:
+        return []
+    link = partial(replace, source=linked.source, sign_as_vendor=linked.sign_as_vendor)
+    change = await handlers.with_implied_rules(ctx, endpoint.config, link)
+    await _store(ctx).update(endpoint.tenant, endpoint.id, change)
+    return [f"{linked.name}: {text}" for text in describe_link_change(endpoint.config, linked)]
+
+
+async def _stop_signing(ctx: Context, endpoint: Endpoint, cause: str, remedy: str = "Add a new handler.") -> str:
+    """Turn off `sign_as_vendor`, replace any copy of the vendor's secret, and return a warning."""
+    has_copy = follows_secret(endpoint.config, None)
+    rotation = Rotation(ctx.new_id(), generate_secret(ctx, ed25519=False), 0.0) if has_copy else None
+    await _store(ctx).update(endpoint.tenant, endpoint.id, partial(replace, sign_as_vendor=False), rotation=rotation)
+    return f"{endpoint.config.name}: Relay turned off `sign_as_vendor`, because {cause}. {remedy}"
+
+
+async def follow_prefix(ctx: Context, source: SourceRow, before: VendorRow) -> list[str]:
+    """Rename the event types of a source's endpoints after its `type_prefix` has changed. Return warnings."""
+    assert source.vendor is not None, "a source's provider cannot change"
+    old, new = (each.overrides.get("type_prefix") or each.provider for each in (before, source.vendor))
+
+    def rename(config: EndpointConfig) -> EndpointConfig:
+        return replace(config, event_types=with_prefix(config.event_types, old, new))
+
+    renamed = False
+    if new != old and not ctx.client.is_planned:  # An apply plans these changes itself.
+        async for endpoint in _related(ctx, source):
+            if endpoint.config.source == source.name and rename(endpoint.config) != endpoint.config:
+                await _store(ctx).update(source.tenant, endpoint.id, rename)
+                renamed = True
+    return [f"Relay renamed the event types of this source's endpoints from {old}.* to {new}.*."] if renamed else []
+
+
+async def _related(ctx: Context, source: SourceRow) -> AsyncIterator[Endpoint]:
+    async for endpoint in service.all_endpoints(ctx, source.tenant):
+        if source.name in named_sources(endpoint.config):
+            yield endpoint
+
+
+async def _load_vendor(ctx: Context, source: SourceRow) -> VendorSecret | None:
+    return (await ctx.credentials.vendor_secrets(source.tenant)).get(source.name) if source.vendor else None
+
+
+def _store(ctx: Context) -> EndpointStore:
+    """Return the store for one change. Each audit entry needs its own context."""
+    return Context(ctx.client, ctx.customer_access).endpoints

@@ -1,0 +1,39 @@
+"""Add a handler to a vendor source that may already have received events."""
+
+from __future__ import annotations
+
+from uuid import UUID
+
+from relay.domain import ids
+from relay.services.context import Context, command
+from relay.services.endpoints.fan_out import list_handlers
+from relay.services.endpoints.models import EndpointCreated
+from relay.services.parsing import invalid_field, parse_body
+from relay.services.replays.models import ReplayNew
+from relay.services.replays.service import create_replay
+from relay.services.sources import forwarding
+from relay.services.sources.rejections import retry_rejections
+from relay.services.sources.sources import source_errors
+from relay.web.problems import Problem, ProblemError
+
+
+@command(confirms_itself=True)
+async def add_handler(
+    ctx: Context, source_id: UUID, base_url: str, *, url: str, name: str | None, since: str
+) -> EndpointCreated:
+    """Create a handler, and send it the events since a time. For a first handler, also retry the kept rejections."""
+    with source_errors():
+        source = await ctx.credentials.source(ctx.tenant, source_id)
+    handlers = await list_handlers(ctx.client, source.name)
+    if any(each.url == url for each in handlers):
+        raise invalid_field("url", "A handler of this source already has this URL. It would get each event twice.")
+    missed = parse_body(ReplayNew, {"since": since, "mode": "missing"})
+    created = await forwarding.create_handler(ctx, source, url, name)
+    try:
+        await create_replay(ctx.client, ids.parse(ids.ENDPOINT, created.id), missed)
+        if not handlers:
+            await retry_rejections(ctx.client, source_id, None, base_url)
+    except ProblemError as error:
+        detail = f"The handler was added, but you must resend its earlier events. {error.problem.detail}"
+        raise ProblemError(Problem(error.problem.code, detail)) from None
+    return created

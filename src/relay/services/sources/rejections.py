@@ -1,0 +1,155 @@
+"""List the requests that a vendor source rejected and kept, verify them again, or discard them."""
+
+from __future__ import annotations
+
+from collections import Counter
+from datetime import timedelta
+from uuid import UUID
+
+from pydantic import BaseModel, Field
+
+from relay.domain import ids
+from relay.domain.auth.credentials import Scope
+from relay.domain.vendors.rejections import MAX_DAYS, Retried
+from relay.services.context import Context, command, query
+from relay.services.fields import PageQuery, Timestamp, id_schema
+from relay.services.parsing import not_found
+from relay.services.response_model import ResponseModel
+from relay.store.auth.credentials import NoSuchSource
+from relay.store.sources.rejections import START, Position, RejectionRow
+from relay.store.sources.source_rows import SourceRow
+from relay.web import paging, timestamps
+from relay.web.problems import ErrorCode, ProblemError
+
+_POSITIONS = paging.by_timestamp(Position)
+_RATE_LIMIT_PAUSE_SECONDS = 0.5
+
+
+class RejectionShown(ResponseModel):
+    """A request that failed verification or exceeded a rate limit. Its content is never shown."""
+
+    id: str = Field(json_schema_extra=id_schema("rej_019ad4e0aa107c5d8e9f0a1b2c3d4e63"))
+    received_at: Timestamp
+    cause: str = Field(
+        description="Why it was rejected, or why its last retry failed.", examples=["signature_mismatch"]
+    )
+    body_bytes: int = Field(examples=[7342])
+
+
+class RejectionsNotKept(ResponseModel):
+    """The rejected requests that Relay could not keep, usually because the source was full."""
+
+    count: int = Field(description="Each repeat of such a request counts.", examples=[250])
+    since: Timestamp
+    until: Timestamp
+
+
+class RejectionPage(ResponseModel):
+    """A page of a source's rejections, oldest first."""
+
+    data: list[RejectionShown]
+    next_cursor: str | None = Field(examples=[None])
+    total: int = Field(description="How many rejections the source has.", examples=[1])
+    not_kept: RejectionsNotKept | None = Field(description="Null if all of the last seven days were kept.")
+
+
+class RetryQuery(BaseModel):
+    """Where to continue a retry."""
+
+    cursor: str | None = Field(None, description="The `next_cursor` of the previous call.")
+
+
+class RejectionsRetried(ResponseModel):
+    """The results of one call. Only the requests that count as `rejected` are still kept."""
+
+    id: str = Field(description="The source.", json_schema_extra=id_schema("src_019ad4e0aa107c5d8e9f0a1b2c3d4e64"))
+    accepted: int = Field(description="How many became events.", examples=[20])
+    duplicates: int = Field(description="How many repeated an event that Relay already has.", examples=[0])
+    handshakes: int = Field(description="How many were tests of the URL, which hold no event.", examples=[0])
+    rejected: int = Field(description="How many failed verification again.", examples=[1])
+    not_kept: RejectionsNotKept | None = Field(
+        description="The source's requests that no retry can recover, as in the list. Do not add it up across calls."
+    )
+    next_cursor: str | None = Field(
+        description="Set if the call ran out of time. Pass it to continue.", examples=[None]
+    )
+
+
+@query()
+async def list_rejections(ctx: Context, source_id: UUID, params: PageQuery) -> RejectionPage:
+    source, pages = await _find_source(ctx, source_id), _paginator(source_id)
+    after = START if params.cursor is None else pages.read_cursor(params.cursor)
+    rows, total = await ctx.deps.rejections.page(source, after, params.limit + 1)
+    listed, cursor = pages.page(rows, params.limit, lambda row: row.position)
+    not_kept = _show_not_kept(ctx, source)
+    return RejectionPage(data=[*map(_show, listed)], next_cursor=cursor, total=total, not_kept=not_kept)
+
+
+@command(Scope.ADMIN, Scope.SUPPORT)
+async def retry_rejections(ctx: Context, source_id: UUID, cursor: str | None, base_url: str) -> RejectionsRetried:
+    """Verify the rejections again, one at a time and oldest first, until none is left or the call's time is up.
+
+    A restricted source's retry goes at its tenant's rate limit.
+    """
+    deps, source, pages = ctx.deps, await _find_source(ctx, source_id), _paginator(source_id)
+    after = START if cursor is None else pages.read_cursor(cursor)
+    await deps.rejections.audit_retry(source, ctx.author)
+    verify = await deps.retrier.for_source(source_id, base_url)
+    deadline = deps.runtime.monotonic() + deps.rejection_retry_seconds
+    results: Counter[str] = Counter()
+    while True:
+        try:
+            step = await deps.rejections.retry_next(source, after, verify)
+        except ProblemError as error:
+            if error.problem.code is not ErrorCode.RATE_LIMITED:
+                raise
+            await deps.runtime.sleep(_RATE_LIMIT_PAUSE_SECONDS)
+            step = after, ()
+        if step is None:
+            break
+        after, outcomes = step
+        results.update(each if isinstance(each, Retried) else "rejected" for each in outcomes)
+        if deps.runtime.monotonic() >= deadline:
+            break
+    return RejectionsRetried(
+        id=ids.write(ids.SOURCE, source_id),
+        accepted=results[Retried.ACCEPTED],
+        duplicates=results[Retried.DUPLICATE],
+        handshakes=results[Retried.HANDSHAKE],
+        rejected=results["rejected"],
+        not_kept=_show_not_kept(ctx, source),
+        next_cursor=pages.write_cursor(after) if step else None,
+    )
+
+
+@command(is_repair=True)
+async def discard_rejections(ctx: Context, source_id: UUID) -> None:
+    await ctx.deps.rejections.discard(await _find_source(ctx, source_id), ctx.author)
+
+
+async def _find_source(ctx: Context, source_id: UUID) -> SourceRow:
+    try:
+        return await ctx.credentials.source(ctx.tenant, source_id)
+    except NoSuchSource:
+        raise not_found("source") from None
+
+
+def _paginator(source_id: UUID) -> paging.Paginator[Position]:
+    return paging.Paginator("rejections", _POSITIONS, (source_id.hex,))
+
+
+def _show(row: RejectionRow) -> RejectionShown:
+    return RejectionShown(
+        id=ids.write(ids.REJECTION, row.position.id),
+        received_at=timestamps.write(row.position.received_at),
+        cause=row.cause,
+        body_bytes=row.body_bytes,
+    )
+
+
+def _show_not_kept(ctx: Context, source: SourceRow) -> RejectionsNotKept | None:
+    missed = source.vendor.not_kept if source.vendor else None
+    if missed is None or missed.until < ctx.deps.runtime.now() - timedelta(days=MAX_DAYS):
+        return None
+    since, until = timestamps.write(missed.since), timestamps.write(missed.until)
+    return RejectionsNotKept(count=missed.count, since=since, until=until)

@@ -1,0 +1,311 @@
+"""Manage sources. A secret is returned only by the call that generates it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import replace
+from functools import partial
+from typing import TypeVar
+from uuid import UUID
+
+from relay.domain.auth.credentials import Proof, Scope, SourceConfig
+from relay.domain.auth.secret import Secret
+from relay.domain.auth.vendor_sources import MAX_VENDOR_SOURCES
+from relay.domain.endpoints.signing import SECRET_ENTROPY_BYTES, new_secret
+from relay.domain.vendors.options import InvalidOption
+from relay.services.context import Context, command, query
+from relay.services.credentials.changes import apply_change, apply_source_change
+from relay.services.credentials.models import (
+    SourceChange,
+    SourceChanged,
+    SourceCreated,
+    SourceNew,
+    SourcePage,
+    SourceRotated,
+    SourceShown,
+)
+from relay.services.endpoints.flow import check_source, load_flow
+from relay.services.fields import PageQuery
+from relay.services.parsing import invalid_field, not_found
+from relay.services.sources import forwarding, vendors
+from relay.services.sources.vendor_models import SourceRotation, VendorSettings
+from relay.store.auth.credentials import NoSecret, NoSuchSource, SourceHasKeys
+from relay.store.db.errors import NameTaken
+from relay.store.endpoints.config import NEWEST
+from relay.store.sources.source_rows import SourceRow
+from relay.store.sources.vendors import NotOwnSecret, TooManySources
+from relay.web import paging
+from relay.web.problems import ErrorCode, FieldError, invalid, pointer, reject
+
+S = TypeVar("S", bound=SourceShown)
+
+_NEEDS_PROVIDER = "Only a source with a provider accepts this. Add an endpoint with this source instead."
+_LISTING = paging.Paginator("sources", paging.BY_ID)
+
+
+@command()
+async def create_source(ctx: Context, new: SourceNew, base_url: str) -> SourceCreated:
+    tenant = await ctx.resolve_tenant(new.tenant, invalid_field)
+    if new.forward_to is not None:
+        return await _create_forwarding(ctx, tenant, new, new.forward_to, base_url)
+    with source_errors():
+        if new.provider is None:
+            source, secret = await _create(ctx, tenant, new)
+        else:
+            source, secret = await vendors.create(ctx, tenant, new.provider, new), None
+    warnings = await forwarding.adopt_endpoints(ctx, source)
+    return await _with_endpoints(
+        ctx,
+        source,
+        SourceCreated.of(
+            source, base_url, ctx.deps.limits.payload, is_admin=True, is_restricted=ctx.is_restricted, secret=secret
+        ),
+        warnings,
+    )
+
+
+@query()
+async def list_sources(ctx: Context, params: PageQuery, base_url: str) -> SourcePage:
+    before = NEWEST if params.cursor is None else _LISTING.read_cursor(params.cursor)
+    rows = await ctx.credentials.sources(ctx.tenant, before=before, limit=params.limit + 1)
+    sources, cursor = _LISTING.page(rows, params.limit, lambda source: source.id)
+    links = await ctx.endpoints.links(ctx.tenant, [source.name for source in sources])
+    shown = [_shown(ctx, source, base_url).with_links(links) for source in sources]
+    if shown:
+        flow = await load_flow(ctx, ctx.tenant)
+        for each in shown:
+            each.warnings = flow.source_warnings(each.name) + flow.unchecked([each.name])
+    return SourcePage(data=shown, next_cursor=cursor)
+
+
+@query()
+async def get_source(ctx: Context, source_id: UUID, base_url: str) -> SourceShown:
+    with source_errors():
+        source = await ctx.credentials.source(ctx.tenant, source_id)
+    return await _with_endpoints(ctx, source, _shown(ctx, source, base_url))
+
+
+@command()
+async def change_source(
+    ctx: Context, source_id: UUID, change: SourceChange, base_url: str, secret_version: str | None = None
+) -> SourceChanged:
+    warnings = []
+    with source_errors():
+        source = await ctx.credentials.source(ctx.tenant, source_id)
+        vendor = source.vendor
+        if change.forward_to is not None:
+            if vendor is None:
+                raise invalid_field("forward_to", _NEEDS_PROVIDER)
+            forwarding.check_url(ctx, change.forward_to)
+        if vendor is None:
+            source, secret = await _change(ctx, source_id, change, secret_version)
+        else:
+            await forwarding.check_links(ctx)
+            cutoffs = await forwarding.read_cutoffs(ctx, source)
+            source, secret = await vendors.change(ctx, source_id, vendor, change, secret_version), None
+            warnings = await forwarding.follow_prefix(ctx, source, vendor)
+            if change.secret is not None:
+                warnings += await forwarding.share_secret(ctx, source, 0.0, cutoffs)
+    changed = SourceChanged.of(
+        source, base_url, ctx.deps.limits.payload, is_admin=True, is_restricted=ctx.is_restricted, secret=secret
+    )
+    if change.forward_to is not None:
+        changed.endpoint = await forwarding.add_endpoint(ctx, source, change.forward_to)
+    return await _with_endpoints(ctx, source, changed, warnings, replace(source, vendor=vendor))
+
+
+@command(is_repair=True)
+async def rotate_source(
+    ctx: Context, source_id: UUID, rotation: SourceRotation, base_url: str, secret_version: str | None = None
+) -> SourceRotated:
+    warnings = []
+    with source_errors():
+        source = await ctx.credentials.source(ctx.tenant, source_id)
+        vendor = source.vendor
+        if vendor is None:
+            source, secret = await _rotate(ctx, source_id, secret_version)
+        else:
+            await forwarding.check_links(ctx)
+            cutoffs = await forwarding.read_cutoffs(ctx, source)
+            source, secret = (
+                await vendors.rotate(ctx, source_id, vendor.provider, rotation.secret, secret_version),
+                None,
+            )
+            warnings = await forwarding.share_secret(ctx, source, ctx.deps.secret_overlap_seconds, cutoffs)
+    shown = _shown(ctx, source, base_url)
+    return SourceRotated(
+        id=shown.id,
+        secret="" if secret is None else secret.expose(),
+        ingest_url=shown.ingest_url,
+        previous_secret_expires_at=shown.previous_secret_expires_at,
+        warnings=warnings,
+    )
+
+
+@command(on_full_disk=True)
+async def remove_source(ctx: Context, source_id: UUID) -> None:
+    with source_errors():
+        if (await ctx.credentials.source(ctx.tenant, source_id)).vendor is not None:
+            await forwarding.check_links(ctx)
+        await apply_change(
+            ctx, lambda seen: ctx.credentials.remove_source(ctx.tenant, source_id, credentials_version=seen)
+        )
+
+
+async def _create_forwarding(ctx: Context, tenant: str, new: SourceNew, url: str, base_url: str) -> SourceCreated:
+    """Create a vendor source and its endpoint, or neither. No event arrives in between, because the URL is unknown."""
+    if new.provider is None:
+        raise invalid_field("forward_to", _NEEDS_PROVIDER)
+    if tenant != ctx.tenant:
+        raise invalid_field("tenant", "With forward_to, select the tenant with the Relay-Tenant header instead.")
+    forwarding.check_url(ctx, url)
+    with source_errors():
+        source = await vendors.create(ctx, tenant, new.provider, new)
+    try:
+        warnings = await forwarding.adopt_endpoints(ctx, source)
+        endpoint = await forwarding.create_first_endpoint(ctx, source, url)
+    except Exception:
+        await remove_source(ctx.client, source.id)
+        raise
+    created = SourceCreated.of(
+        source, base_url, ctx.deps.limits.payload, is_admin=True, is_restricted=ctx.is_restricted
+    )
+    created.endpoint = endpoint
+    return await _with_endpoints(ctx, source, created, warnings)
+
+
+async def _with_endpoints(
+    ctx: Context, source: SourceRow, shown: S, warnings: Sequence[str] = (), before: SourceRow | None = None
+) -> S:
+    shown.warnings = [*warnings, *await check_source(ctx, source, before)]
+    return shown.with_links(await ctx.endpoints.links(shown.tenant, [shown.name]))
+
+
+def read_new(new: SourceNew) -> SourceConfig:
+    """Return the settings of a new source without a provider."""
+    if new.auth is None:
+        raise invalid_field("auth", "Set auth, or set provider to receive a vendor's webhooks.")
+    _reject_vendor_settings(new)
+    return SourceConfig(tuple(each for each in Proof if each in new.auth), new.certificate_subject, new.type_from)
+
+
+async def _create(ctx: Context, tenant: str, new: SourceNew) -> tuple[SourceRow, Secret | None]:
+    config = read_new(new)
+    secret = _generate_secret(ctx) if Proof.BEARER in config.auth or Proof.HMAC in config.auth else None
+
+    async def create(seen: int) -> SourceRow:
+        return await ctx.credentials.create_source(
+            tenant,
+            ctx.new_id(),
+            new.name,
+            config,
+            secret=secret,
+            secret_id=ctx.new_id(),
+            is_operator=ctx.is_operator,
+            credentials_version=seen,
+        )
+
+    return await apply_change(ctx, create), secret
+
+
+async def _change(
+    ctx: Context, source_id: UUID, change: SourceChange, secret_version: str | None
+) -> tuple[SourceRow, Secret | None]:
+    secret, update = _generate_secret(ctx), partial(read_change, change)
+
+    async def apply(seen: int) -> tuple[SourceRow, bool]:
+        return await ctx.credentials.change_source(
+            ctx.tenant,
+            source_id,
+            update,
+            secret=secret,
+            secret_id=ctx.new_id(),
+            is_operator=ctx.is_operator,
+            credentials_version=seen,
+        )
+
+    source, has_new_secret = await apply_source_change(ctx, source_id, secret_version, apply)
+    return source, secret if has_new_secret else None
+
+
+async def _rotate(ctx: Context, source_id: UUID, secret_version: str | None) -> tuple[SourceRow, Secret]:
+    secret = _generate_secret(ctx)
+
+    async def rotate(seen: int) -> SourceRow:
+        return await ctx.credentials.rotate_source(
+            ctx.tenant,
+            source_id,
+            secret=secret,
+            secret_id=ctx.new_id(),
+            overlap_seconds=ctx.deps.secret_overlap_seconds,
+            credentials_version=seen,
+        )
+
+    return await apply_source_change(ctx, source_id, secret_version, rotate), secret
+
+
+def _shown(ctx: Context, source: SourceRow, base_url: str) -> SourceShown:
+    return SourceShown.of(
+        source,
+        base_url,
+        ctx.deps.limits.payload,
+        is_admin=Scope.ADMIN in ctx.caller.scopes,
+        is_restricted=ctx.is_restricted,
+    )
+
+
+def _generate_secret(ctx: Context) -> Secret:
+    return new_secret(ctx.deps.runtime.entropy(SECRET_ENTROPY_BYTES))
+
+
+def _reject_vendor_settings(body: VendorSettings) -> None:
+    for field in VendorSettings.model_fields:
+        if getattr(body, field) is not None:
+            raise invalid_field(field, f"Omit {field}: only a source with a provider accepts it.")
+
+
+@contextmanager
+def source_errors() -> Iterator[None]:
+    try:
+        yield
+    except NoSuchSource:
+        raise not_found("source") from None
+    except NameTaken as error:
+        if "subject" not in str(error):
+            raise invalid_field("name", "Another source already has this name.") from None
+        detail = "Another source already uses this value. It must be unique across all tenants."
+        raise invalid_field("certificate_subject", detail) from None
+    except SourceHasKeys:
+        raise invalid_field("auth", "The source still has keys for bearer authentication. Revoke them first.") from None
+    except NoSecret:
+        detail = "The source has no secret, because it authenticates only with a certificate."
+        raise invalid_field(None, detail) from None
+    except InvalidOption as error:
+        message = str(error)
+        raise invalid([FieldError(pointer(*error.field.split(".")), f"{message[0].upper()}{message[1:]}.")]) from None
+    except NotOwnSecret:
+        detail = "Your organization controls this source's secret. To change how it is used, also set your own secret."
+        raise reject(ErrorCode.SCOPE_MISSING, detail, scope=str(Scope.ADMIN)) from None
+    except TooManySources:
+        detail = f"A tenant can have {MAX_VENDOR_SOURCES} vendor sources. Remove one first."
+        raise reject(ErrorCode.LIMIT_REACHED, detail, limit=MAX_VENDOR_SOURCES) from None
+
+
+def read_change(change: SourceChange, source: SourceRow) -> SourceConfig:
+    """Return the source's settings after the change.
+
+    Removing `mtls` also removes the certificate subject. Removing only the subject is an error, so that `mtls` is never
+    turned off by accident.
+    """
+    _reject_vendor_settings(change)
+    auth, subject = source.auth, source.certificate_subject
+    if change.auth is not None:
+        auth = tuple(method for method in Proof if method in change.auth)
+        subject = subject if Proof.MTLS in auth else None
+    if "certificate_subject" in change.model_fields_set:
+        subject = change.certificate_subject
+    if (Proof.MTLS in auth) != (subject is not None):
+        raise invalid_field(None, "Set certificate_subject and include mtls in auth, or remove both.")
+    type_from = change.type_from if "type_from" in change.model_fields_set else source.type_from
+    return SourceConfig(auth, subject, type_from)

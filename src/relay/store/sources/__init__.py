@@ -1,0 +1,1 @@
+"""Sources, and the requests that they rejected."""

@@ -1,0 +1,196 @@
+"""Store the rejected requests of vendor sources. Each is encrypted with its own key, which is stored as a secret."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Sequence
+from dataclasses import dataclass
+from datetime import datetime, timedelta
+from typing import NamedTuple
+from uuid import UUID
+
+import msgspec
+from cryptography.hazmat.primitives.ciphers.aead import AESGCM
+
+from relay.domain import ids
+from relay.domain.auth.audit import AuditAction, AuditActor
+from relay.domain.auth.secret import Secret
+from relay.domain.vendors.outcomes import Rejection
+from relay.domain.vendors.rejections import MAX_DAYS, KeptRequest, NewRejection, Retried, Usage
+from relay.domain.vendors.repeats import Copy, add_repeat, shown_cause, size_of
+from relay.store.auth import audit
+from relay.store.db.calls import Connection, on
+from relay.store.db.database import Database
+from relay.store.disk.guard import UNGUARDED
+from relay.store.encryption.keys import store_secret
+from relay.store.encryption.vault import Vault
+from relay.store.sources.source_rows import SourceRow, readable_secret
+from relay.store.sources.wrong_secrets import SuspectSource, find_wrong_secrets
+
+_CLOCK_SKEW = timedelta(seconds=2)
+
+_NONCE = bytes(12)
+"""A constant nonce is safe, because each key encrypts one request. Its repeats get random nonces."""
+
+
+class Position(NamedTuple):
+    """A rejection's place in the order of arrival."""
+
+    received_at: datetime
+    id: UUID
+
+
+START = Position(ids.EPOCH, UUID(int=0))
+
+Results = Sequence[Retried | str]
+"""For each event among a request's copies, what became of it, or the cause for which it is still rejected."""
+
+Verify = Callable[[Sequence[Copy]], Awaitable[Results]]
+
+
+@dataclass(frozen=True, slots=True)
+class RejectionRow:
+    """The parts of a rejection that may be shown. None of them was chosen by the sender."""
+
+    position: Position
+    cause: str
+    body_bytes: int
+
+
+class RejectionStore:
+    """All tenants' rejections. All methods can raise `StoreUnavailable`."""
+
+    def __init__(self, database: Database, vault: Vault) -> None:
+        self._database = database
+        self._vault = vault
+
+    async def find_accepted(self, tenant: str, source_id: UUID, since: datetime, digests: list[bytes]) -> set[bytes]:
+        """Return the SHA-256 digests that belong to a source's recent events, or to its last duplicate."""
+        first = ids.first_at(since - _CLOCK_SKEW)
+        return {row[0] for row in await self._database.fetch("find_accepted_bodies", tenant, source_id, first, digests)}
+
+    async def keep(self, tenant: str, source_id: UUID, rejections: Sequence[NewRejection]) -> tuple[set[UUID], Usage]:
+        """Store the rejections that fit. Return their ids, and the source's usage. Can raise `KeysRetired`."""
+        kept = set()
+        disk = self._database.disk
+        space = UNGUARDED if disk is None else disk.writing(sum(each.request.size for each in rejections))
+        async with space, self._database.transaction() as connection:
+            await on(connection).execute("lock_rejections", source_id)
+            ((count, size, stored),) = await on(connection).fetch("measure_rejections", source_id)
+            usage, fingerprints = Usage(count, size), set(stored)
+            for each in rejections:
+                is_known = each.fingerprint in fingerprints
+                if is_known and (grown := await self._repeat(connection, tenant, source_id, each, usage)):
+                    usage = grown
+                elif usage.admits(each.cause, each.request.size):
+                    usage = usage.plus(await self._insert(connection, tenant, source_id, each))
+                    fingerprints.add(each.fingerprint)
+                else:
+                    continue
+                kept.add(each.id)
+        return kept, Usage(usage.count, usage.size, frozenset(fingerprints))
+
+    async def _insert(self, connection: Connection, tenant: str, source_id: UUID, new: NewRejection) -> int:
+        """Store a rejection, and return its size."""
+        key = AESGCM.generate_key(256)
+        request = AESGCM(key).encrypt(_NONCE, msgspec.msgpack.encode(new.request), None)
+        await store_secret(connection, self._vault, new.id, Secret(key.hex()))
+        await on(connection).execute(
+            "insert_rejection",
+            id=new.id,
+            tenant=tenant,
+            source_id=source_id,
+            received_at=new.received_at,
+            cause=new.cause.value,
+            body_bytes=len(new.request.body),
+            subject_digest=new.subject_digest,
+            request=request,
+            fingerprint=new.fingerprint,
+        )
+        return len(request)
+
+    async def _repeat(
+        self, connection: Connection, tenant: str, source_id: UUID, new: NewRejection, usage: Usage
+    ) -> Usage | None:
+        """Add a request to the rejection that it repeats. Return the new usage, or None if none can take it."""
+        row = await on(connection).fetch_one(
+            "find_repeated_rejection", source_id, new.fingerprint, tenant, new.subject_digest
+        )
+        if row is None or (cipher := self._cipher(row["ciphertext"])) is None:
+            return None
+        stored = _decrypt_repeats(cipher, row["repeats"])
+        if (repeats := add_repeat(stored, new)) is None:
+            return None
+        growth = size_of(repeats) - size_of(stored)
+        if not usage.admits(new.cause, growth, is_repeat=True):
+            return None
+        cause = shown_cause([new.cause.value, row["cause"]])
+        encrypted = _encrypt_repeats(cipher, repeats, new.id) if growth else None
+        await on(connection).execute("repeat_rejection", row["id"], new.received_at, cause, encrypted)
+        return usage.plus(growth, is_repeat=True)
+
+    def _cipher(self, encrypted_key: bytes) -> AESGCM | None:
+        key = readable_secret(self._vault, encrypted_key)
+        return None if key is None else AESGCM(bytes.fromhex(key.expose()))
+
+    async def page(self, source: SourceRow, after: Position, limit: int) -> tuple[list[RejectionRow], int]:
+        """Return a source's rejections after a position, oldest first, and the number of all of them."""
+        scope = (source.tenant, source.id, MAX_DAYS)
+        async with self._database.connection() as connection:
+            rows = await on(connection).fetch("list_rejections", *scope, *after, limit)
+            total: int = await on(connection).fetch_value("count_rejections", *scope)
+        return [RejectionRow(Position(at, row_id), cause, size) for row_id, at, cause, size in rows], total
+
+    async def wrong_secrets(self, tenant: str, limit: int) -> list[SuspectSource]:
+        return await find_wrong_secrets(self._database, tenant, limit)
+
+    async def audit_retry(self, source: SourceRow, author: AuditActor) -> None:
+        async with self._database.transaction() as connection:
+            total = await on(connection).fetch_value("count_rejections", source.tenant, source.id, MAX_DAYS)
+            await _audit(connection, author, source, AuditAction.SOURCE_RETRY_REJECTIONS, total)
+
+    async def discard(self, source: SourceRow, author: AuditActor) -> None:
+        """Delete a source's rejections, and reset its count of those that were not kept."""
+        async with self._database.transaction() as connection:
+            await on(connection).execute("lock_rejections", source.id)
+            deleted = await on(connection).fetch("delete_rejections_of_source", source.id)
+            await on(connection).execute("reset_not_kept", source.id)
+            await _audit(connection, author, source, AuditAction.SOURCE_DISCARD_REJECTIONS, len(deleted))
+
+    async def retry_next(self, source: SourceRow, after: Position, verify: Verify) -> tuple[Position, Results] | None:
+        """Pass the next rejection to `verify`, and delete it unless it is still rejected. Return None at the end.
+
+        The row stays locked meanwhile. After a crash it is still there, so `verify` must be idempotent.
+        """
+        async with self._database.transaction() as connection:
+            row = await on(connection).fetch_one("take_rejection", source.tenant, source.id, MAX_DAYS, *after)
+            if row is None:
+                return None
+            position = Position(row["received_at"], row["id"])
+            if (cipher := self._cipher(row["ciphertext"])) is None:
+                return position, [Rejection.SECRET_UNREADABLE]
+            first = msgspec.msgpack.decode(cipher.decrypt(_NONCE, row["request"], None), type=KeptRequest)
+            repeats = [each.with_body(first.body) for each in _decrypt_repeats(cipher, row["repeats"])]
+            results = await verify([Copy(position.received_at, first), *repeats])
+            if causes := [str(each) for each in results if not isinstance(each, Retried)]:
+                await on(connection).execute("set_rejection_cause", position.id, shown_cause(causes))
+            else:
+                await on(connection).execute("delete_rejection", position.id)
+        return position, results
+
+
+def _encrypt_repeats(cipher: AESGCM, repeats: Sequence[Copy], newest: UUID) -> bytes:
+    nonce = newest.bytes[-len(_NONCE) :]  # This is the random end of an ID that is used once.
+    return nonce + cipher.encrypt(nonce, msgspec.msgpack.encode(repeats), None)
+
+
+def _decrypt_repeats(cipher: AESGCM, stored: bytes | None) -> list[Copy]:
+    if stored is None:
+        return []
+    return msgspec.msgpack.decode(cipher.decrypt(stored[: len(_NONCE)], stored[len(_NONCE) :], None), type=list[Copy])
+
+
+async def _audit(
+    connection: Connection, author: AuditActor, source: SourceRow, action: AuditAction, count: int
+) -> None:
+    subject = ids.write(ids.SOURCE, source.id)
+    await audit.append(connection, author, source.tenant, action, subject, name=source.name, details={"count": count})

@@ -1,0 +1,176 @@
+"""Create, change and rotate vendor sources.
+
+They use the same columns for their secrets as other sources, so retention, re-encryption and customer deletion treat
+them alike in every release.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from typing import Any
+from uuid import UUID
+
+from relay.domain import ids
+from relay.domain.auth.audit import AuditAction, FieldChange
+from relay.domain.auth.credentials import hash_secret
+from relay.domain.auth.secret import Secret
+from relay.domain.auth.vendor_sources import MAX_VENDOR_SOURCES
+from relay.domain.endpoints.source_link import VendorSecret
+from relay.domain.vendors.keys import ED25519_PREFIX, stripe_secrets
+from relay.domain.vendors.option_fields import EXPECT_EVERY
+from relay.domain.vendors.options import SCHEME_OPTIONS, VendorOptions, changed_overrides, check_key, parse_options
+from relay.store.auth.credentials import AdminKeyRequired, CredentialStore, NoSuchSource
+from relay.store.db.calls import Connection, on
+from relay.store.db.errors import NameTaken
+from relay.store.encryption.keys import store_secret
+from relay.store.sources.source_rows import SourceRow, VendorRow, readable_secret
+
+
+class TooManySources(Exception):
+    """The tenant already has `MAX_VENDOR_SOURCES` vendor sources."""
+
+
+class NotOwnSecret(Exception):
+    """A restricted key tried to change how a source uses its organization's secret."""
+
+
+class VendorStore:
+    """Changes to one tenant's vendor sources. See `CredentialStore` for `credentials_version`."""
+
+    def __init__(self, credentials: CredentialStore, tenant: str, credentials_version: int | None) -> None:
+        self._credentials = credentials
+        self._tenant = tenant
+        self._version = credentials_version
+
+    async def create(
+        self,
+        source_id: UUID,
+        name: str,
+        options: VendorOptions,
+        *,
+        url_token: Secret,
+        secret: Secret | None,
+        verify_token: str | None,
+        expect_every_seconds: int | None = None,
+    ) -> SourceRow:
+        """Create a source. Raise `AdminKeyRequired`, `OlderProcessRunning`, `TooManySources` or `NameTaken`."""
+        check_key(options, secret)
+        url_is_secret = not options.provider.needs_secret
+        async with self._credentials.change_transaction(self._tenant, self._version) as connection:
+            # A vendor must be able to reach the gateway, which is unsafe while anonymous callers are operators.
+            if await on(connection).fetch_value("is_open"):
+                raise AdminKeyRequired
+            if await on(connection).fetch_value("count_vendor_sources", self._tenant) >= MAX_VENDOR_SOURCES:
+                raise TooManySources
+            inserted = await on(connection).fetch_value(
+                "insert_vendor_source",
+                id=source_id,
+                tenant=self._tenant,
+                name=name,
+                provider=options.provider.name,
+                options=json.dumps(options.to_json()),
+                url_token=None if url_is_secret else url_token.expose(),
+                verify_token=verify_token,
+                expect_every_seconds=expect_every_seconds,
+                sha256=hash_secret(url_token.expose()) if url_is_secret else None,
+                secret_id=await self._encrypt(
+                    connection, options.provider.name, url_token if url_is_secret else secret
+                ),
+            )
+            if inserted is None:
+                raise NameTaken("sources_name")
+            details = {"provider": options.provider.name, **options.to_json()}
+            if expect_every_seconds is not None:
+                details[EXPECT_EVERY.name] = expect_every_seconds
+            return await self._audited(connection, source_id, AuditAction.SOURCE_CREATE, details)
+
+    async def change(
+        self, source_id: UUID, settings: Mapping[str, Any], secret: Secret | None, *, is_restricted: bool = False
+    ) -> SourceRow:
+        """Change the given options and `expect_every_seconds`. A `secret` replaces all earlier ones.
+
+        Raise `NoSuchSource`, `NotOwnSecret` or `InvalidOption`.
+        """
+        async with self._credentials.change_transaction(self._tenant, self._version) as connection:
+            source, vendor = await self._get(connection, source_id)
+            overrides = dict(settings)
+            expect_every = overrides.pop(EXPECT_EVERY.name, vendor.expect_every_seconds)
+            options = changed_overrides(vendor.provider, vendor.overrides, overrides)
+            old = vendor.overrides | {EXPECT_EVERY.name: vendor.expect_every_seconds}
+            new = options | {EXPECT_EVERY.name: expect_every}
+            if new == old and secret is None:
+                return source
+            check_key(parse_options(vendor.provider, options), secret or vendor.secret)
+            if is_restricted and secret is None and any(old.get(name) != new.get(name) for name in SCHEME_OPTIONS):
+                stored = await on(connection).fetch("list_vendor_secrets", self._tenant)
+                if not any(each["is_customers"] for each in stored if each["name"] == source.name):
+                    raise NotOwnSecret
+            secret_id = await self._encrypt(connection, vendor.provider, secret)
+            sets_scheme = vendor.provider in map(SCHEME_OPTIONS.get, overrides)
+            takes_over = sets_scheme and secret is not None and not is_restricted
+            await on(connection).execute(
+                "change_vendor_source",
+                self._tenant,
+                source_id,
+                json.dumps(options),
+                secret_id,
+                takes_over,
+                expect_every,
+            )
+            changed = [name for name in settings if old.get(name) != new.get(name)]
+            changes = [FieldChange(name, hidden=False, old=old.get(name), new=new.get(name)) for name in changed]
+            details = {"new_secret": secret is not None}
+            return await self._audited(connection, source_id, AuditAction.SOURCE_CHANGE, details, *changes)
+
+    async def rotate(self, source_id: UUID, secret: Secret, overlap_seconds: float) -> SourceRow:
+        """Activate a new secret, which is the URL's token if the URL is the credential. Raise `NoSuchSource`."""
+        async with self._credentials.change_transaction(self._tenant, self._version) as connection:
+            source, vendor = await self._get(connection, source_id)
+            if secret == vendor.secret:
+                # A repeated request must not end the previous secret's overlap.
+                return source
+            check_key(parse_options(vendor.provider, vendor.overrides), secret)
+            sha256 = hash_secret(secret.expose()) if vendor.url_token is None else None
+            secret_id = await self._encrypt(connection, vendor.provider, secret)
+            await on(connection).execute("rotate_source", self._tenant, source_id, sha256, secret_id, overlap_seconds)
+            return await self._audited(connection, source_id, AuditAction.SOURCE_ROTATE, None)
+
+    async def _get(self, connection: Connection, source_id: UUID) -> tuple[SourceRow, VendorRow]:
+        source = await self._credentials.fetch_source(connection, self._tenant, source_id)
+        if source.vendor is None:
+            raise NoSuchSource
+        return source, source.vendor
+
+    async def _encrypt(self, connection: Connection, provider: str, secret: Secret | None) -> UUID | None:
+        if secret is None:
+            return None
+        # Version 0.3.0 would reject every event. The secret is encrypted, so `gated_features` cannot see it.
+        if provider == "stripe" and len(stripe_secrets(secret.expose())) > 1:
+            await on(connection).execute("require_feature", "a list of Stripe secrets")
+        if provider == "standard" and secret.expose().startswith(ED25519_PREFIX):
+            await on(connection).execute("require_feature", "a public key as a source secret")
+        return await store_secret(connection, self._credentials.vault, None, secret)
+
+    async def _continue_removed(self, connection: Connection, vendor: VendorSecret) -> None:
+        """Let a source sign the events of the deleted sources that had its name and secret."""
+        removed = await on(connection).fetch("list_removed_namesakes", self._tenant, vendor.name)
+        vault = self._credentials.vault
+        if same := [each["id"] for each in removed if vendor.matches(readable_secret(vault, each["ciphertext"]))]:
+            await on(connection).execute("continue_sources", same)
+
+    async def _audited(
+        self,
+        connection: Connection,
+        source_id: UUID,
+        action: AuditAction,
+        details: Mapping[str, object] | None,
+        *changes: FieldChange,
+    ) -> SourceRow:
+        """Record a change in the audit log, and return the changed source."""
+        source, vendor = await self._get(connection, source_id)
+        await self._continue_removed(connection, VendorSecret(source.name, vendor.provider, vendor.secret))
+        subject = ids.write(ids.SOURCE, source_id)
+        await self._credentials.audit(connection, self._tenant, action, subject, source.name, details, changes=changes)
+        # The entry's trigger may have set `by_customer`.
+        return await self._credentials.fetch_source(connection, self._tenant, source_id)

@@ -1,0 +1,71 @@
+"""Explain why Relay is not sending deliveries to an endpoint."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from relay.domain.telemetry.maintenance import BacklogLimit, BacklogLimited
+from relay.wording.durations import format_duration
+
+PAUSED = "paused"
+"""The `waiting_for` value of a delivery whose endpoint is paused or disabled."""
+
+DISABLED = "disabled"
+
+LIMIT_DESCRIPTIONS = {
+    "breaker": "the circuit breaker is open after repeated failures",
+    "rate_limit": "the rate limit (rate_per_second and burst) is reached",
+    "retry_after": "the endpoint asked Relay to slow down",
+    "order": "another event with the same ordering key must finish first",
+    "endpoint_concurrency": "the concurrency limit (max_in_flight, or less after failures) is reached",
+    "dispatcher_capacity": "other requests are using this tenant's share of the dispatcher",
+}
+
+_RAISE_IT = "If the receiver can take more, run:"
+_BOTTLENECKS = {
+    BacklogLimit.RATE_LIMIT: ("the endpoint's rate limit of {:g} per second", _RAISE_IT),
+    BacklogLimit.ENDPOINT_CONCURRENCY: ("the endpoint's concurrency limit of {:g} per dispatcher worker", _RAISE_IT),
+    BacklogLimit.DISPATCHER_CAPACITY: (
+        "their share of the {:g} concurrent requests per dispatcher worker",
+        "To allow more, restart Relay with this setting:",
+    ),
+}
+
+
+def describe_bottleneck(notice: BacklogLimited) -> str:
+    """Explain a backlog that a limit causes. The text leads up to the notice's command."""
+    limit, remedy = _BOTTLENECKS[notice.limit]
+    return (
+        f"{notice.backlog:,} deliveries are waiting for {limit.format(notice.value)}. "
+        f"Without new events, they drain in {format_duration(notice.drain_seconds * 1000)}. {remedy}"
+    )
+
+
+def wait_reason(delivery: Mapping[str, Any]) -> str | None:
+    """Return a delivery's `waiting_for` for display. Unlike the API's value, it is `disabled` if the endpoint is."""
+    reason: str | None = delivery.get("waiting_for")
+    return DISABLED if reason == PAUSED and delivery.get("endpoint_state") == DISABLED else reason
+
+
+def deferral_reason(reason: str) -> str:
+    """Return the reason for a past wait for display. The API reports `paused` for disabled endpoints too."""
+    return "paused or disabled" if reason == PAUSED else reason
+
+
+def describe_limit(limit: str) -> str:
+    return LIMIT_DESCRIPTIONS.get(limit, "the endpoint is blocked")
+
+
+def blocked_note(endpoint: Mapping[str, Any], resume: str) -> str | None:
+    """Explain why deliveries to an endpoint are waiting, or return None. `resume` names the action that resumes it."""
+    name = endpoint["name"]
+    if endpoint["state"] == PAUSED:
+        return f"{name} is paused. To continue its deliveries, use {resume}"
+    if endpoint["state"] == DISABLED:
+        return f"{name} is disabled ({endpoint['state_reason']}). Fix the cause, then use {resume}"
+    limit = endpoint["closed_by"]
+    if limit is None:
+        return None
+    until = f" until {endpoint['opens_at']}" if endpoint["opens_at"] else ""
+    return f"{name} is blocked by {limit}{until}: {describe_limit(limit)}"

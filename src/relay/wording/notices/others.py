@@ -1,0 +1,113 @@
+"""Write the notices that list nothing: about a whole tenant, a whole organization or the installation."""
+
+from __future__ import annotations
+
+from datetime import datetime, timedelta
+
+from relay.domain.endpoints.error_labels import error_label
+from relay.domain.notices.changes import Item
+from relay.domain.notices.notice import Kind, Notice
+from relay.domain.notices.subjects import Installation
+from relay.domain.notices.widespread import Stage, WidespreadFailure
+from relay.domain.telemetry.customers import CustomerActivity
+from relay.wording import disk
+from relay.wording.notices.reader import Reader, count, minute, one_line, since_option
+from relay.wording.signals import format_seconds, suggest_remedy
+
+_MAX_ERROR_LENGTH = 400
+
+_DETECTION_MARGIN = timedelta(hours=1)
+"""How far a suggested recovery reaches back, because the first failures come before the failure is widespread."""
+
+
+def write_test(reader: Reader, delay: timedelta) -> Notice:
+    wait = format_seconds(delay.total_seconds())
+    text = (
+        f"Notices arrive here. You get one when a problem starts, such as an endpoint that has failed for {wait}, "
+        "and one when it ends. There is nothing to do now."
+    )
+    return reader.notice(Kind.TEST, "This is a test notice", text, url=reader.link(""))
+
+
+def write_unrouted(reader: Reader, item: Item, events: int) -> Notice:
+    url = reader.link("dead-letters", reason="no_route")
+    if (problem := item.finding.problem) is None:
+        text = "They were resent or discarded."
+        return reader.notice(item.kind, "The events without a subscriber are cleared", text, url=url)
+    return reader.notice(
+        item.kind,
+        "Events have no subscriber",
+        f"The dead-letter queue has {count(events, 'event')} that matched no endpoint, since {minute(problem.since)}.",
+        "The link shows their types. Subscribe an endpoint to those, then resend them:\n"
+        + reader.command("events resend --status failed --reason no_route"),
+        "If nothing needs these events, discard them, and have an operator set the tenant's `unrouted` to `close`.",
+        url=url,
+    )
+
+
+def write_installation(reader: Reader, item: Item, installation: Installation) -> Notice:
+    kind, url, since = item.kind, reader.link(""), minute(item.report.since or item.report.sent_at)
+    age = installation.backups.age
+    last = "There is no backup." if age is None else f"The last backup is {format_seconds(age.total_seconds())} old."
+    if kind is Kind.BACKUP_FAILING:
+        facts = f"They have failed since {since}. {last} Events are still delivered, but newer ones are in no backup."
+        error = one_line(installation.backups.error or "")[:_MAX_ERROR_LENGTH]
+        advice = "Check that RELAY_BACKUP_DIR is writable and has space. Relay keeps retrying."
+        return reader.notice(kind, "Backups are failing", facts, error, advice, url=url)
+    if kind is Kind.BACKUP_RECOVERED:
+        return reader.notice(
+            kind, "Backups work again", f"They had failed since {since}. {last} Daily backups continue.", url=url
+        )
+    assert installation.disk is not None, "only a process that sees the disk reports it"
+    available = disk.format_space(installation.disk.space.available)
+    space = f"{available} is available for new events."
+    if installation.disk.days_left is not None:
+        space += f" {disk.format_days_left(installation.disk.days_left)}."
+    if kind is Kind.DISK_RECOVERED:
+        was_full = item.previous is not None and item.previous.kind is Kind.DISK_FULL
+        advice = "Check that senders have retried the events that got 503. GitHub does not retry." if was_full else ""
+        return reader.notice(
+            kind, "The disk has enough space again", f"It had been low since {since}. {space}", advice, url=url
+        )
+    found = f"Relay noticed this at {minute(item.report.sent_at)}."
+    effect = (
+        "Every new event gets 503. Deliveries continue."
+        if kind is Kind.DISK_FULL
+        else f"{space} No event is affected yet."
+    )
+    return reader.notice(kind, disk.TITLES[installation.disk.state], f"{found} {effect}", disk.REMEDY, url=url)
+
+
+def recovery_start(failure: WidespreadFailure) -> datetime:
+    return failure.since - _DETECTION_MARGIN
+
+
+def write_widespread(
+    reader: Reader, stage: Stage, failure: WidespreadFailure, current: CustomerActivity, undelivered: int
+) -> Notice:
+    facts = [f"Detected: {minute(failure.since)}", f"At the peak: {_describe_customers(failure.peak)}"]
+    if not current.is_widespread:
+        facts += [f"Widespread until: {minute(failure.until)}", f"Now: {_describe_customers(current)}"]
+    facts.append(f"Undelivered: {count(undelivered, 'event')}")
+    if stage is Stage.STARTED:
+        kind, headline = Kind.WIDESPREAD_FAILURE, "A widespread webhook failure has started"
+        advice = f"{suggest_remedy(failure.peak.shared_symptom)}. `relay doctor` shows the current state."
+        when = "Once the cause is fixed"
+    else:
+        kind, headline = Kind.WIDESPREAD_FAILURE_ENDED, "The widespread webhook failure has ended"
+        advice = "Endpoints that were paused, were disabled by a user or have failed for a week are not counted."
+        when = "If you have not recovered yet"
+    recover = (
+        f"{when}, run this command with the organization's key to send the events that your customers missed. "
+        "Use an earlier time if the failures began before this one.\n"
+        f"  relay recover {since_option(recovery_start(failure))}"
+    )
+    return reader.notice(kind, headline, "\n".join(facts), advice, recover, url=reader.link("customers/failing"))
+
+
+def _describe_customers(activity: CustomerActivity) -> str:
+    counts, error = (
+        f"{activity.failing:,} of {activity.active:,} recently active customers failing",
+        activity.common_error,
+    )
+    return counts if error is None else f"{counts}. Most common error: {error_label(error)} ({error})"

@@ -1,0 +1,80 @@
+"""Format the health signals for the console's overview and `relay top`.
+
+The signals are commit latency, the age of the oldest open receipt, and new dead letters. The API supplies each signal's
+status.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from relay.domain.telemetry.customers import NO_RESPONSE
+from relay.wording.durations import format_duration
+
+Json = Mapping[str, Any]
+
+COMMIT, OLDEST, NO_ROUTE = "Commit latency", "Oldest open receipt", "no route"
+
+VERDICTS = {"normal": "ok", "warn": "warning", "page": "critical", "unknown": "no events"}
+
+NOT_KNOWN_YET = "not known yet"
+"""Shown in place of the normal range until there is enough data."""
+
+
+MIN_COMMITS = 20
+TOO_FEW_EVENTS = "too few events"
+
+
+def is_commit_inconclusive(commit: Json) -> bool:
+    """Return whether a high commit latency rests on too few events, such as the first ones after a start."""
+    return commit["verdict"] in {"warn", "page"} and commit["events"] < MIN_COMMITS
+
+
+def describe_customers(active: int, failing: int, common_error: str | None) -> str:
+    subject = f"{failing:,} of {active:,} recently active {'customer' if active == 1 else 'customers'}"
+    cause = f" (most common error: {common_error})" if common_error else ""
+    return f"{subject} {'is' if failing == 1 else 'are'} failing{cause}"
+
+
+def suggest_remedy(shared_symptom: str | None) -> str:
+    """Say what to check in a widespread failure. The caller ends the sentence with how to recover."""
+    if shared_symptom is None:
+        return "Their errors differ, so the failures may be unrelated. Check each customer's error"
+    if shared_symptom == NO_RESPONSE:
+        return "The cause is probably on your side. Check the dispatchers' proxy, CA file, DNS and firewall"
+    return "Most get the same response. Check for changes to your payloads, outbound IP addresses, proxy and clock"
+
+
+def format_count(number: float) -> str:
+    """Format a count with thousands separators."""
+    return f"{number:,.0f}".replace(",", "\N{NARROW NO-BREAK SPACE}")
+
+
+def format_seconds(value: float) -> str:
+    """Format a duration given in seconds, without a trailing `.0`."""
+    if value == 0 or 1.0 <= value < 120.0:
+        return f"{value:.0f} s"
+    return format_duration(value * 1000).replace(".0 ", " ")
+
+
+def format_dead_letters(value: float) -> str:
+    return format_count(value) if value == int(value) else f"{value:.1f}"
+
+
+def normal_range(normal: Json, formatter: Callable[[float], str]) -> str:
+    low, high = formatter(normal["low"]), formatter(normal["high"])
+    if low == high:
+        return low
+    return f"up to {high}" if normal["low"] == 0 else f"{low} to {high}"
+
+
+def inflow_thresholds(row: Json, marks: Json) -> Json:
+    """Return the warning and critical thresholds for an endpoint's count of new dead letters.
+
+    `marks` has the defaults. The critical threshold drops to 1 for events that matched no endpoint. The warning
+    threshold drops to 1 if the egress policy blocked a delivery.
+    """
+    if row["consumer"] is None:
+        return {"warn": None, "page": 1.0}
+    return {**marks, "warn": 1.0} if "refused" in row["reasons"] else marks
