@@ -85,7 +85,7 @@ test-tools: .tools/debian .tools/npm .tools/sqlalchemy .tools/svix .tools/typesc
 # `make test` runs tests/domain and these paths. They may need only Python packages: no root, Git history or test tools.
 CORE_TESTS := \
 	$(addprefix tests/store/,journal queue fast_paths dead_letters endpoints erasure encryption) \
-	$(addprefix tests/gateway/,routes vendors) \
+	$(addprefix tests/gateway/ingest/,routes vendors) \
 	tests/dispatcher/test_delivery.py \
 	tests/system/test_end_to_end.py \
 	tests/system/delivery/test_ordering.py \
@@ -96,7 +96,7 @@ CI_TESTS := tests $(addprefix --ignore=,tests/domain $(CORE_TESTS))
 
 .PHONY: test-fast
 test-fast: $(DEV)  ## Run the quickest directories while you edit (about a minute)
-	@$(PYTEST) -m "not slow" $(addprefix tests/,domain settings transports web gateway)
+	@$(PYTEST) -m "not slow" $(addprefix tests/,domain settings transports web wording gateway/ingest)
 
 .PHONY: test
 test: $(DEV)  ## Test the rules, the store and the main jobs end to end (about three minutes)
@@ -127,8 +127,8 @@ SLOW_PATHS_faults := tests/system/faults tests/system/test_drills.py
 SLOW_PATHS_database := tests/system/quorum tests/system/harness tests/store tests/embedded
 SLOW_PATHS_deployment := tests/system/deployment tests/system/backup tests/system/clients tests/app
 SLOW_PATHS_destinations := tests/system/destinations tests/transports
-SLOW_PATHS_browser := tests/console tests/portal
-SLOW_PATHS_xss := tests/console/browser/test_xss.py
+SLOW_PATHS_browser := tests/gateway/console tests/gateway/portal
+SLOW_PATHS_xss := tests/gateway/console/browser/test_xss.py
 SLOW_PATHS_system := tests/system tests/ops
 SLOW_PATHS_components := tests
 OTHER_SLOW_PATHS = $(foreach part,$(filter-out $(PART),$(SLOW_PARTS)),$(SLOW_PATHS_$(part)))

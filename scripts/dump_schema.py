@@ -16,7 +16,7 @@ from relay.admin.backup.rewriting import make_portable
 from relay.embedded.programs import find_programs, program_environment
 from relay.store.db.database import Database
 from relay.store.db.migrate import migrate
-from tests.support.postgres import throwaway_server
+from tests.support.servers.postgres import throwaway_server
 
 SCHEMA = Path(__file__).parents[1] / "src" / "relay" / "store" / "schema.sql"
 

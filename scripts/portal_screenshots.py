@@ -10,7 +10,7 @@ from pathlib import Path
 from scripts.screenshots import IMAGE_DIRECTORY, VARIANTS, write_small
 from tests.support.browser import find_browser, running_browser
 from tests.support.portal import BRAND, Portal, open_page
-from tests.support.receiver import Receiver
+from tests.support.servers.receiver import Receiver
 from tests.support.showcase import standalone_showcase
 
 FOR_DOCS = ("endpoints", "endpoint-failing", "delivery")

@@ -23,14 +23,14 @@ from tests.support.run import Run
 pytest_plugins = [
     "tests.support.cpu_report",
     "tests.support.database",
-    "tests.support.cluster",
-    "tests.support.pgbouncer",
-    "tests.support.rabbitmq",
-    "tests.support.haproxy",
-    "tests.support.aws",
-    "tests.support.kafka",
-    "tests.support.kafka_cluster",
-    "tests.support.aws_compatible",
+    "tests.support.servers.cluster",
+    "tests.support.servers.pgbouncer",
+    "tests.support.servers.rabbitmq",
+    "tests.support.servers.haproxy",
+    "tests.support.servers.aws",
+    "tests.support.servers.kafka",
+    "tests.support.servers.kafka_cluster",
+    "tests.support.servers.aws_compatible",
 ]
 
 MISSING_TOOL = "missing tool"

@@ -26,7 +26,7 @@ from tests.support.installation import (
     metrics,
     post,
 )
-from tests.support.receiver import Receiver
+from tests.support.servers.receiver import Receiver
 
 DEADLINE = 45.0
 EVENT = b'{"type": "invoice.paid"}'

@@ -15,8 +15,8 @@ import pytest
 from relay.broker import Broker, BrokerUnavailable, Message, RedisStreams, parse_broker_url
 from relay.broker.redis_streams import CONSUMER_IDLE_SECONDS
 from relay.domain.telemetry.events import TelemetryEvent
-from tests.support.memory_broker import MemoryBroker, MemoryStream
-from tests.support.stream_server import StreamServer
+from tests.support.servers.memory_broker import MemoryBroker, MemoryStream
+from tests.support.servers.stream_server import StreamServer
 
 parse_url = cache(parse_broker_url)
 """Parsing a URL loads the system's CA certificates, which takes longer than most tests."""

@@ -13,8 +13,8 @@ import uvloop
 from relay.broker import RedisStreams
 from relay.domain.telemetry.events import Listener
 from tests.broker.backends import Backend, MemoryBackend, RedisBackend, parse_url
-from tests.support.memory_broker import MemoryStream
-from tests.support.stream_server import KINDS, StreamServer, find_stream_program
+from tests.support.servers.memory_broker import MemoryStream
+from tests.support.servers.stream_server import KINDS, StreamServer, find_stream_program
 from tests.support.variants import slow_after
 
 

@@ -14,7 +14,7 @@ from relay.broker.redis_streams import GROUP, MAX_RECREATIONS
 from relay.domain.telemetry.events import BrokerEmptied, TelemetryEvent
 from tests.broker.backends import RedisBackend, deliveries, ids, unavailable_because
 from tests.support.installation import eventually
-from tests.support.stream_server import KINDS, StreamServer
+from tests.support.servers.stream_server import KINDS, StreamServer
 
 STREAM = "relay.deliveries"
 

@@ -15,7 +15,7 @@ from relay.broker import BrokerUnavailable, RedisStreams
 from relay.broker.errors import translate_error
 from tests.broker.backends import deliveries, ids, unavailable_because, writes
 from tests.support.installation import LOOPBACK, eventually, free_port
-from tests.support.stream_server import StreamServer
+from tests.support.servers.stream_server import StreamServer
 
 STREAM = "relay.deliveries"
 OwnServer = Callable[..., StreamServer]

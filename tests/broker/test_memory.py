@@ -8,7 +8,7 @@ import pytest
 
 from relay.domain.telemetry.events import TelemetryEvent
 from tests.broker.backends import deliveries, ids, unavailable_because, writes
-from tests.support.memory_broker import MemoryBroker, MemoryStream
+from tests.support.servers.memory_broker import MemoryBroker, MemoryStream
 
 
 @pytest.fixture

@@ -14,7 +14,7 @@ from relay.broker.interface import MAX_WAIT_SECONDS
 from tests.broker.backends import deliveries, ids, unavailable_because
 from tests.broker.test_data_loss import until_blocked
 from tests.support.installation import LOOPBACK, eventually, free_port
-from tests.support.stream_server import StreamServer
+from tests.support.servers.stream_server import StreamServer
 
 FAILOVER_SECONDS = 40.0
 Connect = Callable[..., RedisStreams]

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from relay.broker import RedisStreams
 from relay.broker.client import ServerFacts
 from tests.support.installation import LOOPBACK, free_port
-from tests.support.stream_server import StreamServer
+from tests.support.servers.stream_server import StreamServer
 
 
 async def test_server_info_has_version_and_eviction_policy(

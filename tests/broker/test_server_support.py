@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.installation import WaitTimeout
-from tests.support.stream_server import StreamServer
+from tests.support.servers.stream_server import StreamServer
 from tests.support.tools import Program
 
 

@@ -11,8 +11,8 @@ from relay.broker import Broker, BrokerUnavailable, RedisStreams
 from relay.broker.client import MAX_CONNECTIONS
 from tests.broker.backends import RedisBackend, deliveries, ids, unavailable_because
 from tests.broker.test_data_loss import until_blocked
-from tests.support.faulty_proxy import FaultyProxy
-from tests.support.stream_server import StreamServer
+from tests.support.servers.faulty_proxy import FaultyProxy
+from tests.support.servers.stream_server import StreamServer
 
 DEADLINE = 60.0
 

@@ -11,7 +11,7 @@ from relay.broker import BrokerUnavailable, RedisStreams
 from tests.broker.backends import deliveries, ids, unavailable_because
 from tests.support.certificates import ClientCA, ServerCertificate, issue
 from tests.support.installation import LOOPBACK, free_port
-from tests.support.stream_server import StreamServer
+from tests.support.servers.stream_server import StreamServer
 
 Connect = Callable[..., RedisStreams]
 

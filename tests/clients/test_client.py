@@ -9,9 +9,9 @@ import httpx
 import pytest
 
 from relay_client import APIConnectionError, APIError, AsyncRelay, ConflictError, RateLimitError, Relay, ServerError
-from tests.api.openapi_document import operations
+from tests.gateway.api.openapi_document import operations
 from tests.support.installation import NO_CA_CONTEXT
-from tests.support.scripted_server import ScriptedServer
+from tests.support.servers.scripted_server import ScriptedServer
 
 ACCEPTED = (202, operations()["post_event"]["responses"]["202"]["content"]["application/json"]["example"])
 RESET = None

@@ -22,7 +22,7 @@ from relay_client import APIConnectionError, AsyncRelay, Relay
 from tests.docs.tree import ROOT
 from tests.support.certificates import issue
 from tests.support.installation import NO_CA_CONTEXT
-from tests.support.scripted_server import ScriptedServer
+from tests.support.servers.scripted_server import ScriptedServer
 
 ACCEPTED = {"receipt_id": "rcp_1", "journal_pos": "p00:1", "received_at": "2026-01-01T00:00:00Z", "deliveries": []}
 

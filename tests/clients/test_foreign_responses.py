@@ -9,11 +9,11 @@ import pytest
 
 from relay.api_client import recognition as cli
 from relay_client import APIError, AsyncRelay, Event, NotFoundError, Relay, _recognition
-from tests.api.openapi_document import DOCUMENT, operations
 from tests.clients.test_client import done, scripted
-from tests.support.foreign_servers import LOGIN, RESPONSES, foreign_server
+from tests.gateway.api.openapi_document import DOCUMENT, operations
 from tests.support.installation import NO_CA_CONTEXT
 from tests.support.releases import ROOT
+from tests.support.servers.foreign_servers import LOGIN, RESPONSES, foreign_server
 
 __all__ = ["scripted"]
 

@@ -14,7 +14,7 @@ from relay_client import Relay, inbox, outbox
 from relay_client.__main__ import run
 from relay_client.sqlalchemy import inbox_table
 from tests.support.outbox import count_rows, drop_tables
-from tests.support.postgres import throwaway_server
+from tests.support.servers.postgres import throwaway_server
 
 ROLES = """
 create role anon; create role visitor; create role authenticator in role visitor;

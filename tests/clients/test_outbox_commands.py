@@ -11,7 +11,7 @@ from relay_client import APIError
 from relay_client.__main__ import main
 from tests.support.outbox import released_tables
 from tests.support.releases import ROOT
-from tests.support.scripted_server import ScriptedServer
+from tests.support.servers.scripted_server import ScriptedServer
 
 
 @pytest.fixture

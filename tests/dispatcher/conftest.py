@@ -8,8 +8,8 @@ import pytest
 
 from relay.store.db.database import Database
 from tests.support.dispatching import SECRET, DispatchHarness
-from tests.support.receiver import Receiver
 from tests.support.reused_database import Pools
+from tests.support.servers.receiver import Receiver
 
 
 @pytest.fixture

@@ -20,10 +20,10 @@ from relay.domain.telemetry.events import (
     ReceiptsClosed,
 )
 from tests.support.dispatching import DEADLINE, DispatchHarness
-from tests.support.manual_receiver import ManualReceiver
-from tests.support.receiver import Receiver
 from tests.support.runtime import fast_runtime, real_runtime
-from tests.support.scripted_server import OK, ScriptedServer, responding
+from tests.support.servers.manual_receiver import ManualReceiver
+from tests.support.servers.receiver import Receiver
+from tests.support.servers.scripted_server import OK, ScriptedServer, responding
 from tests.support.variants import slow_after
 
 

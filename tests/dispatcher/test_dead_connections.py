@@ -14,10 +14,10 @@ from relay.domain.telemetry.events import Loop, LoopCrashed, LoopHeldUp, LoopSuc
 from relay.store.db import statements
 from relay.store.db.database import Database
 from tests.support.dispatching import TUNING, DispatchHarness
-from tests.support.faulty_proxy import FaultyProxy
 from tests.support.installation import eventually
-from tests.support.receiver import Receiver
 from tests.support.runtime import fast_runtime
+from tests.support.servers.faulty_proxy import FaultyProxy
+from tests.support.servers.receiver import Receiver
 from tests.support.variants import slow_after
 
 TIMEOUT_SECONDS = 1.0

@@ -21,7 +21,7 @@ from relay.domain.telemetry.events import (
 )
 from tests.support.deliveries import PAYLOAD, new_id
 from tests.support.dispatching import TENANT, TUNING, DispatchHarness
-from tests.support.receiver import Receiver
+from tests.support.servers.receiver import Receiver
 from tests.support.variants import slow_after
 
 FAST_RETRY = {"max_attempts": 3, "base_seconds": 0.05, "max_seconds": 0.1}

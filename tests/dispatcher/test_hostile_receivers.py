@@ -14,9 +14,9 @@ from relay.domain.telemetry.events import AttemptsRecorded, DeadLettered, Receip
 from relay.net import SendLimits
 from tests.support.dispatching import DEADLINE, LONG_TIMEOUTS, RETRY, TUNING, DispatchHarness
 from tests.support.forbidden import EMBEDDED, FORBIDDEN_IPV4, FORBIDDEN_IPV6, block_sockets, samples
-from tests.support.receiver import Receiver
-from tests.support.scripted_dns import DnsResponse, NoResponse, Records, ScriptedDns
-from tests.support.scripted_server import ScriptedServer, responding
+from tests.support.servers.receiver import Receiver
+from tests.support.servers.scripted_dns import DnsResponse, NoResponse, Records, ScriptedDns
+from tests.support.servers.scripted_server import ScriptedServer, responding
 from tests.support.variants import slow_after
 
 STRICT = EgressPolicy(require_https=False, allowed_ports=None)

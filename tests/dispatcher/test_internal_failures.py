@@ -23,7 +23,7 @@ from relay.store.encryption.vault import Vault, new_key
 from relay.store.endpoints.destinations import Destinations
 from relay.transports.http.request import HttpDestination
 from tests.support.dispatching import DEADLINE, TENANT, TUNING
-from tests.support.manual_receiver import ManualReceiver
+from tests.support.servers.manual_receiver import ManualReceiver
 
 ONE_ATTEMPT = {"max_attempts": 1, "base_seconds": 1, "window_seconds": 1}
 RETRIES_IN_SHORTEST_WINDOW = 5

@@ -19,7 +19,7 @@ from relay.domain.endpoints.destination import Destination
 from relay.domain.telemetry.events import AttemptsRecorded, DeadLettered
 from relay.services import ServiceDeps
 from relay.transports.interface import Platforms
-from tests.api.harness import ENDPOINTS, Harness
+from tests.gateway.api.harness import ENDPOINTS, Harness
 from tests.support import network
 from tests.support.dispatching import PERMISSIVE_POLICY, DispatchHarness
 from tests.support.forbidden import FOREIGN_SPELLINGS, SPELLINGS, ConnectionTrap

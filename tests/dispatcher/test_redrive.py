@@ -14,7 +14,7 @@ from relay.store.dead_letters.idempotency import RequestKey, StoredResponse
 from relay.store.dead_letters.redrive import NotRedrivable, RedriveResult, RedriveStore, RedriveTransaction
 from relay.store.queue.wakeups import WakeupSender
 from tests.support.dispatching import TENANT, DispatchHarness
-from tests.support.scripted_server import OK, ScriptedServer, responding
+from tests.support.servers.scripted_server import OK, ScriptedServer, responding
 
 SERVER_ERROR = b"HTTP/1.1 500 No\r\nContent-Length: 0\r\n\r\n"
 SINGLE_ATTEMPT = {"max_attempts": 1}

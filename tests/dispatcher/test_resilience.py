@@ -46,12 +46,12 @@ from tests.support.claiming import claim_due, stall_claims
 from tests.support.deliveries import new_id
 from tests.support.dispatching import DEADLINE, TENANT, TUNING, DispatchHarness
 from tests.support.failing_inserts import reject_attempt_inserts
-from tests.support.faulty_proxy import FaultyProxy
-from tests.support.manual_receiver import ManualReceiver
 from tests.support.partitions import move_to_just_before
-from tests.support.receiver import Receiver
 from tests.support.runtime import fast_runtime
-from tests.support.scripted_server import never_accepting
+from tests.support.servers.faulty_proxy import FaultyProxy
+from tests.support.servers.manual_receiver import ManualReceiver
+from tests.support.servers.receiver import Receiver
+from tests.support.servers.scripted_server import never_accepting
 
 
 async def test_shutdown_finishes_sends_and_releases_the_rest(

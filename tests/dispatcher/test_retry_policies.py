@@ -18,8 +18,8 @@ from relay.domain.endpoints.config import EndpointState
 from relay.domain.telemetry.events import AttemptsRecorded, DeadLettered
 from relay.store.queue.wakeups import WakeupSender
 from tests.support.dispatching import TENANT, DispatchHarness
-from tests.support.receiver import Receiver
-from tests.support.scripted_server import OK, Peer, ScriptedServer, responding
+from tests.support.servers.receiver import Receiver
+from tests.support.servers.scripted_server import OK, Peer, ScriptedServer, responding
 from tests.support.variants import slow_after
 
 PATIENT_SECONDS = (5, 300, 1800, 7200, 18_000, 36_000, 50_400, 72_000, 86_400)

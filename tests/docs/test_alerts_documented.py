@@ -8,8 +8,8 @@ from relay.domain.events.ingest_failure import IngestFailureReason
 from relay.domain.telemetry.events import Loop
 from relay.observability.metrics.definitions import ALL_METRICS
 from tests.docs.tree import ROOT
-from tests.support.prometheus import alerts
 from tests.support.promql import known_series
+from tests.support.servers.prometheus import alerts
 
 PAGE = ROOT / "docs" / "operations.md"
 SECTIONS = dict(re.findall(r"^### (\w+)\n(.*?)(?=^##|\Z)", PAGE.read_text(), re.MULTILINE | re.DOTALL))

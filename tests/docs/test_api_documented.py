@@ -1,7 +1,7 @@
 """Tests for the generated parts of `docs/reference/api.md` and `docs/guides/retries.md`."""
 
 from scripts.generate_docs import CALLS, COMMAND, RESPONSES
-from tests.api.openapi_document import operations
+from tests.gateway.api.openapi_document import operations
 
 
 def test_curl_examples_are_up_to_date() -> None:

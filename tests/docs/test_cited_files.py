@@ -9,7 +9,7 @@ import pytest
 
 from relay.admin.ops import write_ops_files
 from tests.docs.tree import ROOT, SOURCE, project_files
-from tests.support.prometheus import alerts
+from tests.support.servers.prometheus import alerts
 
 CITATION = re.compile(
     r"(?<![\w/.-])(?:docs|examples|scripts|tests|benchmarks)/[\w/.-]*\w|\b(?:README|CONTRIBUTING|CHANGELOG|SECURITY)\.md"

@@ -10,7 +10,7 @@ import pytest
 
 from relay.embedded import running_dsn
 from tests.embedded.conftest import rows, server_process
-from tests.support.postgres import remove, remove_if_abandoned, throwaway_server
+from tests.support.servers.postgres import remove, remove_if_abandoned, throwaway_server
 
 
 @pytest.mark.slow

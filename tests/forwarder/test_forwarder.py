@@ -26,7 +26,7 @@ from relay.forwarder.window import BATCH_BYTES, BATCH_ITEMS, MIB, PAUSE_SECONDS,
 from relay.gateway.ingest.parsing.batch import parse_batch
 from relay.transports.aws.connector import identity
 from relay.transports.connector import SendFailed
-from tests.support.kafka_stub import AUTHENTICATE, HANDSHAKE, StubBroker
+from tests.support.servers.kafka_stub import AUTHENTICATE, HANDSHAKE, StubBroker
 
 NOW = datetime(2026, 11, 30, tzinfo=UTC)
 TOPIC = "kafka://127.0.0.1:1/events"

@@ -16,7 +16,7 @@ import uvloop
 from relay.domain.delivery.request import OutboundRequest, SendResult
 from relay.domain.egress.policy import EgressPolicy
 from relay.net import HttpSender, ResolverLimits, SendLimits
-from tests.support.scripted_dns import scripted_resolver
+from tests.support.servers.scripted_dns import scripted_resolver
 
 DEADLINE_SECONDS = 60.0
 DESCRIPTORS = Path("/proc/self/fd")

@@ -11,8 +11,8 @@ from relay.net.multi import MultiHandle
 from tests.net.certificate_authority import CertificateAuthority
 from tests.net.conftest import LONG_TIMEOUTS, request, sending
 from tests.net.test_resource_limits import limit_descriptors
-from tests.support.scripted_dns import Records, ScriptedDns
-from tests.support.scripted_server import Peer, ScriptedServer, never_accepting
+from tests.support.servers.scripted_dns import Records, ScriptedDns
+from tests.support.servers.scripted_server import Peer, ScriptedServer, never_accepting
 
 HOSTNAME = "a.example.test"
 SHORT_CLOSE_TIMEOUT = 0.05

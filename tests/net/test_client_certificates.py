@@ -11,7 +11,7 @@ from relay.domain.endpoints.config import HttpMethod, TlsOptions
 from relay.net import ca_bundle
 from tests.net.certificate_authority import CertificateAuthority
 from tests.net.conftest import LONG_TIMEOUTS, request, sending
-from tests.support.scripted_server import OK, ScriptedServer, responding
+from tests.support.servers.scripted_server import OK, ScriptedServer, responding
 
 CA, OTHER_CA = CertificateAuthority(), CertificateAuthority()
 TRUSTING = replace(LONG_TIMEOUTS, private_cas=CA.identity.certificate_pem)

@@ -15,10 +15,10 @@ from relay.net.proxy import ProxyAddress
 from relay.transports.connector import SendFailed
 from tests.net.certificate_authority import CertificateAuthority
 from tests.net.conftest import LONG_TIMEOUTS, ONE_ADDRESS
-from tests.support.connect_proxy import tunneling
 from tests.support.dispatching import make_dialer
-from tests.support.scripted_dns import NxDomain, Records, ScriptedDns
-from tests.support.scripted_server import ScriptedServer
+from tests.support.servers.connect_proxy import tunneling
+from tests.support.servers.scripted_dns import NxDomain, Records, ScriptedDns
+from tests.support.servers.scripted_server import ScriptedServer
 
 ZONE = {"mq.test": Records(["127.0.0.1"]), "mixed.test": Records(["127.0.0.1", "127.0.0.2"])}
 AUTHORITY = CertificateAuthority()

@@ -14,8 +14,18 @@ from relay.domain.egress.policy import EgressPolicy
 from relay.net import HttpSender, SendLimits, connection_setup
 from relay.net.resolver import Resolver
 from tests.net.conftest import LONG_TIMEOUTS, ONE_ADDRESS, request, sending
-from tests.support.scripted_dns import AAAA, A, DnsResponse, NoResponse, NxDomain, Records, ScriptedDns, ServFail, Zone
-from tests.support.scripted_server import OK, Peer, ScriptedServer, responding
+from tests.support.servers.scripted_dns import (
+    AAAA,
+    A,
+    DnsResponse,
+    NoResponse,
+    NxDomain,
+    Records,
+    ScriptedDns,
+    ServFail,
+    Zone,
+)
+from tests.support.servers.scripted_server import OK, Peer, ScriptedServer, responding
 from tests.support.variants import slow_after
 
 

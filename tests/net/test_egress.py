@@ -14,8 +14,8 @@ from relay.net import HttpSender
 from relay.net.connection_limiter import Origin
 from relay.net.route import UrlRoute, pin
 from tests.net.conftest import PERMISSIVE_POLICY, sending
-from tests.support.scripted_dns import Records, ScriptedDns
-from tests.support.scripted_server import OK, ScriptedServer, responding
+from tests.support.servers.scripted_dns import Records, ScriptedDns
+from tests.support.servers.scripted_server import OK, ScriptedServer, responding
 
 STRICT = EgressPolicy(require_https=False, allowed_ports=None)
 

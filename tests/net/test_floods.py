@@ -10,7 +10,7 @@ import pytest
 
 from relay.domain.delivery.request import ErrorClass
 from tests.net.conftest import LONG_TIMEOUTS, SWEEP_SECONDS, request, sending
-from tests.support.scripted_server import OK, Peer, ScriptedServer, responding
+from tests.support.servers.scripted_server import OK, Peer, ScriptedServer, responding
 
 CHUNKED = b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"
 FLOODS = [

@@ -19,7 +19,7 @@ from relay.net.route import UrlRouteCache
 from relay.net.transfer import Transfer
 from tests.net.conftest import LONG_TIMEOUTS, PERMISSIVE_POLICY, open_descriptors, request, sending
 from tests.support.installation import eventually
-from tests.support.scripted_server import Peer, ScriptedServer
+from tests.support.servers.scripted_server import Peer, ScriptedServer
 
 
 def answering(peer: Peer) -> None:

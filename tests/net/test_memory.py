@@ -10,7 +10,7 @@ from relay.net import tls_buffers
 from relay.tools.loadtest.sink import Behavior, start_sink
 from tests.net.certificate_authority import CertificateAuthority
 from tests.net.conftest import LONG_TIMEOUTS, request, sending
-from tests.support.scripted_server import ScriptedServer
+from tests.support.servers.scripted_server import ScriptedServer
 
 LIBC = ctypes.CDLL(None)
 CONNECTIONS = 50

@@ -11,8 +11,8 @@ import pytest
 from relay.domain.delivery.request import ErrorClass
 from relay.net import progress, pruner
 from tests.net.conftest import LONG_TIMEOUTS, SWEEP_SECONDS, request, sending
-from tests.support.scripted_dns import Records, ScriptedDns
-from tests.support.scripted_server import OK, ScriptedServer, responding
+from tests.support.servers.scripted_dns import Records, ScriptedDns
+from tests.support.servers.scripted_server import OK, ScriptedServer, responding
 
 
 def on_loopback(_name, _query_count):

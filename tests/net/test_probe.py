@@ -13,8 +13,8 @@ from relay.net.probe import ConnectivityProbe
 from relay.net.proxy import ProxyAddress
 from tests.net.certificate_authority import CertificateAuthority
 from tests.net.conftest import LONG_TIMEOUTS, ONE_ADDRESS
-from tests.support.connect_proxy import tunneling
-from tests.support.scripted_server import OK, ScriptedServer, responding
+from tests.support.servers.connect_proxy import tunneling
+from tests.support.servers.scripted_server import OK, ScriptedServer, responding
 
 CA = CertificateAuthority()
 PEM = CA.identity.certificate_pem

@@ -12,9 +12,9 @@ from relay.domain.delivery.request import ErrorClass
 from relay.net.proxy import ProxyAddress
 from tests.net.certificate_authority import CertificateAuthority
 from tests.net.conftest import LONG_TIMEOUTS, ONE_ADDRESS, PERMISSIVE_POLICY, request, sending
-from tests.support.connect_proxy import tunneling
-from tests.support.scripted_dns import NxDomain, Records, ScriptedDns
-from tests.support.scripted_server import OK, Peer, ScriptedServer, never_accepting, responding
+from tests.support.servers.connect_proxy import tunneling
+from tests.support.servers.scripted_dns import NxDomain, Records, ScriptedDns
+from tests.support.servers.scripted_server import OK, Peer, ScriptedServer, never_accepting, responding
 
 PASSWORD = "p@ss-of-the-proxy"
 USERINFO = "relay:p%40ss-of-the-proxy@"

@@ -8,7 +8,7 @@ import pytest
 
 from relay.domain.delivery.request import ErrorClass
 from tests.net.conftest import LONG_TIMEOUTS, request, sending
-from tests.support.scripted_server import OK, ScriptedServer, responding
+from tests.support.servers.scripted_server import OK, ScriptedServer, responding
 
 
 async def test_body_arrives_unchanged_including_nul_bytes() -> None:

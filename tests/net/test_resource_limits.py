@@ -35,8 +35,8 @@ from tests.net.conftest import (
     sending,
 )
 from tests.support.certificates import issue
-from tests.support.scripted_dns import NxDomain, Records, ScriptedDns
-from tests.support.scripted_server import OK, Peer, ScriptedServer, never_accepting, responding
+from tests.support.servers.scripted_dns import NxDomain, Records, ScriptedDns
+from tests.support.servers.scripted_server import OK, Peer, ScriptedServer, never_accepting, responding
 
 STANDARD_STREAMS = 3
 

@@ -15,8 +15,8 @@ import pytest
 
 from relay.domain.delivery.request import ErrorClass
 from tests.net.conftest import LONG_TIMEOUTS, request, resident_bytes, sending
-from tests.support.scripted_dns import Records, ScriptedDns
-from tests.support.scripted_server import DEADLINE_SECONDS, OK, Peer, ScriptedServer, responding
+from tests.support.servers.scripted_dns import Records, ScriptedDns
+from tests.support.servers.scripted_server import DEADLINE_SECONDS, OK, Peer, ScriptedServer, responding
 
 SMALLEST_BUFFER = 4096
 RECEIVE_BUFFER = int(Path("/proc/sys/net/ipv4/tcp_rmem").read_text().split()[1])

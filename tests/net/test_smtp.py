@@ -13,7 +13,7 @@ from relay.net.smtp import Mailer, MailServerUnavailable, SmtpServer
 from relay.wording.notices.others import write_test
 from relay.wording.notices.reader import Reader
 from tests.net.certificate_authority import CertificateAuthority
-from tests.support.mail import LOGIN, PASSWORD, SENDER, Inbox
+from tests.support.servers.mail import LOGIN, PASSWORD, SENDER, Inbox
 
 AUTHORITY = CertificateAuthority()
 EMAIL = Email("Acme", "Subject", "Text")

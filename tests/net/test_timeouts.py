@@ -9,7 +9,7 @@ import pytest
 
 from relay.domain.delivery.request import ErrorClass
 from tests.net.conftest import LONG_TIMEOUTS, SWEEP_SECONDS, request, sending
-from tests.support.scripted_server import OK, Peer, ScriptedServer, never_accepting, responding
+from tests.support.servers.scripted_server import OK, Peer, ScriptedServer, never_accepting, responding
 
 READ_TIMEOUT, HOUR = 600.0, 3600.0
 FAKE_CLOCK_LIMITS = replace(LONG_TIMEOUTS, silence_seconds=READ_TIMEOUT, sweep_seconds=SWEEP_SECONDS)

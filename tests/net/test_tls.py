@@ -15,8 +15,8 @@ from relay.domain.delivery.request import ErrorClass
 from relay.net import CaBundleNotFound, SendLimits
 from tests.net.certificate_authority import CertificateAuthority
 from tests.net.conftest import LONG_TIMEOUTS, SWEEP_SECONDS, request, sending
-from tests.support.scripted_dns import Records, ScriptedDns
-from tests.support.scripted_server import OK, Peer, ScriptedServer, responding
+from tests.support.servers.scripted_dns import Records, ScriptedDns
+from tests.support.servers.scripted_server import OK, Peer, ScriptedServer, responding
 
 A_NAME = "a.example.test"
 B_NAME = "b.example.test"

@@ -15,8 +15,8 @@ from relay.domain.egress.policy import EgressPolicy
 from relay.domain.egress.url import DEFAULT_PORTS, ParsedUrl, parse_url
 from tests.net.conftest import PERMISSIVE_POLICY, request, sending
 from tests.support.forbidden import block_sockets
-from tests.support.scripted_dns import Records, ScriptedDns
-from tests.support.scripted_server import OK, ScriptedServer, responding
+from tests.support.servers.scripted_dns import Records, ScriptedDns
+from tests.support.servers.scripted_server import OK, ScriptedServer, responding
 from tests.support.tools import node
 from tests.support.url_cases import NORMALIZED, REJECTED
 

@@ -11,9 +11,9 @@ import pytest
 
 from tests.support.database import Server
 from tests.support.installation import UNLIMITED, Installation, Service, add_endpoint, api, post
-from tests.support.prometheus import Alert, Prometheus, scrape_targets
-from tests.support.prometheus_programs import PrometheusPrograms
-from tests.support.receiver import Receiver
+from tests.support.servers.prometheus import Alert, Prometheus, scrape_targets
+from tests.support.servers.prometheus_programs import PrometheusPrograms
+from tests.support.servers.receiver import Receiver
 from tests.system.conftest import (
     LONG_TIMEOUTS,
     database_owner_dsn,

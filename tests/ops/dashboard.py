@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from typing import Any, NamedTuple
 
-from tests.support.prometheus import OPS
+from tests.support.servers.prometheus import OPS
 
 GRAFANA = OPS / "grafana"
 DASHBOARD = GRAFANA / "dashboards" / "relay.json"

@@ -9,7 +9,7 @@ from urllib.parse import urlsplit
 
 from tests.ops.dashboard import DASHBOARD, GRAFANA
 from tests.support.containers import compose
-from tests.support.prometheus import CONFIGURATION, DISPATCHER, GATEWAY, RULES, read_yaml
+from tests.support.servers.prometheus import CONFIGURATION, DISPATCHER, GATEWAY, RULES, read_yaml
 
 
 def service(name: str) -> dict[str, Any]:

@@ -10,8 +10,8 @@ from typing import Any
 import pytest
 
 from tests.ops.dashboard import DASHBOARD, GRAFANA, Target, expressions, panels, read_dashboard
-from tests.support.prometheus import CONFIGURATION, RULES, alerts, load_rules, read_yaml
 from tests.support.promql import known_series, series_in
+from tests.support.servers.prometheus import CONFIGURATION, RULES, alerts, load_rules, read_yaml
 
 COLUMNS = 24
 

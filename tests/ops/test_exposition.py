@@ -12,7 +12,7 @@ from relay.domain.telemetry.events import Process
 from relay.observability.metrics.definitions import exported_by
 from tests.ops.conftest import MonitoredRelay
 from tests.support.installation import NO_CA_CONTEXT
-from tests.support.prometheus_programs import PrometheusPrograms
+from tests.support.servers.prometheus_programs import PrometheusPrograms
 
 PROMETHEUS_2 = "application/openmetrics-text;version=1.0.0,application/openmetrics-text;version=0.0.1;q=0.75,text/plain;version=0.0.4;q=0.5,*/*;q=0.1"  # noqa: E501 - verbatim header
 PROMETHEUS_3 = "application/openmetrics-text;version=1.0.0;escaping=allow-utf-8;q=0.6,application/openmetrics-text;version=0.0.1;q=0.5,text/plain;version=1.0.0;escaping=allow-utf-8;q=0.4,text/plain;version=0.0.4;q=0.3,*/*;q=0.2"  # noqa: E501 - verbatim header

@@ -9,8 +9,8 @@ from math import isnan
 
 from tests.ops.conftest import MonitoredRelay
 from tests.ops.dashboard import expressions
-from tests.support.prometheus import RULES, load_rules
 from tests.support.promql import selectors_in
+from tests.support.servers.prometheus import RULES, load_rules
 
 ALL_RULES = [rule for path in RULES for rule in load_rules(path)]
 

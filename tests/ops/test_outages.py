@@ -10,8 +10,8 @@ import pytest
 from relay.embedded.server import EmbeddedServer
 from tests.support.installation import Installation
 from tests.support.producer import Producer, numbered_events
-from tests.support.prometheus import MISSED_SCRAPES, Prometheus, RuleOverrides, scrape_targets
-from tests.support.prometheus_programs import PrometheusPrograms
+from tests.support.servers.prometheus import MISSED_SCRAPES, Prometheus, RuleOverrides, scrape_targets
+from tests.support.servers.prometheus_programs import PrometheusPrograms
 
 pytestmark = pytest.mark.slow
 

@@ -13,9 +13,9 @@ from typing import Any
 
 import pytest
 
-from tests.support.prometheus import CONFIGURATION, OPS, RULES, RuleOverrides, alerts, load_rules, read_yaml
-from tests.support.prometheus_programs import PrometheusPrograms
 from tests.support.promql import known_series, selectors_in, series_in
+from tests.support.servers.prometheus import CONFIGURATION, OPS, RULES, RuleOverrides, alerts, load_rules, read_yaml
+from tests.support.servers.prometheus_programs import PrometheusPrograms
 
 RULE_TESTS = tuple(path for path in sorted((OPS / "prometheus" / "tests").glob("*.yml")) if "tests" in read_yaml(path))
 SCENARIOS = [test for path in RULE_TESTS for test in read_yaml(path)["tests"]]

@@ -12,8 +12,8 @@ from copy import copy
 from relay.domain.endpoints.error_labels import error_label
 from tests.support.certificates import issue
 from tests.support.installation import LOOPBACK, api, eventually, free_port
-from tests.support.prometheus import Prometheus, RuleOverrides, scrape_targets
-from tests.support.receiver import Receiver
+from tests.support.servers.prometheus import Prometheus, RuleOverrides, scrape_targets
+from tests.support.servers.receiver import Receiver
 
 ALERT = "RelayManyCustomersFailing"
 DEADLINE = 90.0

@@ -33,7 +33,7 @@ from tests.released.database.restore import SETTINGS, Recording
 from tests.released.database.signatures import signature_headers
 from tests.released.versions import RELEASES, parse_version
 from tests.support.installation import Installation, eventually
-from tests.support.mail import SENDER, Inbox
+from tests.support.servers.mail import SENDER, Inbox
 
 WAIT_SECONDS = 120
 

@@ -23,9 +23,9 @@ import pytest_asyncio
 
 from relay.store.db.database import Database
 from relay.store.db.migrate import migrate
-from tests.support.postgres import NON_DURABLE, throwaway_server
 from tests.support.reused_database import Pools, ReusedDatabase
 from tests.support.run import is_in_memory
+from tests.support.servers.postgres import NON_DURABLE, throwaway_server
 
 # Autovacuum runs at unpredictable times and changes query plans and buffer counts. Tests that need a vacuum or
 # statistics run them explicitly.

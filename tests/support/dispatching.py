@@ -53,7 +53,7 @@ from relay.transports.registry import prepare, transport_for_url
 from tests.support.deliveries import PAYLOAD, new_id
 from tests.support.reused_database import Pools
 from tests.support.runtime import EventRecorder, real_runtime
-from tests.support.scripted_dns import scripted_resolver
+from tests.support.servers.scripted_dns import scripted_resolver
 
 TENANT = "acct_default"
 SECRET = "whsec_" + "A" * 43 + "="

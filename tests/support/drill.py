@@ -16,7 +16,7 @@ from pathlib import Path
 
 from tests.support.installation import Installation, Service, WaitTimeout, api, eventually
 from tests.support.producer import Event, Producer, numbered_events
-from tests.support.prometheus import (
+from tests.support.servers.prometheus import (
     MIN_SCRAPES,
     MISSED_SCRAPES,
     SCRAPE_MILLISECONDS,
@@ -25,7 +25,7 @@ from tests.support.prometheus import (
     RuleOverrides,
     scrape_targets,
 )
-from tests.support.prometheus_programs import PrometheusPrograms
+from tests.support.servers.prometheus_programs import PrometheusPrograms
 
 DEADLINE = 60.0
 """Timeout for each wait. It is generous because other tests may load the machine."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import EndpointFeedback, OutcomeClass
 from relay.store.queue.expiry import ExpiryStore
-from tests.api.harness import attempt_record
+from tests.gateway.api.harness import attempt_record
 
 
 async def _record(harness, claimed, move, outcome_class, feedback=None, **fields):

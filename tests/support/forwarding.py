@@ -9,9 +9,9 @@ from uuid import uuid4
 
 import pika
 
-from tests.support import kafka, rabbitmq
-from tests.support.aws import ACCOUNT, ISOLATED_ENVIRONMENT
 from tests.support.installation import api, eventually
+from tests.support.servers import kafka, rabbitmq
+from tests.support.servers.aws import ACCOUNT, ISOLATED_ENVIRONMENT
 
 DEADLINE = 180.0
 

@@ -3,7 +3,7 @@
 import json
 from urllib.parse import urlsplit
 
-from tests.api.harness import JSON
+from tests.gateway.api.harness import JSON
 from tests.support.asgi import call
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 
 from relay.store.queue.ordering import OrderingStore
-from tests.api.harness import ENDPOINTS, new_id
+from tests.gateway.api.harness import ENDPOINTS, new_id
 from tests.support.claiming import claim_due
 from tests.support.failing import succeed
 

@@ -5,7 +5,7 @@ import time
 from standardwebhooks import Webhook
 
 from tests.support.installation import add_endpoint, api, eventually, post
-from tests.support.scripted_server import ScriptedServer
+from tests.support.servers.scripted_server import ScriptedServer
 
 SLOW_SECONDS = 1.2
 """Longer than the interval at which the sender checks a request's progress."""

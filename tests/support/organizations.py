@@ -9,7 +9,7 @@ from relay.domain.auth.tenants import TenantKind
 from tests.support.credentials import bearer
 
 if TYPE_CHECKING:
-    from tests.api.harness import Harness
+    from tests.gateway.api.harness import Harness
 
 UIDS = ("ada", "bob", "cyd")
 

@@ -8,7 +8,7 @@ from typing import Any
 
 from playwright.async_api import Frame, Page, expect
 
-from tests.support.receiver import Receiver
+from tests.support.servers.receiver import Receiver
 from tests.support.showcase import RETRY_LATER, RETRY_THREE_TIMES, Showcase
 
 _LOGO = (

@@ -3,7 +3,7 @@
 import asyncio
 import json
 
-from tests.api.harness import ENDPOINTS, JSON
+from tests.gateway.api.harness import ENDPOINTS, JSON
 from tests.support.asgi import call
 
 

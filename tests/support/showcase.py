@@ -24,8 +24,8 @@ from tests.support.installation import (
     eventually,
     free_port,
 )
-from tests.support.postgres import throwaway_server
-from tests.support.receiver import Receiver
+from tests.support.servers.postgres import throwaway_server
+from tests.support.servers.receiver import Receiver
 
 WAIT_SECONDS = 120.0
 ORDER = {

@@ -10,7 +10,7 @@ from relay.domain.delivery.outcome import MoveToDeadLetters, Retry, StatusRules,
 from relay.domain.delivery.request import SendResult
 from relay.domain.delivery.vendor_retries import event_policy, vendor_retry_on, with_vendor_policy
 from relay.domain.endpoints.config import AckMode, RetryOn
-from tests.api.harness import ENDPOINTS, attempt_record, new_id
+from tests.gateway.api.harness import ENDPOINTS, attempt_record, new_id
 from tests.support.claiming import claim_due
 from tests.support.failing import sweep
 

@@ -17,7 +17,7 @@ from pathlib import Path
 import pytest
 
 from relay.embedded.server import EmbeddedServer
-from tests.support.postgres import throwaway_directory
+from tests.support.servers.postgres import throwaway_directory
 
 MEGABYTES = 400
 _CHUNK = 64 * 1024

@@ -18,15 +18,15 @@ from uuid import UUID
 import pytest
 
 from relay.embedded.server import EmbeddedServer
-from tests.support.cluster import Cluster
 from tests.support.consistency import assert_consistent
 from tests.support.database import Server
 from tests.support.github_payloads import Payload, read_payloads
 from tests.support.installation import Installation, Service, api, eventually
-from tests.support.postgres import throwaway_server
-from tests.support.prometheus_programs import PrometheusPrograms, find_prometheus_programs
-from tests.support.receiver import Receiver
-from tests.support.stream_server import StreamServer, valkey
+from tests.support.servers.cluster import Cluster
+from tests.support.servers.postgres import throwaway_server
+from tests.support.servers.prometheus_programs import PrometheusPrograms, find_prometheus_programs
+from tests.support.servers.receiver import Receiver
+from tests.support.servers.stream_server import StreamServer, valkey
 from tests.support.vendors import VendorReceivers
 
 ROLE = "relay_system_tests"

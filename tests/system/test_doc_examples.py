@@ -34,7 +34,7 @@ NOT_RUN = {
     "relay admin outbox": "needs an application's database; tests/system/clients/test_forward_outbox.py covers it",
     "relay listen": "never exits; tests/system/delivery/test_pull.py covers it",
     "relay forward": "needs a queue and never exits; tests/system/destinations/test_forward.py covers it",
-    "relay admin import svix": "needs a Svix server; tests/svix_import/test_import.py covers it",
+    "relay admin import svix": "needs a Svix server; tests/tools/svix_import/test_import.py covers it",
     "relay admin restore": "needs an empty database; tests/system/backup/test_backup_and_restore.py covers it",
     "relay admin mark-restored": "needs a stopped Relay; tests/system/backup/test_backup_and_restore.py covers it",
 }

@@ -16,14 +16,14 @@ from pathlib import Path
 import pytest
 
 from tests.docs.tree import ROOT
-from tests.support.cluster import Cluster
 from tests.support.delivery_assertions import assert_all_delivered
 from tests.support.drill import DEADLINE, FAILURE_MODES, Drill, running_drill
-from tests.support.faulty_proxy import FaultyProxy
 from tests.support.installation import Installation, add_endpoint, eventually
-from tests.support.manual_receiver import HeldRequest, ManualReceiver
-from tests.support.prometheus_programs import PrometheusPrograms
-from tests.support.receiver import Receiver
+from tests.support.servers.cluster import Cluster
+from tests.support.servers.faulty_proxy import FaultyProxy
+from tests.support.servers.manual_receiver import HeldRequest, ManualReceiver
+from tests.support.servers.prometheus_programs import PrometheusPrograms
+from tests.support.servers.receiver import Receiver
 from tests.support.small_disk import SmallDisk, server_on, small_disk
 from tests.system.conftest import managed
 

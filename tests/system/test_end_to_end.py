@@ -16,8 +16,8 @@ from typing import Any
 import pytest
 
 from tests.support.installation import Installation, Service, add_endpoint, api, eventually, metrics, post
-from tests.support.receiver import Receiver
-from tests.support.scripted_server import Peer, ReceivedRequest, ScriptedServer
+from tests.support.servers.receiver import Receiver
+from tests.support.servers.scripted_server import Peer, ReceivedRequest, ScriptedServer
 from tests.system.conftest import SharedRelay
 
 EVENT = b'{"type": "invoice.paid", "invoice": "in_5521", "amount": 48000.00, "currency": "EUR"}'

@@ -16,7 +16,7 @@ from relay.store.db.database import Database
 from tests.support.dispatching import DispatchHarness
 from tests.support.installation import LOOPBACK, free_port
 from tests.support.messages import numbers
-from tests.support.stream_server import StreamServer, valkey
+from tests.support.servers.stream_server import StreamServer, valkey
 
 
 @pytest.fixture

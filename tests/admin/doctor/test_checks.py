@@ -47,14 +47,14 @@ from tests.cli.scripted_api import scripted
 from tests.store.db.test_errors import guest_dsn
 from tests.store.harness import Harness
 from tests.support import certificates
-from tests.support.cluster import Cluster
 from tests.support.database import Server
 from tests.support.deliveries import new_id
 from tests.support.forbidden import SPELLINGS, ConnectionTrap
 from tests.support.installation import LOOPBACK, NO_CA_CONTEXT, free_port
 from tests.support.messages import numbers
 from tests.support.partitions import create_partition, prune_day
-from tests.support.scripted_dns import NxDomain, Records, ScriptedDns
+from tests.support.servers.cluster import Cluster
+from tests.support.servers.scripted_dns import NxDomain, Records, ScriptedDns
 
 PRIVATE = {"RELAY_ALLOW_PRIVATE_ENDPOINTS": "true"}
 NOW = datetime(2026, 1, 31, tzinfo=UTC)

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.support.foreign_servers import LOGIN, RESPONSES, foreign_server
+from tests.support.servers.foreign_servers import LOGIN, RESPONSES, foreign_server
 
 COMMANDS = (
     "erase rcp_01a0c5b1e9c07c3e8f5d2b7a4e6f1c9d --yes",

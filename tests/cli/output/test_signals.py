@@ -13,7 +13,7 @@ from rich.console import Console, Group
 from relay.api_client import ApiClient
 from relay.cli.output.signals import MAX_CONSUMERS, SignalsView, follow_signals
 from relay.wording.signals import COMMIT, NO_ROUTE, NOT_KNOWN_YET, OLDEST, VERDICTS
-from tests.api.openapi_document import response_example
+from tests.gateway.api.openapi_document import response_example
 from tests.support.messages import numbers
 
 EXAMPLE: Any = response_example("read_signals")

@@ -18,9 +18,9 @@ from relay.dispatcher.broker.consumer import ConsumerTuning
 from relay.domain.telemetry.events import AttemptsRecorded, BrokerModeChanged
 from tests.support.dispatching import TUNING, DispatchHarness
 from tests.support.installation import LOOPBACK
-from tests.support.receiver import Receiver
 from tests.support.runtime import fast_runtime
-from tests.support.stream_server import StreamServer, valkey
+from tests.support.servers.receiver import Receiver
+from tests.support.servers.stream_server import StreamServer, valkey
 
 COOLDOWN, WINDOW = 0.1, 1.5
 QUICK = replace(

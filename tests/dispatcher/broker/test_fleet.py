@@ -36,10 +36,10 @@ from relay.store.queue.claims import Claim, ClaimStore
 from tests.store.harness import event
 from tests.support.dispatching import DEADLINE, TUNING, DispatchHarness
 from tests.support.installation import eventually
-from tests.support.manual_receiver import ManualReceiver
-from tests.support.memory_broker import MemoryBroker, MemoryStream
-from tests.support.receiver import Receiver
 from tests.support.runtime import fast_runtime
+from tests.support.servers.manual_receiver import ManualReceiver
+from tests.support.servers.memory_broker import MemoryBroker, MemoryStream
+from tests.support.servers.receiver import Receiver
 
 QUICK = replace(TUNING, sweep_seconds=0.5, broker_rest_seconds=0.05)
 

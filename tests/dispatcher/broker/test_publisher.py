@@ -24,9 +24,9 @@ from relay.domain.telemetry.events import AttemptsRecorded, BrokerModeChanged, E
 from relay.store.db.database import Database
 from relay.store.queue.announcements import LEADER_IDLE_TIMEOUT_SECONDS, PublisherElection, PublisherSession, ReadyScan
 from tests.support.dispatching import TUNING, DispatchHarness
-from tests.support.memory_broker import MemoryBroker, MemoryStream
-from tests.support.receiver import Receiver
 from tests.support.runtime import fast_runtime, real_runtime
+from tests.support.servers.memory_broker import MemoryBroker, MemoryStream
+from tests.support.servers.receiver import Receiver
 from tests.support.variants import slow_after
 
 SWEEP_SECONDS = 0.3

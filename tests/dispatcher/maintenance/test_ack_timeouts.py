@@ -19,9 +19,9 @@ from relay.domain.telemetry.events import (
 from relay.store.maintenance.health import DeliveryDeadlines
 from relay.store.queue.acks import AckRequest, AckStore
 from tests.support.dispatching import DEADLINE, TENANT, TUNING, DispatchHarness
-from tests.support.manual_receiver import ManualReceiver
-from tests.support.receiver import Receiver
 from tests.support.runtime import fast_runtime
+from tests.support.servers.manual_receiver import ManualReceiver
+from tests.support.servers.receiver import Receiver
 
 LONG_ACK_TIMEOUT = replace(TUNING, deadlines=DeliveryDeadlines(ack_seconds=3600.0))
 SHORT_ACK_TIMEOUT = replace(TUNING, deadlines=DeliveryDeadlines(ack_seconds=0.001))

@@ -20,8 +20,8 @@ from tests.support.consistency import assert_consistent
 from tests.support.dispatching import DEADLINE, TUNING, DispatchHarness
 from tests.support.installation import eventually
 from tests.support.partitions import DROP_FUTURE_PARTITIONS, backdate, create_partition, move_to_just_before
-from tests.support.receiver import Receiver
 from tests.support.runtime import fast_runtime
+from tests.support.servers.receiver import Receiver
 
 pytestmark = [pytest.mark.own_database, pytest.mark.usefixtures("housekeeping")]
 

@@ -10,9 +10,9 @@ from relay.dispatcher.pipeline import endpoint_queues
 from relay.domain.telemetry.events import InFlightChanged
 from tests.dispatcher.pipeline.test_fairness import DEADLINE, HANGING, MANY, closed, dispatching, failed, until_closed
 from tests.support.dispatching import RETRY
-from tests.support.manual_receiver import ManualReceiver
-from tests.support.memory_broker import MemoryStream
 from tests.support.runtime import real_runtime
+from tests.support.servers.manual_receiver import ManualReceiver
+from tests.support.servers.memory_broker import MemoryStream
 from tests.support.variants import slow_after
 
 pytestmark = pytest.mark.parametrize("mode", slow_after(1, ["polling", "broker"]))

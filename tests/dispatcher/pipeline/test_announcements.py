@@ -16,7 +16,7 @@ from relay.store.queue.scans import FIRST_ENDPOINT, ScanPage, ScanStore
 from relay.store.queue.wakeups import FIRST_RESPONDER_LOCK, WakeupSender
 from tests.dispatcher.pipeline.test_fairness import until_closed
 from tests.support.dispatching import DEADLINE, TUNING
-from tests.support.manual_receiver import ManualReceiver
+from tests.support.servers.manual_receiver import ManualReceiver
 
 NO_POLLING = replace(TUNING, claim=replace(TUNING.claim, poll_seconds=3_600.0))
 

@@ -15,8 +15,8 @@ from relay.store.db.errors import StoreUnavailable, WriteRejected
 from relay.store.queue.deliveries import Queue
 from relay.store.queue.outcomes import RecordResult
 from tests.support.dispatching import DEADLINE, RETRY, TUNING, DispatchHarness
-from tests.support.manual_receiver import ManualReceiver
-from tests.support.receiver import Receiver
+from tests.support.servers.manual_receiver import ManualReceiver
+from tests.support.servers.receiver import Receiver
 
 CONCURRENCY, BATCH = 4, 4
 SMALL = replace(TUNING, claim=ClaimConfig(batch=BATCH, lease_seconds=60.0, poll_seconds=0.05), concurrency=CONCURRENCY)

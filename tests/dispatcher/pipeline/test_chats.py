@@ -28,7 +28,7 @@ from tests.dispatcher.test_redrive import request_redrive, until_attempts
 from tests.support.deliveries import new_id
 from tests.support.dispatching import PERMISSIVE_POLICY, TENANT, DispatchHarness
 from tests.support.forbidden import ConnectionTrap
-from tests.support.receiver import Receiver
+from tests.support.servers.receiver import Receiver
 from tests.support.variants import slow_after
 
 BOT = "110201543:AAHdqTcvCH1vGWJxfSeofSAs0K5PALDsaw"

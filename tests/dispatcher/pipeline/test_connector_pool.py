@@ -13,7 +13,7 @@ from relay.domain.telemetry.events import SendsFailedHere
 from relay.transports.message import prepare_messages
 from tests.support.connectors import cached, sending
 from tests.support.deliveries import destination, new_id
-from tests.support.kafka_stub import StubBroker
+from tests.support.servers.kafka_stub import StubBroker
 
 
 class Connector:

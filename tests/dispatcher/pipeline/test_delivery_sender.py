@@ -28,8 +28,8 @@ from tests.net.certificate_authority import CertificateAuthority
 from tests.net.conftest import DEADLINE_SECONDS, LONG_TIMEOUTS, ONE_ADDRESS, request
 from tests.support.deliveries import claimed
 from tests.support.dispatching import make_dialer
-from tests.support.oidc_provider import oidc_provider
-from tests.support.scripted_server import OK, Peer, ScriptedServer, responding
+from tests.support.servers.oidc_provider import oidc_provider
+from tests.support.servers.scripted_server import OK, Peer, ScriptedServer, responding
 
 SECRET = "client+secret/1"
 BASIC = "Basic " + b64encode(b"relay:client%2Bsecret%2F1").decode()

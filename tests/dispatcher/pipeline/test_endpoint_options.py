@@ -7,7 +7,7 @@ from relay.domain.delivery.lifecycle import DeliveryStatus
 from relay.domain.endpoints.config import HttpMethod, OAuth2Options, RetryOn, TlsOptions
 from relay.domain.telemetry.events import AttemptsRecorded, DeadLettered
 from tests.net.certificate_authority import CertificateAuthority
-from tests.support.scripted_server import OK, ScriptedServer, responding
+from tests.support.servers.scripted_server import OK, ScriptedServer, responding
 
 LONG_RETRY = {"base_seconds": 600.0, "max_seconds": 600.0}
 

@@ -25,9 +25,9 @@ from relay.services.receipts.views import waiting_for
 from tests.store import bulk
 from tests.support.dispatching import LONG_TIMEOUTS, RETRY, TUNING, DispatchHarness
 from tests.support.installation import eventually
-from tests.support.manual_receiver import ManualReceiver
-from tests.support.memory_broker import MemoryBroker, MemoryStream
-from tests.support.receiver import Receiver
+from tests.support.servers.manual_receiver import ManualReceiver
+from tests.support.servers.memory_broker import MemoryBroker, MemoryStream
+from tests.support.servers.receiver import Receiver
 from tests.support.variants import slow_after
 
 DEADLINE = 30.0

@@ -18,8 +18,8 @@ from relay.store.queue.limits import QueueLimits
 from tests.support.consistency import assert_consistent
 from tests.support.dispatching import RETRY, TENANT, TUNING, DispatchHarness
 from tests.support.installation import WaitTimeout, eventually
-from tests.support.receiver import Receiver
 from tests.support.runtime import fast_runtime
+from tests.support.servers.receiver import Receiver
 from tests.support.variants import slow_after
 
 pytestmark = [pytest.mark.own_database, pytest.mark.usefixtures("housekeeping")]

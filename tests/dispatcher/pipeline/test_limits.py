@@ -24,10 +24,10 @@ from relay.services.receipts.views import next_attempt_at, waiting_for
 from relay.store.db.database import Database
 from tests.support.claiming import stall_claims
 from tests.support.dispatching import DEADLINE, RETRY, TUNING, DispatchHarness
-from tests.support.faulty_proxy import FaultyProxy
-from tests.support.manual_receiver import ManualReceiver
-from tests.support.receiver import Receiver
 from tests.support.runtime import real_runtime
+from tests.support.servers.faulty_proxy import FaultyProxy
+from tests.support.servers.manual_receiver import ManualReceiver
+from tests.support.servers.receiver import Receiver
 from tests.support.variants import slow_after
 
 SLOTS, BUGS, EVENTS = 2, 5, 10

@@ -10,13 +10,13 @@ from relay.domain.telemetry.events import DeliveriesHandedBack, ProcessDraining
 from relay.store.journal.append import Journal
 from tests.dispatcher.pipeline.test_announcements import NO_POLLING
 from tests.dispatcher.pipeline.test_fairness import until_closed
-from tests.gateway.harness import Harness as GatewayHarness
+from tests.gateway.ingest.harness import Harness as GatewayHarness
 from tests.store.harness import event
 from tests.support.dispatching import DEADLINE
-from tests.support.faulty_proxy import FaultyProxy
 from tests.support.installation import eventually
-from tests.support.manual_receiver import ManualReceiver
-from tests.support.memory_broker import MemoryBroker, MemoryStream
+from tests.support.servers.faulty_proxy import FaultyProxy
+from tests.support.servers.manual_receiver import ManualReceiver
+from tests.support.servers.memory_broker import MemoryBroker, MemoryStream
 
 
 async def next_offer(dispatcher, endpoint):

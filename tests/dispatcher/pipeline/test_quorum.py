@@ -28,11 +28,11 @@ from relay.store.journal.append import Journal, VoidResult
 from relay.store.replication.quorum import VOID_AFTER_SECONDS
 from relay.transports.http import request as http
 from tests.support.claiming import claim_due
-from tests.support.cluster import Cluster
 from tests.support.deliveries import new_id
 from tests.support.dispatching import RETRY, TUNING, DispatchHarness
 from tests.support.installation import eventually
-from tests.support.receiver import Receiver
+from tests.support.servers.cluster import Cluster
+from tests.support.servers.receiver import Receiver
 
 QUORUM = replace(TUNING, quorum=2, quorum_seconds=0.25)
 AGE = "select extract(epoch from clock_timestamp() - committed_at) from journal"

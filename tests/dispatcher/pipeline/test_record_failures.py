@@ -17,8 +17,8 @@ from tests.support.failing_inserts import (
     allow_attempt_inserts,
     reject_attempt_inserts,
 )
-from tests.support.receiver import Receiver
 from tests.support.runtime import fast_runtime
+from tests.support.servers.receiver import Receiver
 from tests.support.variants import slow_after
 
 pytestmark = pytest.mark.own_database

@@ -25,10 +25,10 @@ from relay.net.limits import ResolverLimits
 from relay.store.history.receipts import AttemptView, DeliveryView
 from tests.net.certificate_authority import CertificateAuthority
 from tests.support.dispatching import DEADLINE, LONG_TIMEOUTS, DispatchHarness
-from tests.support.manual_receiver import ManualReceiver
-from tests.support.receiver import Receiver
-from tests.support.scripted_dns import DnsResponse, NoResponse, NxDomain, Records, ScriptedDns, ServFail
-from tests.support.scripted_server import OK, Peer, Script, ScriptedServer, responding
+from tests.support.servers.manual_receiver import ManualReceiver
+from tests.support.servers.receiver import Receiver
+from tests.support.servers.scripted_dns import DnsResponse, NoResponse, NxDomain, Records, ScriptedDns, ServFail
+from tests.support.servers.scripted_server import OK, Peer, Script, ScriptedServer, responding
 from tests.support.variants import slow_after
 
 LONG_RETRY = {"base_seconds": 600.0, "max_seconds": 600.0}

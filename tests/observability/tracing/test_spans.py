@@ -18,7 +18,7 @@ from relay.domain.telemetry import events as t
 from relay.observability.tracing.otlp import OtlpExporter as Way
 from relay.observability.tracing.spans import BATCH_SIZE, MAX_QUEUED, SPANS_PER_ITEM, SpanData, TracingListener
 from tests.support.attempt_facts import DELIVERY, attempt
-from tests.support.collector import Collector, attributes
+from tests.support.servers.collector import Collector, attributes
 
 TRACE, SPAN = "0af7651916cd43dd8448eb211c80319c", "b7ad6b7169203331"
 PARENT = f"00-{TRACE}-{SPAN}-01"

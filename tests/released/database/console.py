@@ -5,7 +5,7 @@ import re
 import httpx
 
 from tests.released.database.calls import request
-from tests.support.oidc_provider import CLIENT_SECRET
+from tests.support.servers.oidc_provider import CLIENT_SECRET
 
 PUBLIC_URL = "http://127.0.0.1:9"
 """The address in the gateway's links. Nothing connects to it."""

@@ -33,10 +33,10 @@ from tests.released.database.scripts import Scripts
 from tests.released.database.search import Search
 from tests.released.database.source_options import SourceOptions
 from tests.released.database.vendors import Vendors
-from tests.support.aws import ISOLATED_ENVIRONMENT, PRINCIPAL
 from tests.support.installation import Installation
-from tests.support.mail import SENDER, Inbox
-from tests.support.oidc_provider import oidc_provider
+from tests.support.servers.aws import ISOLATED_ENVIRONMENT, PRINCIPAL
+from tests.support.servers.mail import SENDER, Inbox
+from tests.support.servers.oidc_provider import oidc_provider
 
 # These two lists describe the version that is being recorded. Each recording keeps its own copy.
 DEADLINE_COLUMNS = [

@@ -8,7 +8,7 @@ import struct
 from relay.store.backup.bridge import dump_session
 from relay.store.db.database import Database
 from tests.support.certificates import issue
-from tests.support.startup_proxy import startup_proxy
+from tests.support.servers.startup_proxy import startup_proxy
 
 STARTUP = struct.pack("!II", 8, 3 << 16)
 READY_FOR_QUERY = b"Z\0\0\0\5I"

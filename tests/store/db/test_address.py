@@ -15,8 +15,8 @@ import pytest
 from relay.store.db.address import connect
 from relay.store.db.database import Database
 from relay.store.db.errors import LoginRejected, StoreUnavailable
-from tests.support.cluster import Cluster
-from tests.support.faulty_proxy import FaultyProxy
+from tests.support.servers.cluster import Cluster
+from tests.support.servers.faulty_proxy import FaultyProxy
 
 DEADLINE = 30.0
 

@@ -15,7 +15,7 @@ from relay.store.db.address import connect
 from relay.store.db.database import Database
 from relay.store.db.errors import ConnectionRejected, StoreUnavailable, TlsFailed
 from tests.support.certificates import issue
-from tests.support.startup_proxy import startup_proxy
+from tests.support.servers.startup_proxy import startup_proxy
 
 HONORED = """
     connect_timeout=10 connect_timeout=0 keepalives=0 keepalives=1 keepalives_idle=30 keepalives_interval=0

@@ -34,7 +34,7 @@ from relay.store.maintenance.retention import Retention
 from tests.store.harness import POLL_SECONDS, Harness
 from tests.store.timeouts import until_available
 from tests.support.database import Server
-from tests.support.faulty_proxy import FaultyProxy
+from tests.support.servers.faulty_proxy import FaultyProxy
 
 TIMEOUT_SECONDS = 30.0
 SHORT_SECONDS = 0.25

@@ -14,7 +14,7 @@ from relay.store.db.errors import NotMigrated
 from relay.store.db.migrate import check_migrated, migrate, migrations
 from scripts.dump_schema import SCHEMA, dump
 from tests.store.harness import Harness
-from tests.support.postgres import SELECTED_MAJOR
+from tests.support.servers.postgres import SELECTED_MAJOR
 
 pytestmark = pytest.mark.own_database
 

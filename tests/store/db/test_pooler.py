@@ -12,9 +12,9 @@ import pytest
 from relay.store.db.database import Database
 from relay.store.db.errors import CannotWrite, StoreUnavailable
 from relay.store.db.timelines import track_timelines
-from tests.support.cluster import Cluster
 from tests.support.installation import eventually
-from tests.support.pgbouncer import PgBouncer, Program
+from tests.support.servers.cluster import Cluster
+from tests.support.servers.pgbouncer import PgBouncer, Program
 
 DEADLINE = 30.0
 CONNECTIONS = 2

@@ -7,7 +7,7 @@ import pytest
 
 from relay.store.db.database import Database
 from relay.store.db.migrate.runner import migrate
-from tests.support.pgbouncer import PgBouncer
+from tests.support.servers.pgbouncer import PgBouncer
 
 WITHOUT_IDENTITY = """
 select c.relname from pg_class c

@@ -1,6 +1,6 @@
 """The store's tests run on the version that `RELAY_TEST_POSTGRES` names, even with `RELAY_TEST_DATABASE_URL`."""
 
-from tests.support.postgres import SELECTED_MAJOR
+from tests.support.servers.postgres import SELECTED_MAJOR
 
 
 async def test_server_has_the_selected_version(harness):

@@ -9,7 +9,7 @@ from relay.store.db.errors import NotMigrated
 from relay.store.db.migrate import check_migrated, migrate, migrations
 from relay.store.db.migrate.access import closing_new_objects, describe_web_access, revoke_web_access
 from relay.store.db.migrate.functions import function_sources
-from tests.support.postgres import throwaway_server
+from tests.support.servers.postgres import throwaway_server
 
 CATALOG = "select oid from pg_class union all select oid from pg_proc order by 1"
 SUPABASE = """

@@ -15,7 +15,7 @@ from relay.store.db.errors import StoreUnavailable
 from relay.store.queue.deliveries import Queue
 from relay.store.queue.outcomes import RecordResult
 from tests.store.harness import Harness, attempt, throttled_for
-from tests.support.faulty_proxy import FaultyProxy
+from tests.support.servers.faulty_proxy import FaultyProxy
 
 NOTHING_LOST: frozenset[tuple[UUID, UUID]] = frozenset()
 

@@ -20,7 +20,7 @@ from relay.store.queue.wakeups import (
     next_pause,
 )
 from tests.store.harness import POLL_SECONDS, Harness
-from tests.support.faulty_proxy import FaultyProxy
+from tests.support.servers.faulty_proxy import FaultyProxy
 
 TIMEOUT_SECONDS = 30.0
 

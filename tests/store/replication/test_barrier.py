@@ -18,9 +18,9 @@ from relay.store.replication import barrier as module
 from relay.store.replication.barrier import APPLICATION_NAME, Barrier, commit_barrier
 from relay.store.replication.quorum import ReplicatedSnapshot, ReplicationStatus, XidEpoch
 from tests.store.timeouts import DEADLINE, AdjustableBarrier
-from tests.support.cluster import Cluster
 from tests.support.installation import eventually
 from tests.support.runtime import EventRecorder, real_runtime
+from tests.support.servers.cluster import Cluster
 
 WAITING = "select pid from pg_stat_activity where application_name = $1 and wait_event = 'SyncRep'"
 TERMINATE = "select pg_terminate_backend(pid) from pg_stat_activity where application_name = $1"

@@ -22,7 +22,7 @@ from relay.store.db import statements
 from tests.docs.tree import ROOT
 from tests.support.doc_blocks import blocks
 from tests.support.installation import RELAY, START_SECONDS, TEST_SETTINGS, UNLIMITED, Installation, api, eventually
-from tests.support.postgres import throwaway_directory
+from tests.support.servers.postgres import throwaway_directory
 from tests.support.tools import find_program
 
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(1800)]

@@ -34,7 +34,7 @@ from tests.released.database.restore import Recording
 from tests.support.certificates import issue
 from tests.support.doc_blocks import blocks
 from tests.support.installation import RELAY, START_SECONDS, Installation, add_endpoint, api, eventually, post
-from tests.support.postgres import debian_programs, initialize_any_version, throwaway_directory
+from tests.support.servers.postgres import debian_programs, initialize_any_version, throwaway_directory
 from tests.system.conftest import fresh_database
 
 EVENT = b'{"type": "invoice.paid"}'

@@ -25,7 +25,7 @@ from relay.settings import read
 from relay.store.backup.restores import record_restore
 from relay.store.backup.status import BackupStore
 from tests.support.installation import RELAY, START_SECONDS, Installation, Service, api, eventually, post
-from tests.support.postgres import throwaway_directory
+from tests.support.servers.postgres import throwaway_directory
 from tests.support.volumes import private_volume
 
 EVENT = b'{"type": "invoice.paid"}'

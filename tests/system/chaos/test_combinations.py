@@ -9,7 +9,7 @@ import os
 
 import pytest
 
-from tests.support.stream_server import StreamServer, valkey
+from tests.support.servers.stream_server import StreamServer, valkey
 from tests.system.chaos.runner import run
 from tests.system.chaos.world import Mode, World
 

@@ -17,12 +17,12 @@ from psycopg.conninfo import conninfo_to_dict
 from relay_client import Relay, outbox
 from relay_client._forwarder import Forwarder
 from relay_client._forwarder_connection import ForwarderConnection
-from tests.support.faulty_proxy import FaultyProxy
 from tests.support.installation import eventually, free_port
-from tests.support.nginx import proxy
 from tests.support.outbox import count_rows, database_in, released_tables, sql_enqueue
-from tests.support.pgbouncer import PgBouncer
 from tests.support.releases import RELEASES, ReleasedCode
+from tests.support.servers.faulty_proxy import FaultyProxy
+from tests.support.servers.nginx import proxy
+from tests.support.servers.pgbouncer import PgBouncer
 from tests.system.conftest import LONG_TIMEOUTS, shared_installation
 
 

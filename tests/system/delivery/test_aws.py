@@ -2,8 +2,8 @@
 
 import json
 
-from tests.support.aws import ACCOUNT, REGION
 from tests.support.installation import add_endpoint, api, eventually, post
+from tests.support.servers.aws import ACCOUNT, REGION
 
 DEADLINE = 120
 PAYLOAD = '{"name": "Zoë & <co> +1",  "total": 1.10}'.encode()

@@ -5,7 +5,7 @@ import json
 import pytest
 
 from tests.support.installation import api, eventually
-from tests.support.manual_receiver import ManualReceiver
+from tests.support.servers.manual_receiver import ManualReceiver
 
 DEADLINE = 60.0
 IS_OPEN = "select breaker = 'open' from endpoint_state"

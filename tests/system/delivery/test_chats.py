@@ -20,7 +20,7 @@ from tests.support.installation import (
     eventually,
     post,
 )
-from tests.support.receiver import Receiver
+from tests.support.servers.receiver import Receiver
 from tests.system.conftest import SharedRelay
 
 DEADLINE = 60.0

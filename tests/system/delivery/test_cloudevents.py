@@ -14,8 +14,8 @@ from cloudevents.core.v1.event import CloudEvent
 from relay.domain.delivery.trace_context import parse_traceparent
 from relay.testkit.arrivals import Arrival
 from tests.support.installation import Service, add_endpoint, api
-from tests.support.manual_receiver import ManualReceiver
-from tests.support.receiver import Receiver
+from tests.support.servers.manual_receiver import ManualReceiver
+from tests.support.servers.receiver import Receiver
 from tests.system.conftest import SharedRelay
 
 DELIVERED_SECONDS = 60.0

@@ -4,8 +4,8 @@ import pytest
 
 from tests.net.certificate_authority import CertificateAuthority
 from tests.support.installation import add_endpoint, api, eventually, metrics, post
-from tests.support.mail import AGE_WIDESPREAD_FAILURES, LOGIN, SENDER, Inbox
-from tests.support.receiver import Receiver
+from tests.support.servers.mail import AGE_WIDESPREAD_FAILURES, LOGIN, SENDER, Inbox
+from tests.support.servers.receiver import Receiver
 
 
 async def test_two_dispatchers_send_each_email_once(installation, receiver, tmp_path):

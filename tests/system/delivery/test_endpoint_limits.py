@@ -24,9 +24,9 @@ from tests.support.installation import (
     metrics,
     wait_for_new_worker,
 )
-from tests.support.manual_receiver import ManualReceiver
 from tests.support.producer import Producer, numbered_events
-from tests.support.receiver import Receiver
+from tests.support.servers.manual_receiver import ManualReceiver
+from tests.support.servers.receiver import Receiver
 from tests.system.conftest import SharedRelay
 
 DEADLINE = 90.0

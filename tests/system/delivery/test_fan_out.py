@@ -8,7 +8,7 @@ import httpx
 import pytest
 
 from tests.support.installation import UNLIMITED, Installation, Service, metrics, post
-from tests.support.receiver import Receiver
+from tests.support.servers.receiver import Receiver
 
 pytestmark = pytest.mark.slow
 

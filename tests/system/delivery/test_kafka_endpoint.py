@@ -6,8 +6,8 @@ import pytest
 
 from tests.support.certificates import ClientCA
 from tests.support.installation import LOOPBACK, add_endpoint, api, eventually, free_port, post
-from tests.support.kafka import LOGIN, PASSWORD, token_server
-from tests.support.kafka_stub import AUTHENTICATE, HANDSHAKE, METADATA, WAIT_SECONDS, StubBroker
+from tests.support.servers.kafka import LOGIN, PASSWORD, token_server
+from tests.support.servers.kafka_stub import AUTHENTICATE, HANDSHAKE, METADATA, WAIT_SECONDS, StubBroker
 
 
 async def test_attempts_show_the_brokers_error_and_then_the_offset(running):

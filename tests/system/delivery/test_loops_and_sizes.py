@@ -12,7 +12,7 @@ import pytest
 from relay.gateway.ingest.parsing.headers import MAX_HOPS
 from tests.support.database import Server
 from tests.support.installation import Installation, Service, add_endpoint, api, eventually, post
-from tests.support.receiver import Receiver
+from tests.support.servers.receiver import Receiver
 from tests.system.conftest import SharedRelay, fresh_database, managed
 
 DEADLINE = 60.0

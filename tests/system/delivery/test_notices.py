@@ -4,7 +4,7 @@ import httpx
 import pytest
 
 from tests.support.installation import NO_CA_CONTEXT, add_endpoint, api, eventually
-from tests.support.mail import AGE_WIDESPREAD_FAILURES
+from tests.support.servers.mail import AGE_WIDESPREAD_FAILURES
 
 DEADLINE = 120
 ONE_ATTEMPT = {"retry": {"max_attempts": 1}}

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from tests.support.installation import add_endpoint, eventually, post
-from tests.support.manual_receiver import ManualReceiver
 from tests.support.producer import Event, Producer
-from tests.support.receiver import Receiver
+from tests.support.servers.manual_receiver import ManualReceiver
+from tests.support.servers.receiver import Receiver
 from tests.system.conftest import SharedRelay
 
 DEADLINE = 60.0

@@ -3,8 +3,8 @@
 from pika import frame
 
 from tests.support.installation import add_endpoint, post
-from tests.support.rabbitmq import LOGIN
-from tests.support.rabbitmq_stub import stub_rabbitmq
+from tests.support.servers.rabbitmq import LOGIN
+from tests.support.servers.rabbitmq_stub import stub_rabbitmq
 
 DEADLINE = 60.0
 

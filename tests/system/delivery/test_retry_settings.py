@@ -6,7 +6,7 @@ import pytest
 
 from tests.support.installation import add_endpoint, eventually
 from tests.support.producer import Producer, numbered_events
-from tests.support.receiver import Receiver
+from tests.support.servers.receiver import Receiver
 from tests.system.conftest import SharedRelay
 
 pytestmark = pytest.mark.slow

@@ -13,7 +13,7 @@ import pytest
 from tests.support.installation import NO_CA_CONTEXT, UNLIMITED, Installation, eventually, kill
 from tests.support.producer import Event, Producer
 from tests.support.raw_http import RawConnection, request
-from tests.support.receiver import Receiver
+from tests.support.servers.receiver import Receiver
 from tests.system.conftest import SharedRelay
 
 ROUNDS = 20

@@ -14,7 +14,7 @@ from relay.store.journal.append import Journal, Versions
 from tests.store.harness import event
 from tests.support.installation import Installation, add_endpoint
 from tests.support.producer import numbered_events, post_until_accepted
-from tests.support.receiver import Receiver
+from tests.support.servers.receiver import Receiver
 
 pytestmark = pytest.mark.slow
 

@@ -19,7 +19,7 @@ from relay.settings import read
 from tests.docs.tree import ROOT
 from tests.support.doc_blocks import block
 from tests.support.helm import CHART, FULL_VALUES, find, helm, literal_variables, pod_of, render
-from tests.support.prometheus_programs import find_prometheus_programs
+from tests.support.servers.prometheus_programs import find_prometheus_programs
 
 pytestmark = pytest.mark.slow
 

@@ -8,8 +8,8 @@ import pytest
 from relay.store.encryption.vault import new_key
 from tests.support.helm import CHART, FULL_VALUES, find, helm, pod_of, render, start_container
 from tests.support.installation import START_SECONDS, api, eventually
-from tests.support.kube_apiserver import api_server, path_of
-from tests.support.scripted_server import ScriptedServer
+from tests.support.servers.kube_apiserver import api_server, path_of
+from tests.support.servers.scripted_server import ScriptedServer
 
 pytestmark = pytest.mark.slow
 

@@ -14,9 +14,9 @@ import pytest
 
 from tests.support.compose_stack import PASSWORD, ComposeStack, create_role, is_ready
 from tests.support.database import Server
-from tests.support.faulty_proxy import FaultyProxy
 from tests.support.installation import NO_CA_CONTEXT, Installation, eventually
-from tests.support.postgres import throwaway_server
+from tests.support.servers.faulty_proxy import FaultyProxy
+from tests.support.servers.postgres import throwaway_server
 from tests.system.conftest import managed
 
 pytestmark = [pytest.mark.slow, pytest.mark.isolated]  # The images listen on 0.0.0.0.

@@ -9,10 +9,10 @@ import pytest
 
 from relay.process.signals import DUPLICATE_SIGNAL_SECONDS
 from tests.support.installation import Installation, Service, add_endpoint, eventually
-from tests.support.manual_receiver import ManualReceiver
 from tests.support.producer import Producer, numbered_events
 from tests.support.raw_http import RawConnection, request
-from tests.support.receiver import Receiver
+from tests.support.servers.manual_receiver import ManualReceiver
+from tests.support.servers.receiver import Receiver
 
 DEADLINE = 60.0
 

@@ -12,11 +12,11 @@ import pytest
 
 from tests.support.compose_stack import ComposeStack, create_role
 from tests.support.database import Server
-from tests.support.faulty_proxy import FaultyProxy
 from tests.support.image import USER, Image, new_volume, stop
 from tests.support.installation import NO_CA_CONTEXT, Installation, free_port
-from tests.support.postgres import throwaway_server
-from tests.support.receiver import Receiver
+from tests.support.servers.faulty_proxy import FaultyProxy
+from tests.support.servers.postgres import throwaway_server
+from tests.support.servers.receiver import Receiver
 from tests.support.tools import downloaded
 from tests.system.conftest import managed
 

@@ -12,9 +12,9 @@ import pytest
 
 from relay.gateway.api.v1 import receipts
 from relay.services.pull import models as pull
-from tests.support.haproxy import SETTINGS, HAProxy
 from tests.support.installation import LOOPBACK, Installation, api, eventually, free_port
 from tests.support.raw_http import RawConnection, request
+from tests.support.servers.haproxy import SETTINGS, HAProxy
 from tests.web.server.test_server import hello, served
 
 DEADLINE = 30.0

@@ -10,7 +10,7 @@ import pytest
 from relay.settings.conninfo import split
 from tests.support.installation import NO_CA_CONTEXT, Installation, add_endpoint, api, eventually, post
 from tests.support.producer import numbered_events, post_once, post_until_accepted
-from tests.support.startup_proxy import startup_proxy
+from tests.support.servers.startup_proxy import startup_proxy
 from tests.system.conftest import managed
 
 pytestmark = pytest.mark.slow

@@ -25,8 +25,8 @@ from tests.support.installation import (
     free_port,
     post,
 )
-from tests.support.pgbouncer import PgBouncer, Program
-from tests.support.receiver import Receiver
+from tests.support.servers.pgbouncer import PgBouncer, Program
+from tests.support.servers.receiver import Receiver
 from tests.system.conftest import fresh_database
 
 pytestmark = pytest.mark.slow

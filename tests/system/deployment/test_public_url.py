@@ -11,8 +11,8 @@ import pytest
 
 from relay_client import Relay
 from tests.support.installation import NO_CA_CONTEXT, api, free_port
-from tests.support.nginx import proxy
-from tests.support.receiver import Receiver
+from tests.support.servers.nginx import proxy
+from tests.support.servers.receiver import Receiver
 from tests.system.conftest import shared_installation
 
 PREFIX = "/team/webhooks"

@@ -13,7 +13,7 @@ import pytest
 from tests.released.database.vendors import ingest_path, sign
 from tests.support.installation import UNLIMITED, api
 from tests.support.releases import RELEASES, ReleasedCode
-from tests.support.scripted_server import OK, ScriptedServer, responding
+from tests.support.servers.scripted_server import OK, ScriptedServer, responding
 
 pytestmark = [pytest.mark.slow, pytest.mark.requires_tool("git")]
 

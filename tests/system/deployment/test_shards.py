@@ -20,7 +20,7 @@ from relay.store.encryption.vault import new_key
 from tests.support.consistency import assert_consistent
 from tests.support.database import Server
 from tests.support.installation import NO_CA_CONTEXT, UNLIMITED, Installation, Service
-from tests.support.receiver import Receiver
+from tests.support.servers.receiver import Receiver
 from tests.support.tenant_moves import COPIED, RETIRED, TENANT, copy_tenant, leave_tenant
 from tests.system.conftest import fresh_database, managed
 

@@ -19,9 +19,9 @@ from relay.sandbox.child import LENGTH_BYTES, frame
 from relay.sandbox.javascript.messages import Call, Request, Response
 from tests.support.installation import Installation, Service, add_endpoint, post
 from tests.support.main_job import run_main_job
-from tests.support.receiver import Receiver
 from tests.support.scripts import handler
 from tests.support.seccomp import filtered
+from tests.support.servers.receiver import Receiver
 from tests.support.systemd_units import NAMES, command, environment, unit
 
 pytestmark = pytest.mark.slow

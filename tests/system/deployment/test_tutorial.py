@@ -25,10 +25,10 @@ from tests.support.browser import TIMEOUT_MS, find_browser, running_browser
 from tests.support.certificates import issue
 from tests.support.doc_blocks import RUN, SHELL, block, blocks
 from tests.support.installation import START_SECONDS, Service, eventually, free_port
-from tests.support.mail import Inbox
-from tests.support.nginx import running_nginx, wait_for_port
 from tests.support.packaging import create_repository
-from tests.support.prometheus import alerts
+from tests.support.servers.mail import Inbox
+from tests.support.servers.nginx import running_nginx, wait_for_port
+from tests.support.servers.prometheus import alerts
 from tests.support.tools import downloaded, find_program
 
 pytestmark = [pytest.mark.slow, pytest.mark.requires_tool("bash", "curl", "git", "jq", "openssl")]

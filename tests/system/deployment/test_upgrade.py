@@ -21,12 +21,12 @@ from relay.domain.auth.sso import UserSession, parse_role
 from relay.store.auth.sessions import Sessions
 from relay.store.db.database import Database
 from relay.store.db.migrate import migrate
+from tests.gateway.svix.harness import Server
 from tests.released.database.vendors import ingest_path, sign
 from tests.support.installation import Installation, add_endpoint, api, eventually, kill
-from tests.support.pgbouncer import PgBouncer
 from tests.support.releases import RELEASES, ROOT, ReleasedCode
-from tests.support.scripted_server import OK, ScriptedServer, responding
-from tests.svix.harness import Server
+from tests.support.servers.pgbouncer import PgBouncer
+from tests.support.servers.scripted_server import OK, ScriptedServer, responding
 from tests.system.conftest import LONG_TIMEOUTS, fresh_database, managed
 
 pytestmark = pytest.mark.requires_tool("git")

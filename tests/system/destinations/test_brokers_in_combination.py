@@ -4,7 +4,7 @@ import os
 
 import pytest
 
-from tests.support.rabbitmq import LOGIN
+from tests.support.servers.rabbitmq import LOGIN
 from tests.system.chaos.runner import run
 from tests.system.chaos.world import World
 

@@ -11,9 +11,9 @@ from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import TlsOptions
 from relay.transports.login import Login, LoginMechanism
 from tests.support.installation import LOOPBACK, add_endpoint, eventually, post
-from tests.support.kafka import LOGIN, PASSWORD, USERNAME, WAIT_SECONDS, token_server
-from tests.support.kafka_stub import producing, send_one
 from tests.support.producer import Producer, numbered_events
+from tests.support.servers.kafka import LOGIN, PASSWORD, USERNAME, WAIT_SECONDS, token_server
+from tests.support.servers.kafka_stub import producing, send_one
 
 pytestmark = pytest.mark.slow
 

@@ -8,7 +8,7 @@ from contextlib import asynccontextmanager
 import pytest
 
 from tests.support.installation import add_endpoint, eventually, post
-from tests.support.kafka import WAIT_SECONDS
+from tests.support.servers.kafka import WAIT_SECONDS
 
 pytestmark = pytest.mark.slow
 

@@ -7,7 +7,7 @@ import pytest
 
 from tests.support.installation import SHORT_LEASE, add_endpoint, api, eventually, kill, post, wait_for_new_worker
 from tests.support.producer import Producer, numbered_events
-from tests.support.rabbitmq import LOGIN
+from tests.support.servers.rabbitmq import LOGIN
 
 pytestmark = pytest.mark.slow
 

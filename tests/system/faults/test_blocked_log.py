@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.installation import Installation, add_endpoint, api
-from tests.support.receiver import Receiver
+from tests.support.servers.receiver import Receiver
 
 pytestmark = pytest.mark.slow
 

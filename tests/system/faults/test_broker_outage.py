@@ -26,8 +26,8 @@ from tests.support.installation import (
     wait_for_new_worker,
 )
 from tests.support.producer import Producer, numbered_events
-from tests.support.receiver import Receiver
-from tests.support.stream_server import StreamServer, valkey
+from tests.support.servers.receiver import Receiver
+from tests.support.servers.stream_server import StreamServer, valkey
 from tests.system.conftest import SharedRelay
 
 EVENTS = 6_000

@@ -27,8 +27,8 @@ from tests.support.installation import (
     kill,
     wait_for_new_worker,
 )
-from tests.support.postgres import throwaway_server
-from tests.support.receiver import Receiver
+from tests.support.servers.postgres import throwaway_server
+from tests.support.servers.receiver import Receiver
 from tests.system.conftest import managed
 
 pytestmark = pytest.mark.slow

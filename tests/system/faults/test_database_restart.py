@@ -10,7 +10,7 @@ import pytest
 from relay.embedded.server import EmbeddedServer
 from tests.support.installation import Installation, add_endpoint, api, eventually, kill
 from tests.support.producer import Producer, numbered_events
-from tests.support.receiver import Receiver
+from tests.support.servers.receiver import Receiver
 
 pytestmark = pytest.mark.slow
 

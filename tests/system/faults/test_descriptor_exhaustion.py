@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.installation import Installation, add_endpoint, eventually, post
-from tests.support.receiver import Receiver
+from tests.support.servers.receiver import Receiver
 
 pytestmark = pytest.mark.slow
 

@@ -31,7 +31,7 @@ from tests.support.installation import (
     metrics,
 )
 from tests.support.producer import Producer, numbered_events
-from tests.support.receiver import Receiver
+from tests.support.servers.receiver import Receiver
 from tests.system.conftest import fresh_database, managed
 
 pytestmark = pytest.mark.slow

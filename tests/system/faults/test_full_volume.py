@@ -23,7 +23,7 @@ from tests.support.installation import (
     free_port,
     kill,
 )
-from tests.support.postgres import throwaway_directory
+from tests.support.servers.postgres import throwaway_directory
 from tests.support.volumes import private_volume
 from tests.system.conftest import LONG_TIMEOUTS, managed
 

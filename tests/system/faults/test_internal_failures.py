@@ -5,8 +5,8 @@ import asyncio
 import pytest
 
 from tests.support.installation import add_endpoint, api, eventually
-from tests.support.manual_receiver import ManualReceiver
 from tests.support.producer import Producer, numbered_events
+from tests.support.servers.manual_receiver import ManualReceiver
 
 pytestmark = pytest.mark.slow
 

@@ -7,7 +7,7 @@ import asyncpg
 import pytest
 
 from tests.support.installation import api, eventually, kill
-from tests.support.manual_receiver import ManualReceiver
+from tests.support.servers.manual_receiver import ManualReceiver
 
 pytestmark = pytest.mark.slow
 

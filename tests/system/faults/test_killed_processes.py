@@ -22,9 +22,9 @@ from tests.support.installation import (
     wait_for_new_worker,
 )
 from tests.support.leases import expire_leases
-from tests.support.manual_receiver import ManualReceiver
 from tests.support.producer import Producer, numbered_events
-from tests.support.receiver import Receiver
+from tests.support.servers.manual_receiver import ManualReceiver
+from tests.support.servers.receiver import Receiver
 
 EVENTS = 1_000
 DEADLINE = 90.0

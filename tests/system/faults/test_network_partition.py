@@ -12,10 +12,10 @@ from collections.abc import Mapping
 import pytest
 
 from tests.support.delivery_assertions import assert_all_delivered
-from tests.support.faulty_proxy import FaultyProxy
 from tests.support.installation import SHORT_LEASE, Installation, Service, add_endpoint, eventually, metrics
 from tests.support.producer import Event, Producer, numbered_events, post_once
-from tests.support.receiver import Receiver
+from tests.support.servers.faulty_proxy import FaultyProxy
+from tests.support.servers.receiver import Receiver
 
 EVENTS = 150
 DEADLINE = 90.0

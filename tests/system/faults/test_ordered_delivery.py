@@ -16,8 +16,8 @@ import httpx
 import pytest
 
 from tests.support.installation import SHORT_LEASE, add_endpoint, eventually, kill, metrics, wait_for_new_worker
-from tests.support.manual_receiver import ManualReceiver
-from tests.support.stream_server import StreamServer, valkey
+from tests.support.servers.manual_receiver import ManualReceiver
+from tests.support.servers.stream_server import StreamServer, valkey
 
 pytestmark = pytest.mark.slow
 

@@ -9,8 +9,8 @@ import pytest
 
 from tests.support.installation import Installation, add_endpoint, eventually, kill, metrics
 from tests.support.leases import expire_leases
-from tests.support.manual_receiver import ManualReceiver
 from tests.support.producer import Producer, numbered_events
+from tests.support.servers.manual_receiver import ManualReceiver
 from tests.system.conftest import SharedRelay
 
 DEADLINE = 60.0

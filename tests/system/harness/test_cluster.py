@@ -9,8 +9,8 @@ from pathlib import Path
 import asyncpg
 import pytest
 
-from tests.support.cluster import Cluster, running_cluster
 from tests.support.installation import eventually
+from tests.support.servers.cluster import Cluster, running_cluster
 
 pytestmark = pytest.mark.slow
 

@@ -9,7 +9,7 @@ import asyncpg
 import pytest
 
 from tests.support.installation import eventually
-from tests.support.pausing_proxy import PausingProxy, Phase
+from tests.support.servers.pausing_proxy import PausingProxy, Phase
 
 pytestmark = pytest.mark.own_database
 

@@ -20,7 +20,7 @@ import svix.webhooks
 from tests.support.github_payloads import Payload
 from tests.support.installation import add_endpoint, api
 from tests.support.producer import Event, Producer
-from tests.support.receiver import Receiver
+from tests.support.servers.receiver import Receiver
 from tests.system.conftest import SharedRelay
 
 DELIVERED_SECONDS = 180.0

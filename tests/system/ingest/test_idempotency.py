@@ -8,7 +8,7 @@ import pytest
 
 from tests.support.installation import Installation, Service, add_endpoint
 from tests.support.raw_http import RawConnection, Reply, request
-from tests.support.receiver import Receiver
+from tests.support.servers.receiver import Receiver
 from tests.system.conftest import SharedRelay
 
 CONCURRENT_REQUESTS = 100

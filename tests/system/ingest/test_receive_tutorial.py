@@ -17,7 +17,7 @@ from tests.docs.tree import ROOT
 from tests.support.doc_blocks import RUN, blocks
 from tests.support.installation import RELAY, START_SECONDS, Service, free_port
 from tests.support.packaging import create_repository, install, run_offline
-from tests.support.scripted_server import ScriptedServer
+from tests.support.servers.scripted_server import ScriptedServer
 from tests.support.vendor_requests import signed_request, vendor_secret
 
 pytestmark = pytest.mark.requires_tool("bash", "jq")

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from tests.support.installation import add_endpoint, api, post
-from tests.support.receiver import Receiver
+from tests.support.servers.receiver import Receiver
 from tests.system.conftest import SharedRelay
 
 DEADLINE = 60.0

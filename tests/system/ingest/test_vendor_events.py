@@ -12,7 +12,7 @@ import pytest
 
 from relay_client import Relay
 from tests.support.installation import Service, api, eventually, metrics
-from tests.support.manual_receiver import ManualReceiver
+from tests.support.servers.manual_receiver import ManualReceiver
 from tests.support.vendor_requests import signed_request, source_fields
 from tests.system.conftest import LONG_TIMEOUTS, shared_installation
 

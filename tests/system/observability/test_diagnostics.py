@@ -8,8 +8,8 @@ import sys
 import pytest
 
 from tests.docs.tree import ROOT
-from tests.support.collector import Collector
 from tests.support.installation import LOOPBACK, RELAY, START_SECONDS, add_endpoint, eventually, free_port, post
+from tests.support.servers.collector import Collector
 
 pytestmark = pytest.mark.slow
 

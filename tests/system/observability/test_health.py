@@ -11,12 +11,12 @@ from typing import Any
 
 import pytest
 
-from tests.support.faulty_proxy import FaultyProxy
 from tests.support.installation import Installation, Service, add_endpoint, eventually, kill
-from tests.support.manual_receiver import ManualReceiver
 from tests.support.producer import numbered_events, post_until_accepted
 from tests.support.raw_http import RawConnection, request
-from tests.support.receiver import Receiver
+from tests.support.servers.faulty_proxy import FaultyProxy
+from tests.support.servers.manual_receiver import ManualReceiver
+from tests.support.servers.receiver import Receiver
 
 pytestmark = pytest.mark.slow
 

@@ -9,7 +9,7 @@ import pytest
 
 from scripts.docs.log_catalog import FIELDS, events
 from tests.support.installation import Installation, Service, add_endpoint, eventually, free_port, kill, post
-from tests.support.receiver import Receiver
+from tests.support.servers.receiver import Receiver
 from tests.system.conftest import SharedRelay
 
 DEADLINE = 60.0

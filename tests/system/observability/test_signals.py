@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from tests.support.installation import Installation, Service, add_endpoint, api, eventually, post
-from tests.support.receiver import Receiver
+from tests.support.servers.receiver import Receiver
 
 pytestmark = pytest.mark.slow
 

@@ -8,9 +8,9 @@ from collections.abc import Iterator
 import pytest
 from opentelemetry.proto.trace.v1.trace_pb2 import Span
 
-from tests.support.collector import Collector, attributes
 from tests.support.installation import Installation, Service, add_endpoint, api, eventually, free_port, metrics, post
-from tests.support.receiver import Receiver
+from tests.support.servers.collector import Collector, attributes
+from tests.support.servers.receiver import Receiver
 from tests.system.conftest import LONG_TIMEOUTS, SharedRelay, borrowed, shared_installation
 
 TRACE, SPAN = "0af7651916cd43dd8448eb211c80319c", "b7ad6b7169203331"

@@ -11,7 +11,7 @@ import pytest
 
 from tests.support.installation import Installation, add_endpoint, api, eventually, post
 from tests.support.producer import Event, Producer, numbered_events
-from tests.support.receiver import Receiver
+from tests.support.servers.receiver import Receiver
 
 pytestmark = pytest.mark.slow
 

@@ -12,8 +12,8 @@ import pytest
 from relay.domain.telemetry.events import Process
 from relay.observability.metrics.definitions import MetricType, exported_by
 from tests.support.installation import Installation, Service, add_endpoint, eventually, kill, metrics
-from tests.support.manual_receiver import ManualReceiver
 from tests.support.producer import Producer, numbered_events
+from tests.support.servers.manual_receiver import ManualReceiver
 
 pytestmark = pytest.mark.slow
 

@@ -13,13 +13,13 @@ from functools import partial
 import pytest
 
 from relay.testkit.arrivals import Arrival
-from tests.support.cluster import Cluster
 from tests.support.delivery_assertions import event_id_of
 from tests.support.installation import Installation, Service, add_endpoint, eventually
-from tests.support.pausing_proxy import Breakpoint, PausingProxy, Phase
 from tests.support.producer import Event, numbered_events, post_once, post_until_accepted
 from tests.support.raw_http import ConnectionClosed, RawConnection, Reply
-from tests.support.receiver import Receiver
+from tests.support.servers.cluster import Cluster
+from tests.support.servers.pausing_proxy import Breakpoint, PausingProxy, Phase
+from tests.support.servers.receiver import Receiver
 from tests.system.conftest import QUORUM, managed
 
 pytestmark = pytest.mark.slow

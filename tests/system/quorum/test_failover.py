@@ -14,11 +14,11 @@ from functools import partial
 
 import pytest
 
-from tests.support.cluster import Cluster
 from tests.support.delivery_assertions import assert_all_delivered
 from tests.support.installation import Installation, Service, add_endpoint, eventually, kill
 from tests.support.producer import Event, Producer, numbered_events, post_once, post_until_accepted
-from tests.support.receiver import Receiver
+from tests.support.servers.cluster import Cluster
+from tests.support.servers.receiver import Receiver
 
 DEADLINE = 90.0
 ROUNDS = int(os.environ.get("RELAY_FAILOVER_ROUNDS", "2"))

@@ -7,8 +7,8 @@ import pytest
 
 from tests.support.delivery_assertions import assert_all_delivered
 from tests.support.installation import Installation, Service, add_endpoint, api, eventually
-from tests.support.manual_receiver import ManualReceiver
 from tests.support.producer import Producer, numbered_events, post_once, post_until_accepted
+from tests.support.servers.manual_receiver import ManualReceiver
 from tests.system.conftest import LONG_TIMEOUTS, QUORUM, managed
 
 DEADLINE = 60.0

@@ -20,10 +20,10 @@ import pytest
 
 from tests.support.delivery_assertions import assert_all_delivered, event_id_of
 from tests.support.installation import Installation, Service, add_endpoint, api, eventually
-from tests.support.patroni import NAMES, PatroniCluster, find_tools, patroni_nodes
 from tests.support.producer import Event, numbered_events, post_once
 from tests.support.raw_http import Reply
-from tests.support.receiver import Receiver
+from tests.support.servers.patroni import NAMES, PatroniCluster, find_tools, patroni_nodes
+from tests.support.servers.receiver import Receiver
 from tests.system.conftest import QUORUM, managed
 
 pytestmark = [

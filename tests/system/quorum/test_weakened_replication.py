@@ -9,9 +9,9 @@ from functools import partial
 
 import pytest
 
-from tests.support.cluster import Cluster
 from tests.support.installation import Installation, Service, api, eventually
 from tests.support.producer import numbered_events, post_once, post_until_accepted
+from tests.support.servers.cluster import Cluster
 from tests.system.conftest import QUORUM, managed
 
 pytestmark = pytest.mark.slow

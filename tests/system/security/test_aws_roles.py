@@ -5,9 +5,9 @@ from urllib.parse import parse_qsl
 
 import pytest
 
-from tests.support.aws import ACCOUNT, ISOLATED_ENVIRONMENT, PRINCIPAL, REGION, role_credentials
 from tests.support.installation import api
-from tests.support.scripted_server import ScriptedServer
+from tests.support.servers.aws import ACCOUNT, ISOLATED_ENVIRONMENT, PRINCIPAL, REGION, role_credentials
+from tests.support.servers.scripted_server import ScriptedServer
 from tests.system.conftest import LONG_TIMEOUTS, shared_installation
 
 QUEUES = f"sqs://{REGION}/{ACCOUNT}"

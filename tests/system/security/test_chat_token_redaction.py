@@ -15,9 +15,9 @@ from typing import Any
 import httpx
 import pytest
 
-from tests.support.collector import Collector
 from tests.support.installation import UNLIMITED, Installation, Service, api, eventually, free_port, metrics, post
-from tests.support.scripted_server import Peer, ScriptedServer
+from tests.support.servers.collector import Collector
+from tests.support.servers.scripted_server import Peer, ScriptedServer
 from tests.system.conftest import LONG_TIMEOUTS
 
 DEADLINE = 60.0

@@ -14,7 +14,7 @@ from relay.gateway.ui.snippets import endpoint_snippets
 from tests.clients.signed import KEYS, NEW, PUBLIC_KEYS
 from tests.support.doc_blocks import block
 from tests.support.installation import api
-from tests.support.scripted_server import ScriptedServer
+from tests.support.servers.scripted_server import ScriptedServer
 from tests.support.tools import node, node_modules
 
 PRIVATE, PUBLIC, HMAC = KEYS[1].expose(), PUBLIC_KEYS[1], NEW.expose()

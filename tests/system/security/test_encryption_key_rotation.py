@@ -15,7 +15,7 @@ from relay.domain.auth.secret import Secret
 from relay.store.encryption.vault import Vault, new_key
 from tests.support.credentials import signature_headers
 from tests.support.installation import RELAY, Installation, Service, add_endpoint, api, eventually, post
-from tests.support.receiver import Receiver
+from tests.support.servers.receiver import Receiver
 
 SECRET_COUNT = 6_000
 DEADLINE = 60.0

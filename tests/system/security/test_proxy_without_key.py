@@ -7,7 +7,7 @@ import httpx
 import pytest
 
 from tests.support.installation import START_SECONDS, api, free_port
-from tests.support.nginx import proxy
+from tests.support.servers.nginx import proxy
 
 pytestmark = pytest.mark.slow
 

@@ -6,10 +6,10 @@ from base64 import b64encode
 import pytest
 
 from tests.net.certificate_authority import CertificateAuthority
-from tests.support.collector import Collector
-from tests.support.connect_proxy import tunneling
 from tests.support.installation import add_endpoint, eventually, post
-from tests.support.scripted_server import ScriptedServer
+from tests.support.servers.collector import Collector
+from tests.support.servers.connect_proxy import tunneling
+from tests.support.servers.scripted_server import ScriptedServer
 
 pytestmark = pytest.mark.slow
 

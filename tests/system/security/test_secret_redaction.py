@@ -17,7 +17,6 @@ from urllib.parse import urlsplit
 import httpx
 import pytest
 
-from tests.support.collector import Collector
 from tests.support.installation import (
     UNLIMITED,
     UNRESOLVABLE_HOST,
@@ -29,8 +28,9 @@ from tests.support.installation import (
     metrics,
     post,
 )
-from tests.support.receiver import Receiver
-from tests.support.scripted_server import Peer, ScriptedServer
+from tests.support.servers.collector import Collector
+from tests.support.servers.receiver import Receiver
+from tests.support.servers.scripted_server import Peer, ScriptedServer
 from tests.system.conftest import LONG_TIMEOUTS
 
 DEADLINE = 60.0

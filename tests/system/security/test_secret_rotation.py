@@ -15,7 +15,7 @@ from collections import Counter
 from tests.support.installation import Service, add_endpoint, api, eventually
 from tests.support.producer import Event
 from tests.support.raw_http import RawConnection
-from tests.support.scripted_server import Peer, ScriptedServer
+from tests.support.servers.scripted_server import Peer, ScriptedServer
 from tests.system.conftest import SharedRelay
 
 RECEIVERS = 3

@@ -6,7 +6,7 @@ import pytest
 
 from tests.support.forbidden import ConnectionTrap
 from tests.support.installation import add_endpoint, eventually, post
-from tests.support.receiver import Receiver
+from tests.support.servers.receiver import Receiver
 from tests.system.conftest import SharedRelay
 
 pytestmark = pytest.mark.slow

@@ -6,7 +6,7 @@ import pytest
 
 from tests.support.browser import find_browser, running_browser
 from tests.support.installation import LOOPBACK, api, free_port
-from tests.support.oidc_provider import CLIENT_SECRET, oidc_provider
+from tests.support.servers.oidc_provider import CLIENT_SECRET, oidc_provider
 
 ADMINS = "groups=admin:acct_default:admin"
 ROLES = f"{ADMINS},email=helpdesk@example.com:acct_default:support,groups=lost:acct_gone:read"

@@ -17,7 +17,7 @@ import pytest
 
 from tests.support.doc_blocks import block
 from tests.support.installation import add_endpoint, api, eventually, post
-from tests.support.receiver import Receiver
+from tests.support.servers.receiver import Receiver
 from tests.support.vendors import (
     GITHUB_DOCUMENTED,
     GITHUB_NPM,

@@ -13,7 +13,7 @@ from itertools import count
 import pytest
 
 from tests.support.installation import api, eventually
-from tests.support.scripted_server import OK, ScriptedServer, responding
+from tests.support.servers.scripted_server import OK, ScriptedServer, responding
 from tests.support.vendor_requests import signed_request, vendor_secret
 from tests.system.conftest import shared_installation
 from tests.system.source_links.interfaces import Api, Apply, Cli, Console, Portal, Svix

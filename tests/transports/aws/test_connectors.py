@@ -14,8 +14,8 @@ from relay.transports.aws.connector.services import CONNECTORS
 from relay.transports.aws.credentials import AwsCredentials
 from relay.transports.connector import SendFailed
 from relay.transports.interface import Platforms
-from tests.support.aws import ISOLATED_ENVIRONMENT, PRINCIPAL, role_credentials
 from tests.support.installation import eventually
+from tests.support.servers.aws import ISOLATED_ENVIRONMENT, PRINCIPAL, role_credentials
 from tests.transports.aws.samples import KEY, MESSAGE, resource, route
 
 URL = "http://127.0.0.1"

@@ -7,7 +7,7 @@ import pytest
 from relay.transports.kafka.cluster import MAX_REMEMBERED_BROKERS, Cluster
 from relay.transports.kafka.url import Broker
 from tests.support.installation import LOOPBACK, free_port
-from tests.support.kafka_stub import METADATA, PRODUCE, VERSIONS, StubBroker, producing
+from tests.support.servers.kafka_stub import METADATA, PRODUCE, VERSIONS, StubBroker, producing
 
 # Of two partitions, these keys select the first and the second.
 FIRST, SECOND = "a", "d"

@@ -17,7 +17,7 @@ from relay.transports.interface import Platforms
 from relay.transports.kafka.connector.bearer import MskLogin
 from relay.transports.kafka.msk import msk_resource, msk_token
 from relay.transports.kafka.url import parse_kafka_url
-from tests.support.kafka_stub import AUTHENTICATE, StubBroker, producing
+from tests.support.servers.kafka_stub import AUTHENTICATE, StubBroker, producing
 from tests.support.tools import downloaded
 
 

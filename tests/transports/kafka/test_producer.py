@@ -9,7 +9,7 @@ import pytest
 from relay.domain.auth.secret import Secret
 from relay.transports.login import Login, LoginMechanism
 from tests.support.installation import LOOPBACK, free_port
-from tests.support.kafka_stub import (
+from tests.support.servers.kafka_stub import (
     AUTHENTICATE,
     LOCAL_POLICY,
     METADATA,

@@ -14,8 +14,8 @@ from relay.transports.rabbitmq.connector import CHANNEL_LIMIT_SECONDS
 from relay.transports.rabbitmq.driver import RabbitMqDriver
 from tests.support.connectors import cached, sending
 from tests.support.deliveries import destination, new_id
-from tests.support.rabbitmq import LOGIN, MAX_MESSAGE_BYTES
-from tests.support.rabbitmq_stub import stub_rabbitmq
+from tests.support.servers.rabbitmq import LOGIN, MAX_MESSAGE_BYTES
+from tests.support.servers.rabbitmq_stub import stub_rabbitmq
 
 
 @pytest.fixture

@@ -34,7 +34,7 @@ from relay.web.server import peers
 from relay.web.server.peers import PeerIdentifier
 from relay.web.server.server import NO_PROXIES, serve
 from relay.web.server.tls import TlsConfig, tls_from_settings
-from tests.api.harness import Harness
+from tests.gateway.api.harness import Harness
 from tests.support.certificates import (
     FOR_SERVERS,
     ClientCA,
@@ -437,7 +437,7 @@ async def test_certificate_expiry_applies_to_open_connection(
 ) -> None:
     ahead = dt.timedelta()
     runtime = replace(real_runtime(), now=lambda: dt.datetime.now(dt.UTC) + ahead)
-    monkeypatch.setattr("tests.api.harness.real_runtime", lambda: runtime)
+    monkeypatch.setattr("tests.gateway.api.harness.real_runtime", lambda: runtime)
     listing = request("GET", "/v1/endpoints")
     async with Harness.start(database_dsn) as harness, tls_gateway(harness, tmp_path) as site:
         await harness.credentials.source("mtls", name="billing", subject=NAME)

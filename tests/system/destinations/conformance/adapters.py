@@ -16,9 +16,9 @@ from urllib.parse import urlsplit
 import httpx
 
 from relay.transports.registry import DRIVERS
-from tests.support import kafka, rabbitmq
 from tests.support.installation import NO_CA_CONTEXT
-from tests.support.tcp_proxy import TcpProxy
+from tests.support.servers import kafka, rabbitmq
+from tests.support.servers.tcp_proxy import TcpProxy
 
 MIB = 1 << 20
 SIGNING_SECRET = "conformance-signing-secret-0123456789"

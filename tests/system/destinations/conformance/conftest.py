@@ -5,8 +5,8 @@ from contextlib import ExitStack
 import pytest
 
 from tests.support.installation import api
-from tests.support.receiver import Receiver
-from tests.support.tcp_proxy import TcpProxy
+from tests.support.servers.receiver import Receiver
+from tests.support.servers.tcp_proxy import TcpProxy
 from tests.system.conftest import SHARED_SETTINGS, shared_installation
 from tests.system.destinations.conformance.adapters import MIB, SIGNING_SECRET
 from tests.system.destinations.conformance.endpoint import Endpoint

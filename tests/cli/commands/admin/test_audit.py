@@ -1,0 +1,39 @@
+"""Tests for the JSON and table output of `relay audit`."""
+
+from __future__ import annotations
+
+import re
+
+from tests.cli.commands.resources.test_endpoints_and_receipts import receiver_url
+from tests.cli.conftest import Shell, only_line, run_on_terminal
+from tests.support.installation import Service
+
+
+def test_change_is_listed_with_its_actor(relay: Service, shell: Shell) -> None:
+    endpoint = shell.run_json("endpoints", "add", receiver_url(relay, "/ok"), "--name", "audited", "--type", "audited")
+    shell.run_json("endpoints", "pause", "audited")
+    entries = shell.run_json("audit", "--subject", endpoint["id"])
+    assert [each["action"] for each in entries] == ["endpoint.pause", "endpoint.create"]
+    assert {each["actor"] for each in entries} == {"anonymous"}
+    assert shell.run_json("audit", "--subject", endpoint["id"], "--action", "endpoint.pause") == entries[:1]
+    assert shell.run_json("audit", "--subject", endpoint["id"], "--limit", "1") == entries[:1]
+
+
+def test_terminal_shows_table(relay: Service, shell: Shell) -> None:
+    endpoint = shell.run_json(
+        "endpoints", "add", receiver_url(relay, "/ok"), "--name", "tabled", "--type", "tabled", "--burst", "7"
+    )
+    shell.run_json("endpoints", "change", "tabled", "--burst", "9")
+    output = run_on_terminal(shell, "audit", "--subject", endpoint["id"], "--action", "endpoint.change")
+    assert re.search(rf"anonymous +endpoint\.change +{endpoint['id']} +tabled +burst\D+7\D+9", output)
+
+
+def test_empty_list_prints_one_line(relay: Service, shell: Shell) -> None:
+    assert len(run_on_terminal(shell, "audit", "--actor", "key:unknown").splitlines()) == 1
+    assert shell.run_json("audit", "--actor", "key:unknown") == []
+
+
+def test_unknown_action_is_a_usage_error(shell: Shell) -> None:
+    done = shell.run("audit", "--action", "endpoint.destroy")
+    assert done.returncode == 2
+    assert "endpoint.remove" in only_line(done.stderr)

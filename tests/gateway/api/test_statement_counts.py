@@ -1,0 +1,80 @@
+"""Count the statements, and so the round trips, that creating a customer costs, and that it adds to other events."""
+
+import asyncio
+import json
+from dataclasses import replace
+
+import pytest
+
+from relay.gateway.svix.app import SvixApi
+from relay.store.db import statements
+from relay.store.db.database import Database
+from tests.gateway.api.harness import DEADLINE, JSON, URL, Harness
+from tests.support.asgi import call
+
+NAMES = {each.text: each.name for each in statements.load().values()}
+
+
+@pytest.fixture
+async def harness(resources):
+    """Run a harness that has only one connection, so that `sent_by` sees every statement."""
+    database = await Database.connect(resources.dsn, name="relay-tests", size=1, connect_seconds=DEADLINE)
+    try:
+        async with Harness.using(replace(resources, database=database)) as created:
+            yield created
+    finally:
+        await database.close()
+
+
+async def sent_by(harness, request):
+    """Await the request, and return the names of the statements that it sent."""
+    sent = []
+
+    def record(query):
+        if "typeinfo_tree" not in query.query and "jit" not in query.query:  # The driver looks up a new type.
+            sent.append(NAMES.get(query.query, query.query))
+
+    async with harness.database.connection() as connection:
+        connection.add_query_logger(record)
+    await request
+    await asyncio.sleep(0)  # The driver calls its loggers from the event loop.
+    async with harness.database.connection() as connection:
+        connection.remove_query_logger(record)
+    return sent
+
+
+async def create(app, path, headers, document):
+    reply = await call(app, "POST", path, headers=[JSON, *headers], body=json.dumps(document).encode())
+    assert reply.status == 201, reply
+
+
+@pytest.mark.parametrize("api", ["native", "svix"])
+async def test_customer_and_its_endpoint(harness, organization, api):
+    if api == "native":
+        app, customers, endpoints, headers = harness.app, "/v1/tenants", "/v1/endpoints", organization.headers("new")
+    else:
+        app, headers = SvixApi(harness.api.state.deps, max_body_bytes=1000), organization.headers()
+        customers, endpoints = "/api/v1/app", "/api/v1/app/new/endpoint"
+    customer = await sent_by(harness, create(app, customers, organization.headers(), {"name": "New", "uid": "new"}))
+    endpoint = await sent_by(harness, create(app, endpoints, headers, {"url": URL}))
+    assert (len(customer), len(endpoint)) == (3, 5), (customer, endpoint)
+
+
+async def test_event_is_not_routed_again_after_another_customer_adds_an_endpoint(harness, organization):
+    async def add_endpoint(customer):
+        organization.act_in(customer)
+        return (await harness.create())["id"]
+
+    async def appends(customer, *endpoints):
+        async def post():
+            assert sorted(each["endpoint_id"] for each in (await harness.post_event())["deliveries"]) == [*endpoints]
+
+        organization.act_in(customer)
+        return [each for each in await sent_by(harness, post()) if each.startswith(("append_", "changed_rules"))]
+
+    adas = await add_endpoint("ada")
+    await appends("ada", adas)
+    bobs = await add_endpoint("bob")
+    assert await appends("ada", adas) == ["append_one_event", "append_events"]
+    assert await appends("bob", bobs) == ["changed_rules", "append_one_event"]
+    assert await appends("ada", adas) == ["append_one_event"]

@@ -1,0 +1,72 @@
+"""Test the console as an organization uses it."""
+
+from __future__ import annotations
+
+from tests.services.customers.test_customer_signals import fail_all
+from tests.support.organizations import create_organization
+
+TENANTS = "/console/settings/tenants"
+
+
+async def test_organization_creates_changes_and_switches_to_a_customer(harness):
+    other = await create_organization(harness.relay, "acct_other", ("zed",))
+    organization = await create_organization(harness.relay, uids=())
+    browser = harness.browser()
+    await browser.sign_in(organization.secret)
+    await browser.get(TENANTS)
+    assert (await browser.post(TENANTS, {"name": "<b>Dee</b>", "uid": "dee", "kind": "customer"})).status == 303
+    page = await browser.get(TENANTS)
+    assert ("<b>Dee</b>" in page.text, "zed" in page.text) == (True, False)
+    settings = f"{TENANTS}/dee/settings"
+    assert (await browser.get(settings)).status == 200
+    assert (await browser.post(settings, {"max_endpoints": "many"})).status == 422
+    assert (await browser.post(settings, {"max_endpoints": "2", "metadata": '{"a": 1}', "uid": "dee"})).status == 303
+    assert (await browser.post(settings, {"notification_emails": "nobody"})).status == 422
+    await browser.post(settings, {"notification_emails": "a@example.org, b@example.org", "notify_after_seconds": "1s"})
+    await browser.post(f"{TENANTS}/{organization.id}/settings", {"payload_retention_seconds": "90s"})
+    assert (await browser.get(settings)).texts("data-inherited-retention") == ["1 minute 30 seconds"]
+    for text in ("1 fortnight", "30"):
+        assert (await browser.post(settings, {"payload_retention_seconds": text})).status == 422
+    await browser.post(settings, {"payload_retention_seconds": "1 min"})
+    assert "1 minute" in (await browser.get(settings)).values("value")
+    assert (await browser.get(settings)).texts("data-inherited-retention") == []
+    dee = (await harness.relay.get("/v1/tenants/dee")).json()
+    assert dee["payload_retention_seconds"] == 60
+    assert (dee["notification_emails"], dee["notify_after_seconds"]) == (["a@example.org", "b@example.org"], 1)
+    assert (dee["limits"]["max_endpoints"], dee["metadata"]) == (2, {"a": 1})
+    assert (await browser.post(f"{TENANTS}/{organization.id}/settings", {"max_endpoints": "2"})).status == 403
+
+    await harness.relay.post_event("order.lost")
+    organization.act_in("dee")
+    await harness.relay.create(name="dees-hook")
+    assert "dees-hook" not in (await browser.get("/console/endpoints?scope=own")).text
+    assert (await browser.post(f"{TENANTS}/look", {"tenant": other.customers["zed"]})).status == 404
+    assert (await browser.post(f"{TENANTS}/look", {"tenant": "dee"})).status == 303
+    for path in ("/console/endpoints?tenant=dee", "/console/customers/endpoints"):
+        assert "dees-hook" in (await browser.get(path)).text
+    for query, offers_recovery in (("", True), ("?tenant=dee", False)):
+        page = await browser.get(f"/console/customers/dead-letters{query}")
+        assert "order.lost" in page.text
+        # A recovery in a customer would cover less than the list shows.
+        assert ("/console/recoveries" in page.markup) is offers_recovery
+
+
+async def test_customers_key_sees_no_sibling(harness):
+    organization = await create_organization(harness.relay)
+    browser = harness.browser()
+    await browser.sign_in((await harness.relay.credentials.key(tenant=organization.customers["ada"])).secret)
+    bob = organization.customers["bob"]
+    assert bob not in (await browser.get(TENANTS)).markup
+    assert (await browser.post(f"{TENANTS}/look", {"tenant": bob})).status == 403
+    assert (await browser.get(f"{TENANTS}/{bob}/settings")).status == 404
+    assert (await browser.get("/console/customers/endpoints")).status == 403
+
+
+async def test_pages_lead_an_organization_to_its_failing_customers(harness):
+    organization = await create_organization(harness.relay)
+    await fail_all(harness.relay, organization)
+    browser = harness.browser()
+    await browser.sign_in(organization.secret)
+    assert set((await browser.get("/console/endpoints")).states) == {"bad"}
+    assert any(url.startswith("/console/recoveries?began=") for url in (await browser.get("/console/")).values("href"))
+    assert (await browser.get("/console/dead-letters")).values("data-cause")

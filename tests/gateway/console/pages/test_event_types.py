@@ -1,0 +1,44 @@
+"""Test the event catalog page, and the endpoint pages that use a tenant's catalog and defaults."""
+
+from tests.gateway.api.harness import ENDPOINTS, URL
+
+CATALOG = "/console/settings/event-types"
+HOSTILE = "<script>alert(1)</script>"
+
+
+async def test_entry_is_saved_sent_as_a_test_and_removed(harness):
+    browser = harness.browser()
+    await browser.get(CATALOG)
+    entry = {"type": "orders/create", "description": HOSTILE, "example": '{"rate": 1.000000000000000001}'}
+    assert (await browser.post(CATALOG, {**entry, "example": "{"})).status == 422
+    assert (await browser.post(CATALOG, entry)).status == 303
+    page = await browser.get(CATALOG)
+    assert (HOSTILE in page.text, HOSTILE in page.markup) == (True, False)
+    assert "1.000000000000000001" in page.text
+    test = f"/console/endpoints/{(await harness.relay.create())['id']}/test"
+    assert 'value="orders/create"' in (await browser.get(test)).markup
+    assert (await browser.post(test, {"type": "orders/create", "once": "1"})).status == 303
+    assert [each["type"] for each in await harness.relay.pages("/v1/receipts")] == ["orders/create"]
+    assert (await browser.post(f"{CATALOG}/orders/create/remove")).status == 303
+    assert await harness.relay.count("event_types") == 0
+
+
+async def test_new_endpoint_form_applies_the_defaults(harness):
+    await harness.relay.send("PATCH", "/v1/tenants/acct_default", {"kind": "organization"})
+    browser = harness.browser()
+    assert "5 days" in (await browser.get("/console/endpoints/new")).values("placeholder")
+    await browser.post("/console/endpoints/new", {"name": "ledger", "url": URL})
+    (created,) = await harness.relay.pages(ENDPOINTS)
+    assert (created["signature"], created["retry"]) == ("standard", {"preset": "patient"})
+
+
+async def test_example_that_violates_its_schema_gets_a_notice(harness):
+    browser = harness.browser()
+    await browser.get(CATALOG)
+    for path, fields, notice in (
+        (CATALOG, {"example": "1"}, "event_type_put"),
+        ("/console/settings/schemas", {"version": "v1", "schema": '{"type": "string"}'}, "example_mismatch"),
+        (CATALOG, {"example": "2"}, "example_mismatch"),
+        ("/console/settings/schemas", {"version": "v2", "schema": "{}"}, "schema_put"),
+    ):
+        assert notice in (await browser.post(path, {"type": "a", **fields})).reply.headers["location"]

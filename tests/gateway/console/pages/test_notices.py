@@ -1,0 +1,41 @@
+"""Tests for the page that turns on notices."""
+
+from tests.gateway.api.harness import URL
+from tests.support.organizations import create_organization
+
+PAGE = "/console/settings/notices"
+OVERVIEW = "/console/?range=1h"
+HINT = "data-lacks-notices"
+
+
+async def test_form_adds_and_tests_a_recipient_and_ends_the_overviews_hint(harness, admin):
+    assert HINT in (await admin.get(OVERVIEW)).markup
+    added = await admin.post(PAGE, {"target": URL})
+    assert added.values("data-result") == ["pending"]
+    assert "whsec_" in added.markup
+    assert "whsec_" not in (await admin.get(PAGE)).markup
+    assert HINT not in (await admin.get(OVERVIEW)).markup
+    await harness.relay.sql("update email_recipients set is_test_due = false")
+    await admin.post(f"{PAGE}/test", {"target": added.values("data-recipient")[0]})
+    assert [row[0] for row in await harness.relay.sql("select is_test_due from email_recipients")] == [True]
+    await admin.post(f"{PAGE}/remove", {"target": added.values("data-recipient")[0]})
+    assert (await admin.get(PAGE)).values("data-recipient") == []
+
+
+async def test_rejected_target_stays_in_the_form(admin):
+    for target in ("ops", "ftp://example.com"):
+        page = await admin.post(PAGE, {"target": target})
+        assert (page.status, page.form("secret")["target"]) == (422, target)
+
+
+async def test_standard_admin_sets_and_clears_the_delay(harness, admin):
+    for text, status, seconds in (("15 minutes", 303, 900), ("soon", 422, 900), ("", 303, 120)):
+        assert (await admin.post(f"{PAGE}/delay", {"notify_after_seconds": text})).status == status
+        assert (await harness.relay.get("/v1/notices")).json()["notify_after_seconds"] == seconds
+
+
+async def test_customers_overview_has_no_hint(harness, browser):
+    await browser.sign_in((await create_organization(harness.relay)).secret)
+    assert HINT in (await browser.get(OVERVIEW)).markup
+    customer = await browser.get(f"{OVERVIEW}&tenant=ada")
+    assert (customer.status, HINT in customer.markup) == (200, False)

@@ -1,5 +1,0 @@
-"""Fixtures for the portal tests."""
-
-from tests.api.conftest import harness, organization, resources, sandboxes
-
-__all__ = ["harness", "organization", "resources", "sandboxes"]

@@ -1,0 +1,177 @@
+"""The rules that derive from a transport's declaration. Nothing here sends a message."""
+
+import sys
+
+import pytest
+
+from relay.transports.login import LOGIN
+from tests.gateway.api.harness import ENDPOINTS, URL
+from tests.services.config.test_config import apply, export
+from tests.services.portal.test_portal_endpoints import OAUTH2, change, destination, sign_in
+from tests.support.credentials import bearer
+
+USER = {"username": "relay", "password": "hunter"}
+BROKER = {"url": "kafkas://broker.example.com:9093/events", "login": USER}
+KEY = {"access_key_id": "AKIDEXAMPLE", "secret_access_key": "hunter"}
+QUEUE = {"url": "sqs://eu-west-1/123456789012/orders", "aws": KEY}
+MSK = "kafkas://b-1.a.x1.c2.kafka.eu-west-1.amazonaws.com:9098/events"
+ROLE = {"role_arn": "arn:aws:iam::123456789012:role/relay"}
+FORMS_WITH_A_SECRET_IN_A_URL = (
+    {"url": "amqps://relay:hunter/#?@2@broker.example.com/?exchange=events"},
+    {"url": "sqs://AKIDEXAMPLE:a/hunter@eu-west-1/123456789012/orders"},
+    {"url": QUEUE["url"], "aws_endpoint_url": "https://AKIDEXAMPLE:a/hunter@queue.example.com"},
+    {"url": QUEUE["url"], "aws_endpoint_url": "https://AKIDEXAMPLE:hunter/a@queue.example.com"},
+    {"url": QUEUE["url"], "aws_endpoint_url": "https://queue.example.com?key=hunter"},
+)
+
+
+def rejected(reply):
+    """Return the fields of a 422, or its reason for refusing a URL."""
+    assert reply.status == 422, reply
+    assert "hunter" not in str(reply.json())
+    return reply.json().get("reason") or " ".join(each["pointer"] for each in reply.json()["errors"])
+
+
+async def password(harness, endpoint):
+    return LOGIN.read((await destination(harness, endpoint)).credentials).password.expose()
+
+
+async def use_customer_key(harness, organization):
+    key = await harness.credentials.key("admin", tenant=organization.customers["ada"])
+    harness.default_headers[:] = [bearer(key.secret)]
+
+
+async def offer(organization, *transports):
+    organization.act_in()
+    body = {"portal": {"transports": transports}}
+    return await organization.harness.send("PATCH", f"/v1/tenants/{organization.id}", body)
+
+
+async def test_secret_is_encrypted_masked_and_kept_by_its_mask(harness):
+    created = await harness.create(**BROKER)
+    assert (created["transport"], created["url"], created["rate_per_second"]) == ("kafka", BROKER["url"], 1000)
+    assert created["login"] == {"username": "relay", "password": "***", "mechanism": None}
+    assert (await change(harness, created, login=created["login"] | {"mechanism": "PLAIN"})).status == 200
+    assert await password(harness, created) == "hunter"
+    await change(harness, created, login=USER | {"password": "hunter2"})
+    assert await password(harness, created) == "hunter2"
+    for table in ("endpoints", "secrets", "audit"):
+        assert "hunter" not in str(await harness.sql(f"table {table}"))
+
+
+@pytest.mark.parametrize(
+    ("fields", "name", "identity", "secret"),
+    [(BROKER, "login", "username", "password"), (QUEUE, "aws", "access_key_id", "secret_access_key")],
+)
+async def test_new_identity_needs_its_secret(harness, fields, name, identity, secret):
+    created, new = await harness.create(**fields), fields[name] | {identity: "new"}
+    assert rejected(await change(harness, created, **{name: new | {secret: "***"}})) == f"/{name}/{secret}"
+    assert (await change(harness, created, **{name: new})).json()[name][identity] == "new"
+
+
+async def test_invalid_configurations_are_rejected(harness):
+    for fields, expected in (
+        ({"url": "kafkas://relay:hunter/2@broker.example.com/prod"}, "userinfo"),
+        ({"url": URL}, "/login"),
+        ({"aws": KEY, "url": MSK}, "/aws"),
+        ({"aws": KEY, "login": None}, "malformed"),
+        ({"aws": KEY | {"endpoint_url": "https://example.com"}, "login": None, "url": MSK}, "/aws/endpoint_url"),
+        ({"aws": ROLE, "login": None, "url": BROKER["url"] + "?region=eu-west-1"}, "/aws"),
+        ({"aws": ROLE, "login": None, "url": MSK.replace("/events", ",broker.example.com/events")}, "/aws"),
+        ({"url": BROKER["url"] + "?region=eu-west-1"}, "malformed"),
+        ({"oauth2": OAUTH2}, "/oauth2"),
+        ({"headers": {"A": "b"}, "method": "PUT"}, "/headers /method"),
+        ({"signature": "stripe"}, "/signature"),
+        ({"login": {"username": "relay"}}, "/login/password"),
+        ({"login": USER | {"password": "***"}}, "/login/password"),
+        ({"login": USER | {"username": "a\0"}}, "/login/username"),
+        ({"login": USER | {"realm": "a"}}, "/login/realm"),
+        ({"url": QUEUE["url"], "login": None}, "/aws"),
+    ):
+        assert rejected(await harness.send("POST", ENDPOINTS, BROKER | fields)) == expected
+
+
+@pytest.mark.parametrize(
+    ("fields", "features"),
+    [
+        (BROKER, []),
+        ({"url": BROKER["url"], "oauth2": OAUTH2 | {"client_secret": "hunter"}}, ["oauth2 or aws for Kafka"]),
+        ({"url": MSK, "aws": KEY}, ["oauth2 or aws for Kafka", "these Kafka ports"]),
+    ],
+)
+async def test_kafka_logins_are_hidden_and_new_ones_are_gated(harness, fields, features):
+    created = await harness.create(**fields)
+    assert "hunter" not in str([created, await export(harness), await harness.sql("table endpoints")])
+    used = "select feature from endpoints e, gated_features('endpoints', to_jsonb(e)) where is_used and release = $1"
+    assert [row["feature"] for row in await harness.sql(used, "0.4.0")] == features
+
+
+async def test_missing_extra_is_rejected(harness, monkeypatch):
+    monkeypatch.setitem(sys.modules, "aiokafka", None)
+    assert rejected(await harness.send("POST", ENDPOINTS, BROKER)) == "/transport"
+
+
+async def test_export_round_trips_and_apply_changes_a_password(harness):
+    created = await harness.create(name="broker", **BROKER)
+    assert await apply(harness, {"endpoints": {"queue": QUEUE}}) == ["create endpoints queue"]
+    exported = await export(harness)
+    assert "hunter" not in str(exported)
+    assert await apply(harness, exported) == []
+    exported["endpoints"]["broker"]["login"]["password"] = "hunter2"
+    assert await apply(harness, exported) == ["change endpoints broker"]
+    assert await password(harness, created) == "hunter2"
+
+
+async def test_plan_lists_a_new_server_apart_from_the_secret(harness):
+    await harness.create(name="queue", **QUEUE)
+    aws = KEY | {"secret_access_key": "hunter2", "endpoint_url": "https://queue.example.com"}
+    body = {"config": {"endpoints": {"queue": {"aws": aws}}}, "dry_run": True}
+    (planned,) = (await harness.send("POST", "/v1/config/apply", body)).json()["changes"]
+    assert {each["field"]: each["new"] for each in planned["fields"]} == {
+        "aws.endpoint_url": '"https://queue.example.com"',
+        "aws.secret_access_key": '"***"',
+    }
+
+
+@pytest.mark.parametrize("become_customer", [sign_in, use_customer_key])
+async def test_customer_cannot_create_or_redirect_a_broker_endpoint(harness, organization, become_customer):
+    assert rejected(await offer(organization, "kafka")) == "/portal/transports/0"
+    organization.act_in("ada")
+    existing = await harness.create(**BROKER)
+    await become_customer(harness, organization)
+    for url in (BROKER["url"], "amqps://broker.example.com/a?exchange=b"):
+        assert rejected(await harness.send("POST", ENDPOINTS, BROKER | {"url": url})) == "/transport"
+    applied = await harness.send("POST", "/v1/config/apply", {"config": {"endpoints": {"own": BROKER}}})
+    assert (applied.status, await harness.count("endpoints")) == (403, 1)
+    assert rejected(await change(harness, existing, url=BROKER["url"] + "2", login=USER)) == "/url"
+    assert rejected(await change(harness, existing, login=USER | {"username": "ada"})) == "/login"
+    for guess in ("wrong", USER["password"]):
+        assert rejected(await change(harness, existing, login=USER | {"password": guess})) == "/login"
+    assert (await change(harness, existing, url=existing["url"], login=existing["login"], name="a")).status == 200
+
+
+async def test_session_adds_only_listed_transports_within_its_caps(harness, organization):
+    await offer(organization, "s3")
+    await sign_in(harness, organization)
+    assert rejected(await harness.send("POST", ENDPOINTS, QUEUE)) == "/transport"
+    await offer(organization, "sqs")
+    await sign_in(harness, organization)
+    created = await harness.create(**QUEUE)
+    assert (created["rate_per_second"], created["public_only"]) == (10, True)
+    assert rejected(await change(harness, created, aws=KEY | {"endpoint_url": "https://127.0.0.1"})) == "loopback"
+    assert (await change(harness, created, aws={"use_relay_identity": True})).status == 403
+
+
+@pytest.mark.parametrize("become_customer", [sign_in, use_customer_key])
+async def test_stored_credentials_do_not_follow_a_customers_change(harness, organization, become_customer):
+    await offer(organization, "sqs")
+    organization.act_in("ada")
+    existing, url = await harness.create(**QUEUE), QUEUE["url"] + "2"
+    await become_customer(harness, organization)
+    for fields in (
+        {"url": url},
+        {"url": url, "aws": existing["aws"]},
+        {"aws": existing["aws"] | {"endpoint_url": "https://queue.example.com"}},
+    ):
+        assert rejected(await change(harness, existing, **fields)) == "/aws"
+    assert (await change(harness, existing, url=url, aws=KEY)).status == 200

@@ -1,0 +1,80 @@
+"""The regions, warnings and errors of queue endpoints."""
+
+import pytest
+
+from relay.admin.doctor import Level
+from relay.admin.doctor.receivers import diagnose_receivers
+from relay.domain.delivery.lifecycle import DeliveryTransition
+from relay.domain.delivery.outcome import OutcomeClass
+from relay.settings import read
+from tests.gateway.api.harness import ENDPOINTS, URL, attempt_record
+from tests.services.endpoints.test_declared_transports import BROKER, KEY, QUEUE, USER, rejected
+from tests.services.portal.test_portal_endpoints import change
+
+RABBITMQ = {"url": "amqps://broker.example.com/?exchange=events", "login": USER}
+GATED = "select from endpoints e, gated_features('endpoints', to_jsonb(e)) f where is_used and feature = 'this region'"
+
+
+def aws(scheme, name="orders", region="eu-west-1"):
+    url = f"s3://{name}/a?region={region}" if scheme == "s3" else f"{scheme}://{region}/123456789012/{name}"
+    return {"url": url, "aws": KEY}
+
+
+async def test_only_a_compatible_server_names_its_own_regions(harness):
+    for each in (aws("s3"), QUEUE, aws("sns", region="us-gov-west-1")):
+        await harness.create(**each)
+    assert await harness.sql(GATED) == []
+    others = [
+        *(aws("s3", "eu-west-1", region) for region in ("fr-par", "auto", "nyc3")),
+        aws("sqs", region="s3-us-west-2"),
+    ]
+    for each in others:
+        assert rejected(await harness.send("POST", ENDPOINTS, each)) == "malformed"
+        created = await harness.create(url=each["url"], aws=KEY | {"endpoint_url": "https://storage.example.com"})
+        assert rejected(await change(harness, created, aws=KEY)) == "malformed"
+    await harness.create(**aws("sqs", region="us-iso-east-1"))
+    assert len(await harness.sql(GATED)) == len(others) + 1
+
+
+async def test_a_destination_that_keeps_order_warns_until_the_endpoint_is_ordered(harness):
+    for each in (aws("sqs", "a.fifo"), aws("sns", "a.fifo"), aws("kinesis"), BROKER, RABBITMQ):
+        created = await harness.create(**each)
+        assert (created["ordering"], created["rate_per_second"], len(created["warnings"])) == ("none", 1000, 1)
+        for ordering, count in (("key", 0), ("endpoint", 0), ("none", 1)):
+            assert len((await change(harness, created, ordering=ordering)).json()["warnings"]) == count
+    for each in (QUEUE, aws("sns"), aws("eventbridge", "a.fifo"), aws("s3"), {"url": URL}):
+        assert (await harness.create(**each))["warnings"] == []
+
+
+async def test_apply_warns_about_ordering(harness):
+    endpoints = {"plain": BROKER, "ordered": BROKER | {"ordering": "key"}}
+    warnings = (await harness.send("POST", "/v1/config/apply", {"config": {"endpoints": endpoints}})).json()["warnings"]
+    assert [each.partition(":")[0] for each in warnings if "`ordering`" in each] == ["plain"]
+
+
+@pytest.mark.parametrize("error", ["silence_timeout", "total_timeout", "reset"])
+async def test_health_names_the_option_that_fixes_a_webhooks_timeout(harness, error):
+    created = await harness.create()
+    await harness.post_event()
+    record = attempt_record(await harness.claim(), DeliveryTransition.RETRY, OutcomeClass.RETRYABLE, status_code=None)
+    await harness.queue.record([record._replace(error_class=error)])
+    health = (await harness.get(f"{ENDPOINTS}/{created['id']}/health")).json()
+    assert ("--timeout" in (health["last_error_detail"] or "")) == (error != "reset")
+
+
+@pytest.mark.parametrize(
+    ("endpoint", "error"), [(BROKER, "connect_refused"), (RABBITMQ, "tls_certificate"), (QUEUE, "misconfigured")]
+)
+async def test_health_and_doctor_quote_the_error_while_the_breaker_is_open(harness, endpoint, error):
+    database = harness.database
+    created = await harness.create(**endpoint)
+    assert [each.level for each in await diagnose_receivers(database, read({}), None)] == [Level.OK]
+    await harness.post_event()
+    record = attempt_record(await harness.claim(), DeliveryTransition.RETRY, OutcomeClass.RETRYABLE, status_code=None)
+    await harness.queue.record([record._replace(error_class=error, reason=f"{error}: CAUSE")])
+    await harness.sql("update endpoint_state set breaker = 'open', trips = 1, cooldown_until = now() + interval '1 h'")
+
+    health = (await harness.get(f"{ENDPOINTS}/{created['id']}/health")).json()
+    assert (health["breaker"]["state"], health["last_error_detail"]) == ("open", "CAUSE")
+    (finding,) = await diagnose_receivers(database, read({}), None)
+    assert (finding.level, f"{error}: CAUSE" in finding.text) == (Level.WARNING, True)

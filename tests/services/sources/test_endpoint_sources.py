@@ -1,0 +1,385 @@
+"""An endpoint with a source gets only that source's events, and only an admin directs a vendor's signature."""
+
+import json
+from urllib.parse import urlsplit
+
+import pytest
+
+from relay.admin.doctor.sources import diagnose_secret_copies
+from relay.domain import ids
+from relay.domain.endpoints.implied_links import IGNORED_METADATA, SECRET_SOURCE
+from relay.store.endpoints.older_links import check_endpoints
+from relay.store.erasure.customers import CustomerDeletions, DeletionSteps
+from tests.gateway.api.harness import ENDPOINTS, JSON, URL
+from tests.services.customers.test_customer_keys import use_own_key
+from tests.services.failures.test_disabled_periods import act
+from tests.services.portal.test_portal_endpoints import change, destination, sign_in
+from tests.services.resending.test_recoveries import SKIPPING, recover
+from tests.services.resending.test_replays import pending, replay
+from tests.services.sources.test_source_changes import SOURCES, authenticate, create_source, error_summary, patch
+from tests.services.sources.test_vendor_sources import rotate
+from tests.support.asgi import call
+from tests.support.consistency import assert_consistent
+from tests.support.failing import gone
+from tests.support.pull import Consumer
+
+OTHER_URL = "https://other.example.com/hook"
+GENERATED = {"filter": {"metadata": {"source": "code"}}, "metadata": {SECRET_SOURCE: "code"}, "signature": "github"}
+SECRET = "the-vendors-own-long-secret-value"
+
+
+@pytest.fixture
+async def sources(harness):
+    await authenticate(harness)
+    return [await create_source(harness, name, provider="token") for name in ("live", "test")]
+
+
+@pytest.fixture
+async def code(harness):
+    await authenticate(harness)
+    return await create_source(harness, "code", provider="github", secret=SECRET, forward_to=URL)
+
+
+async def post(harness, source, *headers):
+    """Send a vendor's event, and return its receipt's ID."""
+    body = json.dumps({"type": "paid", "n": await harness.count("receipts")}).encode()
+    assert (
+        await call(harness.app, "POST", urlsplit(source["ingest_url"]).path, headers=[JSON, *headers], body=body)
+    ).status == 200
+    ((receipt,),) = await harness.sql("select receipt_id from journal where payload = $1", body)
+    return ids.write(ids.RECEIPT, receipt)
+
+
+async def link(harness, endpoint):
+    """Return the endpoint's source, its `sign_as_vendor` and its secret."""
+    shown = (await harness.get(f"{ENDPOINTS}/{endpoint['id']}")).json()
+    return shown["source"], shown["sign_as_vendor"], (await destination(harness, endpoint)).secret.expose()
+
+
+async def edit_as_0_4_0(harness, assignments):
+    async with harness.database.transaction() as older:
+        await older.execute("set local relay.schema = '131'")
+        await older.execute(f"update endpoints set {assignments}")  # noqa: S608 - the tests' own text
+
+
+@pytest.mark.parametrize(
+    "edit",
+    [
+        {"filter": None},
+        {"filter": {"$or": [{"metadata": {"source": "test"}}, {"type": "token.paid"}]}},
+        {"filter": {"$and": [{"type": "token.paid"}]}},
+        {"event_types": ["*", "relay.*"], "metadata": {"team": "a"}},
+    ],
+)
+async def test_no_edit_widens_the_source(harness, sources, edit):
+    await harness.sql("update tenants set operational_events = true")
+    endpoint = await harness.create(source="live")
+    await change(harness, endpoint, **edit)
+    assert edit.items() <= (await harness.get(f"{ENDPOINTS}/{endpoint['id']}")).json().items()
+    own, _ = [await post(harness, each) for each in sources]
+    await harness.post_event("token.paid")
+    await harness.post_batch(2, "token.paid")
+    assert list(await pending(harness, endpoint)) == [own]
+
+
+async def test_replay_and_redrive_keep_to_the_source(harness, sources):
+    own, other = [await post(harness, each) for each in sources]
+    endpoint = await harness.create(source="live")
+    await harness.post_event()
+    for dry_run in (True, False):
+        assert (await harness.send("POST", "/v1/dead-letters/redrive", {"dry_run": dry_run})).json()["count"] == 0
+        assert await replay(harness, endpoint, dry_run=dry_run) == 1
+    reply = await harness.send("POST", f"/v1/receipts/{other}/redrive", {"consumer": endpoint["name"]})
+    assert (reply.code, list(await pending(harness, endpoint))) == ("not_redrivable", [own])
+    assert [each["reason"] for each in await harness.pages("/v1/dead-letters")] == ["no_route"]
+
+
+async def test_applications_unrouted_event_is_redriven_to_its_endpoint(harness, sources):
+    secret = (await create_source(harness, "app", auth=["bearer"]))["secret"]
+    headers = [JSON, ("authorization", f"Bearer {secret}")]
+    own = (await call(harness.app, "POST", "/v1/events", headers=headers, body=b'{"type":"a.b"}')).json()
+    await harness.post_event("a.b")
+    endpoint = await harness.create(source="app", event_types=["a.*"])
+    assert (await harness.send("POST", "/v1/dead-letters/redrive", {})).json()["count"] == 1
+    assert list(await pending(harness, endpoint)) == [own["receipt_id"]]
+
+
+async def test_earlier_delivery_is_neither_pulled_nor_resent_and_blocks_nothing(harness, sources):
+    consumer = await Consumer.create(harness, ordering="endpoint")
+    endpoint = {"id": consumer.id}
+    other, own = [await post(harness, each) for each in reversed(sources)]
+    delivery = (await pending(harness, endpoint))[other]
+    await change(harness, endpoint, source="live")
+    assert [each["receipt_id"] for _ in range(2) for each in await consumer.receive()] == [own]
+    assert (await harness.send("POST", f"/v1/deliveries/{delivery}/redrive")).code == "not_redrivable"
+    name = (await harness.pages(ENDPOINTS))[0]["name"]
+    for selection in ({}, {"consumer": name}, {"reason": "source_changed"}, {"receipt_id": other}):
+        for action, dry_run, count in (("redrive", True, 0), ("redrive", False, 0), ("discard", True, 1)):
+            reply = await harness.send("POST", f"/v1/dead-letters/{action}", {"dry_run": dry_run, **selection})
+            assert reply.json()["count"] == count, (selection, action)
+    for query in ("", f"&consumer={name}", f"&receipt_id={other}", "&tenant=*"):
+        for reason, count in (("source_changed", 1), ("endpoint_removed", 0)):
+            listed = await harness.pages(f"/v1/dead-letters?reason={reason}{query}")
+            assert [each["reason"] for each in listed] == [reason] * count
+    assert (await harness.get(f"/v1/receipts/{other}")).json()["diagnosis"]["code"] == "source_changed"
+    assert [each["reason"] for each in await harness.pages("/v1/dead-letters/groups")] == ["source_changed"]
+    assert await harness.count("deliveries where dead_reason = 'endpoint_removed'") == 1
+    assert await replay(harness, endpoint, "failed") == 0
+    await change(harness, endpoint, source=None)
+    assert await replay(harness, endpoint, "failed") == 1
+    await assert_consistent(harness.dsn)
+
+
+async def test_link_survives_a_new_prefix_and_a_new_source(harness, sources):
+    endpoint = await harness.create(source="live", event_types=["token.paid"])
+    assert "eu.*" in (await patch(harness, sources[0], type_prefix="eu"))["warnings"][0]
+    first = await post(harness, sources[0])
+    await harness.send("DELETE", f"{SOURCES}/{sources[0]['id']}")
+    second = await post(harness, await create_source(harness, "live", provider="token", type_prefix="eu"))
+    assert set(await pending(harness, endpoint)) == {first, second}
+
+
+async def test_invalid_links_name_their_field(harness, sources):
+    await create_source(harness, "app", auth=["hmac"])
+    for fields, field in (
+        ({"source": "missing"}, "/source"),
+        ({"sign_as_vendor": True}, "/sign_as_vendor"),
+        ({"source": "app", "sign_as_vendor": True}, "/sign_as_vendor"),
+        ({"source": "live", "sign_as_vendor": True, "transport": "pull", "url": None}, "/sign_as_vendor"),
+    ):
+        assert error_summary(await harness.send("POST", ENDPOINTS, {"url": URL, **fields})) == (422, "invalid", [field])
+
+
+async def test_forward_to_adds_each_url_once(harness, code):
+    await harness.create()
+    for url in (URL, OTHER_URL, OTHER_URL):
+        changed = await patch(harness, code, forward_to=url)
+        assert await link(harness, changed["endpoint"]) == ("code", True, SECRET)
+    expected = [code["endpoint"]["id"], changed["endpoint"]["id"]]
+    assert [each["id"] for each in (await harness.pages(SOURCES))[0]["endpoints"]] == expected
+    assert [each["name"] for each in await harness.pages(f"{ENDPOINTS}?source=code")] == ["code-2", "code"]
+    for query in ("", "&tenant=*"):
+        assert [each["id"] for each in await harness.pages(f"{ENDPOINTS}?source=code{query}", 1)] == expected[::-1]
+
+
+async def test_copy_of_the_secret_is_not_returned_and_moves_with_the_source(harness, code):
+    endpoint = await harness.create(**GENERATED)
+    assert (endpoint["secret"], len(endpoint["warnings"])) == ("***", 2)
+    await create_source(harness, "other", provider="github", secret="two")
+    assert (await change(harness, endpoint, source="other")).json()["filter"] is None
+    assert await link(harness, endpoint) == ("other", True, "two")
+    assert (await destination(harness, endpoint)).previous_secret is None
+
+
+@pytest.mark.parametrize("edit", [{"source": None}, {"sign_as_vendor": False}])
+async def test_endpoint_loses_the_secret_with_the_link(harness, code, edit):
+    assert (await change(harness, code["endpoint"], **edit)).json()["warnings"]
+    found = await destination(harness, code["endpoint"])
+    assert (found.secret.expose() == SECRET, found.previous_secret) == (False, None)
+
+
+async def test_own_secret_ends_the_vendors_signature(harness, code):
+    own = (await harness.send("POST", f"{ENDPOINTS}/{code['endpoint']['id']}/rotate-secret", {})).json()
+    assert own["warnings"]
+    await rotate(harness, code, secret="next")
+    assert await link(harness, code["endpoint"]) == ("code", False, own["secret"])
+
+
+async def test_handler_built_by_hand_follows_the_secret_but_metadata_alone_does_not(harness, code):
+    handler, other = (
+        await harness.create(**GENERATED, secret=SECRET),
+        await harness.create(**GENERATED | {"filter": None}),
+    )
+    await change(harness, handler, metadata={}, filter=None)
+    await rotate(harness, code, secret="next")
+    assert await link(harness, handler) == ("code", True, "next")
+    assert await link(harness, other) == (None, False, other["secret"])
+
+
+async def test_request_that_adds_only_the_metadata_gets_a_warning(harness, code):
+    created = await harness.create(**GENERATED | {"filter": None})
+    assert IGNORED_METADATA in created["warnings"]
+    for metadata, is_added in (({}, False), (GENERATED["metadata"], True), (GENERATED["metadata"], False)):
+        warnings = (await change(harness, created, metadata=metadata)).json().get("warnings", [])
+        assert (IGNORED_METADATA in warnings) is is_added
+
+
+async def test_removing_the_metadata_and_rotating_separates_the_secrets_as_in_0_4_0(harness, code):
+    handler = await harness.create(**GENERATED)
+    await change(harness, handler, metadata={})
+    own = (await harness.send("POST", f"{ENDPOINTS}/{handler['id']}/rotate-secret", {})).json()
+    await rotate(harness, code, secret="next")
+    assert await link(harness, handler) == ("code", False, own["secret"])
+
+
+@pytest.mark.parametrize("become", [sign_in, use_own_key])
+@pytest.mark.parametrize("power", [{"source": "code", "sign_as_vendor": True}, {"source": None, "secret": SECRET}])
+async def test_customer_cannot_direct_the_vendors_signature(harness, organization, become, power):
+    settings = {"restrict_customer_keys": True, "portal": {"transformations": True}}
+    assert (await harness.send("PATCH", f"/v1/tenants/{organization.id}", settings)).status == 200
+    organization.act_in("ada")
+    await create_source(harness, "code", provider="github", secret=SECRET)
+    await create_source(harness, "open", provider="token")
+    handler, plain = await harness.create(signature="github", **power), await harness.create(source="code")
+    await become(harness, organization)
+    path = f"{ENDPOINTS}/{handler['id']}"
+    for method, target, body in (
+        ("POST", ENDPOINTS, {"url": OTHER_URL, "source": "code", "sign_as_vendor": True}),
+        ("PATCH", f"{ENDPOINTS}/{plain['id']}", {"sign_as_vendor": True}),
+        ("PATCH", path, {"url": OTHER_URL}),
+        ("PATCH", path, {"source": "open"}),
+        ("PATCH", path, {"headers": {"X-Shopify-Topic": "orders/paid"}}),
+        ("PATCH", path, {"method": "PUT"}),
+        ("PATCH", path, {"transformation": {"code": "function handler(webhook) { return webhook }"}}),
+        ("POST", f"{path}/test", {"type": "invoice.paid"}),
+        ("POST", f"{path}/rotate-secret", {}),
+        ("GET", f"{path}/secret", None),
+    ):
+        assert (await harness.send(method, target, body)).code == "scope_missing", (target, body)
+    assert (await change(harness, handler, url=URL, event_types=["github.push"])).status == 200
+    assert (await link(harness, await harness.create(**GENERATED)))[:2] == (None, False)
+
+
+async def test_0_4_0_sees_the_link_and_cannot_end_it(harness, code):
+    await edit_as_0_4_0(harness, """filter = '{"id": "1"}'""")
+    ((pattern, metadata),) = await harness.sql("select filter::text, metadata ->> $1 from endpoints", SECRET_SOURCE)
+    assert (json.loads(pattern), metadata) == ({"id": "1", "$and": [{"metadata": {"source": {"$eq": "code"}}}]}, "code")
+    (shown,) = await harness.pages(ENDPOINTS)
+    assert (shown["filter"], shown["metadata"], shown["sign_as_vendor"]) == ({"id": "1"}, {}, True)
+    await edit_as_0_4_0(harness, "filter = null, portal_fields = '{url}'")
+    assert (await link(harness, shown))[:2] == ("code", False)
+
+
+@pytest.mark.parametrize("step", ["migrate", "edit", "rotate"])
+async def test_handler_that_0_4_0_widened_is_linked_and_named(harness, code, step, caplog):
+    await edit_as_0_4_0(harness, "source = null, filter = null, metadata = metadata - 'relay.added'")
+    warnings = []
+    if step == "edit":
+        await change(harness, code["endpoint"], metadata={})
+    elif step == "rotate":
+        await rotate(harness, code, secret="next")
+    for _ in range(2):
+        await check_endpoints(harness.database, harness.api.state.deps.credentials.vault, warnings.append)
+    warnings += [each.fields["detail"] for each in caplog.records if each.message == "endpoint_source_migrated"]
+    assert [code["endpoint"]["id"] in each for each in warnings] == [True]
+    assert await link(harness, code["endpoint"]) == ("code", True, "next" if step == "rotate" else SECRET)
+
+
+async def test_upgrade_limits_a_shared_secret_to_its_sources_and_doctor_names_a_leak(harness, sources):
+    shared = [await create_source(harness, name, provider="gitlab", secret=SECRET) for name in "ab"]
+    endpoint, unrelated = await harness.create(signature="github", secret=SECRET), await harness.create()
+    await edit_as_0_4_0(harness, "filter = null")
+    vault, warnings = harness.api.state.deps.credentials.vault, []
+    assert len(await diagnose_secret_copies(harness.database, vault)) == 1
+    await check_endpoints(harness.database, vault, warnings.append)
+    assert [endpoint["id"] in each for each in warnings] == [True]
+    assert await harness.count("endpoints where not is_link_checked") == 0
+    assert await diagnose_secret_copies(harness.database, vault) == ()
+    own = {await post(harness, each, ("x-gitlab-token", SECRET)) for each in shared}
+    await harness.post_event()
+    assert (set(await pending(harness, endpoint)), len(await pending(harness, unrelated))) == (own, 3)
+
+
+@pytest.mark.parametrize(("secret", "is_same"), [(SECRET, True), ("another-accounts-secret", False)])
+@pytest.mark.parametrize("is_set_later", [False, True])
+async def test_new_source_signs_earlier_events_only_with_the_same_secret(harness, secret, is_same, is_set_later):
+    await authenticate(harness)
+    old = await create_source(harness, "code", provider="gitlab", secret=SECRET, forward_to=URL)
+    receipt = await post(harness, old, ("x-gitlab-token", SECRET))
+    await harness.send("DELETE", f"{SOURCES}/{old['id']}")
+    new = await create_source(harness, "code", provider="gitlab", **({} if is_set_later else {"secret": secret}))
+    if is_set_later:
+        new |= (await harness.send("POST", f"{SOURCES}/{new['id']}/rotate", {"secret": secret})).json()
+    assert (new["warnings"] == []) is is_same
+    await post(harness, new, ("x-gitlab-token", secret))
+    assert ((await destination(harness, old["endpoint"])).vendor.replaced_at is None) is is_same
+    delivery = (await pending(harness, old["endpoint"]))[receipt]
+    assert ((await harness.send("POST", f"/v1/deliveries/{delivery}/redrive")).status < 300) is is_same
+    for signs, expected in ((True, 1 + is_same), (False, 2)):
+        assert await replay(harness, await harness.create(source="code", sign_as_vendor=signs)) == expected
+
+
+@pytest.mark.parametrize(
+    ("fields", "dead"), [({"filter": {"metadata": {"source": "live"}}}, 0), ({"filter": {"id": "1"}}, 1)]
+)
+async def test_only_the_filter_of_0_4_0_closes_an_api_event(harness, sources, fields, dead):
+    await harness.create(source="live", event_types=["token.sent"], **fields)
+    await harness.post_event("token.sent")
+    await post(harness, sources[0])  # A vendor's unwanted event always closes.
+    assert len(await harness.pages("/v1/dead-letters")) == dead
+    assert await harness.count("receipts where outcome = 'no_subscribers'") == 2 - dead
+
+
+@pytest.mark.parametrize("before", ["live", None])
+async def test_recovery_keeps_to_the_source(harness, sources, before):
+    endpoint = await harness.create(source=before, **SKIPPING)
+    await post(harness, sources[0])
+    await gone(harness)
+    own, other = [await post(harness, each) for each in sources]
+    await change(harness, endpoint, source="live")
+    await act(harness, endpoint, "resume")
+    await recover(harness)
+    assert (await pending(harness, endpoint)).keys() & {own, other} == {own}
+
+
+async def test_one_name_in_two_tenants_and_the_deletion_of_one(harness, organization):
+    created = {}
+    for customer in organization.customers:
+        organization.act_in(customer)
+        created[customer] = await create_source(harness, "code", provider="gitlab", secret=customer * 9, forward_to=URL)
+    for customer, source in created.items():
+        organization.act_in(customer)
+        own = await post(harness, source, ("x-gitlab-token", customer * 9))
+        assert list(await pending(harness, source["endpoint"])) == [own]
+        vendor = (await destination(harness, source["endpoint"])).vendor
+        assert (vendor.secret.expose(), vendor.replaced_at) == (customer * 9, None)
+        await CustomerDeletions(harness.database).start(source["tenant"])
+        while await DeletionSteps(harness.database, settle_seconds=0).take_step():
+            pass
+    assert [await harness.count(each) for each in ("endpoints", "sources where provider is not null")] == [0, 0]
+
+
+async def test_source_that_an_earlier_release_created_again_keeps_its_events(harness):
+    await authenticate(harness)
+    source = await create_source(harness, "code", provider="gitlab", secret=SECRET, forward_to=URL)
+    handler = source["endpoint"]
+    await post(harness, source, ("x-gitlab-token", SECRET))
+    for secret, is_older in ((SECRET, True), (SECRET, False), ("another-accounts-secret", False)):
+        await harness.send("DELETE", f"{SOURCES}/{source['id']}")
+        source = await create_source(harness, "code", provider="gitlab", secret=secret)
+        if is_older:
+            await harness.sql("update sources set created_since_0_5 = false, is_continued = false")
+            await harness.sql("update sources set secret_id = null where removed_at is not null")  # As retention does.
+        vendor = (await destination(harness, handler)).vendor
+        assert (vendor.replaced_at is None, vendor.provider_since) == (secret == SECRET, None)
+        assert await replay(harness, await harness.create(source="code", sign_as_vendor=True)) == (secret == SECRET)
+
+
+@pytest.mark.parametrize("is_migrated", [True, False])
+async def test_metadata_does_not_decide_who_gets_the_vendors_query(harness, code, is_migrated):
+    handler = code["endpoint"]
+    if is_migrated:
+        await edit_as_0_4_0(harness, "source = null, filter = null, metadata = metadata - 'relay.added'")
+    for metadata in ({}, GENERATED["metadata"]):
+        assert (await change(harness, handler, metadata=metadata)).json()["sign_as_vendor"]
+        assert (await destination(harness, handler)).gets_vendor_query is not is_migrated
+        await edit_as_0_4_0(harness, "filter = null")
+    for signs in (False, True):
+        await change(harness, handler, sign_as_vendor=signs)
+    assert (await destination(harness, handler)).gets_vendor_query
+
+
+@pytest.mark.parametrize(("days", "is_restored"), [(29, True), (31, False)])
+async def test_deleted_sources_secret_restores_its_events_for_a_month(harness, days, is_restored):
+    await authenticate(harness)
+    old = await create_source(harness, "code", provider="gitlab", secret=SECRET, forward_to=URL)
+    await post(harness, old, ("x-gitlab-token", SECRET))
+    await harness.send("DELETE", f"{SOURCES}/{old['id']}")
+    new = await create_source(harness, "code", provider="gitlab", secret="next")
+    await harness.sql("update sources set created_at = created_at - $1 * interval '1 day'", days)
+    await harness.database.execute("detach_source_secrets", 10, 0.0)
+    await rotate(harness, new, secret=SECRET)
+    await patch(harness, new, secret="next")
+    assert await replay(harness, await harness.create(source="code", sign_as_vendor=True)) == is_restored
+    await harness.database.execute("detach_source_secrets", 10, 0.0)
+    assert await harness.count("sources where removed_at is not null and secret_id is not null") == 0

@@ -1,0 +1,63 @@
+"""Responses and the doctor warn when a source and its endpoints do not reach each other."""
+
+import httpx
+import pytest
+
+from relay.admin.doctor import sources as doctor
+from relay.admin.doctor.api import ApiReader
+from tests.services.config.test_config import URL
+from tests.services.sources.test_source_changes import authenticate, create_source, patch
+
+
+@pytest.fixture
+async def source(harness):
+    await authenticate(harness)
+    return await create_source(harness, "payments", provider="stripe", forward_to=URL)
+
+
+async def diagnose(harness):
+    """Return the doctor's findings, which must be the same with and without access to the database."""
+    transport = httpx.ASGITransport(harness.app)
+    async with httpx.AsyncClient(
+        transport=transport, base_url="http://127.0.0.1", headers=harness.default_headers
+    ) as http:
+        api = ApiReader(http, None, 60)
+        remote = await doctor.diagnose_flows_through_api(api, [{"id": None}])
+        remote += doctor.subscription_findings((await api.endpoints()).items)
+    assert await doctor.diagnose_flows(harness.database) == remote
+    return remote
+
+
+async def test_a_type_without_the_prefix_is_reported_everywhere(harness, source):
+    path = f"/v1/endpoints/{source['endpoint']['id']}"
+    assert (source["warnings"], await diagnose(harness)) == ([], ())
+
+    wrong_type, unreceived = (await harness.send("PATCH", path, {"event_types": ["invoice.*"]})).json()["warnings"]
+
+    assert "stripe.invoice.*" in wrong_type
+    assert (await harness.get(path)).json()["warnings"] == [wrong_type]
+    assert (await harness.get(f"/v1/sources/{source['id']}")).json()["warnings"][1] == unreceived
+    assert len(await diagnose(harness)) == 2
+    assert (await harness.create(source="payments", event_types=["invoice.*"]))["warnings"] == [wrong_type]
+
+
+async def test_a_new_prefix_names_the_endpoints_that_it_leaves_behind(harness, source):
+    await harness.create(name="archive", event_types=["stripe.*"])
+    await harness.create(name="filtered", source="payments", filter={"type": "stripe.invoice.paid"})
+    warnings = (await patch(harness, source, type_prefix="billing"))["warnings"]
+    assert [each.split(":")[0] for each in warnings] == ["filtered", "archive"]
+
+
+@pytest.mark.parametrize(("when_disabled", "count"), [("hold", 0), ("skip", 1)])
+async def test_disabling_the_last_handler_warns_if_it_skips_events(harness, source, when_disabled, count):
+    path = f"/v1/endpoints/{source['endpoint']['id']}"
+    await harness.send("PATCH", path, {"when_disabled": when_disabled})
+    assert len((await harness.send("POST", f"{path}/disable")).json()["warnings"]) == count
+
+
+@pytest.mark.parametrize("order", [1, -1])
+async def test_a_removal_warns_about_the_side_that_remains(harness, source, order):
+    first, second = [f"/v1/sources/{source['id']}", f"/v1/endpoints/{source['endpoint']['id']}"][::order]
+    assert "payments" in (await harness.send("DELETE", first)).headers["relay-warning"]
+    assert len((await harness.get(second)).json()["warnings"]) == len(await diagnose(harness)) == 1
+    assert "relay-warning" not in (await harness.send("DELETE", second)).headers
