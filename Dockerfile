@@ -5,11 +5,11 @@ ARG PYTHON=python:3.11-slim-bookworm
 FROM ${PYTHON} AS builder
 WORKDIR /src
 ENV PIP_DISABLE_PIP_VERSION_CHECK=1 PIP_NO_CACHE_DIR=1 PIP_ROOT_USER_ACTION=ignore
-COPY requirements.lock requirements-dev.lock ./
+COPY requirements.lock requirements/dev.lock ./
 # Keep pip and the build tools (pinned in the development lock file) out of the final images.
 RUN python -m venv --without-pip /opt/relay \
     && python -m pip --python /opt/relay/bin/python install --require-hashes --no-deps -r requirements.lock
-RUN sed -n '/^setuptools==/,/[^\\]$/p' requirements-dev.lock > build.lock \
+RUN sed -n '/^setuptools==/,/[^\\]$/p' dev.lock > build.lock \
     && python -m pip install --require-hashes --no-deps -r build.lock
 COPY pyproject.toml setup.py README.md LICENSE ./
 COPY ops ops

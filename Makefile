@@ -49,15 +49,15 @@ $(BIN)/python:
 # setuptools builds the editable install. The development lock pins it. Version 0.1.0 was installed as `relay`.
 $(RUNTIME): requirements.lock pyproject.toml | $(BIN)/python
 	@echo "Installing Relay and its dependencies into $(VENV)"
-	@sed -n '/^setuptools==/,/[^\\]$$/p' requirements-dev.lock > $(VENV)/build.lock
+	@sed -n '/^setuptools==/,/[^\\]$$/p' requirements/dev.lock > $(VENV)/build.lock
 	@$(BIN)/python $(INSTALL_LOCKS) requirements.lock $(VENV)/build.lock
 	@rm -rf src/relay.egg-info $(VENV)/lib/*/site-packages/relay-0.1.0.dist-info
 	@$(BIN)/python $(PIP_INSTALL) --quiet --no-deps --no-build-isolation --editable .
 	@touch $@
 
-$(DEV): requirements-dev.lock $(RUNTIME)
+$(DEV): requirements/dev.lock $(RUNTIME)
 	@echo "Installing the development tools into $(VENV)"
-	@$(BIN)/python $(INSTALL_LOCKS) requirements-dev.lock
+	@$(BIN)/python $(INSTALL_LOCKS) requirements/dev.lock
 	@touch $@
 
 $(VENV)/.compiled: $(DEV)
@@ -165,8 +165,8 @@ test-compose: $(RUNTIME)  ## Start the Compose stack on Docker, deliver an event
 
 FUZZ_SECONDS ?= 600
 
-$(VENV)/.fuzz: requirements-fuzz.lock $(RUNTIME)
-	@$(BIN)/python $(INSTALL_LOCKS) requirements-fuzz.lock
+$(VENV)/.fuzz: requirements/fuzz.lock $(RUNTIME)
+	@$(BIN)/python $(INSTALL_LOCKS) requirements/fuzz.lock
 	@touch $@
 
 .PHONY: fuzz
@@ -269,9 +269,9 @@ bench-quorum bench-fairness bench-fan-out: setup
 load-test: setup
 	$(BIN)/relay admin loadtest sweep
 
-$(DOCS_VENV)/.installed: requirements-docs.lock
+$(DOCS_VENV)/.installed: requirements/docs.lock
 	$(call make_venv,$(DOCS_VENV))
-	$(DOCS_VENV)/bin/python $(INSTALL_LOCKS) requirements-docs.lock
+	$(DOCS_VENV)/bin/python $(INSTALL_LOCKS) requirements/docs.lock
 	@touch $@
 
 .PHONY: docs
@@ -306,19 +306,19 @@ LOCK := CUSTOM_COMPILE_COMMAND="make lock" $(LOCK_VENV)/bin/pip-compile --quiet 
 .PHONY: lock
 lock: $(LOCK_VENV)/bin/pip-compile  ## Regenerate the lock files; UPGRADE=--upgrade takes newer versions
 	$(LOCK) $(UPGRADE) --extra aws --extra kafka --extra rabbitmq --output-file requirements.lock pyproject.toml
-	$(LOCK) $(UPGRADE) --all-extras --constraint requirements.lock --output-file requirements-dev.lock pyproject.toml
+	$(LOCK) $(UPGRADE) --all-extras --constraint requirements.lock --output-file requirements/dev.lock pyproject.toml
 	$(LOCK) $(UPGRADE) --output-file ops/patroni/requirements.lock ops/patroni/requirements.in
-	$(LOCK) $(UPGRADE) --output-file requirements-docs.lock requirements-docs.in
-	$(LOCK) $(UPGRADE) --output-file requirements-fuzz.lock requirements-fuzz.in
-	$(LOCK) $(UPGRADE) --output-file requirements-audit.lock requirements-audit.in
+	$(LOCK) $(UPGRADE) --output-file requirements/docs.lock requirements/docs.in
+	$(LOCK) $(UPGRADE) --output-file requirements/fuzz.lock requirements/fuzz.in
+	$(LOCK) $(UPGRADE) --output-file requirements/audit.lock requirements/audit.in
 
 $(LOCK_VENV)/bin/pip-compile:
 	$(call make_venv,$(LOCK_VENV))
 	$(LOCK_VENV)/bin/python $(PIP_INSTALL) --quiet $(PIP_TOOLS)
 
-$(AUDIT_VENV)/.installed: requirements-audit.lock
+$(AUDIT_VENV)/.installed: requirements/audit.lock
 	$(call make_venv,$(AUDIT_VENV))
-	@$(AUDIT_VENV)/bin/python $(INSTALL_LOCKS) requirements-audit.lock
+	@$(AUDIT_VENV)/bin/python $(INSTALL_LOCKS) requirements/audit.lock
 	@touch $@
 
 .PHONY: audit

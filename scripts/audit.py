@@ -8,7 +8,11 @@ import sys
 from pathlib import Path
 
 ROOT = Path(__file__).parents[1]
-PYTHON_LOCKS = (*sorted(ROOT.glob("requirements*.lock")), ROOT / "ops/patroni/requirements.lock")
+PYTHON_LOCKS = (
+    ROOT / "requirements.lock",
+    *sorted(ROOT.glob("requirements/*.lock")),
+    ROOT / "ops/patroni/requirements.lock",
+)
 NPM_LOCK = ROOT / "clients/typescript/package-lock.json"
 LOCK_SECONDS = 600.0
 

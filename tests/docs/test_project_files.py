@@ -51,7 +51,7 @@ def test_no_file_names_a_package_registry() -> None:
     assert _mentions(REGISTRY) == []
 
 
-@pytest.mark.parametrize("name", ["requirements.lock", "requirements-dev.lock"])
+@pytest.mark.parametrize("name", ["requirements.lock", "requirements/dev.lock"])
 def test_locks_pin_hashes_and_contain_no_urls(name: str) -> None:
     text = (ROOT / name).read_text()
     requirements = re.split(r"\n(?=[a-z])", "\n".join(re.findall(r"^[^#\n].*$", text, re.MULTILINE)))
@@ -63,7 +63,7 @@ def test_locks_pin_hashes_and_contain_no_urls(name: str) -> None:
 def test_dev_lock_matches_runtime_lock() -> None:
     runtime, development = (
         set(re.findall(r"^[\w.-]+==\S+", (ROOT / name).read_text(), re.MULTILINE))
-        for name in ("requirements.lock", "requirements-dev.lock")
+        for name in ("requirements.lock", "requirements/dev.lock")
     )
 
     assert runtime - development == set()
