@@ -21,11 +21,13 @@ markdown_extensions:
       custom_fences:
         - { name: mermaid, class: mermaid }
 
+not_in_nav: /tutorial.md
+
 nav:
   - index.md
   - getting-started.md
-  - tutorial.md
-  - receive-webhooks.md
+  - tutorials/send-webhooks.md
+  - tutorials/receive-webhooks.md
   - concepts.md
   - Publishing:
       - guides/publishing.md
@@ -33,19 +35,19 @@ nav:
       - guides/python-client.md
       - guides/typescript-client.md
       - guides/outbox.md
-      - guides/forward.md
+      - guides/publish-from-a-queue.md
       - guides/event-catalog.md
   - Delivering:
       - guides/endpoints.md
       - guides/chats.md
-      - guides/destinations.md
+      - guides/queues-and-buckets.md
       - guides/filters.md
       - guides/transformations.md
       - guides/ordering.md
       - guides/scheduling.md
       - guides/receiver-authentication.md
   - Writing a receiver:
-      - guides/receiving.md
+      - guides/verify-webhooks.md
       - guides/pull.md
   - Handling failures:
       - guides/retries.md
@@ -100,18 +102,18 @@ nav:
       - reference/access.md
       - reference/svix.md
       - reference/limits.md
-      - performance.md
-      - tested.md
+      - reference/performance.md
+      - reference/tested.md
   - Internals:
-      - architecture.md
+      - internals/architecture.md
       - internals/code-map.md
       - internals/processes.md
       - internals/shared-resources.md
       - internals/database.md
       - internals/states.md
-      - endpoint-state.md
-      - sql.md
-      - migrations.md
+      - internals/endpoint-state.md
+      - internals/sql.md
+      - internals/migrations.md
   - Decisions:
       - decisions/index.md
       - decisions/authentication.md

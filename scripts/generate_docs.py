@@ -108,16 +108,16 @@ SECTIONS = (
 
 RECEIVERS = ROOT / "src" / "relay" / "gateway" / "ui" / "receivers"
 SNIPPETS = {
-    "by-hand.py.txt": ("docs/guides/receiving.md", "def receive(headers"),
-    "by-hand.js.txt": ("docs/guides/receiving.md", "function receive(headers"),
-    "by-hand.go.txt": ("docs/guides/receiving.md", "func receive"),
-    "by-hand.php.txt": ("docs/guides/receiving.md", "function receive(array"),
-    "by-hand.rb.txt": ("docs/guides/receiving.md", "def receive(env"),
-    "by-hand.sh.txt": ("docs/guides/receiving.md", "SECRET='whsec_…'"),
-    "libraries.py.txt": ("docs/guides/receiving.md", "standardwebhooks.Webhook"),
-    "libraries.js.txt": ("docs/guides/receiving.md", "new Webhook("),
-    "ed25519.py.txt": ("docs/guides/receiving.md", "from standardwebhooks import WebhookAsymmetric"),
-    "ed25519.js.txt": ("docs/guides/receiving.md", "import { WebhookAsymmetric }"),
+    "by-hand.py.txt": ("docs/guides/verify-webhooks.md", "def receive(headers"),
+    "by-hand.js.txt": ("docs/guides/verify-webhooks.md", "function receive(headers"),
+    "by-hand.go.txt": ("docs/guides/verify-webhooks.md", "func receive"),
+    "by-hand.php.txt": ("docs/guides/verify-webhooks.md", "function receive(array"),
+    "by-hand.rb.txt": ("docs/guides/verify-webhooks.md", "def receive(env"),
+    "by-hand.sh.txt": ("docs/guides/verify-webhooks.md", "SECRET='whsec_…'"),
+    "libraries.py.txt": ("docs/guides/verify-webhooks.md", "standardwebhooks.Webhook"),
+    "libraries.js.txt": ("docs/guides/verify-webhooks.md", "new Webhook("),
+    "ed25519.py.txt": ("docs/guides/verify-webhooks.md", "from standardwebhooks import WebhookAsymmetric"),
+    "ed25519.js.txt": ("docs/guides/verify-webhooks.md", "import { WebhookAsymmetric }"),
 }
 """The source of each snippet file: a documentation page, and the start of a line that identifies the code block."""
 

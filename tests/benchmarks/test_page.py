@@ -10,7 +10,7 @@ from benchmarks.runner import run_scenario
 from benchmarks.versions import ROOT
 from relay.tools.loadtest.measurement.machine import this_machine
 
-PAGE = ROOT / "docs/performance.md"
+PAGE = ROOT / "docs/reference/performance.md"
 
 
 def rows(section):

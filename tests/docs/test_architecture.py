@@ -23,7 +23,7 @@ def test_diagram_matches_state_table(section: GeneratedSection) -> None:
 def test_tour_names_existing_code() -> None:
     sources = (path for path in SOURCE.rglob("*") if path.suffix in (".py", ".sql") and "migrations" not in path.parts)
     words = {word for path in sources for word in re.findall(r"\w+", path.read_text(encoding="utf-8"))}
-    names = set(re.findall(r"`(\w+)`", (DOCS / "architecture.md").read_text(encoding="utf-8")))
+    names = set(re.findall(r"`(\w+)`", (DOCS / "internals/architecture.md").read_text(encoding="utf-8")))
     assert names - words <= {"leases_lost"}  # A log event's name is derived from its class.
 
 

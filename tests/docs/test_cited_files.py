@@ -75,9 +75,9 @@ def test_runbook_annotations_and_links_lead_to_sections_of_the_written_runbooks(
     ("name", "text", "cited"),
     [
         ("error.py", 'raise Error(f"{cause}. See docs/guides/email.md.")', ["docs/guides/email.md"]),
-        ("module.py", '"""See docs/sql.md."""\nASSETS = "/docs/static"  # See docs/sql.md.', []),
-        ("page.html", "{# See docs/sql.md. #}<p>Run examples/receiver.py.</p>", ["examples/receiver.py"]),
-        ("function.sql", "raise exception 'See README.md'; -- See docs/sql.md.", ["README.md"]),
+        ("module.py", '"""See docs/internals/sql.md."""\nASSETS = "/docs/static"  # See docs/internals/sql.md.', []),
+        ("page.html", "{# See docs/internals/sql.md. #}<p>Run examples/receiver.py.</p>", ["examples/receiver.py"]),
+        ("function.sql", "raise exception 'See README.md'; -- See docs/internals/sql.md.", ["README.md"]),
     ],
 )
 def test_a_citation_counts_unless_it_is_in_a_comment(tmp_path, name, text, cited):

@@ -147,11 +147,11 @@ def _command(program):
 
 
 RECEIVERS = {
-    "py": ("docs/guides/receiving.md", "def receive(headers", python),
-    "js": ("docs/guides/receiving.md", "function receive(headers", node),
-    "go": ("docs/guides/receiving.md", "func receive", go),
-    "php": ("docs/guides/receiving.md", "function receive(array", php),
-    "rb": ("docs/guides/receiving.md", "def receive(env", ruby),
+    "py": ("docs/guides/verify-webhooks.md", "def receive(headers", python),
+    "js": ("docs/guides/verify-webhooks.md", "function receive(headers", node),
+    "go": ("docs/guides/verify-webhooks.md", "func receive", go),
+    "php": ("docs/guides/verify-webhooks.md", "function receive(array", php),
+    "rb": ("docs/guides/verify-webhooks.md", "def receive(env", ruby),
 }
 
 
@@ -193,14 +193,14 @@ def test_every_documented_receiver_is_tested() -> None:
     documented = {(each.page, each.language) for each in all_blocks() if "whsec_…" in each.text}
     names = {"py": "python", "rb": "ruby"}
     receivers = {(page, names.get(language, language)) for language, (page, _, _) in RECEIVERS.items()}
-    assert documented == {*receivers, ("docs/guides/receiving.md", "sh")}
+    assert documented == {*receivers, ("docs/guides/verify-webhooks.md", "sh")}
 
 
 @pytest.fixture
 def receiver() -> Iterator[str]:
     """Serve the README's receiver with `SECRET`, and yield its URL."""
     names: dict[str, Any] = {"work": len}
-    exec(block("docs/guides/receiving.md", "def receive(headers").text.replace("whsec_…", SECRET), names)  # noqa: S102 - our own docs
+    exec(block("docs/guides/verify-webhooks.md", "def receive(headers").text.replace("whsec_…", SECRET), names)  # noqa: S102 - our own docs
 
     class Handler(BaseHTTPRequestHandler):
         def do_POST(self) -> None:
@@ -222,7 +222,7 @@ def receiver() -> Iterator[str]:
 @pytest.mark.requires_tool("curl", "openssl")
 @pytest.mark.parametrize(("secret", "status"), [(SECRET, 204), (WRONG_SECRET, 401)])
 def test_manual_curl_delivery_is_verified(receiver: str, secret: str, status: int) -> None:
-    written = block("docs/guides/receiving.md", "SECRET=").text
+    written = block("docs/guides/verify-webhooks.md", "SECRET=").text
     text = written.replace("whsec_…", secret).replace("http://127.0.0.1:9000/hook", receiver)
     assert receiver in text
     done = subprocess.run(["sh", "-euc", text], capture_output=True, text=True, timeout=RUN_SECONDS, check=False)
@@ -232,7 +232,7 @@ def test_manual_curl_delivery_is_verified(receiver: str, secret: str, status: in
 
 def test_library_snippets_verify_signatures() -> None:
     body, delivery = b'{"type": "order.paid"}', uuid4()
-    lines = block("docs/guides/receiving.md", "standardwebhooks.Webhook").text.splitlines()
+    lines = block("docs/guides/verify-webhooks.md", "standardwebhooks.Webhook").text.splitlines()
     profiles = [SignatureProfile.STANDARD, SignatureProfile.STANDARD, SignatureProfile.STRIPE]
     known = {"standardwebhooks": standardwebhooks, "svix": svix, "stripe": stripe}
     for line, profile in zip(lines, profiles, strict=True):

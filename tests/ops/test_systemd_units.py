@@ -15,7 +15,7 @@ from tests.support.containers import PROGRAMS
 from tests.support.doc_blocks import block
 from tests.support.systemd_units import COMMAND, DIRECTORY, NAMES, command, environment, unit
 
-PAGE = "docs/tutorial.md"
+PAGE = "docs/tutorials/send-webhooks.md"
 TIMEOUT_SECONDS = 30.0
 EXPOSURE_IN_TENTHS = 15
 """The maximum exposure score, out of 100. systemd rates scores up to 20 as safe."""

@@ -1,4 +1,4 @@
-"""A made-up later release, whose migrations follow the rules in `docs/migrations.md`."""
+"""A made-up later release, whose migrations follow the rules in `docs/internals/migrations.md`."""
 
 import re
 from pathlib import Path
@@ -7,7 +7,7 @@ from relay.store.db.database import Database
 from relay.store.db.migrate import Migration, migrate, migrations
 from relay.store.db.migrate.functions import function_sources
 
-GUIDE = (Path(__file__).parents[2] / "docs/migrations.md").read_text()
+GUIDE = (Path(__file__).parents[2] / "docs/internals/migrations.md").read_text()
 
 SAFE = """
 create type mood as enum ('calm');

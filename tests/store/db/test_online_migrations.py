@@ -29,7 +29,7 @@ SMALL_TABLES = [
     "unannounced_schema",
 ]
 
-GUIDE = (Path(__file__).parents[3] / "docs/migrations.md").read_text()
+GUIDE = (Path(__file__).parents[3] / "docs/internals/migrations.md").read_text()
 BACKFILL = re.search(r"```sql\n(with batch.*?)```", GUIDE, re.DOTALL)[1]
 INDEX = "create index concurrently samples_total on samples (total);"
 IS_VALID = "select indisvalid from pg_index where indexrelid = to_regclass($1)"

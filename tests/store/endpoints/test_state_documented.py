@@ -1,4 +1,4 @@
-"""docs/endpoint-state.md explains every column of `endpoint_state`."""
+"""docs/internals/endpoint-state.md explains every column of `endpoint_state`."""
 
 import re
 
@@ -6,7 +6,7 @@ from tests.docs.tree import ROOT
 
 
 async def test_each_column_has_one_table_row(harness):
-    page = (ROOT / "docs/endpoint-state.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs/internals/endpoint-state.md").read_text(encoding="utf-8")
     first_cells = re.findall(r"^\| (`[^|]+)\|", page, re.MULTILINE)
     documented = re.findall(r"`(\w+)`", " ".join(first_cells))
     columns = await harness.sql(

@@ -18,7 +18,7 @@ def documented(page, prefix="relay "):
 
 
 ADD_ENDPOINT, CREATE_KEY = documented("docs/guides/pull.md")
-(LISTEN,) = documented("docs/guides/receiving.md", "relay listen")
+(LISTEN,) = documented("docs/guides/verify-webhooks.md", "relay listen")
 
 
 def call(gateway, endpoint, verb, **body):

@@ -33,7 +33,7 @@ from tests.support.tools import downloaded, find_program
 
 pytestmark = [pytest.mark.slow, pytest.mark.requires_tool("bash", "curl", "git", "jq", "openssl")]
 
-PAGE = "docs/tutorial.md"
+PAGE = "docs/tutorials/send-webhooks.md"
 BLOCK_SECONDS = 300
 
 # A block's output goes to a file, so `systemctl` talks to the test on descriptors of its own.

@@ -236,7 +236,7 @@ UNSUPPORTED_BODIES = {
 }
 """Bodies that each library rejects despite a valid signature, because it decodes them first.
 
-See docs/guides/receiving.md.
+See docs/guides/verify-webhooks.md.
 """
 
 

@@ -22,7 +22,7 @@ from tests.support.vendor_requests import signed_request, vendor_secret
 
 pytestmark = pytest.mark.requires_tool("bash", "jq")
 
-PAGE = "docs/receive-webhooks.md"
+PAGE = "docs/tutorials/receive-webhooks.md"
 SECRETS = {"github": "short", "stripe": vendor_secret("stripe")}
 
 

@@ -106,7 +106,7 @@ def test_snippets_verify_a_delivery(org):
     body, headers = org.deliver()
     python, javascript = (each.text for each in endpoint_snippets(SimpleNamespace(**endpoint)))
     for snippet in (python, javascript):
-        documented = block("docs/guides/receiving.md", snippet.splitlines()[0]).text
+        documented = block("docs/guides/verify-webhooks.md", snippet.splitlines()[0]).text
         assert (
             snippet.strip()
             == documented.replace("whpk_…", endpoint["public_key"]).replace("ep_…", endpoint["id"]).strip()

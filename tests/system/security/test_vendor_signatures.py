@@ -252,7 +252,7 @@ async def test_webhook_id_is_the_delivery_id_and_has_no_dot(
 
 
 async def test_readme_receiver_accepts_only_valid_deliveries(running: SharedRelay, vendors: VendorReceivers) -> None:
-    program = block("docs/guides/receiving.md", "def receive(headers").text
+    program = block("docs/guides/verify-webhooks.md", "def receive(headers").text
     subscription = subscribe(running, vendors, RELAY_DOCUMENTED)
     processed: list[bytes] = []
     readme: dict[str, Any] = {"work": processed.append}
