@@ -28,6 +28,7 @@ RELEASES = [
     Release("0.2.0", "aa509fb9ec4179e84a8f86dc6787db81eb896af3", 66),
     Release("0.3.0", "488bdde25fe2b330e75b6f60adc219c8cdefe450", 113),
     Release("0.4.0", "83731a0be97ae980febe3acb26f8904b12e35cfd", 131),
+    Release("0.5.0", "d13f2124fbf78c83b5b4c2939eba0000563b8d89", 182),
 ]
 
 

@@ -1975,6 +1975,9 @@ ALTER STATISTICS public.attempt_stats_fence SET STATISTICS 0;
 CREATE STATISTICS public.audit_fence ON public.passes_upgrade_fence() FROM public.audit;
 ALTER STATISTICS public.audit_fence SET STATISTICS 0;
 
+CREATE STATISTICS public.backup_status_fence ON public.passes_upgrade_fence() FROM public.backup_status;
+ALTER STATISTICS public.backup_status_fence SET STATISTICS 0;
+
 CREATE STATISTICS public.cache_changes_fence ON public.passes_upgrade_fence() FROM public.cache_changes;
 ALTER STATISTICS public.cache_changes_fence SET STATISTICS 0;
 
@@ -2077,6 +2080,9 @@ ALTER STATISTICS public.order_changes_fence SET STATISTICS 0;
 CREATE STATISTICS public.order_marks_fence ON public.passes_upgrade_fence() FROM public.order_marks;
 ALTER STATISTICS public.order_marks_fence SET STATISTICS 0;
 
+CREATE STATISTICS public.order_timers_fence ON public.passes_upgrade_fence() FROM public.order_timers;
+ALTER STATISTICS public.order_timers_fence SET STATISTICS 0;
+
 CREATE STATISTICS public.past_generations_fence ON public.passes_upgrade_fence() FROM public.past_generations;
 ALTER STATISTICS public.past_generations_fence SET STATISTICS 0;
 
@@ -2130,6 +2136,9 @@ ALTER STATISTICS public.rule_changes_fence SET STATISTICS 0;
 
 CREATE STATISTICS public.schemas_fence ON public.passes_upgrade_fence() FROM public.schemas;
 ALTER STATISTICS public.schemas_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.search_blocks_fence ON public.passes_upgrade_fence() FROM public.search_blocks;
+ALTER STATISTICS public.search_blocks_fence SET STATISTICS 0;
 
 CREATE STATISTICS public.secrets_fence ON public.passes_upgrade_fence() FROM public.secrets;
 ALTER STATISTICS public.secrets_fence SET STATISTICS 0;

@@ -1,0 +1,23 @@
+-- Extend the fence to version 0.5.0 and its new tables. See db/upgrade_gate.py.
+--
+-- functions: passes_upgrade_fence, release_schema
+
+-- These locks block neither reads nor writes, and the long timeout lets PostgreSQL cancel an autovacuum that holds one.
+do $$
+declare
+    short_timeout constant text := current_setting('lock_timeout');
+begin
+    set local lock_timeout = '10s';
+    create statistics backup_status_fence on (passes_upgrade_fence()) from backup_status;
+    alter statistics backup_status_fence set statistics 0;
+    create statistics order_timers_fence on (passes_upgrade_fence()) from order_timers;
+    alter statistics order_timers_fence set statistics 0;
+    create statistics search_blocks_fence on (passes_upgrade_fence()) from search_blocks;
+    alter statistics search_blocks_fence set statistics 0;
+    perform set_config('lock_timeout', short_timeout, true);
+end $$;
+
+-- Running processes have cached plans, which would skip the fence. PostgreSQL discards every cached plan when any
+-- operator changes, and that locks no table.
+create operator ~!~ (rightarg = integer, function = int4abs);
+drop operator ~!~ (none, integer);
