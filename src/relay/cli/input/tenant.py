@@ -6,7 +6,12 @@ import click
 
 _KEY = "relay.tenant"
 
-_WITHOUT_API = ("relay.cli.commands.admin.", "relay.cli.commands.server.")
+_WITHOUT_TENANT = {
+    *("up", "gateway", "dispatcher", "testkit", "loadtest"),
+    *("migrate", "doctor", "backup", "restore", "mark_restored", "verify", "reencrypt", "outbox"),
+    *("config", "secret_key", "ops_files", "group"),
+}
+"""The modules whose commands run a service, or work on a whole database or on local files."""
 
 
 def tenant_option() -> click.Option:
@@ -28,9 +33,8 @@ def tenant_option() -> click.Option:
 
 def add_tenant_option(command: click.Command) -> None:
     """Add `--tenant` to a command that calls the API."""
-    if not command.callback.__module__.startswith(_WITHOUT_API) and not any(
-        "--tenant" in param.opts for param in command.params
-    ):
+    module = command.callback.__module__.rpartition(".")[2]
+    if module not in _WITHOUT_TENANT and not any("--tenant" in param.opts for param in command.params):
         command.params.append(tenant_option())
 
 

@@ -1,1 +1,1 @@
-"""Commands that work directly on the settings or the database."""
+"""The commands of `relay admin`."""

@@ -1,4 +1,4 @@
-"""Upgrade the database while the previous release keeps running. `docs/internals/migrations.md` has the rules for authors."""
+"""Upgrade the database while the previous release keeps running. `docs/internals/migrations.md` has the rules."""
 
 from relay.store.db.migrate.files import Migration, migrations, pending_migrations
 from relay.store.db.migrate.later import find_later_schema, reject_later_schema
