@@ -8,7 +8,7 @@ from relay.domain import ids
 from relay.domain.endpoints.flow import MAX_CHECKED
 from relay.domain.endpoints.implied_links import SECRET_SOURCE
 from relay.domain.vendors.providers import PROVIDERS
-from relay.services.credentials.models import SourceNew
+from relay.services.sources.models import SourceNew
 from tests.services.config.test_config import URL, apply, export, wait_until_blocked
 from tests.services.sources.test_source_changes import SOURCES, authenticate, create_source, error_summary, patch
 from tests.services.sources.test_vendor_sources import rotate, secrets

@@ -9,10 +9,10 @@ from typing import Any
 from pydantic import BaseModel
 
 from relay.cli.config_file.yaml_text import Path
-from relay.services.credentials.models import SourceNew
 from relay.services.credentials.tenant_models import TenantChange
 from relay.services.endpoints.models import EndpointNew
 from relay.services.event_types import EventTypeGiven
+from relay.services.sources.models import SourceNew
 
 _ENTRIES: dict[str, type[BaseModel]] = {"endpoints": EndpointNew, "sources": SourceNew, "event_types": EventTypeGiven}
 

@@ -6,9 +6,9 @@ import asyncio
 
 from relay.gateway.console.requests import PageVisit
 from relay.gateway.ui import markdown
-from relay.services.credentials.models import SourceShown
 from relay.services.event_types import EventTypeShown, list_event_types
 from relay.services.fields import PageQuery
+from relay.services.sources.models import SourceShown
 from relay.services.sources.sources import list_sources
 from relay.web.paging import MAX_LIMIT
 from relay.web.public_url import base_url

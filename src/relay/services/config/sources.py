@@ -27,10 +27,10 @@ from relay.services.config.plan import Plan, diff, differing, with_floats, witho
 from relay.services.config.secrets import warn_of_source_secret
 from relay.services.context import Client, Context
 from relay.services.credentials.changes import FIRST_KEY
-from relay.services.credentials.models import SourceChange, SourceChanged, SourceNew, SourceRotated
 from relay.services.endpoints.flow import producer
 from relay.services.parsing import invalid_field, parse_body
 from relay.services.sources import sources, vendors
+from relay.services.sources.models import SourceChange, SourceChanged, SourceNew, SourceRotated
 from relay.services.sources.vendor_models import SETTING_NAMES, SourceRotation
 from relay.store.endpoints.config import NEWEST
 from relay.store.sources.source_rows import SourceRow, VendorRow

@@ -11,8 +11,8 @@ from relay.domain.auth.vendor_sources import TOKEN_ENTROPY_BYTES
 from relay.domain.vendors.options import VendorOptions, check_secret, find_provider, parse_options
 from relay.services.context import Context
 from relay.services.credentials.changes import apply_change, apply_source_change
-from relay.services.credentials.models import SourceChange, SourceNew
 from relay.services.parsing import invalid_field
+from relay.services.sources.models import SourceChange, SourceNew
 from relay.store.sources.source_rows import SourceRow, VendorRow
 from relay.store.sources.vendors import VendorStore
 

@@ -24,11 +24,12 @@ from relay.gateway.api.routing import (
 from relay.services import audit
 from relay.services.audit import AuditPage, AuditQuery
 from relay.services.credentials import keys, tenants
-from relay.services.credentials.models import (
-    KeyCreated,
-    KeyNew,
-    KeyPage,
-    KeyShown,
+from relay.services.credentials.models import KeyCreated, KeyNew, KeyPage, KeyShown
+from relay.services.credentials.tenant_models import TenantChange, TenantNew, TenantPage, TenantQuery, TenantShown
+from relay.services.endpoints.flow import source_removal_warnings
+from relay.services.parsing import parse_id
+from relay.services.sources import sources
+from relay.services.sources.models import (
     SourceChange,
     SourceChanged,
     SourceCreated,
@@ -37,10 +38,6 @@ from relay.services.credentials.models import (
     SourceRotated,
     SourceShown,
 )
-from relay.services.credentials.tenant_models import TenantChange, TenantNew, TenantPage, TenantQuery, TenantShown
-from relay.services.endpoints.flow import source_removal_warnings
-from relay.services.parsing import parse_id
-from relay.services.sources import sources
 from relay.services.sources.vendor_models import SourceRotation
 from relay.web.problems import ErrorCode, ProblemError
 from relay.web.public_url import base_url

@@ -15,10 +15,10 @@ from relay.domain.endpoints.options import Option, format_value
 from relay.gateway.ui import credential_fields
 from relay.gateway.ui.wording import duration
 from relay.services.context import Client
-from relay.services.credentials.models import SourceShown
 from relay.services.deps import ServiceDeps
 from relay.services.endpoints.service import get_endpoint_defaults, get_handler_defaults
 from relay.services.endpoints.validation import default_in_flight
+from relay.services.sources.models import SourceShown
 from relay.transports.interface import TransportDriver
 from relay.transports.registry import DRIVERS, option_errors, unsupported_fields
 

@@ -15,10 +15,10 @@ from relay.domain.vendors.providers import PROVIDERS
 from relay.gateway.console.pages.events.routes import receipt_url
 from relay.gateway.console.pages.events.rows import LIMITS, EventRow
 from relay.gateway.ui import wording
-from relay.services.credentials.models import SourceShown
 from relay.services.endpoints.health import EndpointHealthShown, FailuresShown
 from relay.services.endpoints.models import EndpointShown
 from relay.services.receipts.models import EndpointDelivery
+from relay.services.sources.models import SourceShown
 from relay.transports.registry import DRIVERS
 from relay.web import timestamps
 from relay.wording.limits import describe_limit, wait_reason

@@ -15,10 +15,11 @@ from relay.gateway.console.pages.settings.durability import PATH
 from relay.gateway.console.pages.vendors.routes import show_new_application, show_source
 from relay.gateway.console.requests import PageVisit, page_endpoint
 from relay.services.credentials import keys
-from relay.services.credentials.models import KeyNew, SourceChange, SourceNew
+from relay.services.credentials.models import KeyNew
 from relay.services.fields import PageQuery
 from relay.services.parsing import parse_body
 from relay.services.sources import sources
+from relay.services.sources.models import SourceChange, SourceNew
 from relay.services.sources.vendor_models import SourceRotation
 from relay.web.problems import ProblemError
 from relay.web.public_url import base_url

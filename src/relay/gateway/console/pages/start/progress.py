@@ -8,7 +8,6 @@ from relay.domain.endpoints.operational import wants_only_notices
 from relay.domain.vendors.providers import PROVIDERS
 from relay.gateway.console.requests import PageVisit
 from relay.services.context import Client
-from relay.services.credentials.models import SourceShown
 from relay.services.credentials.tenant_models import TenantQuery
 from relay.services.credentials.tenants import list_tenants
 from relay.services.endpoints.models import EndpointShown
@@ -16,6 +15,7 @@ from relay.services.endpoints.service import EndpointListQuery, list_endpoints
 from relay.services.fields import PageQuery
 from relay.services.parsing import parse_body
 from relay.services.receipts.service import ReceiptQuery, list_receipts
+from relay.services.sources.models import SourceShown
 from relay.services.sources.sources import list_sources
 from relay.web.public_url import base_url
 

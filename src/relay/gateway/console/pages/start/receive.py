@@ -31,12 +31,12 @@ from relay.gateway.console.pages.vendors.fields import (
 from relay.gateway.console.pages.vendors.routes import NEW, SOURCES, current_vendor, show_new_application
 from relay.gateway.console.requests import PageVisit, page_endpoint
 from relay.gateway.ui.snippets import has_vendors_secret
-from relay.services.credentials.models import SourceChange, SourceNew, SourceShown
 from relay.services.endpoints.fan_out import list_handlers
 from relay.services.parsing import not_found, parse_body
 from relay.services.sources import sources
 from relay.services.sources.forwarding import suggest_name, unused_name
 from relay.services.sources.handler_setup import add_handler
+from relay.services.sources.models import SourceChange, SourceNew, SourceShown
 from relay.services.sources.rejections import retry_rejections
 from relay.web.auth.caller import require_scope
 from relay.web.problems import ProblemError

@@ -16,10 +16,10 @@ from relay.gateway.console.pages.endpoints.view import delivery_row
 from relay.gateway.console.rendering import render
 from relay.gateway.console.requests import PageVisit, if_found
 from relay.gateway.ui import wording
-from relay.services.credentials.models import SourceShown
 from relay.services.endpoints.deliveries import DeliveryQuery, list_deliveries
 from relay.services.fields import PageQuery
 from relay.services.parsing import parse_body
+from relay.services.sources.models import SourceShown
 from relay.services.sources.rejections import list_rejections
 from relay.services.sources.vendor_models import SourceLastRejection
 from relay.web.auth.caller import require_scope

@@ -10,10 +10,10 @@ from relay.domain.vendors.setup import Status, source_status
 from relay.gateway.console.pages.endpoints.view import short_address
 from relay.gateway.console.requests import PageVisit
 from relay.gateway.ui import wording
-from relay.services.credentials.models import SourceShown
 from relay.services.endpoints.fan_out import FanOut, producer_of, read_fan_outs
 from relay.services.endpoints.health import summarize_endpoints
 from relay.services.endpoints.models import EndpointShown
+from relay.services.sources.models import SourceShown
 
 _UNREACHABLE = wording.Status("Matches nothing", "warn")
 _TONES = ("bad", "warn", "wait", "good")

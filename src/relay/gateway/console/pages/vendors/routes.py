@@ -21,13 +21,13 @@ from relay.gateway.console.pages.vendors.fields import (
 from relay.gateway.console.pages.vendors.flow import load_flows
 from relay.gateway.console.requests import PageVisit, page_endpoint
 from relay.gateway.ui import wording
-from relay.services.credentials.models import SourceChange, SourceShown
 from relay.services.endpoints.fan_out import list_sent_types
 from relay.services.endpoints.flow import source_removal_warnings
 from relay.services.fields import PageQuery
 from relay.services.parsing import not_found, parse_body
 from relay.services.receipts.service import ReceiptQuery, list_receipts
 from relay.services.sources import rejections, sources
+from relay.services.sources.models import SourceChange, SourceShown
 from relay.services.sources.rejections import RejectionsRetried
 from relay.services.sources.vendor_models import SourceRotation
 from relay.web.auth.caller import require_scope
