@@ -28,6 +28,7 @@ from relay.store.auth.snapshot import CredentialReader
 from relay.store.auth.tenants import TenantStore
 from relay.store.db.database import Database
 from relay.store.encryption.vault import Vault
+from relay.store.sources.sources import SourceStore
 from relay.store.sources.vendors import VendorStore
 from relay.web.auth.authenticator import Authenticator
 from relay.web.auth.caller import CredentialCache
@@ -87,6 +88,7 @@ class CredentialFactory:
 
     def __init__(self, database: Database, vault: Vault) -> None:
         self.issuer = CredentialStore(database, vault)
+        self.sources = SourceStore(self.issuer)
         self.tenants = TenantStore(database)
 
     async def key(
@@ -114,7 +116,7 @@ class CredentialFactory:
         """Create a source with these authentication methods."""
         secret, source_id = new_secret(os.urandom(SECRET_ENTROPY_BYTES)), _new_id()
         name = name or f"source-{source_id.hex}"
-        await self.issuer.create_source(
+        await self.sources.create_source(
             tenant,
             source_id,
             name,
@@ -131,7 +133,7 @@ class CredentialFactory:
     ) -> IssuedCredential:
         """Rotate a source's secret."""
         secret = new_secret(os.urandom(SECRET_ENTROPY_BYTES))
-        await self.issuer.rotate_source(
+        await self.sources.rotate_source(
             tenant,
             source.id,
             secret=secret,
@@ -147,7 +149,7 @@ class CredentialFactory:
         """Replace a source's authentication methods."""
         secret, requested = new_secret(os.urandom(SECRET_ENTROPY_BYTES)), [Proof(proof) for proof in auth]
         proof = SourceConfig(tuple(each for each in Proof if each in requested), subject)
-        _, is_new = await self.issuer.change_source(
+        _, is_new = await self.sources.change_source(
             tenant,
             source.id,
             lambda _: proof,
@@ -162,7 +164,7 @@ class CredentialFactory:
         await self.issuer.revoke_key(tenant, key.id, by_operator=True, credentials_version=await self.version())
 
     async def remove(self, source: IssuedCredential, *, tenant: str = TENANT) -> None:
-        await self.issuer.remove_source(tenant, source.id, credentials_version=await self.version())
+        await self.sources.remove_source(tenant, source.id, credentials_version=await self.version())
 
     async def tenant(self, tenant: str, **settings: Any) -> str:
         """Create a tenant and return its id. The settings are those of `TenantConfig`."""
@@ -171,7 +173,7 @@ class CredentialFactory:
 
     async def version(self) -> int:
         """Return the current version of the credentials."""
-        async with self.issuer._database.connection() as connection:
+        async with self.issuer.database.connection() as connection:
             version: int = await connection.fetchval("select credentials from versions")
         return version
 

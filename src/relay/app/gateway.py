@@ -104,6 +104,7 @@ from relay.store.replication.barrier import SERVER_COMMIT_SECONDS, Barrier
 from relay.store.search.cursors import SearchCursors
 from relay.store.search.events import EventSearch
 from relay.store.sources.rejections import RejectionStore
+from relay.store.sources.sources import SourceStore
 from relay.store.svix.attempts import AttemptStore
 from relay.store.svix.imports import ImportStore
 from relay.store.svix.messages import MessageStore
@@ -201,7 +202,7 @@ async def run_gateway(
                     SchemaStore(pools.appends),
                     SchemaStore(pools.api),
                     validators,
-                    CredentialStore(pools.api, vault),
+                    SourceStore(CredentialStore(pools.api, vault)),
                     RejectionStore(pools.api, vault),
                 )
                 gateway = _gateway(work.settings, pools, rules, authenticator, runtime, barrier, emit, local_dispatcher)

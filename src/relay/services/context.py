@@ -35,6 +35,7 @@ from relay.store.db.pool import borrowing_for
 from relay.store.db.timelines import track_timelines
 from relay.store.endpoints.config import EndpointStore
 from relay.store.replication.barrier import Barrier
+from relay.store.sources.sources import SourceStore
 from relay.web.auth.caller import NO_SUCH_CUSTOMER, Caller, Permission, require_permission, require_scope, tenant_gone
 from relay.web.outages import outage_problem
 from relay.web.problems import ErrorCode, Problem, ProblemError
@@ -111,6 +112,10 @@ class Context:
     @property
     def credentials(self) -> CredentialStore:
         return self.deps.credentials.with_author(self.author)
+
+    @property
+    def sources(self) -> SourceStore:
+        return SourceStore(self.credentials)
 
     @property
     def tenants(self) -> TenantStore:

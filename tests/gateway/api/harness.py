@@ -73,6 +73,7 @@ from relay.store.replication.barrier import Barrier
 from relay.store.search.cursors import SearchCursors
 from relay.store.search.events import EventSearch
 from relay.store.sources.rejections import RejectionStore
+from relay.store.sources.sources import SourceStore
 from relay.store.svix.attempts import AttemptStore
 from relay.store.svix.imports import ImportStore
 from relay.store.svix.messages import MessageStore
@@ -300,7 +301,7 @@ class Harness:
                 schemas,
                 schemas,
                 validators,
-                CredentialStore(database, vault),
+                SourceStore(CredentialStore(database, vault)),
                 RejectionStore(database, vault),
             ),
             senders=IngestAuth(authenticator=authenticator, requests=SignedRequests(database)),

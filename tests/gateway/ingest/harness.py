@@ -39,6 +39,7 @@ from relay.store.journal.append import Journal
 from relay.store.queue.wakeups import WakeupSender
 from relay.store.replication.barrier import APPLICATION_NAME as BARRIER
 from relay.store.sources.rejections import RejectionStore
+from relay.store.sources.sources import SourceStore
 from tests.store.timeouts import DEADLINE, AdjustableBarrier, until_available
 from tests.support.asgi import Reply, call
 from tests.support.credentials import CredentialFactory, make_senders
@@ -137,7 +138,7 @@ class Harness:
                 schemas,
                 schemas,
                 validator_pool,
-                CredentialStore(database, vault),
+                SourceStore(CredentialStore(database, vault)),
                 RejectionStore(database, vault),
             ),
             senders=senders,

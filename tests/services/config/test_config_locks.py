@@ -153,7 +153,7 @@ async def test_source_activity_does_not_wait_for_an_apply(harness, paused_apply)
     locked, free = (ids.parse(ids.SOURCE, sources[name]["id"]) for name in ("vendor", "free"))
     async with paused_apply({"sources": CHANGES["sources"] | {"free": {}}}):
         activity = [(each, NotKept(1, now, now)) for each in (locked, free)]
-        assert await harness.credentials.issuer.record_activity(activity) == {locked}
+        assert await harness.credentials.sources.record_activity(activity) == {locked}
     assert [row["id"] for row in await harness.sql("select id from sources where not_kept is not null")] == [free]
 
 

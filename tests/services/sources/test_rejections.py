@@ -148,7 +148,9 @@ async def test_events_without_ids_arrive_once_and_in_order_despite_a_crash_and_c
         raise RuntimeError("crash")
 
     with pytest.raises(RuntimeError, match="crash"):
-        await deps.rejections.retry_next(await deps.credentials.source("acct_default", source_id), START, crash)
+        await deps.rejections.retry_next(
+            await harness.credentials.sources.source("acct_default", source_id), START, crash
+        )
     results = await asyncio.gather(retry(harness, source), retry(harness, source))
     assert [sum(each.get(name, 0) for each in results) for name in NO_RESULTS] == [7, 1, 0, 0]
     assert await payloads(harness) == bodies
@@ -229,7 +231,7 @@ async def test_an_erasure_finds_the_repeats_of_a_request_that_had_no_subject(har
 
 async def test_a_retry_reports_the_requests_that_were_not_kept(harness):
     source, now = await mistyped(harness), datetime.now(UTC)
-    await harness.credentials.issuer.record_activity([(ids.parse(ids.SOURCE, source["id"]), NotKept(38, now, now))])
+    await harness.credentials.sources.record_activity([(ids.parse(ids.SOURCE, source["id"]), NotKept(38, now, now))])
     assert (await harness.send("POST", f"{SOURCES}/{source['id']}/rejections/retry")).json()["not_kept"]["count"] == 38
 
 

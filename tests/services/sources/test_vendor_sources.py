@@ -168,7 +168,7 @@ async def test_credentials_stay_out_of_tables_the_audit_log_and_readers_response
 async def test_activity_keeps_the_latest_records_and_the_cached_credentials(harness):
     source = await create_source(harness, **STRIPE)
     source_id, receipt_id, at = ids.parse(ids.SOURCE, source["id"]), uuid4(), datetime(2026, 1, 1, tzinfo=UTC)
-    record, before = harness.credentials.issuer.record_activity, await cache(harness).latest()
+    record, before = harness.credentials.sources.record_activity, await cache(harness).latest()
     for name, seconds in (("first", -2), ("last", 0), ("late", -1)):
         await record([(source_id, LastEvent(at + timedelta(seconds=seconds), name, receipt_id))])
         await record([(source_id, LastRejection(at + timedelta(seconds=seconds), name, "Why."))])

@@ -123,7 +123,7 @@ async def test_rejected_change_keeps_credentials_version(admin: CredentialFactor
     for kind, change in (
         (LastAdminKey, admin.revoke(key)),
         (NoSuchKey, admin.issuer.revoke_key(TENANT, new_id(), by_operator=True, credentials_version=version)),
-        (NoSuchSource, admin.issuer.remove_source(TENANT, new_id(), credentials_version=version)),
+        (NoSuchSource, admin.sources.remove_source(TENANT, new_id(), credentials_version=version)),
         (NoSuchTenant, admin.issuer.remove_tenant(OTHER, credentials_version=version)),
         (TenantInUse, admin.issuer.remove_tenant(TENANT, credentials_version=version)),
         (NameTaken, admin.key("admin", name=key.name)),
@@ -314,11 +314,11 @@ async def test_credentials_are_isolated_by_tenant(admin: CredentialFactory) -> N
     version = await admin.version()
     for kind, change in (
         (NoSuchKey, admin.issuer.revoke_key(OTHER, key.id, by_operator=True, credentials_version=version)),
-        (NoSuchSource, admin.issuer.remove_source(OTHER, source.id, credentials_version=version)),
+        (NoSuchSource, admin.sources.remove_source(OTHER, source.id, credentials_version=version)),
         (NoSuchSource, admin.rotate(source, tenant=OTHER)),
     ):
         with pytest.raises(kind):
             await change
     assert await admin.issuer.keys(OTHER, before=MAX_UUID, limit=10) == []
-    assert await admin.issuer.sources(OTHER, before=MAX_UUID, limit=10) == []
+    assert await admin.sources.sources(OTHER, before=MAX_UUID, limit=10) == []
     assert [tenant.id for tenant in await admin.tenants.page(OTHER, after="", limit=10)] == [OTHER]

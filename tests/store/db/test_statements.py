@@ -184,6 +184,7 @@ def test_user_facing_statements_filter_by_tenant() -> None:
         "catalog/schemas.sql",
         "svix/attempts.sql",
         "replays/jobs.sql",
+        "sources/sources.sql",
     )
     for file in user_facing_files:
         text = (STORE / file).read_text(encoding="utf-8")

@@ -28,13 +28,13 @@ from relay.gateway.ingest.vendors.rejections import RejectionKeeper
 from relay.gateway.ingest.vendors.retrier import RejectionRetrier
 from relay.gateway.ingest.vendors.route import VendorHandler
 from relay.sandbox.pool import ValidatorPool
-from relay.store.auth.credentials import CredentialStore
 from relay.store.catalog.schemas import SchemaStore
 from relay.store.endpoints.config import EndpointStore
 from relay.store.journal.append import Journal
 from relay.store.queue.wakeups import WakeupSender
 from relay.store.replication.barrier import Barrier
 from relay.store.sources.rejections import RejectionStore
+from relay.store.sources.sources import SourceStore
 from relay.web.auth.caller import CredentialCache
 from relay.web.middleware import route_by_path, route_by_prefix
 
@@ -69,7 +69,7 @@ class IngestRules:
     catalog: SchemaStore
     schemas: SchemaStore
     validator_pool: ValidatorPool
-    sources: CredentialStore
+    sources: SourceStore
     rejections: RejectionStore
 
 

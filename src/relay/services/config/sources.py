@@ -46,7 +46,7 @@ async def load_sources(ctx: Context, needed: AbstractSet[str] | None = None) -> 
     """Return the sources by name. With `needed`, skip the others that the warnings would not check."""
     found: list[SourceRow] = []
     before = NEWEST
-    while page := await ctx.credentials.sources(ctx.tenant, before=before, limit=_PAGE_SIZE):
+    while page := await ctx.sources.sources(ctx.tenant, before=before, limit=_PAGE_SIZE):
         found += [each for each in page if needed is None or len(found) <= MAX_CHECKED or each.name in needed]
         before = page[-1].id
         if len(found) > MAX_ENTRIES:
@@ -90,7 +90,7 @@ async def plan_sources(
 ) -> None:
     """Plan the entries, except their `forward_to`, and record the resulting sources for the endpoints' plan."""
     plan.sources = {name: producer(each) for name, each in existing.items()}
-    plan.vendors = dict(await ctx.credentials.vendor_secrets(ctx.tenant))
+    plan.vendors = dict(await ctx.sources.vendor_secrets(ctx.tenant))
     for name, each in existing.items():
         if each.vendor:
             plan.vendor_options[name] = stored_options(each.vendor.provider, each.vendor.overrides)

@@ -11,15 +11,10 @@ from uuid import UUID
 from relay.domain.auth.credentials import Scope
 from relay.services.context import Context
 from relay.services.parsing import invalid_field
-from relay.store.auth.credentials import (
-    AdminKeyRequired,
-    LastAdminKey,
-    OperatorKeyProtected,
-    OperatorRequired,
-    TenantInUse,
-)
+from relay.store.auth.credentials import AdminKeyRequired, LastAdminKey, OperatorKeyProtected, TenantInUse
 from relay.store.auth.versions import ApplyInProgress, CredentialsChanged
 from relay.store.db.errors import NoSuchTenant
+from relay.store.sources.sources import OperatorRequired
 from relay.web.problems import ErrorCode, Problem, ProblemError, reject
 
 T = TypeVar("T")
@@ -106,7 +101,7 @@ async def apply_source_change(
     """
 
     async def checked(seen: int) -> T:
-        if secret_version and (await ctx.credentials.source(ctx.tenant, source_id)).secret_version != secret_version:
+        if secret_version and (await ctx.sources.source(ctx.tenant, source_id)).secret_version != secret_version:
             raise ProblemError(_STALE)
         return await change(seen)
 

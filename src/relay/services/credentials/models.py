@@ -9,12 +9,7 @@ from pydantic import AfterValidator, Field, field_validator, model_validator
 from relay.domain import ids
 from relay.domain.auth.credentials import SOURCE_SCOPES, Scope
 from relay.domain.auth.references import UID, check_reference
-from relay.domain.auth.source_names import (
-    MAX_NAME_LENGTH,
-    TENANT_ID,
-    check_name,
-    check_tenant_id,
-)
+from relay.domain.auth.source_names import MAX_NAME_LENGTH, TENANT_ID, check_name, check_tenant_id
 from relay.services.fields import (
     EndpointInput,
     EndpointText,

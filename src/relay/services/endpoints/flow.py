@@ -38,7 +38,7 @@ async def endpoint_removal_warnings(ctx: Context, endpoint_id: UUID) -> list[str
 async def source_removal_warnings(ctx: Context, source_id: UUID) -> list[str]:
     """Warn about the endpoints that receive only this source."""
     try:
-        source = await ctx.credentials.source(ctx.tenant, source_id)
+        source = await ctx.sources.source(ctx.tenant, source_id)
     except NoSuchSource:
         raise not_found("source") from None
     return [

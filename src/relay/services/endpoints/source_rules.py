@@ -98,7 +98,7 @@ async def read_new(
     """Return a new endpoint with its link, and the source's secret if the endpoint follows it."""
     if config.source is None and config.filter is None and not has_vendor_profile(config, None):
         return config, None
-    vendors = await ctx.credentials.vendor_secrets(ctx.tenant)
+    vendors = await ctx.sources.vendor_secrets(ctx.tenant)
     await _check_link(ctx, config, vendors)
     if _LINK.isdisjoint(body.model_fields_set) and controls_secret(ctx):
         config = with_requested_link(config, supplied, vendors, WEBHOOKS)
@@ -211,7 +211,7 @@ async def _check_link(ctx: Context, config: EndpointConfig, vendors: Vendors) ->
             detail = "A customer has directed this endpoint, so it cannot sign with your secret. Create another one."
             raise invalid_field("sign_as_vendor", detail)
         return
-    if not await ctx.credentials.has_source(ctx.tenant, config.source):
+    if not await ctx.sources.has_source(ctx.tenant, config.source):
         raise invalid_field("source", f"No source is named {config.source}. Create it first.")
     if config.sign_as_vendor:
         raise invalid_field("sign_as_vendor", f"The source {config.source} has no provider. Turn this option off.")
@@ -227,5 +227,5 @@ def _denied(action: str) -> ProblemError:
 
 
 async def _load_secrets(ctx: Context, endpoint: Endpoint) -> _Secrets:
-    vendors = await ctx.credentials.vendor_secrets(ctx.tenant)
+    vendors = await ctx.sources.vendor_secrets(ctx.tenant)
     return _Secrets(vendors, *await ctx.endpoints.copies.read(endpoint, vendors))

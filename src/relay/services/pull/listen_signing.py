@@ -62,7 +62,7 @@ async def sign_event(ctx: Context, given: EventToSign) -> EventSigned:
     if vendor is None or not (event.from_vendor or event.receipt_id > vendor.id):
         raise invalid_field(None, "The event is not from an existing vendor source.")
     vendor.require_control()
-    replaced_at = await ctx.credentials.source_replaced_at(ctx.tenant, vendor.name)
+    replaced_at = await ctx.sources.source_replaced_at(ctx.tenant, vendor.name)
     if replaced_at is not None and event.received_at < replaced_at:
         raise invalid_field(None, "A deleted source's or a customer's secret accepted the event. Sign with your own.")
     if vendor.has_public_key and TEST_MARK in event.forwarded:

@@ -262,7 +262,7 @@ async def _related(ctx: Context, source: SourceRow) -> AsyncIterator[Endpoint]:
 
 
 async def _load_vendor(ctx: Context, source: SourceRow) -> VendorSecret | None:
-    return (await ctx.credentials.vendor_secrets(source.tenant)).get(source.name) if source.vendor else None
+    return (await ctx.sources.vendor_secrets(source.tenant)).get(source.name) if source.vendor else None
 
 
 def _store(ctx: Context) -> EndpointStore:

@@ -23,7 +23,7 @@ async def add_handler(
 ) -> EndpointCreated:
     """Create a handler, and send it the events since a time. For a first handler, also retry the kept rejections."""
     with source_errors():
-        source = await ctx.credentials.source(ctx.tenant, source_id)
+        source = await ctx.sources.source(ctx.tenant, source_id)
     handlers = await list_handlers(ctx.client, source.name)
     if any(each.url == url for each in handlers):
         raise invalid_field("url", "A handler of this source already has this URL. It would get each event twice.")

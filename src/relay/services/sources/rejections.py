@@ -129,7 +129,7 @@ async def discard_rejections(ctx: Context, source_id: UUID) -> None:
 
 async def _find_source(ctx: Context, source_id: UUID) -> SourceRow:
     try:
-        return await ctx.credentials.source(ctx.tenant, source_id)
+        return await ctx.sources.source(ctx.tenant, source_id)
     except NoSuchSource:
         raise not_found("source") from None
 

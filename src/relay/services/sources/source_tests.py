@@ -75,7 +75,7 @@ async def send_source_test(ctx: Context, source_id: UUID, test: SourceTest) -> S
 
 async def _load(ctx: Context, source_id: UUID) -> Vendor:
     with source_errors():
-        source = await ctx.credentials.source(ctx.tenant, source_id)
+        source = await ctx.sources.source(ctx.tenant, source_id)
     vendor = await find_vendor(ctx, source.name)
     if vendor is None:
         raise invalid_field(None, "Only a vendor source takes a test. Send an event with this source's secret instead.")

@@ -30,10 +30,11 @@ from relay.services.sources.models import (
     SourceShown,
 )
 from relay.services.sources.vendor_models import SourceRotation, VendorSettings
-from relay.store.auth.credentials import NoSecret, NoSuchSource, SourceHasKeys
+from relay.store.auth.credentials import NoSuchSource
 from relay.store.db.errors import NameTaken
 from relay.store.endpoints.config import NEWEST
 from relay.store.sources.source_rows import SourceRow
+from relay.store.sources.sources import NoSecret, SourceHasKeys
 from relay.store.sources.vendors import NotOwnSecret, TooManySources
 from relay.web import paging
 from relay.web.problems import ErrorCode, FieldError, invalid, pointer, reject
@@ -68,7 +69,7 @@ async def create_source(ctx: Context, new: SourceNew, base_url: str) -> SourceCr
 @query()
 async def list_sources(ctx: Context, params: PageQuery, base_url: str) -> SourcePage:
     before = NEWEST if params.cursor is None else _LISTING.read_cursor(params.cursor)
-    rows = await ctx.credentials.sources(ctx.tenant, before=before, limit=params.limit + 1)
+    rows = await ctx.sources.sources(ctx.tenant, before=before, limit=params.limit + 1)
     sources, cursor = _LISTING.page(rows, params.limit, lambda source: source.id)
     links = await ctx.endpoints.links(ctx.tenant, [source.name for source in sources])
     shown = [_shown(ctx, source, base_url).with_links(links) for source in sources]
@@ -82,7 +83,7 @@ async def list_sources(ctx: Context, params: PageQuery, base_url: str) -> Source
 @query()
 async def get_source(ctx: Context, source_id: UUID, base_url: str) -> SourceShown:
     with source_errors():
-        source = await ctx.credentials.source(ctx.tenant, source_id)
+        source = await ctx.sources.source(ctx.tenant, source_id)
     return await _with_endpoints(ctx, source, _shown(ctx, source, base_url))
 
 
@@ -92,7 +93,7 @@ async def change_source(
 ) -> SourceChanged:
     warnings = []
     with source_errors():
-        source = await ctx.credentials.source(ctx.tenant, source_id)
+        source = await ctx.sources.source(ctx.tenant, source_id)
         vendor = source.vendor
         if change.forward_to is not None:
             if vendor is None:
@@ -121,7 +122,7 @@ async def rotate_source(
 ) -> SourceRotated:
     warnings = []
     with source_errors():
-        source = await ctx.credentials.source(ctx.tenant, source_id)
+        source = await ctx.sources.source(ctx.tenant, source_id)
         vendor = source.vendor
         if vendor is None:
             source, secret = await _rotate(ctx, source_id, secret_version)
@@ -146,11 +147,9 @@ async def rotate_source(
 @command(on_full_disk=True)
 async def remove_source(ctx: Context, source_id: UUID) -> None:
     with source_errors():
-        if (await ctx.credentials.source(ctx.tenant, source_id)).vendor is not None:
+        if (await ctx.sources.source(ctx.tenant, source_id)).vendor is not None:
             await forwarding.check_links(ctx)
-        await apply_change(
-            ctx, lambda seen: ctx.credentials.remove_source(ctx.tenant, source_id, credentials_version=seen)
-        )
+        await apply_change(ctx, lambda seen: ctx.sources.remove_source(ctx.tenant, source_id, credentials_version=seen))
 
 
 async def _create_forwarding(ctx: Context, tenant: str, new: SourceNew, url: str, base_url: str) -> SourceCreated:
@@ -195,7 +194,7 @@ async def _create(ctx: Context, tenant: str, new: SourceNew) -> tuple[SourceRow,
     secret = _generate_secret(ctx) if Proof.BEARER in config.auth or Proof.HMAC in config.auth else None
 
     async def create(seen: int) -> SourceRow:
-        return await ctx.credentials.create_source(
+        return await ctx.sources.create_source(
             tenant,
             ctx.new_id(),
             new.name,
@@ -215,7 +214,7 @@ async def _change(
     secret, update = _generate_secret(ctx), partial(read_change, change)
 
     async def apply(seen: int) -> tuple[SourceRow, bool]:
-        return await ctx.credentials.change_source(
+        return await ctx.sources.change_source(
             ctx.tenant,
             source_id,
             update,
@@ -233,7 +232,7 @@ async def _rotate(ctx: Context, source_id: UUID, secret_version: str | None) -> 
     secret = _generate_secret(ctx)
 
     async def rotate(seen: int) -> SourceRow:
-        return await ctx.credentials.rotate_source(
+        return await ctx.sources.rotate_source(
             ctx.tenant,
             source_id,
             secret=secret,

@@ -51,13 +51,13 @@ class Vendor:
 
 async def find_vendor(ctx: Context, name: str) -> Vendor | None:
     """Return None unless the tenant has a vendor source with this name, which this version can read."""
-    source_id = await ctx.credentials.find_source_id(ctx.tenant, name)
+    source_id = await ctx.sources.find_source_id(ctx.tenant, name)
     credentials = await ctx.deps.authenticator.credential_cache.latest()
     source = credentials.vendor_by_id(source_id) if source_id else None
     if source is None or source.options is None:
         return None
     secrets, is_controlled = source.secrets(ctx.deps.runtime.monotonic()), controls_secret(ctx)
-    stored = (await ctx.credentials.vendor_secrets(ctx.tenant)).get(name)
+    stored = (await ctx.sources.vendor_secrets(ctx.tenant)).get(name)
     if not is_controlled and stored:
         # The cached secrets may be older than the owner.
         is_controlled = controls_secret(ctx, is_customers=stored.is_customers and all(map(stored.matches, secrets)))

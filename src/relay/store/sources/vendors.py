@@ -25,6 +25,7 @@ from relay.store.db.calls import Connection, on
 from relay.store.db.errors import NameTaken
 from relay.store.encryption.keys import store_secret
 from relay.store.sources.source_rows import SourceRow, VendorRow, readable_secret
+from relay.store.sources.sources import SourceStore
 
 
 class TooManySources(Exception):
@@ -40,6 +41,7 @@ class VendorStore:
 
     def __init__(self, credentials: CredentialStore, tenant: str, credentials_version: int | None) -> None:
         self._credentials = credentials
+        self._sources = SourceStore(credentials)
         self._tenant = tenant
         self._version = credentials_version
 
@@ -137,7 +139,7 @@ class VendorStore:
             return await self._audited(connection, source_id, AuditAction.SOURCE_ROTATE, None)
 
     async def _get(self, connection: Connection, source_id: UUID) -> tuple[SourceRow, VendorRow]:
-        source = await self._credentials.fetch_source(connection, self._tenant, source_id)
+        source = await self._sources.fetch_source(connection, self._tenant, source_id)
         if source.vendor is None:
             raise NoSuchSource
         return source, source.vendor
@@ -173,4 +175,4 @@ class VendorStore:
         subject = ids.write(ids.SOURCE, source_id)
         await self._credentials.audit(connection, self._tenant, action, subject, source.name, details, changes=changes)
         # The entry's trigger may have set `by_customer`.
-        return await self._credentials.fetch_source(connection, self._tenant, source_id)
+        return await self._sources.fetch_source(connection, self._tenant, source_id)

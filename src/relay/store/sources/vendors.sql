@@ -1,4 +1,4 @@
--- Vendor sources. credentials.sql reads, rotates and removes both kinds of source.
+-- Vendor sources. sources.sql reads, rotates and removes both kinds of source.
 
 -- name: count_vendor_sources
 -- parameters: tenant

@@ -54,7 +54,7 @@ async def test_source_with_a_removed_sources_name_has_its_own_ids(harness):
     for _ in range(2):
         vendor = await Vendor.create(harness, "token", name="helpdesk")
         assert (await vendor.send(event_id="1")).status == 200
-        await harness.credentials.issuer.remove_source(TENANT, vendor.id, credentials_version=None)
+        await harness.credentials.sources.remove_source(TENANT, vendor.id, credentials_version=None)
     assert await harness.count("journal") == 2
 
 
@@ -211,7 +211,7 @@ async def test_changes_apply_at_once_despite_the_cache(harness):
     assert (await vendor.last("event"))["type"] == "billing.invoice.paid"
     await vendor.store.change(vendor.id, {}, Secret(OTHER_SECRET))
     assert (await vendor.send()).status == 401
-    await harness.credentials.issuer.remove_source(TENANT, vendor.id, credentials_version=None)
+    await harness.credentials.sources.remove_source(TENANT, vendor.id, credentials_version=None)
     assert (await vendor.send(secret=OTHER_SECRET)).status == 404
     assert await harness.count("journal") == 3
 

@@ -13,9 +13,9 @@ from uuid import UUID
 
 from relay.domain.auth.vendor_sources import Activity, RequestCount
 from relay.domain.runtime import Runtime
-from relay.store.auth.credentials import CredentialStore
 from relay.store.db.errors import StoreUnavailable
 from relay.store.replication.barrier import cancel_and_wait
+from relay.store.sources.sources import SourceStore
 
 INTERVAL_SECONDS = 1.0
 RETRY_SECONDS = 0.05
@@ -26,7 +26,7 @@ logger = logging.getLogger(__name__)
 class ActivityRecorder:
     """One process's unwritten activity, by source ID."""
 
-    def __init__(self, store: CredentialStore, runtime: Runtime) -> None:
+    def __init__(self, store: SourceStore, runtime: Runtime) -> None:
         self._store = store
         self._runtime = runtime
         self._unwritten: dict[tuple[UUID, type], Activity] = {}

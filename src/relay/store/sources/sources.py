@@ -1,0 +1,243 @@
+"""Read and remove sources of both kinds, and create, change and rotate those of applications.
+
+`relay.store.sources.vendors` writes vendor sources. A source is a credential, so its changes follow the rules in
+`relay.store.auth.credentials`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection
+from datetime import datetime
+from uuid import UUID
+
+import msgspec
+
+from relay.domain import ids
+from relay.domain.auth.audit import AuditAction, source_changes
+from relay.domain.auth.credentials import Proof, SourceConfig, hash_secret
+from relay.domain.auth.secret import Secret
+from relay.domain.auth.vendor_sources import Activity, LastDuplicate, LastEvent, LastRejection, NotKept, Rejected
+from relay.domain.endpoints.source_link import VendorSecret
+from relay.domain.vendors.rejections import MAX_DAYS
+from relay.store.auth.credentials import AdminKeyRequired, CredentialStore, NoSuchSource, write_unique
+from relay.store.db.calls import Connection, Queryable, on
+from relay.store.db.database import set_lock_timeout
+from relay.store.db.shared_transaction import current_shared
+from relay.store.encryption.keys import store_secret
+from relay.store.sources.source_rows import SourceRow, read_source, read_vendor_secrets
+
+
+class OperatorRequired(Exception):
+    """Only an operator can set a client certificate subject, because subjects are unique across tenants."""
+
+
+class SourceHasKeys(Exception):
+    """Bearer authentication cannot be turned off while the source has keys."""
+
+
+class NoSecret(Exception):
+    """The source authenticates only with a certificate, so it has no secret to rotate."""
+
+
+class SourceStore:
+    """Storage for sources. See `CredentialStore` for `credentials_version`."""
+
+    def __init__(self, credentials: CredentialStore) -> None:
+        self._credentials = credentials
+        self._database = credentials.database
+        self._vault = credentials.vault
+
+    async def create_source(
+        self,
+        tenant: str,
+        source_id: UUID,
+        name: str,
+        config: SourceConfig,
+        *,
+        secret: Secret | None,
+        secret_id: UUID,
+        is_operator: bool,
+        credentials_version: int | None,
+    ) -> SourceRow:
+        """Create a source and store its secret: hashed for bearer authentication, and encrypted for HMAC.
+
+        If there are several tenants, only an operator can set a certificate subject. Raise `AdminKeyRequired`,
+        `NameTaken` or `OperatorRequired` on failure.
+        """
+        async with self._credentials.change_transaction(tenant, credentials_version) as connection:
+            if await on(connection).fetch_value("is_open"):
+                raise AdminKeyRequired
+            await _check_certificate_subject(connection, config.certificate_subject, is_operator=is_operator)
+            sha256, encrypted_id = await self._store_secret(connection, config.auth, secret, secret_id)
+            row = await write_unique(
+                connection,
+                "insert_source",
+                source_id,
+                tenant,
+                name,
+                [str(each) for each in config.auth],
+                config.certificate_subject,
+                sha256,
+                encrypted_id,
+                config.type_from,
+            )
+            details = {field: row[field] for field in ("auth", "certificate_subject", "type_from")}
+            await self._credentials.audit(
+                connection, tenant, AuditAction.SOURCE_CREATE, ids.write(ids.SOURCE, source_id), name, details
+            )
+        return read_source(row, self._vault)
+
+    async def sources(self, tenant: str, *, before: UUID, limit: int) -> list[SourceRow]:
+        """List the tenant's sources older than `before`, newest first."""
+        rows = await self._database.fetch("list_sources", tenant, before, limit)
+        return [read_source(row, self._vault) for row in rows]
+
+    async def vendor_secrets(self, tenant: str) -> dict[str, VendorSecret]:
+        """Return the tenant's vendor sources by name."""
+        return read_vendor_secrets(await self._database.fetch("list_vendor_secrets", tenant), self._vault)
+
+    async def source_replaced_at(self, tenant: str, name: str) -> datetime | None:
+        """Return the time before which another account's secret accepted the source's events, if there is one."""
+        replaced_at: datetime | None = await self._database.fetch_value("source_replaced_at", tenant, name)
+        return replaced_at
+
+    async def find_source_id(self, tenant: str, name: str) -> UUID | None:
+        found: UUID | None = await self._database.fetch_value("find_source", tenant, name)
+        return found
+
+    async def has_source(self, tenant: str, name: str) -> bool:
+        return await self._database.fetch_one("find_source", tenant, name) is not None
+
+    async def source(self, tenant: str, source_id: UUID) -> SourceRow:
+        """Return a source, or raise `NoSuchSource`."""
+        return await self.fetch_source(self._database, tenant, source_id)
+
+    async def fetch_source(self, connection: Queryable, tenant: str, source_id: UUID) -> SourceRow:
+        row = await on(connection).fetch_one("get_source", tenant, source_id)
+        if row is None:
+            raise NoSuchSource
+        return read_source(row, self._vault)
+
+    async def record_activity(self, activity: Collection[tuple[UUID, Activity]]) -> set[UUID]:
+        """Store up to one record of each kind per vendor source, and return the sources skipped as locked."""
+        source_ids = list({source_id for source_id, _ in activity})
+        encoded = {(source_id, type(record)): msgspec.json.encode(record).decode() for source_id, record in activity}
+        kinds = (LastEvent, LastDuplicate, LastRejection, NotKept, Rejected)
+        columns = [[encoded.get((each, kind)) for each in source_ids] for kind in kinds]
+        rows = await self._database.fetch("record_source_activity", source_ids, *columns, MAX_DAYS)
+        return {row["id"] for row in rows}
+
+    async def change_source(
+        self,
+        tenant: str,
+        source_id: UUID,
+        decide: Callable[[SourceRow], SourceConfig],
+        *,
+        secret: Secret,
+        secret_id: UUID,
+        is_operator: bool,
+        credentials_version: int,
+    ) -> tuple[SourceRow, bool]:
+        """Change a source's settings to the ones that `decide` returns for it.
+
+        Return the source, and whether the change needed a new secret. In that case, `secret` replaces all earlier
+        secrets.
+
+        Raise `NoSuchSource`, `NameTaken`, `OperatorRequired`, `SourceHasKeys` or any error from `decide`.
+        """
+        async with self._credentials.change_transaction(tenant, credentials_version) as connection:
+            source = await self.fetch_source(connection, tenant, source_id)
+            desired = decide(source)
+            changes, is_new = source_changes(source.config, desired), desired.needs_new_secret(source.config)
+            if not changes:
+                return source, False
+            if desired.certificate_subject != source.certificate_subject:
+                await _check_certificate_subject(connection, desired.certificate_subject, is_operator=is_operator)
+            if Proof.BEARER not in desired.auth and await on(connection).fetch_value(
+                "has_keys_of_source", tenant, source_id
+            ):
+                raise SourceHasKeys
+            stored = await self._store_secret(connection, desired.auth, secret if is_new else None, secret_id)
+            row = await write_unique(
+                connection,
+                "change_source",
+                tenant,
+                source_id,
+                [str(proof) for proof in desired.auth],
+                desired.certificate_subject,
+                is_new,
+                *stored,
+                desired.type_from,
+            )
+            subject = ids.write(ids.SOURCE, source_id)
+            await self._credentials.audit(
+                connection,
+                tenant,
+                AuditAction.SOURCE_CHANGE,
+                subject,
+                source.name,
+                {"new_secret": is_new},
+                changes=changes,
+            )
+        return read_source(row, self._vault), is_new
+
+    async def rotate_source(
+        self,
+        tenant: str,
+        source_id: UUID,
+        *,
+        secret: Secret,
+        secret_id: UUID,
+        overlap_seconds: float,
+        credentials_version: int,
+    ) -> SourceRow:
+        """Activate a new secret. The previous one stays valid for `overlap_seconds`.
+
+        Raise `NoSuchSource` or `NoSecret` on failure.
+        """
+        async with self._credentials.change_transaction(tenant, credentials_version) as connection:
+            source = await self.fetch_source(connection, tenant, source_id)
+            if not source.has_secret:
+                raise NoSecret
+            sha256, encrypted_id = await self._store_secret(connection, source.auth, secret, secret_id)
+            row = await on(connection).fetch_one(
+                "rotate_source", tenant, source_id, sha256, encrypted_id, overlap_seconds
+            )
+            assert row is not None, "credential changes are serialized"
+            subject = ids.write(ids.SOURCE, source_id)
+            await self._credentials.audit(connection, tenant, AuditAction.SOURCE_ROTATE, subject, source.name)
+        return read_source(row, self._vault)
+
+    async def remove_source(self, tenant: str, source_id: UUID, *, credentials_version: int) -> None:
+        """Remove a source with its rejections, and revoke its keys. Raise `NoSuchSource` if it does not exist."""
+        async with self._credentials.change_transaction(tenant, credentials_version) as connection:
+            name = await on(connection).fetch_value("remove_source", tenant, source_id)
+            if name is None:
+                raise NoSuchSource
+            await on(connection).execute("delete_rejections_of_source", source_id)
+            keys = await on(connection).fetch("revoke_keys_of_source", tenant, source_id)
+            details = {"keys": sorted(key["name"] for key in keys)}
+            subject = ids.write(ids.SOURCE, source_id)
+            await self._credentials.audit(connection, tenant, AuditAction.SOURCE_REMOVE, subject, name, details)
+
+    async def _store_secret(
+        self, connection: Connection, auth: Collection[Proof], secret: Secret | None, secret_id: UUID
+    ) -> tuple[bytes | None, UUID | None]:
+        """Prepare a source's secret for its authentication methods, and return (hash, encrypted secret's id).
+
+        Bearer authentication needs the hash. HMAC needs the secret itself, which is stored encrypted.
+        """
+        if secret is None:
+            return None, None
+        encrypted_id = None
+        if Proof.HMAC in auth:
+            await store_secret(connection, self._vault, secret_id, secret)
+            encrypted_id = secret_id
+        return hash_secret(secret.expose()) if Proof.BEARER in auth else None, encrypted_id
+
+
+async def _check_certificate_subject(connection: Connection, subject: str | None, *, is_operator: bool) -> None:
+    if subject is not None and not is_operator and await on(connection).fetch_value("is_shared"):
+        raise OperatorRequired
+    if subject is not None and not current_shared():
+        await set_lock_timeout(connection)  # Do not hold the versions row while an apply claims the same subject.

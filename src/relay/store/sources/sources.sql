@@ -1,0 +1,93 @@
+-- Sources. Every statement filters by tenant. vendors.sql creates and changes vendor sources.
+
+-- name: insert_source
+-- parameters: id, tenant, name, auth, certificate subject, sha256, secret id, type from
+-- index: sources_name
+insert into sources as s (id, tenant, name, auth, certificate_subject, secret_sha256, secret_id, type_from)
+values ($1, $2, stored_source_name($2, $3), $4, $5, $6, $7, $8)
+returning s.id, s.tenant, source_name(s.name) as name, s.auth, s.certificate_subject, s.type_from,
+          s.previous_secret_expires_at, s.created_at, s.secret_sha256, s.secret_id;
+
+-- name: list_sources
+-- parameters: tenant, before id, limit
+-- index: sources_page
+-- The anonymous source has no credential and is not listed.
+select s.id, s.tenant, source_name(s.name) as name, s.auth, s.certificate_subject, s.type_from,
+       s.previous_secret_expires_at, s.created_at, s.created_since_0_5, s.scheme_by_customer, s.expect_every_seconds,
+       s.by_customer and (select o.restrict_customer_keys from tenants o
+                          where o.id = (select t.parent from tenants t where t.id = s.tenant)) is true as is_restricted,
+       s.provider, s.options::text, s.url_token, s.verify_token, s.last_event::text, s.last_rejection::text,
+       s.secret_sha256, s.secret_id, s.keep_rejected, s.by_customer, s.last_duplicate::text, s.not_kept::text,
+       (select c.ciphertext from secrets c where c.id = s.secret_id and s.provider is not null)
+from sources s
+where s.tenant = $1 and s.id < $2 and s.removed_at is null and (s.auth <> '{}' or s.provider is not null)
+order by s.id desc limit $3;
+
+-- name: list_vendor_secrets
+-- parameters: tenant
+-- index: sources_page
+select source_name(s.name) as name, s.provider, s.url_token, (s.customer_owns_from <= now()) is true as is_customers,
+       s.scheme_by_customer and s.customer_owns_from is null and is_restricted_customer($1) as has_inherited_scheme,
+       (select c.ciphertext from secrets c where c.id = s.secret_id),
+       (select p.ciphertext from secrets p where p.id = s.previous_secret_id) as previous_ciphertext
+from sources s where s.tenant = $1 and s.removed_at is null and s.provider is not null;
+
+-- name: find_source
+-- parameters: tenant, name
+-- index: sources_name or sources_page
+select s.id, s.auth from sources s
+where s.tenant = $1 and s.name in ($2, $2 || ':' || $1) and s.removed_at is null
+  and (s.auth <> '{}' or s.provider is not null);
+
+-- name: get_source
+-- parameters: tenant, id
+-- index: sources_page
+select s.id, s.tenant, source_name(s.name) as name, s.auth, s.certificate_subject, s.type_from,
+       s.previous_secret_expires_at, s.created_at, s.created_since_0_5, s.scheme_by_customer, s.expect_every_seconds,
+       s.by_customer and (select o.restrict_customer_keys from tenants o
+                          where o.id = (select t.parent from tenants t where t.id = s.tenant)) is true as is_restricted,
+       s.provider, s.options::text, s.url_token, s.verify_token, s.last_event::text, s.last_rejection::text,
+       s.secret_sha256, s.secret_id, s.keep_rejected, s.by_customer, s.last_duplicate::text, s.not_kept::text,
+       (select c.ciphertext from secrets c where c.id = s.secret_id and s.provider is not null)
+from sources s
+where s.tenant = $1 and s.id = $2 and s.removed_at is null and (s.auth <> '{}' or s.provider is not null);
+
+-- name: rotate_source
+-- parameters: tenant, id, sha256, secret id, overlap seconds
+-- index: sources_page
+-- The active secret becomes the previous one. Any earlier previous secret is dropped.
+update sources s
+set secret_sha256 = $3, secret_id = $4, previous_secret_sha256 = s.secret_sha256, previous_secret_id = s.secret_id,
+    previous_secret_expires_at =
+        case when num_nonnulls(s.secret_sha256, s.secret_id) > 0 then now() + $5 * interval '1 second' end
+where s.tenant = $1 and s.id = $2 and s.removed_at is null
+returning s.id, s.tenant, source_name(s.name) as name, s.auth, s.certificate_subject, s.type_from,
+          s.previous_secret_expires_at, s.created_at, s.secret_sha256, s.secret_id;
+
+-- name: has_keys_of_source
+-- parameters: tenant, source id
+-- index: keys_source or keys_page
+select exists (select from keys k where k.tenant = $1 and k.source_id = $2 and k.revoked_at is null);
+
+-- name: change_source
+-- parameters: tenant, id, auth, certificate subject, has a new secret, sha256, secret id, type from
+-- index: sources_page
+-- A new secret replaces all earlier ones. Otherwise, keep only the stored forms that the new methods need.
+update sources s
+set auth = $3, certificate_subject = $4, type_from = $8,
+    secret_sha256 = case when $5 then $6 when 'bearer' = any ($3::text[]) then s.secret_sha256 end,
+    secret_id = case when $5 then $7 when 'hmac' = any ($3::text[]) then s.secret_id end,
+    previous_secret_sha256 = case when not $5 and 'bearer' = any ($3::text[]) then s.previous_secret_sha256 end,
+    previous_secret_id = case when not $5 and 'hmac' = any ($3::text[]) then s.previous_secret_id end,
+    previous_secret_expires_at =
+        case when not $5 and $3::text[] && array['bearer', 'hmac'] then s.previous_secret_expires_at end
+where s.tenant = $1 and s.id = $2 and s.removed_at is null and s.auth <> '{}'
+returning s.id, s.tenant, source_name(s.name) as name, s.auth, s.certificate_subject, s.type_from,
+          s.previous_secret_expires_at, s.created_at, s.secret_sha256, s.secret_id;
+
+-- name: remove_source
+-- parameters: tenant, id
+-- index: sources_page
+update sources s set removed_at = now()
+where s.tenant = $1 and s.id = $2 and s.removed_at is null and (s.auth <> '{}' or s.provider is not null)
+returning source_name(s.name);
