@@ -1,4 +1,5 @@
 # The targets need only Python 3.11+ with venv, and a package registry. `make` lists them.
+# `make run` and `make test` must also work with macOS's GNU Make 3.81 and BSD tools.
 
 VENV := .venv
 BIN := $(VENV)/bin
@@ -11,16 +12,20 @@ PIP_TOOLS := pip-tools==7.6.2
 # The first suitable Python in this list is used. Choose another with `make setup PYTHON=...`. A distribution's 3.11
 # comes before the one on the PATH, which is often a pyenv build without optimizations and about a fifth slower.
 PYTHON ?=
-PYTHONS := $(or $(PYTHON),python3.13 python3.12 /usr/bin/python3.11 python3.11 python3.14 python3)
+PYTHONS := $(if $(PYTHON),"$(subst ~/,$(HOME)/,$(PYTHON))",python3.13 python3.12 /usr/bin/python3.11 python3.11 python3.14 python3.15 python3)
 define make_venv
 @for python in $(PYTHONS); do \
-	if $$python -c 'import ensurepip, sys, venv; sys.exit(sys.version_info < (3, 11))' >/dev/null 2>&1; then \
-		echo "Creating $(1) with $$($$python --version)"; \
-		exec $$python -m venv --clear $(1); \
+	if "$$python" -c 'import ensurepip, sys, venv; sys.exit(sys.version_info < (3, 11))' >/dev/null 2>&1; then \
+		echo "Creating $(1) with $$("$$python" --version)"; \
+		exec "$$python" -m venv --clear $(1); \
 	fi; \
 done; \
-echo "Relay needs Python 3.11 or newer with venv. Tried: $(PYTHONS)." >&2; \
-echo "Install one (Debian, Ubuntu: apt-get install python3 python3-venv) or give its path: make setup PYTHON=/path/to/python3" >&2; \
+echo "Relay needs Python 3.11 or newer with venv. Tried:" $(PYTHONS) >&2; \
+echo "Install one, or give its path: make setup PYTHON=/path/to/python3" >&2; \
+echo "  macOS:           brew install python@3.13" >&2; \
+echo "  Debian, Ubuntu:  apt-get install python3 python3-venv" >&2; \
+echo "  Fedora, RHEL:    dnf install python3.12" >&2; \
+echo "  Others:          https://www.python.org/downloads/" >&2; \
 exit 1
 endef
 PIP_INSTALL := -m pip --disable-pip-version-check install
@@ -47,12 +52,14 @@ $(BIN)/python:
 	$(call make_venv,$(VENV))
 
 # setuptools builds the editable install. The development lock pins it. Version 0.1.0 was installed as `relay`.
+# iCloud marks the files in .venv as hidden, and Python skips a hidden .pth file, so macOS also gets a link.
 $(RUNTIME): requirements.lock pyproject.toml | $(BIN)/python
 	@echo "Installing Relay and its dependencies into $(VENV)"
 	@sed -n '/^setuptools==/,/[^\\]$$/p' requirements/dev.lock > $(VENV)/build.lock
 	@$(BIN)/python $(INSTALL_LOCKS) requirements.lock $(VENV)/build.lock
 	@rm -rf src/relay.egg-info $(VENV)/lib/*/site-packages/relay-0.1.0.dist-info
 	@$(BIN)/python $(PIP_INSTALL) --quiet --no-deps --no-build-isolation --editable .
+	@if [ "$$(uname)" = Darwin ]; then ln -sf "$$PWD/src/relay" $(VENV)/lib/python*/site-packages/; fi
 	@touch $@
 
 $(DEV): requirements/dev.lock $(RUNTIME)
@@ -101,7 +108,7 @@ test-fast: $(DEV)  ## Run the quickest directories while you edit (about a minut
 .PHONY: test
 test: $(DEV)  ## Test the rules, the store and the main jobs end to end (about three minutes)
 	@echo "[1/2] Testing the rules"
-	@$(MAKE) --no-print-directory domain-coverage
+	@$(PYTEST) -q tests/domain
 	@echo "[2/2] Testing the store and the main jobs on PostgreSQL"
 	@$(PYTEST) -q -m "not slow" $(CORE_TESTS)
 	@printf '%s\n' '' \
@@ -118,7 +125,7 @@ $(VENV)/.collected: $(DEV)
 
 .PHONY: test-ci
 test-ci:  ## Run what CI runs after `make test`: every check, and the other tests that are not slow (about 13 minutes)
-	@$(MAKE) --no-print-directory -j 3 test-tools check $(VENV)/.collected
+	@$(MAKE) --no-print-directory -j 3 test-tools check domain-coverage $(VENV)/.collected
 	@$(PYTEST) -m "not slow" --cpu 20 $(CI_TESTS)
 
 # Each part ignores the paths of the others, so a slow test belongs to the part with the longest path that contains it.

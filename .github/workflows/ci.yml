@@ -18,7 +18,8 @@ jobs:
     timeout-minutes: 45
     container:
       image: buildpack-deps:bookworm
-      options: --init --privileged # The tests create network and mount namespaces.
+      # The tests create network and mount namespaces, and keep their databases in /dev/shm.
+      options: --init --privileged --shm-size=8g
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -27,3 +28,23 @@ jobs:
       - uses: ./.github/actions/debian
       - run: make test
       - run: make test-ci
+
+  # Follow the README as a new user would: no container, root, Git history or extra packages.
+  portable:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [ubuntu-24.04, macos-15]
+        python: ["3.11", "3.14"]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/setup-python@a309ff8b426b58ec0e2a45f0f869d46889d02405 # v6.2.0
+        with:
+          python-version: ${{ matrix.python }}
+      - run: make test
+        env:
+          PYTHON: python${{ matrix.python }}

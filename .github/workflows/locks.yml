@@ -26,6 +26,7 @@ jobs:
           name: locks
           path: |
             *.lock
+            requirements/*.lock
             ops/patroni/*.lock
           if-no-files-found: error
 

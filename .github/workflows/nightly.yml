@@ -21,7 +21,8 @@ jobs:
     timeout-minutes: 60
     container:
       image: buildpack-deps:bookworm
-      options: --init --privileged # The tests create network and mount namespaces.
+      # The tests create network and mount namespaces, and keep their databases in /dev/shm.
+      options: --init --privileged --shm-size=8g
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
