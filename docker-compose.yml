@@ -19,7 +19,7 @@ x-relay: &relay
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   extra_hosts: ["host.docker.internal:host-gateway"]
-  deploy: {resources: {limits: {cpus: "2", memory: 1G}}}
+  deploy: {resources: {limits: {memory: 1G}}}
 
 x-env-file: &env-file [{path: "${SETTINGS_FILE:-.env}", required: false}]
 
@@ -66,7 +66,7 @@ services:
     networks: [inner]
     shm_size: 256mb
     stop_grace_period: 60s
-    deploy: {resources: {limits: {cpus: "2", memory: 2G}}}
+    deploy: {resources: {limits: {memory: 2G}}}
     healthcheck:
       # Check over TCP, because the server responds on its Unix socket while it is still initializing.
       test: [CMD, pg_isready, --host=127.0.0.1, --username=relay, --dbname=relay]
