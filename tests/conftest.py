@@ -15,6 +15,8 @@ import signal
 import pytest
 from hypothesis import settings
 
+from relay.portability.processes import has_procfs
+from relay.portability.resources import raise_open_file_limit, usable_cores
 from relay.process.worker import GC_THRESHOLD
 from tests.support import network
 from tests.support.forking import launcher
@@ -38,6 +40,7 @@ CI = os.environ.get("CI") == "true"
 
 # Tests spend part of their time waiting, but each worker collects every test and starts its own servers.
 WORKERS_PER_CORE, MAX_WORKERS = 1.5, 12
+OPEN_FILES = 8192  # macOS starts with 256.
 
 settings.register_profile("repeatable", deadline=None, derandomize=True)
 settings.register_profile("explore", deadline=None, derandomize=False, print_blob=True)
@@ -79,7 +82,7 @@ def pytest_collection_modifyitems(items):
 
 
 def pytest_runtest_setup(item):
-    launcher.may_fork = item.get_closest_marker("real_start") is None
+    launcher.may_fork = has_procfs() and item.get_closest_marker("real_start") is None
     for marker in item.iter_markers("requires_tool"):
         for name in marker.args:
             if shutil.which(name) is None:
@@ -109,7 +112,7 @@ def pytest_make_collect_report():
 
 @pytest.hookimpl(optionalhook=True)
 def pytest_xdist_auto_num_workers():
-    return min(round(WORKERS_PER_CORE * len(os.sched_getaffinity(0))), MAX_WORKERS)
+    return min(round(WORKERS_PER_CORE * usable_cores()), MAX_WORKERS)
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -121,6 +124,8 @@ def pytest_sessionstart(session):
         # reaches only the main process, which stops the workers a few seconds later.
         os.setsid()
         return
+    raise_open_file_limit(OPEN_FILES)
+    network.ignore_proxies()
     if "RELAY_TEST_DATABASE_URL" not in os.environ:  # That server would be unreachable from a new namespace.
         network.isolate()
     run = session.config.stash[_run] = Run.begin()

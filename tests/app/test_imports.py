@@ -16,6 +16,7 @@ ON_FIRST_USE = {
     "jsonschema_rs",
     "opentelemetry.sdk",
     "prometheus_client",
+    "psutil",
     "psycopg",
     "redis",
     "relay_client",

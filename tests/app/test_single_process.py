@@ -20,12 +20,12 @@ from tests.support.installation import (
     Service,
     add_endpoint,
     api,
-    children,
     eventually,
     free_port,
     metrics,
     post,
 )
+from tests.support.processes import children
 from tests.support.servers.receiver import Receiver
 
 DEADLINE = 45.0

@@ -6,24 +6,19 @@ import os
 from collections.abc import Callable
 from pathlib import Path
 
+import psutil
 import pytest
 
 from tests.support.installation import WaitTimeout
+from tests.support.processes import environment_of
 from tests.support.servers.stream_server import StreamServer
 from tests.support.tools import Program
 
 
 def started_in(directory: Path) -> list[int]:
     """Return the PIDs whose environment mentions the directory, the way `tests.support.run` finds them."""
-    found = []
-    for entry in Path("/proc").iterdir():
-        if entry.name.isdigit() and int(entry.name) != os.getpid():
-            try:
-                if os.fsencode(directory) in (entry / "environ").read_bytes():
-                    found.append(int(entry.name))
-            except OSError:  # The process has exited or belongs to another user.
-                continue
-    return found
+    others = (pid for pid in psutil.pids() if pid != os.getpid())
+    return [pid for pid in others if any(str(directory) in value for value in environment_of(pid).values())]
 
 
 def test_server_is_identified_by_its_environment(own_server: Callable[..., StreamServer]) -> None:

@@ -23,9 +23,11 @@ from relay.embedded.postgres.postmaster import (
 )
 from relay.embedded.programs import program_environment
 from relay.embedded.sockets import is_usable_socket_dir
+from relay.portability.network import MAX_SOCKET_PATH_BYTES
 from relay.portability.resources import usable_memory
 
 GIB = 1024**3
+UNUSED_PID = 2**31 - 1
 ENVIRONMENT = ServerEnvironment("18.6", 8 * GIB, Path("/data/pg/r1.run"), 5432, "relay-r1-1")
 
 
@@ -57,7 +59,7 @@ def test_server_is_identified_by_program_and_directory(tmp_path: Path) -> None:
     (tmp_path / "link").symlink_to(ours)
 
     def is_our_server(*words: str) -> bool:
-        return is_server_of(ProcessInfo(1, 1, words), ours)
+        return is_server_of(ProcessInfo(UNUSED_PID, 1, words), ours)
 
     assert is_our_server("/opt/bin/postgres", "-D", str(ours))
     assert is_our_server("postgres", "-D", str(tmp_path / "link"), "-c", "port=1")
@@ -70,7 +72,16 @@ def test_server_is_identified_by_program_and_directory(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("words", [("postgres",), ("postgres", "-D"), ("postmaster", "-D", "data")])
 def test_manually_started_server_is_assumed_alive(tmp_path: Path, words: tuple[str, ...]) -> None:
-    assert is_server_of(ProcessInfo(1, 1, words), tmp_path)
+    assert is_server_of(ProcessInfo(UNUSED_PID, 1, words), tmp_path)
+
+
+def test_server_without_arguments_is_found_at_a_path_with_spaces(tmp_path: Path) -> None:
+    program = tmp_path / "my programs" / "postgres"
+    program.parent.mkdir()
+    program.symlink_to("/bin/sh")
+    with subprocess.Popen([program], stdin=subprocess.PIPE, cwd=tmp_path) as child:
+        assert wait_until(lambda: is_server_of(read_process(child.pid), tmp_path), 30.0)
+        assert not is_server_of(read_process(child.pid), program.parent)
 
 
 def test_zombie_is_treated_as_gone() -> None:
@@ -127,8 +138,8 @@ def test_every_setting_has_a_comment() -> None:
     assert lines[-1] == "work_mem = '9MB'"
 
 
-def test_socket_path_is_limited_to_107_bytes() -> None:
-    longest = "/" + "x" * (107 - len("/.s.PGSQL.5432") - 1)
+def test_socket_path_is_limited_in_bytes() -> None:
+    longest = "/" + "x" * (MAX_SOCKET_PATH_BYTES - len("/.s.PGSQL.5432") - 1)
     assert is_usable_socket_dir(Path(longest))
     assert not is_usable_socket_dir(Path(longest + "x"))
     assert not is_usable_socket_dir(Path("/" + "ß" * 50))

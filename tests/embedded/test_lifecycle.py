@@ -16,7 +16,8 @@ from relay.embedded.programs import find_programs
 from relay.embedded.server import EmbeddedServer
 from relay.embedded.timing import Timing
 from tests.embedded.conftest import READY_SECONDS, fetch, rows
-from tests.support.installation import children, kill
+from tests.support.installation import kill
+from tests.support.processes import children
 
 MakeServer = Callable[..., EmbeddedServer]
 

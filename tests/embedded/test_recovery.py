@@ -22,6 +22,7 @@ from relay.embedded.postgres.postmaster import find_orphans, read_process, wait_
 from relay.embedded.programs import find_programs
 from relay.embedded.server import EmbeddedServer
 from relay.embedded.timing import Timing
+from relay.portability.processes import list_processes
 from tests.embedded.conftest import (
     READY_SECONDS,
     cancel_at,
@@ -228,8 +229,7 @@ def kill_soon(**timeouts):
 
 
 def assert_no_server(directory):
-    processes = [read_process(int(entry.name)) for entry in Path("/proc").iterdir() if entry.name.isdecimal()]
-    assert [each for each in processes if each and str(directory / "pg" / "r1") in each.args] == []
+    assert [each for each in list_processes() if str(directory / "pg" / "r1") in each.args] == []
 
 
 def test_silent_start_times_out_and_names_log(hanging: Path, make_server: MakeServer) -> None:

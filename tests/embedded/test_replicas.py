@@ -17,11 +17,12 @@ import pytest
 from relay.embedded import running_dsn
 from relay.embedded.errors import ServerInUse
 from relay.embedded.layout import ServerPaths
-from relay.embedded.postgres.postmaster import Postmaster, pid_path, read_process, wait_until
+from relay.embedded.postgres.postmaster import Postmaster, pid_path, wait_until
 from relay.embedded.programs import find_programs, program_environment
 from relay.embedded.replication.replicas import EmbeddedReplicas
+from relay.portability.processes import list_processes
 from tests.embedded.conftest import READY_SECONDS, copy, message_with, rows, temp_data_dir
-from tests.support.installation import children
+from tests.support.processes import children
 
 STREAMING = """
     SELECT application_name, sync_state FROM pg_stat_replication WHERE state = 'streaming' ORDER BY application_name
@@ -84,11 +85,10 @@ def frozen_receivers(folder: Path, *names: str) -> Iterator[None]:
 
 
 def receiver_of(postmaster: int) -> int:
-    processes = [read_process(int(entry.name)) for entry in Path("/proc").iterdir() if entry.name.isdecimal()]
     (found,) = [
         process.pid
-        for process in processes
-        if process is not None and process.parent == postmaster and ": walreceiver" in process.args[0]
+        for process in list_processes()
+        if process.parent == postmaster and ": walreceiver" in process.command
     ]
     return found
 
@@ -108,7 +108,7 @@ def test_dsn_works_with_psql(three: Path) -> None:
 def test_passwords_appear_only_in_private_files(three: Path) -> None:
     passwords = re.findall(rb"[0-9a-f]{48}", (three / "pg" / "credentials.json").read_bytes())
     assert len(passwords) == 2
-    lines = [content(path) for path in Path("/proc").glob("[0-9]*/cmdline")]
+    lines = [os.fsencode(process.command) for process in list_processes()]
     logs = [content(path) for path in (three / "pg").glob("r*.log")]
     assert not any(password in text for password in passwords for text in (*lines, *logs))
     files = [path for path in three.rglob("*") if any(password in content(path) for password in passwords)]

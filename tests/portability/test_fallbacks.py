@@ -11,6 +11,7 @@ import subprocess
 import sys
 from ipaddress import ip_address
 
+import psutil
 import pytest
 
 from relay.embedded.postgres.configuration import ServerEnvironment, settings_text
@@ -26,10 +27,11 @@ def no_procfs(monkeypatch):
         monkeypatch.setattr(module, "has_procfs", lambda: False)
 
 
-@pytest.mark.requires_tool("ps")
-def test_ps_reports_a_process_until_it_exits(no_procfs):
-    args = (sys.executable, "-c", "input()", "-D", "/data/zoë/Application Support/a - b")
-    with subprocess.Popen(args, stdin=subprocess.PIPE) as child:
+def test_process_is_reported_until_it_exits(no_procfs, tmp_path):
+    args = (sys.executable, "-c", "input(1)", "-D", "/data/zoë/Application Support/a - b")
+    with subprocess.Popen(args, stdin=subprocess.PIPE, stdout=subprocess.PIPE, cwd=tmp_path) as child:
+        child.stdout.read(1)
+        assert processes.working_directory(child.pid) == tmp_path
         found = processes.read_process(child.pid)
         assert (found.parent, found.args) == (os.getpid(), args)
         assert child.pid in {each.pid for each in processes.list_processes()}
@@ -40,9 +42,22 @@ def test_ps_reports_a_process_until_it_exits(no_procfs):
     assert processes.read_process(child.pid) is None
 
 
-@pytest.mark.parametrize(("text", "seconds"), [("00:01:02", 62), ("1-01:00:00", 90_000), ("61:02.50", 3662.5)])
-def test_cpu_time_formats(text, seconds):
-    assert processes.parse_cpu_time(text) == seconds
+def test_another_users_server_is_assumed_alive(no_procfs, tmp_path, monkeypatch):
+    def deny(process):
+        raise psutil.AccessDenied(process.pid)
+
+    monkeypatch.setattr(psutil.Process, "cmdline", deny)
+    monkeypatch.setattr(psutil.Process, "cwd", deny)
+    monkeypatch.setattr(psutil.Process, "name", lambda _: "postgres")
+    assert is_server_of(processes.read_process(os.getpid()), tmp_path)
+
+
+@pytest.mark.skipif(not psutil.LINUX, reason="only Linux can lack a process table")
+def test_process_is_alive_although_proc_is_not_mounted(tmp_path, monkeypatch):
+    monkeypatch.setattr(psutil, "PROCFS_PATH", str(tmp_path))
+    assert not processes.read_process(os.getpid()).is_exact
+    assert processes.read_process(2**31 - 1) is None
+    assert processes.list_processes() == []
 
 
 def test_server_with_unreadable_command_line_is_identified_by_its_socket(tmp_path, monkeypatch):

@@ -10,7 +10,8 @@ import httpx
 from relay.process.roles import Role, ShutdownTimeouts
 from relay.process.watchdog import HEARTBEAT_SECONDS, Watchdog
 from relay.process.worker_pool import WorkerPool, WorkerSpec
-from tests.support.installation import LOOPBACK, START_SECONDS, children, kill
+from tests.support.installation import LOOPBACK, START_SECONDS, kill
+from tests.support.processes import children
 
 
 async def test_only_consecutive_checks_without_a_heartbeat_count():

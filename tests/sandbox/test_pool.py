@@ -9,7 +9,6 @@ import signal
 from asyncio.subprocess import Process
 from collections.abc import AsyncIterator
 from dataclasses import replace
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -21,6 +20,7 @@ from relay.sandbox.pool import AcceptedSchema, ValidationLimitExceeded, Validato
 from relay.sandbox.workers import WorkerLimits
 from relay.web.problems import ErrorCode, ProblemError
 from tests.support.installation import eventually
+from tests.support.processes import environment_of
 
 BOMB = json.dumps({"properties": {"a": {"anyOf": [{"$ref": "#"}, {"$ref": "#"}]}}, "type": "object"}).encode()
 TENANT, OTHER = "acct_default", "acct_other"
@@ -202,9 +202,9 @@ async def test_worker_inherits_no_secrets(validator_pool: ValidatorPool, monkeyp
     monkeypatch.setenv("AWS_SECRET_ACCESS_KEY", "s3cret")
     monkeypatch.setenv("PGPASSWORD", "s3cret")
     assert await validator_pool.validate(TENANT, b"{}", b"1") == []
-    environment = await asyncio.to_thread(Path(f"/proc/{pid_of(validator_pool)}/environ").read_bytes)
+    environment = environment_of(pid_of(validator_pool))
     assert environment
-    assert b"s3cret" not in environment
+    assert "s3cret" not in str(environment)
 
 
 async def test_worker_exits_when_stdin_closes(validator_pool: ValidatorPool) -> None:

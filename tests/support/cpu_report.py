@@ -9,15 +9,15 @@ from collections import Counter
 import pytest
 
 from relay.portability.processes import read_process
-from tests.support.installation import children
+from tests.support.processes import children
 
 _PROPERTY = "cpu_seconds"
 
 
 def tree_cpu_seconds(pid):
     """Return the CPU time of a process and all its descendants, including the ones that have exited."""
-    process = read_process(pid)
-    return process.cpu_seconds + sum(map(tree_cpu_seconds, children(pid))) if process else 0.0
+    tree = map(read_process, [pid, *children(pid, recursive=True)])
+    return sum(process.cpu_seconds for process in tree if process)
 
 
 class CpuReport:

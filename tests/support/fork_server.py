@@ -25,7 +25,7 @@ from relay.cli.main import main
 from relay.portability.imports import block_import
 from relay.portability.processes import set_command_line
 
-PRELOADED_PACKAGES = ("app", "api", "cli", "console", "portal", "svix")
+PRELOADED_PACKAGES = ("app", "cli", "gateway")
 
 
 def preload():

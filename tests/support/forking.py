@@ -3,6 +3,8 @@
 A command starts as a new program if it has a variable that Python or a library reads while loading, or if its test is
 marked `real_start`. Use that marker to test the start or exit itself, imports or memory use. Forked commands also share
 one hash seed, and they do not inherit a test's changes to resource limits, the umask or signals.
+
+The fork server needs Linux. Elsewhere, every command starts as a new program.
 """
 
 import json

@@ -10,7 +10,8 @@ import subprocess
 from pathlib import Path
 
 from tests.docs.tree import ROOT
-from tests.support.installation import Service, children
+from tests.support.installation import Service
+from tests.support.processes import children
 from tests.support.tools import downloaded, unpacked_program
 
 TIMEOUT_SECONDS = 600.0

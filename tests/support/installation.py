@@ -27,9 +27,11 @@ from typing import Any, TypeVar
 
 import asyncpg
 import httpx
+import psutil
 
 from relay.store.encryption.vault import new_key
 from tests.support.forking import RELAY, ForkedProcess, launcher
+from tests.support.processes import children, command_line, environment_of, has_open_files
 
 START_SECONDS = 90.0
 """Far longer than a normal start, because other tests may load the machine."""
@@ -118,7 +120,9 @@ def _worker_ports() -> Iterator[int]:
 
     The order is random, so that concurrent test runs rarely collide.
     """
-    low, high = map(int, Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split())
+    low, high = 32_768, 65_535  # This covers the defaults of Linux and macOS.
+    with contextlib.suppress(OSError):
+        low, high = map(int, Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split())
     workers = int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", "1"))
     worker = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw"))
     ports = [port for port in range(10_000 + worker % workers, 65_000, workers) if not low <= port <= high]
@@ -207,7 +211,7 @@ class Service:
         """Return the process ids of the live workers, by slot."""
         found = {}
         for pid in children(self.pid):
-            args = _command_line(pid)
+            args = command_line(pid)
             slots = [int(word.removeprefix("--slot=")) for word in args if word.startswith("--slot=")]
             found.update(dict.fromkeys(slots, pid))
         return found
@@ -245,7 +249,7 @@ class Service:
         self.wait()
         # A dying worker still holds its listening socket, which would fail the next start.
         deadline = time.monotonic() + STOP_SECONDS
-        while any(map(_has_open_files, workers)):
+        while any(map(has_open_files, workers)):
             assert time.monotonic() < deadline, f"the workers of {self} survived SIGKILL"
             time.sleep(0.005)
 
@@ -314,8 +318,7 @@ class Installation:
 
     def processes(self) -> list[int]:
         """Return the ids of all of this installation's live processes, including workers and orphans."""
-        marker = f"HOME={self.directory}".encode()
-        return [pid for pid in _all_pids() if marker in _environment(pid)]
+        return [pid for pid in psutil.pids() if environment_of(pid).get("HOME") == str(self.directory)]
 
     async def wait_for_no_orphans(self) -> None:
         """Wait until only the running services and their workers are alive. Raises `WaitTimeout`."""
@@ -372,7 +375,7 @@ class Installation:
                     kill(pid, signal.SIGCONT)
                 service.signal(signal.SIGTERM)
         deadline = time.monotonic() + STOP_SECONDS
-        # Finding orphans takes a scan of /proc, so wait for the services themselves first.
+        # Finding orphans takes a scan of all processes, so wait for the services themselves first.
         while any(service.is_running() for service in self.services) and time.monotonic() < deadline:
             time.sleep(POLL_SECONDS)
         while (remaining := self.processes()) and time.monotonic() < deadline:
@@ -439,42 +442,4 @@ async def wait_for_new_worker(service: Service, killed: int) -> int:
 
     found = await eventually(successor, START_SECONDS, f"{service} has a new worker")
     assert found is not None
-    return found
-
-
-def _has_open_files(pid: int) -> bool:
-    """Return whether a process still exists, and is more than a zombie without other threads."""
-    try:
-        status = Path(f"/proc/{pid}/status").read_text()
-    except (FileNotFoundError, ProcessLookupError):
-        return False
-    return not ("State:\tZ" in status and "Threads:\t1\n" in status)
-
-
-def _all_pids() -> list[int]:
-    return [int(entry.name) for entry in Path("/proc").iterdir() if entry.name.isdigit()]
-
-
-def _environment(pid: int) -> list[bytes]:
-    """Return a process's environment. It is empty if the process has exited or belongs to another user."""
-    try:
-        return Path(f"/proc/{pid}/environ").read_bytes().split(b"\0")
-    except OSError:
-        return []
-
-
-def _command_line(pid: int) -> list[str]:
-    try:
-        return Path(f"/proc/{pid}/cmdline").read_bytes().decode(errors="replace").split("\0")
-    except OSError:
-        return []
-
-
-def children(parent: int) -> list[int]:
-    """Return the ids of a process's direct children."""
-    found = []
-    with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # The process has exited.
-        for thread in Path(f"/proc/{parent}/task").iterdir():
-            with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # The thread has exited.
-                found += map(int, (thread / "children").read_text().split())
     return found

@@ -3,7 +3,7 @@
 Every worker and subprocess inherits the namespace. No test can then reach a resolver or another host, and no other host
 can reach a test server, even if Relay's egress policy is broken.
 
-Some systems do not allow this, for example Docker with its default seccomp profile. There, the tests marked `isolated`
+Some systems do not allow this, for example macOS and, by default, Docker. There, the tests marked `isolated`
 are skipped. Give that marker to any test that names a host other than this machine or listens on a wildcard address.
 """
 
@@ -13,6 +13,8 @@ import os
 import socket
 import struct
 from pathlib import Path
+
+from relay.portability.processes import has_procfs
 
 OWN_ADDRESS = "198.51.100.77"
 """A second address of the loopback interface, for `isolated` tests that need a local address outside 127.0.0.0/8."""
@@ -30,6 +32,8 @@ _libc = ctypes.CDLL(None, use_errno=True)
 
 def isolate():
     """Enter a new network namespace if the system allows it. Call this before any thread starts."""
+    if not has_procfs():
+        return
     # Try in a child first: a process cannot leave a namespace in which it may not bring up loopback.
     child = os.fork()
     if child == 0:
@@ -44,9 +48,17 @@ def isolate():
         os.environ[_MARKER] = str(_NAMESPACE.readlink())
 
 
+def ignore_proxies():
+    """Forget this machine's proxies, to which HTTP clients would send even loopback requests."""
+    for name in [name for name in os.environ if name.lower().endswith("_proxy")]:
+        del os.environ[name]
+    # Without any such variable, Python reads macOS's system settings. "*" would also disable a test's own proxy.
+    os.environ["NO_PROXY"] = "unused.invalid"
+
+
 def is_isolated():
     """Return whether this process is in a namespace that `isolate` made."""
-    return os.environ.get(_MARKER) == str(_NAMESPACE.readlink())
+    return has_procfs() and os.environ.get(_MARKER) == str(_NAMESPACE.readlink())
 
 
 def _enter_namespace():

@@ -24,8 +24,11 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import TypeVar
 
+import psutil
+
 from relay.embedded.errors import ServerInUse
 from relay.embedded.lock import FileLock
+from tests.support.processes import command_line, directory_of, environment_of
 
 T = TypeVar("T")
 
@@ -37,6 +40,9 @@ _EXIT_SECONDS = 15.0
 _KILLED_SECONDS = 15.0
 _POLL_SECONDS = 0.05
 _MEMORY = Path("/dev/shm")  # noqa: S108 - mkdtemp creates the directory inside it
+_SHORT = Path("/tmp")  # noqa: S108 - mkdtemp creates the directory inside it
+_MAX_PARENT_BYTES = 16
+"""A longer temporary directory, such as macOS's, leaves too little of a Unix socket's path for the tests."""
 _MIN_FREE_BYTES = 6 * 1024**3
 """Twice the peak usage of six workers' servers."""
 
@@ -52,7 +58,8 @@ class Run:
     @classmethod
     def begin(cls) -> Run:
         """Clean up after this user's killed runs. Then create a directory and make it the temporary directory."""
-        disk = Path(tempfile.gettempdir())
+        given = Path(tempfile.gettempdir()).resolve()
+        disk = given if len(bytes(given)) <= _MAX_PARENT_BYTES or not os.access(_SHORT, os.W_OK) else _SHORT.resolve()
         for directory in [*disk.glob(f"{_PREFIX}*"), *_MEMORY.glob(f"{_PREFIX}*")]:
             with contextlib.suppress(OSError, ServerInUse):  # The run is alive, or another one is removing it.
                 if directory.lstat().st_uid == os.geteuid():
@@ -62,7 +69,7 @@ class Run:
         run = cls(created)
         run.directory = created.rename(created.with_name(created.name.removeprefix("new-")))
         run.watch(run.directory)
-        os.environ.setdefault("PYTEST_DEBUG_TEMPROOT", str(disk))
+        os.environ.setdefault("PYTEST_DEBUG_TEMPROOT", str(given))
         os.environ["TMPDIR"] = tempfile.tempdir = str(run.directory)
         return run
 
@@ -74,13 +81,8 @@ class Run:
     def processes(self) -> dict[int, str]:
         """Return the command lines of the run's other processes, by process id."""
         paths = (self.directory / _WATCHED).read_text().splitlines()
-        found = {}
-        for entry in Path("/proc").iterdir():
-            if entry.name.isdigit() and int(entry.name) != os.getpid():
-                with contextlib.suppress(OSError):  # The process has exited or belongs to another user.
-                    if any(_belongs_to(entry, watched) for watched in paths):
-                        found[int(entry.name)] = (entry / "cmdline").read_bytes().replace(b"\0", b" ").decode().strip()
-        return found
+        others = (pid for pid in psutil.pids() if pid != os.getpid())
+        return {pid: " ".join(command_line(pid)).strip() for pid in others if _belongs_to(pid, paths)}
 
     def end(self, *, timeout: float = _EXIT_SECONDS) -> list[str]:
         """Kill the processes that outlast the timeout, remove the directory, and return a list of the leftovers."""
@@ -121,7 +123,7 @@ def is_in_memory() -> bool:
 
 def _unmount_below(directory: Path) -> None:
     """Unmount the file systems that tests mounted below the directory."""
-    paths = [line.split()[1] for line in Path("/proc/self/mounts").read_text().splitlines()]
+    paths = [mount.mountpoint for mount in psutil.disk_partitions(all=True)]
     for path in paths:
         if Path(path).is_relative_to(directory):
             subprocess.run(["umount", "--lazy", path], check=True, timeout=_KILLED_SECONDS)
@@ -131,10 +133,9 @@ def _has_space(directory: Path) -> bool:
     return os.access(directory, os.W_OK) and shutil.disk_usage(directory).free > _MIN_FREE_BYTES
 
 
-def _belongs_to(process: Path, path: str) -> bool:
-    """Return whether a process belongs to the run that uses this path. Raises `OSError`."""
-    pattern = re.compile(re.escape(path).encode() + rb"(?![\w.-])")  # Do not match a longer name.
-    if pattern.search((process / "environ").read_bytes()):
-        return True
-    cwd_matches = pattern.search(os.fsencode((process / "cwd").readlink())) is not None
-    return cwd_matches and b"postgres" in (process / "cmdline").read_bytes()
+def _belongs_to(pid: int, paths: list[str]) -> bool:
+    """Return whether a process belongs to the run that uses these paths."""
+    used = "\0".join(environment_of(pid).values())
+    if "postgres" in " ".join(command_line(pid)):
+        used += f"\0{directory_of(pid)}"
+    return any(re.search(re.escape(path) + r"(?![\w.-])", used) for path in paths)  # Do not match a longer name.

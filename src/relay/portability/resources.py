@@ -10,8 +10,15 @@ import sys
 from contextlib import suppress
 from functools import cache
 from pathlib import Path
+from typing import TYPE_CHECKING
 
-from relay.portability.processes import has_procfs, list_processes, run_system_tool
+from relay.portability.imports import LazyModule
+from relay.portability.processes import has_procfs, run_system_tool
+
+if TYPE_CHECKING:
+    import psutil
+else:
+    psutil = LazyModule("psutil")
 
 # A container's memory limit under cgroups v2 and v1. Outside a container, the files are missing or unlimited.
 _CGROUP_MEMORY_FILES = ("/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes")
@@ -40,12 +47,9 @@ def processor_name() -> str:
 
 
 def machine_cpu_seconds() -> float:
-    """Return the CPU time that this machine has used since boot. The fallback counts only running processes."""
-    if not has_procfs():
-        return sum(process.cpu_seconds for process in list_processes())
-    all_cores = Path("/proc/stat").read_text(encoding="ascii").split("\n", 1)[0]
-    user, nice, system, _idle, _waiting, irq, softirq, *_ = map(int, all_cores.split()[1:])
-    return (user + nice + system + irq + softirq) / os.sysconf("SC_CLK_TCK")
+    """Return the CPU time that this machine has used since boot."""
+    times = psutil.cpu_times()
+    return sum(getattr(times, state, 0.0) for state in ("user", "nice", "system", "irq", "softirq"))
 
 
 def physical_memory() -> int:

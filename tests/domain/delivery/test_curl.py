@@ -11,7 +11,7 @@ URL = "https://example.com/a'b?c=***&d=$HOME"
 
 def run(body):
     command = curl_command("POST", URL, {"X-A": "`id` 'q'", "X-Empty": ""}, body)
-    script = f"""curl() {{ printf '%s\\0' "$@"; printf 'stdin:'; cat; }}\n{command}"""
+    script = f"""curl() {{ printf '%s\\0' "$@"; printf 'stdin:'; cat; }}\n{command}""".encode()
     output = subprocess.run(["/bin/sh", "-c", script], input=b"", capture_output=True, check=True, timeout=30).stdout
     arguments, _, stdin = output.partition(b"\0stdin:")
     *start, flag, value = arguments.split(b"\0")

@@ -11,7 +11,6 @@ no process or directory behind.
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import ctypes
 import shutil
 import signal
@@ -35,7 +34,8 @@ from relay.embedded.server import EmbeddedServer
 from relay.embedded.sockets import prepare_socket_dir, remove_socket_dir
 from relay.store.db.database import Database
 from relay.store.db.migrate import migrate
-from tests.support.installation import WaitTimeout, children, eventually, kill
+from tests.support.installation import WaitTimeout, eventually, kill
+from tests.support.processes import children, is_stopped
 from tests.support.reused_database import SavedRows, without_triggers
 from tests.support.servers.group import DATABASE, ServerGroup
 from tests.support.servers.postgres import selected_bin_dir, start_server, throwaway_directory
@@ -390,11 +390,7 @@ def _stop(pids: list[int]) -> None:
 
 def _is_running(pid: int) -> bool:
     """Return whether a process exists and is neither stopped nor a zombie."""
-    if read_process(pid) is None:
-        return False
-    with contextlib.suppress(OSError):
-        return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] not in "TtZX"
-    return False
+    return read_process(pid) is not None and not is_stopped(pid)
 
 
 def _shared_memory_id(cluster: Path) -> int:

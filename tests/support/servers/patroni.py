@@ -28,7 +28,8 @@ import pytest
 from relay.embedded.account import ProgramRunner, RunMode, current_account, service_account
 from relay.embedded.postgres.postmaster import read_pid_file, read_process, wait_until
 from relay.embedded.programs import find_programs
-from tests.support.installation import LOOPBACK, WaitTimeout, children, eventually, free_port, kill
+from tests.support.installation import LOOPBACK, WaitTimeout, eventually, free_port, kill
+from tests.support.processes import children
 from tests.support.servers.group import DATABASE, ServerGroup
 from tests.support.servers.postgres import throwaway_directory
 from tests.support.servers.prometheus import read_yaml

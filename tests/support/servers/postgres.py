@@ -28,7 +28,8 @@ from relay.embedded.postgres import data_directory
 from relay.embedded.postgres.postmaster import Postmaster
 from relay.embedded.programs import find_programs
 from relay.embedded.server import EmbeddedServer
-from tests.support.installation import children, kill
+from tests.support.installation import kill
+from tests.support.processes import children
 from tests.support.tools import unpacked_program
 
 SELECTED_MAJOR = os.environ.get("RELAY_TEST_POSTGRES")

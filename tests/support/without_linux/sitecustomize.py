@@ -1,6 +1,7 @@
 """Force every portable fallback, by hiding from Python what macOS lacks and rejecting what macOS rejects.
 
-Python imports this at startup if the directory is on `PYTHONPATH`. Other programs, such as `ps`, are not affected.
+Python imports this at startup if the directory is on `PYTHONPATH`. Other programs are not affected. Neither is psutil,
+which has its own implementation for macOS.
 """
 
 import errno
@@ -18,11 +19,19 @@ _LINUX_ONLY = {
     socket: ("TCP_INFO", "TCP_USER_TIMEOUT", "TCP_KEEPIDLE", "TCP_CORK", "TCP_QUICKACK", "SO_PEERCRED", "SOCK_CLOEXEC"),
     resource: ("prlimit",),
 }
-_setrlimit = resource.setrlimit
+_KERNEL_DIRECTORIES = ("/proc/", "/sys/", "/dev/shm/")  # noqa: S108 - hides the directory
+_setrlimit, _access = resource.setrlimit, os.access
+
+
+def _is_hidden(path):
+    if not f"{path}/".startswith(_KERNEL_DIRECTORIES):
+        return False
+    caller = sys._getframe(2)
+    return caller.f_globals.get("__package__") != "psutil"
 
 
 def _hide_kernel_files(event, args):
-    if event in ("open", "os.listdir", "os.scandir") and f"{args[0]}/".startswith(("/proc/", "/sys/", "/dev/shm/")):  # noqa: S108 - hides the directory
+    if event in ("open", "os.listdir", "os.scandir") and _is_hidden(args[0]):
         raise FileNotFoundError(errno.ENOENT, os.strerror(errno.ENOENT), args[0])
 
 
@@ -37,6 +46,10 @@ def _setrlimit_like_macos(kind, limits):
 for module, prefixes in _LINUX_ONLY.items():
     for name in [name for name in vars(module) if name.startswith(prefixes)]:
         delattr(module, name)
+del socket.SOCK_SEQPACKET  # macOS has the name, but no such Unix sockets.
+if hasattr(os, "process_cpu_count"):  # Linux's version calls `sched_getaffinity`.
+    os.process_cpu_count = os.cpu_count
+os.access = lambda path, *args, **options: not _is_hidden(path) and _access(path, *args, **options)
 selectors.DefaultSelector = selectors.PollSelector
 resource.setrlimit = _setrlimit_like_macos
 sys.addaudithook(_hide_kernel_files)

@@ -6,7 +6,7 @@ import os
 import shutil
 import signal
 import subprocess
-from contextlib import closing, suppress
+from contextlib import closing
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
@@ -25,6 +25,7 @@ from relay.settings import read
 from relay.store.backup.restores import record_restore
 from relay.store.backup.status import BackupStore
 from tests.support.installation import RELAY, START_SECONDS, Installation, Service, api, eventually, post
+from tests.support.processes import is_stopped
 from tests.support.servers.postgres import throwaway_directory
 from tests.support.volumes import private_volume
 
@@ -241,9 +242,7 @@ async def test_stalled_backup_is_ended_reported_and_retried(schedule, pool, dire
         await statuses.get()
         status, found = await asyncio.wait_for(statuses.get(), START_SECONDS)
         assert (status.state, status.failing_since is not None, found) == ("failing", True, week)
-        child = Path(f"/proc/{(tmp_path / 'frozen').read_text().strip()}/stat")
-        with suppress(FileNotFoundError, ProcessLookupError):
-            assert (await asyncio.to_thread(child.read_text)).split()[2] != "T"
+        assert not is_stopped(int((tmp_path / "frozen").read_text()))
         async with asyncio.timeout(START_SECONDS):
             while status.state == "failing":  # On a busy machine, a retry can also exceed the short limit.
                 status, found = await statuses.get()

@@ -11,7 +11,8 @@ import pytest
 
 from relay.broker.address import DEFAULT_STREAM
 from tests.cli.conftest import Shell, run_on_terminal
-from tests.support.installation import add_endpoint, api, children, eventually, kill, metrics, post
+from tests.support.installation import add_endpoint, api, eventually, kill, metrics, post
+from tests.support.processes import children
 from tests.support.servers.stream_server import StreamServer, valkey
 from tests.support.vendors import STANDARD_PYPI, STRIPE_PYPI
 from tests.system.faults.test_broker_outage import wait_for_mode, wait_until_empty

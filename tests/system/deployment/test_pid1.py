@@ -24,11 +24,11 @@ from tests.support.installation import (
     START_SECONDS,
     STOP_SECONDS,
     Installation,
-    children,
     eventually,
     free_port,
     kill,
 )
+from tests.support.processes import children
 
 NAMESPACE = ("unshare", "--pid", "--fork", "--mount-proc", "--kill-child")
 

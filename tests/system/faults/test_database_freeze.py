@@ -17,16 +17,8 @@ import pytest
 
 from relay.embedded.server import EmbeddedServer
 from relay.process.watchdog import FROZEN_SECONDS
-from tests.support.installation import (
-    Installation,
-    Service,
-    add_endpoint,
-    api,
-    children,
-    eventually,
-    kill,
-    wait_for_new_worker,
-)
+from tests.support.installation import Installation, Service, add_endpoint, api, eventually, kill, wait_for_new_worker
+from tests.support.processes import children
 from tests.support.servers.postgres import throwaway_server
 from tests.support.servers.receiver import Receiver
 from tests.system.conftest import managed

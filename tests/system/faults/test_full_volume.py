@@ -12,17 +12,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.installation import (
-    LOOPBACK,
-    Installation,
-    Service,
-    add_endpoint,
-    api,
-    children,
-    eventually,
-    free_port,
-    kill,
-)
+from tests.support.installation import LOOPBACK, Installation, Service, add_endpoint, api, eventually, free_port, kill
+from tests.support.processes import children
 from tests.support.servers.postgres import throwaway_directory
 from tests.support.volumes import private_volume
 from tests.system.conftest import LONG_TIMEOUTS, managed

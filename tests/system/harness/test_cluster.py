@@ -9,6 +9,7 @@ from pathlib import Path
 import asyncpg
 import pytest
 
+from relay.portability.processes import list_processes
 from tests.support.installation import eventually
 from tests.support.servers.cluster import Cluster, running_cluster
 
@@ -130,9 +131,4 @@ def test_cluster_is_cleaned_up_after_a_failure() -> None:
 
 
 def _processes_in(directory: Path) -> list[int]:
-    found = []
-    for entry in Path("/proc").iterdir():
-        with contextlib.suppress(OSError):
-            if entry.name.isdigit() and str(directory).encode() in (entry / "cmdline").read_bytes():
-                found.append(int(entry.name))
-    return found
+    return [process.pid for process in list_processes() if str(directory) in process.command]

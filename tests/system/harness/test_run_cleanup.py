@@ -12,7 +12,8 @@ from pathlib import Path
 import pytest
 
 from relay.embedded.errors import ServerInUse
-from tests.support.installation import children, free_port
+from tests.support.installation import free_port
+from tests.support.processes import children, command_line
 from tests.support.run import Run
 
 ROOT = Path(__file__).parents[3]
@@ -78,11 +79,11 @@ def test_next_run_cleans_up_after_a_killed_run(tmp_path: Path) -> None:
         (sleeper,) = children(killed.pid)
         killed.kill()
         killed.wait(DEADLINE)
-        assert Path(f"/proc/{sleeper}").exists()
+        assert command_line(sleeper)
         with run_script(tmp_path, f"{BEGIN}run.end()") as following:
             assert following.wait(DEADLINE) == 0
     assert not directory.exists()
-    assert b"sleep" not in command_line(sleeper)
+    assert not command_line(sleeper)
 
 
 @pytest.mark.slow
@@ -138,11 +139,3 @@ def test_free_port_does_not_repeat_unused_ports() -> None:
     """`relay up` needs three ports at once. Among 400 random ports, some would collide."""
     ports = [free_port() for _ in range(400)]
     assert len(set(ports)) == len(ports)
-
-
-def command_line(pid: int) -> bytes:
-    """Return a process's command line, which is empty if it has exited."""
-    try:
-        return Path(f"/proc/{pid}/cmdline").read_bytes()
-    except OSError:
-        return b""

@@ -65,14 +65,21 @@ def is_server_of(process: ProcessInfo, cluster: Path) -> bool:
     """
     if _is_confirmed_by_socket(process, cluster):
         return True
-    if Path(process.args[0]).name not in ("postgres", "postmaster") or process.args[0].startswith("postgres:"):
+    if not _is_server(process):
         return False
     directory = _data_directory(process)
     return directory is None or _is_same(directory, cluster)
 
 
+def _is_server(process: ProcessInfo) -> bool:
+    """Return whether the process is a PostgreSQL server, as opposed to one of its children or another program."""
+    # If a program has no arguments, its path may have been split at spaces.
+    program = process.name if process.command.endswith(f"/{process.name}") and process.name else process.args[0]
+    return Path(program).name in ("postgres", "postmaster") and not process.command.startswith("postgres:")
+
+
 def _is_confirmed_by_socket(process: ProcessInfo, cluster: Path) -> bool:
-    """Identify a server whose command line is unreliable: the pid file names it, and its socket is open."""
+    """Identify a server whose command line is unreadable: the pid file names it, and its socket is open."""
     if process.is_exact:
         return False
     pid_file = read_pid_file(cluster)
@@ -190,7 +197,7 @@ def find_strays(cluster: Path) -> list[int]:
     return [
         found.pid
         for found in list_processes()
-        if Path(found.args[0]).name in ("postgres", "postmaster")
+        if _is_server(found)
         and _is_same_path(_directory_argument(found), cluster)
         and _works_elsewhere(found.pid, cluster)
     ]
@@ -216,9 +223,9 @@ def find_orphans(cluster_name: str) -> list[int]:
     They are identified by the `cluster_name` in their process titles. Children of a running server are excluded.
     """
     processes = list_processes()
-    servers = {found.pid for found in processes if Path(found.args[0]).name in ("postgres", "postmaster")}
+    servers = {found.pid for found in processes if _is_server(found)}
     title = f"postgres: {cluster_name}: "
-    return [found.pid for found in processes if found.args[0].startswith(title) and found.parent not in servers]
+    return [found.pid for found in processes if found.command.startswith(title) and found.parent not in servers]
 
 
 def stop_orphans(cluster_name: str, timeout: float) -> bool:

@@ -72,5 +72,5 @@ def child_seconds(*arguments: str) -> float | None:
     """
     pattern = f" {' '.join(arguments)} "
     children = (each for each in list_processes() if each.parent == os.getpid())
-    found = [each.pid for each in children if pattern in f"{' '.join(each.args)} "]
+    found = [each.pid for each in children if pattern in f"{each.command} "]
     return sum(tree_seconds(pid) for pid in found) if found else None
