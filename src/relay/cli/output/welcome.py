@@ -6,6 +6,7 @@ The suggested commands work as printed. They use the actual ports and, if a key 
 from __future__ import annotations
 
 import json
+import shlex
 
 from relay.app.up import LocalStack
 from relay.cli.output.streams import Streams
@@ -18,8 +19,8 @@ def _curl_command(stack: LocalStack, path: str, body: str) -> str:
     return f"curl -sS {stack.gateway}{path}{key} -H 'Content-Type: application/json' -d '{body}'"
 
 
-def print_welcome(stack: LocalStack, streams: Streams, *, public_url: str, with_demo: bool) -> None:
-    """Print Relay's URLs and the curl commands for sending a first event."""
+def print_welcome(stack: LocalStack, streams: Streams, *, public_url: str, cli_url: str, with_demo: bool) -> None:
+    """Print Relay's URLs and the curl commands for sending a first event. `cli_url` is `RELAY_URL`."""
     event = _curl_command(stack, "/v1/events", FIRST_EVENT)
     endpoint = None
     if stack.receiver is not None and not with_demo:  # The demo creates its own endpoint.
@@ -55,6 +56,9 @@ def print_welcome(stack: LocalStack, streams: Streams, *, public_url: str, with_
     if stack.data_dir is not None:
         locations.append(("data", str(stack.data_dir)))
     show(streams, Text("\nRelay is running.\n", style="bold green"), key_values(locations))
+    if cli_url != stack.gateway:
+        show(streams, Text("\nPoint the relay command at this server:\n", style="bold"))
+        streams.line(f"export RELAY_URL={shlex.quote(stack.gateway)}")
     if endpoint is not None:
         show(streams, Text("\nSubscribe the receiver to every event:\n", style="bold"))
         streams.line(endpoint)

@@ -145,7 +145,8 @@ def _worker_settings(workers: int | None, *, single_process: bool) -> dict[str, 
 async def _welcome_and_demo(stack: LocalStack, settings: Settings, streams: Streams, *, demo: bool) -> None:
     """Print the welcome message, then run the demo if requested. Skip the demo if a required API key is missing."""
     lacks_key = stack.requires_auth and settings.api_key is None
-    print_welcome(stack, streams, public_url=settings.public_url or stack.gateway, with_demo=demo and not lacks_key)
+    public_url = settings.public_url or stack.gateway
+    print_welcome(stack, streams, public_url=public_url, cli_url=settings.url, with_demo=demo and not lacks_key)
     if demo and lacks_key:
         demos.report_missing_key(streams)
     elif demo:
