@@ -1,4 +1,11 @@
-"""Handle invalid Unicode in a payload, with little memory beyond the payload's own."""
+r"""Handle invalid UTF-8 and lone surrogates in a payload, one part at a time to save memory.
+
+JSON escapes a character above U+FFFF as a high surrogate and then a low one, such as `\ud83d\ude00`. Either half by
+itself is a lone surrogate. RFC 8259 (section 8.2) permits those, but msgspec rejects them. There are two remedies:
+
+- Replacing turns each one into `\uffff`. Offsets stay the same, but the original value is lost.
+- Masking turns each one into valid text that unmasking restores. The value survives, but offsets change.
+"""
 
 from __future__ import annotations
 
@@ -12,43 +19,51 @@ import msgspec
 
 T = TypeVar("T")
 
-# Match a high surrogate without a following low one, or a low surrogate without a preceding high one. The text must not
-# contain escaped backslashes. Their common prefix comes first to speed up the search.
-_HIGH_SURROGATE = rb"[89abAB][0-9a-fA-F]{2}"
-_LOW_SURROGATE = rb"[c-fC-F]"
-_LONE_SURROGATE_START = re.compile(
-    rb"\\u(?=[dD](?:%b(?!\\u[dD]%b)|%b(?<!\\u[dD]%b\\u[dD]%b)[0-9a-fA-F]{2}))"
-    % (_HIGH_SURROGATE, _LOW_SURROGATE, _LOW_SURROGATE, _HIGH_SURROGATE, _LOW_SURROGATE)
-)
-_LONE_SURROGATE = re.compile(_LONE_SURROGATE_START.pattern + rb"....")
+_PART_BYTES = 64 * 1024
+
+# These match the four hex digits of an escape. They assume that the text has no escaped backslashes.
+_HIGH = rb"[dD][89abAB][0-9a-fA-F]{2}"
+_LOW = rb"[dD][c-fC-F][0-9a-fA-F]{2}"
+_LONE_HIGH = rb"%b(?!\\u%b)" % (_HIGH, _LOW)
+_LONE_LOW = rb"%b(?<!\\u%b\\u%b)" % (_LOW, _HIGH, _LOW)
+
+_LONE_SURROGATE = re.compile(rb"\\u(?:%b|%b)" % (_LONE_HIGH, _LONE_LOW))
+_LONE_SURROGATE_PREFIX = re.compile(rb"\\u(?=%b|%b)" % (_LONE_HIGH, _LONE_LOW))
+
+_FINAL_SURROGATE = re.compile(rb"\\u(?:%b|%b)" % (_LONE_HIGH, _LOW))
+"""Any surrogate except the first half of a pair. A part can end after it without splitting a pair."""
+
 _MASK = rb"\u0000" + b"\x7f"
-# A surrogate that is not followed by a low one, or is low itself, so that no pair is split.
-_PART_END = re.compile(
-    rb"\\u[dD](?:%b(?!\\u[dD]%b)|%b[0-9a-fA-F]{2})" % (_HIGH_SURROGATE, _LOW_SURROGATE, _LOW_SURROGATE)
-)
+r"""An escaped NUL and a literal DEL. They replace the `\u` of a lone surrogate, so its digits become plain text."""
+
+_ESCAPED_MASK = rb"\u0000\u007f"
+"""The same two characters, in a spelling that unmasking leaves alone."""
 
 
-def find_invalid_utf8(text: bytes, part_bytes: int = 65_536) -> int | None:
+def find_invalid_utf8(text: bytes, part_bytes: int = _PART_BYTES) -> int | None:
     """Return the offset of the first invalid byte. Decoding all the text could take five times its size."""
     start = 0
     try:
         while start < len(text):
             end = start + part_bytes
-            start += codecs.utf_8_decode(text[start:end], "strict", end >= len(text))[1]
+            is_last = end >= len(text)
+            # A character that spans two parts is not consumed, so the next part starts with it.
+            _, consumed = codecs.utf_8_decode(text[start:end], "strict", is_last)
+            start += consumed
     except UnicodeDecodeError as error:
         return start + error.start
     return None
 
 
-def replace_lone_surrogates(text: bytes, part_bytes: int = 65_536) -> bytes:
-    """Replace each unpaired UTF-16 surrogate escape in JSON text with the equally long escape for U+FFFF."""
-    return _substitute(_LONE_SURROGATE, rb"\\uffff", text, part_bytes)
+def replace_lone_surrogates(text: bytes, part_bytes: int = _PART_BYTES) -> bytes:
+    """Replace each lone surrogate escape in JSON text with the equally long escape for U+FFFF."""
+    return _substitute(_LONE_SURROGATE, rb"\uffff", text, part_bytes)
 
 
 def mask_lone_surrogates(text: bytes) -> bytes:
-    """Make msgspec accept unpaired surrogates, in a way that can be undone. An affected string contains a NUL."""
-    text = text.replace(_MASK, rb"\u0000\u007f")
-    return _substitute(_LONE_SURROGATE_START, b"\\" + _MASK, text, 65_536)
+    """Make msgspec accept lone surrogates, in a way that can be undone. An affected string contains a NUL."""
+    text = text.replace(_MASK, _ESCAPED_MASK)  # The payload itself may contain the mask.
+    return _substitute(_LONE_SURROGATE_PREFIX, _MASK, text, _PART_BYTES)
 
 
 def unmask_lone_surrogates(text: bytes) -> bytes:
@@ -56,31 +71,30 @@ def unmask_lone_surrogates(text: bytes) -> bytes:
 
 
 def _substitute(pattern: re.Pattern[bytes], replacement: bytes, text: bytes, part_bytes: int) -> bytes:
-    if b"\0" in text or not _PART_END.search(text):
+    """Replace each match with the literal `replacement`. Text with a NUL byte is not JSON, and stays unchanged."""
+    if b"\0" in text or not _FINAL_SURROGATE.search(text):
         return text
     # Temporarily replace escaped backslashes with NUL bytes, which valid JSON never contains, so that every remaining
     # backslash starts an escape.
     escapes = text.replace(rb"\\", b"\0\0")
+    template = replacement.replace(b"\\", rb"\\")  # `sub` interprets backslashes.
     # A substitution needs about 100 bytes for each match, so work on one part at a time.
     result, start = io.BytesIO(), 0
     while start < len(escapes):
-        boundary = _PART_END.search(escapes, start + part_bytes)
+        boundary = _FINAL_SURROGATE.search(escapes, start + part_bytes)
         end = boundary.end() if boundary else len(escapes)
-        result.write(pattern.sub(replacement, escapes[start:end]).replace(b"\0\0", rb"\\"))
+        result.write(pattern.sub(template, escapes[start:end]).replace(b"\0\0", rb"\\"))
         start = end
     return result.getvalue()
 
 
 def allow_lone_surrogates(decode: Callable[[bytes], T]) -> Callable[[bytes], T]:
-    """Wrap a msgspec decoder to accept unpaired UTF-16 surrogates, which it decodes as U+FFFF.
-
-    RFC 8259 (section 8.2) permits them, but msgspec rejects them.
-    """
+    """Wrap a msgspec decoder to accept lone surrogates, which it decodes as U+FFFF."""
 
     def wrapper(text: bytes) -> T:
         try:
             return decode(text)
-        except msgspec.ValidationError:
+        except msgspec.ValidationError:  # This subclass of `DecodeError` means a wrong type, not wrong syntax.
             raise
         except msgspec.DecodeError:
             # The replacement has the same length, so offsets do not change. U+FFFF is not allowed in an idempotency
