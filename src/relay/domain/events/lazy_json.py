@@ -1,7 +1,15 @@
 """Read parts of a JSON document without building the rest, which can take 40 times the memory of its text.
 
-A container is opened one level at a time. Its children are `msgspec.Raw` views of the text, so numbers and escapes stay
-as they were written. A container with many children is read in batches. Of two members with one name, the last counts.
+A container is an object or an array, and its children are its members or elements. `open_container` opens one level,
+and `child` selects from it:
+
+    order = open_container(b'{"items": [1.10, 2]}')
+    items = open_container(child(order, "items"))
+    child(items, "0")  # Raw(b"1.10")
+
+- A child is a `msgspec.Raw`: undecoded text, so numbers and escapes stay as they were written.
+- Most containers open as a dict or list. A large one with many children opens as a `WideContainer`.
+- If two members have the same name, the last one counts.
 """
 
 from __future__ import annotations
@@ -9,28 +17,31 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterator
 from functools import cache, lru_cache
+from itertools import accumulate
 from typing import Any
 
 import msgspec
 from msgspec import Raw
 
+from relay.domain.events.value_end import STRING_PATTERN, find_value_end
+
 ABSENT = Raw(b"")
+"""The result for a child that does not exist. It is the only `Raw` that is false."""
 
 SMALL_BYTES = 64 * 1024
 FEW_CHILDREN = 256
-"""A container within either of these limits is opened at once."""
+"""A container within either of these limits opens as a dict or list."""
 
 MAX_VALUES = 2**19
 """The most values and keys that are worth building. They take up to about 50 MiB."""
 
 _BATCH_BYTES = 4 * 1024
-_MATCHED_DEPTH = 32
+_MAX_PATTERN_DEPTH = 32
 
 _WHITESPACE = b" \t\r\n"
 _OPENING = re.compile(rb"[ \t\r\n]*[\[{]")
 _CLOSING = re.compile(rb"[ \t\r\n]*[\]}]")
-_TRAILING = re.compile(r"trailing characters \(byte (\d+)\)")
-_INVALID_IN_STRUCT = re.compile(r'["\\\x00-\x1f]')
+_INVALID_IN_FIELD_NAME = re.compile(r'["\\\x00-\x1f]')
 
 _decode_raw = msgspec.json.Decoder(Raw).decode
 _decode_children = msgspec.json.Decoder(dict[str, Raw] | list[Raw]).decode
@@ -39,33 +50,41 @@ Children = dict[str, Raw] | list[Raw]
 
 
 class WideContainer:
-    """A valid JSON object or array that is read in batches."""
+    """A valid JSON object or array with too many children to hold at once.
+
+    Its text is split at commas into batches, which are decoded one at a time. For example, `[1,2,3,4]` might be read as
+    `[1,2]` and then `[3,4]`. A child that exceeds `batch_bytes` is a batch by itself.
+    """
 
     def __init__(self, text: Raw, batch_bytes: int = _BATCH_BYTES) -> None:
         self._text = memoryview(text)
         self._batch_bytes = batch_bytes
-        # The offsets of the opening bracket and of the comma or bracket after each batch that has been read.
-        self._cuts = [0]
+        # The offset of the comma or closing bracket after each batch, saved for later passes.
+        self._batch_ends: list[int] = []
         self.is_object = self._text[0] == ord("{")
 
     def batches(self) -> Iterator[Children]:
         """Yield the children in order. A name can appear in several batches."""
-        text, cuts, index = self._text, self._cuts, 0
-        while (start := cuts[index] + 1) < len(text) and not _CLOSING.match(text, start):
-            index += 1
-            if index == len(cuts):
-                cuts.append(self._find_batch_end(start))
-            yield self._decode_batch(start, cuts[index])
+        start, index = 1, 0  # Start after the opening bracket.
+        while start < len(self._text) and not _CLOSING.match(self._text, start):
+            if index == len(self._batch_ends):
+                self._batch_ends.append(self._find_batch_end(start))
+            end = self._batch_ends[index]
+            yield self._decode_batch(start, end)
+            start, index = end + 1, index + 1
 
     def child(self, step: str) -> Raw:
-        if not self.is_object:
-            return self._element(int(step)) if step.isdecimal() else ABSENT
+        if self.is_object:
+            return self._member(step)
+        return self._element(int(step)) if step.isdecimal() else ABSENT
+
+    def _member(self, name: str) -> Raw:
         found = ABSENT
-        if _INVALID_IN_STRUCT.search(step):
+        if _INVALID_IN_FIELD_NAME.search(name):  # msgspec cannot build a decoder for this name.
             for batch in self.batches():
-                found = child(batch, step) or found
+                found = child(batch, name) or found
         else:
-            found = _member_decoder(step)(self._text).value
+            found = _member_decoder(name)(self._text).value
         return found
 
     def _element(self, index: int) -> Raw:
@@ -77,39 +96,37 @@ class WideContainer:
 
     def _find_batch_end(self, start: int) -> int:
         """Return the end of the children that fit in one batch, or of the first child if it is larger."""
-        text, end, limit = self._text, start - 1, start + self._batch_bytes
-        while end < len(text) - 1:
-            if run := _children_pattern().match(text, end + 1, limit):
-                end = run.end() - 1
-            following = self._skip_value(self._skip_name(end + 1))
-            if following >= limit:
-                return end if end > start else following
-            end = following
+        limit, closing_bracket = start + self._batch_bytes, len(self._text) - 1
+        end = start - 1  # The batch is empty so far.
+        while end < closing_bracket:
+            # The pattern skips many children at once. It stops before the last child, or a long or deep one.
+            if skipped := _children_pattern().match(self._text, end + 1, limit):
+                end = skipped.end() - 1
+            next_child_end = self._value_end(self._value_start(end + 1))
+            if next_child_end >= limit:
+                return end if end > start else next_child_end
+            end = next_child_end
         return end
 
     def _decode_batch(self, start: int, end: int) -> Children:
         text = self._text
         if end - start <= self._batch_bytes:
-            batch: Children = _decode_children(b"".join([text[:1], text[start:end], text[-1:]]))
+            opening, closing = text[:1], text[-1:]
+            batch: Children = _decode_children(b"".join([opening, text[start:end], closing]))
             return batch
         # One large child stays a view, because a copy at each level of nesting would add up.
-        value_start = self._skip_name(start)
+        value_start = self._value_start(start)
         view = text[value_start:end]
+        # Decoding strips the whitespace around the value, but reads all of it again.
         value = _decode_raw(view) if view[0] in _WHITESPACE or view[-1] in _WHITESPACE else Raw(view)
         return {msgspec.json.decode(text[start : value_start - 1]): value} if self.is_object else [value]
 
-    def _skip_name(self, start: int) -> int:
-        return self._skip_value(start) + 1 if self.is_object else start
+    def _value_start(self, child_start: int) -> int:
+        """Skip a member's name and colon. An array's element has neither."""
+        return self._value_end(child_start) + 1 if self.is_object else child_start
 
-    def _skip_value(self, start: int) -> int:
-        """Return the offset of the punctuation after a value. msgspec reports it only in an error message."""
-        trailing = None
-        try:
-            _decode_raw(self._text[start:])
-        except msgspec.DecodeError as error:
-            trailing = _TRAILING.search(str(error))
-        assert trailing, "a closing bracket follows every child"
-        return start + int(trailing[1]) - 1
+    def _value_end(self, start: int) -> int:
+        return start + find_value_end(self._text[start:])
 
 
 Container = Children | WideContainer
@@ -120,7 +137,9 @@ def open_container(text: bytes | Raw) -> Container:
     if len(text) <= SMALL_BYTES or not _OPENING.match(memoryview(text)):
         children: Children = _decode_children(text)
         return children
-    wide, seen = WideContainer(text if isinstance(text, Raw) else _decode_raw(text)), 0
+    validated = text if isinstance(text, Raw) else _decode_raw(text)
+    # Collect the children, and give up as soon as there are too many.
+    wide, seen = WideContainer(validated), 0
     members: dict[str, Raw] = {}
     elements: list[Raw] = []
     for batch in wide.batches():
@@ -148,16 +167,23 @@ def batches(container: Container) -> Iterator[Children]:
 
 def has_too_many_values(text: bytes, limit: int = MAX_VALUES) -> bool:
     """Return whether JSON text has over `limit` values and keys. An empty container counts twice."""
+    # Each one follows a comma, colon or opening bracket, so it takes at least two bytes.
     if len(text) <= 2 * limit or _count_punctuation(text) <= limit:
         return False
-    text, in_string = text.replace(rb"\\", b"").replace(rb"\"", b""), 0
+    counts = map(_count_punctuation, _outside_strings(text))
+    return any(total > limit for total in accumulate(counts))
+
+
+def _outside_strings(text: bytes) -> Iterator[bytes]:
+    """Yield JSON text in parts, with its strings removed."""
+    # Without these two escapes, every quote opens or closes a string.
+    text = text.replace(rb"\\", b"").replace(rb"\"", b"")
+    quotes_seen = 0
     for start in range(0, len(text), SMALL_BYTES):
-        parts = text[start : start + SMALL_BYTES].split(b'"')
-        limit -= _count_punctuation(b"".join(parts[in_string::2]))
-        if limit < 0:
-            return True
-        in_string = (in_string + len(parts) - 1) % 2
-    return False
+        pieces = text[start : start + SMALL_BYTES].split(b'"')
+        first_outside = quotes_seen % 2  # After an odd number of quotes, the first piece is inside a string.
+        yield b"".join(pieces[first_outside::2])
+        quotes_seen += len(pieces) - 1
 
 
 def _count_punctuation(text: bytes) -> int:
@@ -173,8 +199,10 @@ def _member_decoder(name: str) -> Callable[[memoryview], Any]:
 @cache
 def _children_pattern() -> re.Pattern[bytes]:
     """Return a pattern for whole children and their commas. It stops before a child that is nested too deeply."""
-    plain = rb'[^"\[\]{}]*'
-    value = string = rb'"[^"\\]*+(?:\\.[^"\\]*+)*"'
-    for _ in range(_MATCHED_DEPTH):
-        value = rb"(?>%b|[\[{]%b+(?:%b%b+)*[\]}])" % (string, plain, value, plain)
-    return re.compile(rb"(?:%b+%b)*%b," % (plain, value, plain))
+    plain = rb'[^"\[\]{}]*'  # Numbers, literals, commas, colons and whitespace
+    # Python's patterns cannot recurse, so each round allows one more level of nesting.
+    string_or_container = STRING_PATTERN
+    for _ in range(_MAX_PATTERN_DEPTH):
+        container = rb"[\[{]%b+(?:%b%b+)*[\]}]" % (plain, string_or_container, plain)
+        string_or_container = rb"(?>%b|%b)" % (STRING_PATTERN, container)
+    return re.compile(rb"(?:%b+%b)*%b," % (plain, string_or_container, plain))
