@@ -12,6 +12,7 @@ import sys
 import threading
 from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
 from pathlib import Path
 
 import httpx
@@ -92,6 +93,23 @@ def test_loops_that_are_never_shut_down_do_not_accumulate_sockets(is_closed, loo
         del relay, loop
         gc.collect()
         gc.collect()  # The first collection only schedules the cleanup on the abandoned loops.
+
+
+class OpaquePool:
+    """A working pool that has only httpcore's public methods, as after a release that renames the others."""
+
+    def __init__(self, pool):
+        self.handle_request, self.close = pool.handle_request, pool.close
+
+
+def test_an_unknown_pool_uses_each_connection_once():
+    transport = httpx.HTTPTransport(verify=NO_CA_CONTEXT)
+    transport._pool = OpaquePool(transport._pool)
+
+    with echoing() as server, closing(httpx.Client(transport=transport)) as http:
+        relay = Relay(server.url(""), max_retries=0, http_client=http)
+        assert [relay.send("a", number).event_id for number in (1, 2)] == [1, 2]
+        assert server.connections == 2
 
 
 @pytest.mark.parametrize("duplicate", [copy.deepcopy, lambda relay: pickle.loads(pickle.dumps(relay))])  # noqa: S301 - its own data

@@ -7,7 +7,8 @@ Two processes that write to one socket mix their requests, so one's headers can 
 - A child takes no inherited lock, because the thread that held it at the fork does not exist in the child.
 
 httpx has no public way to copy a client or empty its pool, so this module replaces the pool inside each transport.
-That also protects a client that the user configured.
+That also protects a client that the user configured. If a pool lacks the private attributes that this needs, it is
+left alone, and the client closes each connection after one request.
 """
 
 from __future__ import annotations
@@ -27,6 +28,14 @@ C = TypeVar("C", Client, AsyncClient)
 
 _MAX_STOPPED_LOOPS = 32
 """Limits the sockets of an application that abandons event loops without closing them."""
+
+_POOL_INTERNALS = (
+    "_connections",
+    "_requests",
+    "_optional_thread_lock",
+    "_close_connections",
+    "_assign_requests_to_connections",
+)
 
 _inherited: list[object] = []
 """The parent's pools. Finalizing one would close descriptors whose numbers the child may have reused."""
@@ -68,13 +77,18 @@ def _pooled_transports(value: object, seen: set[int]) -> Iterator[Any]:
     if id(value) in seen:
         return
     seen.add(id(value))
-    if isinstance(value, HTTPTransport | AsyncHTTPTransport) and hasattr(value, "_pool"):
+    if isinstance(value, HTTPTransport | AsyncHTTPTransport) and _has_known_pool(value):
         yield value
     if isinstance(value, Client | AsyncClient | BaseTransport | AsyncBaseTransport):
         value = vars(value)
     if isinstance(value, dict | list | tuple):
         for member in list(value.values() if isinstance(value, dict) else value):
             yield from _pooled_transports(member, seen)
+
+
+def _has_known_pool(transport: object) -> bool:
+    pool = getattr(transport, "_pool", None)
+    return all(hasattr(pool, name) for name in _POOL_INTERNALS)
 
 
 class _Pools:

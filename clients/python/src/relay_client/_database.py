@@ -13,6 +13,8 @@ from contextlib import closing
 from dataclasses import dataclass, field
 from typing import Any, Protocol, TypeVar
 
+from relay_client._orm_rows import flush_session
+
 T = TypeVar("T")
 
 
@@ -101,7 +103,8 @@ def _unwrap(connection: Any) -> Any:
     if _is_from(connection, "sqlalchemy.orm.scoping", "sqlalchemy.ext.asyncio.scoping"):
         return connection()
     if _is_from(connection, "aiosqlite.cursor"):
-        return connection._conn  # Its public `connection` belongs to another thread.
+        # Its public `connection` belongs to another thread, so find aiosqlite's wrapper by its type.
+        return next((each for each in vars(connection).values() if _is_from(each, "aiosqlite")), connection)
     if hasattr(connection, "fetchone"):
         # Use a new cursor, because the caller may still be reading from this one. Django's has its connection in `db`.
         return getattr(connection, "db", None) or connection.connection
@@ -163,8 +166,8 @@ def _run_sqlalchemy(target: Any, query: Query) -> Any:
     # SQLModel overrides `execute` only to deprecate it.
     run: Any = orm.Session.execute if _is_from(target, "sqlmodel") else target.__class__.execute
     if isinstance(target, orm.Session):
-        if query.flush and not target._flushing:  # An event listener runs inside a flush, which cannot be nested.
-            target.flush()
+        if query.flush:
+            flush_session(target)
         bind = _session_bind(target, text(query.statements[-1]))
         connection, options = target.connection(bind_arguments={"bind": bind}), {"bind_arguments": {"bind": bind}}
     statements = query.prepare(connection.connection, ":{name}")

@@ -17,7 +17,7 @@ def find_rows(payload: object) -> list[Any]:
         if isinstance(value, str | int | float) or id(value) in seen:
             continue
         seen[id(value)] = value
-        if hasattr(type(value), "_sa_class_manager") and not isinstance(value, dict):
+        if hasattr(type(value), "__mapper__") and not isinstance(value, dict):
             rows.append(value)
         else:
             remaining.extend(_members(value))
@@ -34,13 +34,21 @@ def _members(value: Any) -> Iterable[object]:
     return getattr(value, "__dict__", {}).values() if hasattr(type(value), "model_dump") else ()
 
 
+def flush_session(session: Any) -> None:
+    """Flush a session, unless the caller is an event listener inside a flush, which cannot be nested."""
+    # SQLAlchemy has no public equivalent. If it drops this one, only a listener's call fails, with SQLAlchemy's error.
+    if not getattr(session, "_flushing", False):
+        session.flush()
+
+
 def flush_row(row: Any) -> None:
     """Flush the row's session. Raise `ValueError` if the row cannot get its ID yet."""
-    state = row._sa_instance_state
+    from sqlalchemy import inspect  # noqa: PLC0415 - the client does not require SQLAlchemy
+
+    state = inspect(row)
     if state.session is None:
         return
-    if not state.session._flushing:  # An event listener runs inside a flush, which cannot be nested.
-        state.session.flush()
+    flush_session(state.session)
     if state.pending and None in state.mapper.primary_key_from_instance(row):
         raise ValueError(
             f"The new {type(row).__name__} has no ID yet. Enqueue it after the flush, as in `after_flush`."
