@@ -15,7 +15,6 @@ from redis.asyncio.retry import Retry
 from redis.backoff import NoBackoff
 from redis.exceptions import ConnectionError as ConnectionLost
 from redis.exceptions import InvalidResponse
-from redis.utils import str_if_bytes
 
 from relay.broker.address import BrokerAddress
 from relay.broker.errors import MIN_REDIS_VERSION, UnsupportedServer
@@ -160,4 +159,5 @@ _NOT_REDIS = "does not respond like Redis or Valkey: check the address, or use r
 
 
 def _parse_info(raw: bytes | str) -> dict[str, str]:
-    return dict(line.partition(":")[::2] for line in str_if_bytes(raw).splitlines())
+    text = raw.decode(errors="replace") if isinstance(raw, bytes) else raw
+    return dict(line.partition(":")[::2] for line in text.splitlines())

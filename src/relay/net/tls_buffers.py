@@ -11,7 +11,6 @@ import ctypes
 from functools import cache
 
 import pycurl
-from pycurl import _pycurl
 
 _CRYPTO_EX_INDEX_SSL_CTX = 1
 _OPENSSL_VERSION_STRING = 6
@@ -27,11 +26,13 @@ def release_when_empty() -> bool:
     """Set the mode for this process's future connections. Return False if libcurl has no OpenSSL that allows it."""
     if " OpenSSL/" not in pycurl.version:
         return False
-    # A lookup in pycurl's extension finds the OpenSSL that libcurl uses, which may differ from Python's.
-    library = ctypes.PyDLL(_pycurl.__file__)
     try:
+        from pycurl import _pycurl  # noqa: PLC0415 - a later pycurl may rename this private module
+
+        # A lookup in pycurl's extension finds the OpenSSL that libcurl uses, which may differ from Python's.
+        library = ctypes.PyDLL(_pycurl.__file__)
         register, control, version = library.CRYPTO_get_ex_new_index, library.SSL_CTX_ctrl, library.OpenSSL_version
-    except AttributeError:  # OpenSSL is linked statically.
+    except (ImportError, OSError, AttributeError):  # The extension has moved, or OpenSSL is linked statically.
         return False
     version.argtypes, version.restype = (ctypes.c_int,), ctypes.c_char_p
     if f"OpenSSL/{version(_OPENSSL_VERSION_STRING).decode()}" not in pycurl.version.split():

@@ -90,7 +90,7 @@ def compile_schema(schema: object) -> CompiledSchema:
         return _validator(schema, mask=None)
     except jsonschema_rs.ValidationError as error:
         location = pointer(*error.instance_path)
-        is_pattern = error.message.endswith('is not a "regex"')
+        is_pattern = isinstance(error.kind, jsonschema_rs.ValidationErrorKind.Format) and error.kind.format == "regex"
         raise SchemaCompileError(
             FieldError(location, _UNSUPPORTED_PATTERN if is_pattern else _truncate(error.message))
         ) from None

@@ -13,7 +13,6 @@ from datetime import UTC, datetime
 from typing import Annotated, Any, Generic, TypeVar
 
 from pydantic import AfterValidator, BaseModel, BeforeValidator, ConfigDict, Field
-from pydantic.config import JsonDict
 
 from relay.domain import ids
 from relay.domain.auth.source_names import MAX_NAME_LENGTH, SOURCE_NAME, check_source_name
@@ -22,6 +21,7 @@ from relay.web import paging
 
 T = TypeVar("T")
 M = TypeVar("M", bound=BaseModel)
+JsonDict = dict[str, Any]
 
 EXAMPLE_RECEIPT = "rcp_019ad4f17c2a7b3c9d1e2f3a4b5c6d7e"
 EXAMPLE_ENDPOINT = "ep_019ad4e0aa107c5d8e9f0a1b2c3d4e5f"

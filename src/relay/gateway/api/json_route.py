@@ -17,6 +17,7 @@ from fastapi.routing import APIRoute
 from pydantic_core import ErrorDetails
 
 from relay.domain.events.exact_json import decode_exact, decode_rounded
+from relay.gateway.api.parameters import body_parameter
 from relay.services.parsing import filter_error
 from relay.web.bodies import BodyReader, RequestBody
 from relay.web.json_bodies import decode_json, json_content_type_error
@@ -43,7 +44,7 @@ class JsonRoute(APIRoute):
     """An API route that validates its JSON body before FastAPI handles the request.
 
     The application must use `ErrorMiddleware` and have a `BodyReader` in its state. The body is optional if the
-    handler's body parameter has a default.
+    handler's `body` parameter has a default.
     """
 
     # The error code for a body that is JSON null.
@@ -55,9 +56,9 @@ class JsonRoute(APIRoute):
 
     def get_route_handler(self) -> Callable[[Request], Coroutine[Any, Any, Response]]:
         handle = super().get_route_handler()
-        if self.body_field is None:
+        if (body := body_parameter(self.endpoint)) is None:
             return handle
-        is_required = self.body_field.field_info.is_required()
+        is_required = body.default is body.empty
 
         async def read_and_handle(request: Request) -> Response:
             return await handle(await self._read(request, is_required=is_required))

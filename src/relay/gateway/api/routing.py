@@ -8,12 +8,8 @@ from functools import partial
 from typing import Annotated, Any, TypeVar
 from uuid import UUID
 
-from fastapi import APIRouter, Depends, Path, Query, Request, Response, params
-from fastapi.datastructures import Default
-from fastapi.dependencies.utils import get_flat_params
-from fastapi.responses import JSONResponse
+from fastapi import APIRouter, Depends, Path, Query, Request, Response
 from fastapi.routing import APIRoute
-from pydantic.config import JsonDict
 from starlette.routing import BaseRoute, compile_path
 
 from relay.domain import ids
@@ -22,6 +18,7 @@ from relay.gateway.api.json_route import FilterRoute, JsonRoute
 from relay.gateway.api.lazy_route import LazyRoute
 from relay.gateway.api.openapi.problems import Responses, problems
 from relay.gateway.api.owners import finding_owner
+from relay.gateway.api.parameters import query_names
 from relay.services.context import Client
 from relay.services.erasure import EXAMPLE_ERASURE
 from relay.services.fields import (
@@ -32,6 +29,7 @@ from relay.services.fields import (
     EXAMPLE_RECOVERY,
     EXAMPLE_REPLAY,
     EXAMPLE_SOURCE,
+    JsonDict,
     PageQuery,
     id_schema,
 )
@@ -95,6 +93,10 @@ class Router:
             errors = (*errors, ErrorCode.RATE_LIMITED)
         pattern = compile_path(_PREFIX + path)[0]
         self.permissions.append((pattern, method, permission))
+        # FastAPI infers these two arguments only if they are omitted.
+        overrides: dict[str, Any] = {"response_model": model} if model else {}
+        if raw:
+            overrides["response_class"] = Response
 
         def build(handler: F) -> BaseRoute:
             router = APIRouter(prefix=_PREFIX, tags=[self._tag])
@@ -104,12 +106,11 @@ class Router:
                 methods=[method],
                 operation_id=operation_id,
                 status_code=status,
-                response_model=model or Default(None),
                 responses={**(responses or {}), **problems(*errors)},
                 # Operations that can return `bad_filter` reject unknown query parameters.
-                dependencies=[Depends(_reject_unknown_parameters)] if ErrorCode.BAD_FILTER in errors else [],
-                response_class=Response if raw else Default(JSONResponse),
+                dependencies=[Depends(_query_check(handler))] if ErrorCode.BAD_FILTER in errors else [],
                 route_class_override=route_class,
+                **overrides,
             )
             return router.routes[0]
 
@@ -120,17 +121,16 @@ class Router:
         return register
 
 
-async def _reject_unknown_parameters(request: Request) -> None:
-    parameters = get_flat_params(request.scope["route"].dependant)
-    known = [
-        each.validation_alias or each.alias
-        for each in parameters
-        if not isinstance(each.field_info, (params.Path, params.Header))
-    ]
-    given = (name for name, _ in request.query_params.multi_items())
-    check_query_names(
-        given, known, no_parameters_hint="This operation takes no query parameters. Use the request body."
-    )
+def _query_check(handler: Callable[..., object]) -> Callable[[Request], Awaitable[None]]:
+    known = query_names(handler)
+
+    async def reject_unknown_parameters(request: Request) -> None:
+        given = (name for name, _ in request.query_params.multi_items())
+        check_query_names(
+            given, known, no_parameters_hint="This operation takes no query parameters. Use the request body."
+        )
+
+    return reject_unknown_parameters
 
 
 async def request_client(request: Request) -> Client:

@@ -10,7 +10,9 @@ from unicodedata import bidirectional
 from urllib.parse import unquote
 
 import idna
-import idna.uts46data  # A confined worker cannot import it later.
+
+# idna imports its mapping table on first use, which a confined worker cannot do.
+idna.uts46_remap("É")
 
 _PUNYCODE = codecs.lookup("punycode")
 _MAX_LENGTH = 1024

@@ -11,11 +11,14 @@ from typing import Any
 
 import jsonschema_rs
 import pytest
+from fastapi.openapi.utils import get_openapi
 from fastapi.routing import APIRoute
 
 from relay.gateway import ingest
+from relay.gateway.api.json_route import JsonRoute
 from relay.gateway.api.lazy_route import built_routes
 from relay.gateway.api.openapi import document as documentation
+from relay.gateway.api.parameters import body_parameter, query_names
 from relay.web.problems import ERRORS, ErrorCode
 from scripts.docs import api_examples
 from tests.gateway.api.harness import Harness
@@ -41,6 +44,20 @@ async def test_requests_do_not_regenerate_document(harness: Harness, monkeypatch
     for path in ("/v1/receipts", "/v1/dead-letters", "/docs", "/openapi.json"):
         assert (await harness.get(path)).status == 200
     assert calls == []
+
+
+async def test_relay_and_fastapi_read_the_same_parameters_from_each_handler(harness: Harness) -> None:
+    routes = [route for route in built_routes(harness.api.routes) if isinstance(route, JsonRoute)]
+    generated = operations(get_openapi(title="Relay", version="1", routes=routes))
+    assert routes
+    for route in routes:
+        operation = generated[route.operation_id]
+        query = [each["name"] for each in operation.get("parameters", ()) if each["in"] == "query"]
+        assert query_names(route.endpoint) == query, route.name
+        body = body_parameter(route.endpoint)
+        assert (body is not None) == ("requestBody" in operation), route.name
+        if body is not None:
+            assert (body.default is body.empty) == operation["requestBody"].get("required", False), route.name
 
 
 async def test_document_matches_served_routes(harness: Harness) -> None:

@@ -6,13 +6,13 @@ from typing import Annotated
 
 import msgspec
 from fastapi import Body, Path, Query, Request, Response
-from pydantic.config import JsonDict
 
 from relay.domain.events.routing import MAX_EVENT_TYPE_LENGTH, TYPE_SYNTAX
 from relay.gateway.api.json_route import ExactJsonRoute
 from relay.gateway.api.routing import BODY_ERRORS, LIST_ERRORS, ApiClient, PageParams, Router
 from relay.services import event_types, schemas
 from relay.services.event_types import EventTypeGiven, EventTypePage, EventTypeShown, EventTypeStored
+from relay.services.fields import JsonDict
 from relay.services.schemas import SchemaPage, SchemaQuery, SchemaStored
 from relay.web.problems import ErrorCode
 
@@ -48,7 +48,7 @@ async def put_schema(
     client: ApiClient,
     event_type: TypeInPath,
     version: VersionInPath,
-    _: SchemaBody,
+    body: SchemaBody,  # noqa: ARG001 - it declares the body, but the service takes the original bytes
     request: Request,
     response: Response,
 ) -> SchemaStored:

@@ -46,9 +46,10 @@ def _read_payload_type(payload: bytes) -> str:
     """Return the top-level string `type`, or "" if there is none. The last duplicate wins."""
     try:
         event_type = decode_json(_decode, payload).type
-    except msgspec.ValidationError as error:
-        if str(error).endswith("`$.type`"):
-            # Decoding stopped at a `type` that is not a string, but a later duplicate may override it.
+    except msgspec.ValidationError:
+        try:
+            # Decoding may have stopped at a `type` that is not a string, which a later duplicate can override.
             return decode_string(decode_json(_decode_untyped, payload).type) or ""
-        raise reject(ErrorCode.MALFORMED, "The body must be a JSON object.") from None
+        except msgspec.ValidationError:
+            raise reject(ErrorCode.MALFORMED, "The body must be a JSON object.") from None
     return "" if event_type is msgspec.UNSET else event_type
