@@ -12,7 +12,7 @@ import subprocess
 import sys
 import tomllib
 from contextlib import closing, contextmanager
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from uuid import UUID
 
@@ -24,7 +24,7 @@ from packaging.requirements import Requirement
 import relay_client
 from relay.store.search.index import likely_ranges, millisecond_of
 from tests.released.corrections import corrected_chat_path, corrected_responses
-from tests.released.database import data_directory
+from tests.released.database import daily_backups, data_directory
 from tests.released.database.application import enqueue_in_sql
 from tests.released.database.backup import Backup
 from tests.released.database.calls import bearer, connect, differences, repeat
@@ -377,6 +377,34 @@ def test_a_backup_file_restores_with_the_same_data(release, recorded_files, data
         assert_no_differences(differences(backup.verify_totals, json.loads(run(relay, "verify"))))
         with connect(gateway.url) as client:
             assert_no_differences(repeat(client, corrected_responses(release.name, backup.responses)))
+
+
+@since("0.5.0")
+def test_daily_backups_continue_rotate_and_restore(recorded_files, database_server, tmp_path):
+    manifest, directory = daily_backups.unpack(recorded_files, tmp_path), tmp_path / "backups"
+    recorded_at = datetime.fromisoformat(manifest["recorded_at"])
+    settings, events = {"RELAY_SECRET_KEYS": manifest["secret_keys"]}, list(manifest["events"].items())
+    claim, oldest, *kept = sorted(directory.iterdir())
+    with empty_database(database_server, "daily") as dsn, closing(Installation(tmp_path, dsn, settings)) as relay:
+        asyncio.run(daily_backups.load_database(relay))
+        run(relay, "migrate")
+
+        assert not daily_backups.check_schedule(relay, recorded_at + timedelta(hours=1))
+        assert sorted(directory.iterdir()) == [claim, oldest, *kept]
+
+        assert not daily_backups.check_schedule(relay, recorded_at + timedelta(days=1))
+        *others, new = sorted(directory.iterdir())
+        assert others == [claim, *kept]
+        assert new.name.split("-")[:3] == [*oldest.name.split("-")[:2], "00008"]
+
+    if recorded_at > datetime.now(UTC):
+        pytest.skip("this machine's clock is behind the backups, so `relay restore` must reject them")
+    for file, expected in ((kept[0], events[:2]), (new, events)):
+        with empty_database(database_server, "daily") as dsn, closing(Installation(tmp_path, dsn, settings)) as relay:
+            run(relay, "restore", str(file))
+            with connect(relay.gateway().url) as client:
+                receipts = [each["receipt_id"] for each in client.get("/v1/receipts").json()["data"]]
+                assert {each: client.get(f"/v1/receipts/{each}/payload").text for each in receipts} == dict(expected)
 
 
 @pytest.mark.usefixtures("finished_jobs")

@@ -1,4 +1,4 @@
-"""Record the databases, a backup, the API responses and the data directory of the installed version of Relay."""
+"""Record the databases, the backups, the API responses and the data directory of the installed version of Relay."""
 
 import asyncio
 import importlib.util
@@ -13,7 +13,7 @@ from pathlib import Path
 
 import asyncpg
 
-from tests.released.database import application, certificates, data_directory
+from tests.released.database import application, certificates, daily_backups, data_directory
 from tests.released.database.calls import connect, request, send
 from tests.released.database.console import CALLBACK, Console, sign_on_settings
 from tests.released.database.customers import Customers
@@ -100,6 +100,8 @@ def record(directory: Path) -> None:
         application_dsn = asyncio.run(_create_database(data, layout["files"], "application"))
         receiver = stack.enter_context(running_receiver())
         _record_database(_installation(stack, dsn, settings), kept_settings, receiver, inbox, application_dsn, target)
+        daily_dsn = asyncio.run(_create_database(data, layout["files"], "daily"))
+        daily_backups.record(_installation(stack, daily_dsn, {}), _dump, target)
     with ExitStack() as stack:
         container = _installation(stack, None, {})
         assert container.up(*data_directory.IMAGE_ARGUMENTS).started
