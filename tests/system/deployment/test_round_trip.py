@@ -107,8 +107,9 @@ class Users:
         raise AssertionError(f"no gateway accepted POST {path}")
 
 
-async def test_nothing_is_lost_or_misrouted(installation, tmp_path):
-    old = ReleasedCode(next(each for each in RELEASES if each.version == "0.4.0"), tmp_path / "release")
+@pytest.mark.parametrize("previous", RELEASES[3:], ids=lambda release: release.version)  # Rollbacks began with 0.4.0.
+async def test_nothing_is_lost_or_misrouted(previous, installation, tmp_path):
+    old = ReleasedCode(previous, tmp_path / "release")
     await installation.fetch("drop schema public cascade")
     await installation.fetch("create schema public")
 
