@@ -15,6 +15,7 @@ from relay.services.fields import (
     TENANT_HELP,
     EntryText,
     FilterText,
+    Known,
     PageQuery,
     Timestamp,
     TimestampInput,
@@ -85,7 +86,7 @@ class AuditQuery(PageQuery):
         None,
         description="Filter by credential, such as `key:ops`, `anonymous` or `local`, or by `details.actor`.",
     )
-    action: AuditAction | None = Field(
+    action: Known[AuditAction] | None = Field(
         None, description="Filter by action.", json_schema_extra={"example": "endpoint.change"}
     )
     subject: FilterText | None = Field(

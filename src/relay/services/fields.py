@@ -13,10 +13,12 @@ from datetime import UTC, datetime
 from typing import Annotated, Any, Generic, TypeVar
 
 from pydantic import AfterValidator, BaseModel, BeforeValidator, ConfigDict, Field
+from pydantic_core import PydanticKnownError
 
 from relay.domain import ids
 from relay.domain.auth.source_names import MAX_NAME_LENGTH, SOURCE_NAME, check_source_name
 from relay.domain.events.routing import PATTERN_SYNTAX, check_pattern
+from relay.domain.open_enum import OpenEnum
 from relay.web import paging
 
 T = TypeVar("T")
@@ -174,3 +176,14 @@ class Idempotent(Generic[M]):
     @property
     def result(self) -> M:
         return self.model.model_validate_json(self.body)
+
+
+def _reject_unknown(value: OpenEnum) -> OpenEnum:
+    if not value.is_known:
+        *others, last = (repr(each.value) for each in type(value))
+        raise PydanticKnownError("enum", {"expected": f"{', '.join(others)} or {last}"})
+    return value
+
+
+Known = Annotated[T, AfterValidator(_reject_unknown)]
+"""An `OpenEnum` in a request. Unknown values are rejected, so that typos are not silently ignored."""

@@ -54,7 +54,7 @@ def deferral_reason(reason: str) -> str:
 
 
 def describe_limit(limit: str) -> str:
-    return LIMIT_DESCRIPTIONS.get(limit, "the endpoint is blocked")
+    return LIMIT_DESCRIPTIONS.get(limit, f"the endpoint is blocked ({limit})")
 
 
 def blocked_note(endpoint: Mapping[str, Any], resume: str) -> str | None:

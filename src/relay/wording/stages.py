@@ -132,6 +132,8 @@ def cancellation_text(delivery: Json) -> str:
     """Return the status of a canceled delivery."""
     if is_canceled_by_script(delivery):
         return "canceled, not sent"
+    if delivery["canceled_by"] not in set(CanceledBy):
+        return f"canceled ({delivery['canceled_by']})"
     return "replaced" if delivery["replaced_by"] else "canceled"
 
 

@@ -7,19 +7,19 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, fields
-from enum import StrEnum
 from uuid import UUID
 
 from relay.domain.auth.credentials import SourceConfig
 from relay.domain.auth.tenants import TenantConfig
 from relay.domain.endpoints.config import EndpointConfig
+from relay.domain.open_enum import OpenEnum
 
 LOCAL_ACTOR = "local"
 """The caller's name in the audit log when an API key is created directly in the database."""
 
 
-class AuditAction(StrEnum):
-    """An audited operation, written as `resource.verb`."""
+class AuditAction(OpenEnum):
+    """An audited operation, written as `resource.verb`. A response may contain a value from a later release."""
 
     ENDPOINT_CREATE = "endpoint.create"
     ENDPOINT_CHANGE = "endpoint.change"

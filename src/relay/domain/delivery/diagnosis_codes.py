@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
-from enum import StrEnum
+from relay.domain.open_enum import OpenEnum
 
 
-class DiagnosisCode(StrEnum):
-    """Whether an event was delivered and, if not, why. If several codes apply, the event gets the first."""
+class DiagnosisCode(OpenEnum):
+    """Whether an event was delivered and, if not, why. If several codes apply, the event gets the first.
+
+    A response may contain a value from a later release.
+    """
 
     # A dead letter, by its reason.
     PERMANENT_FAILURE = "permanent_failure"

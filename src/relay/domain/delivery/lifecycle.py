@@ -13,6 +13,7 @@ from uuid import UUID
 
 from relay.domain.events.envelope import JournalPosition
 from relay.domain.ids import unix_ms
+from relay.domain.open_enum import OpenEnum
 
 
 class DeliveryStatus(StrEnum):
@@ -53,8 +54,8 @@ class CanceledBy(StrEnum):
     NEWER_EVENT = "newer_event"
 
 
-class DeadReason(StrEnum):
-    """The reason why a delivery is in the dead-letter queue."""
+class DeadReason(OpenEnum):
+    """The reason why a delivery is in the dead-letter queue. A response may contain a value from a later release."""
 
     EXHAUSTED = "exhausted"
     PERMANENT_FAILURE = "permanent_failure"

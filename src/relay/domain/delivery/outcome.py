@@ -57,6 +57,7 @@ from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.request import ErrorClass, PlatformStatus, SendResult
 from relay.domain.endpoints.config import AckMode, RetryOn
+from relay.domain.open_enum import OpenEnum
 
 RETRY_AFTER_CAP_SECONDS = 3600.0
 
@@ -95,7 +96,7 @@ class OutcomeReason(StrEnum):
     LOCAL = "local"
 
 
-class DeferralReason(StrEnum):
+class DeferralReason(OpenEnum):
     """The reason why sending to an endpoint is postponed. A deferral does not count as an attempt."""
 
     BREAKER = "breaker"

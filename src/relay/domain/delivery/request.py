@@ -10,9 +10,10 @@ from enum import StrEnum
 from typing import NamedTuple
 
 from relay.domain.endpoints.config import HttpMethod, TlsOptions
+from relay.domain.open_enum import OpenEnum
 
 
-class ErrorClass(StrEnum):
+class ErrorClass(OpenEnum):
     """The reason for a failure that no HTTP status describes. It is stored with the attempt."""
 
     DNS_FAILED = "dns_failed"

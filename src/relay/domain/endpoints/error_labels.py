@@ -37,6 +37,15 @@ _LABELS: Mapping[object, str] = {
 }
 
 
+def has_label(error: str) -> bool:
+    return error.startswith("http_") or error in _LABELS
+
+
 def error_label(error: str, default: str = OUR_ERROR) -> str:
-    """Return a few words for an `ErrorClass` or an endpoint's `last_error`."""
+    """Return a few words for an `ErrorClass` or an endpoint's `last_error`.
+
+    An internal error gets the `default`. An unknown code is returned unchanged.
+    """
+    if not (has_label(error) or ErrorClass(error).is_known or DeadReason(error).is_known):
+        return error
     return error.replace("http_", "HTTP ") if error.startswith("http_") else _LABELS.get(error, default)

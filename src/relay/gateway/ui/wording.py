@@ -144,6 +144,8 @@ def delivery_status(delivery: DeliveryShown | DeliveryDetail) -> Status:
         return _CANCELED[delivery.canceled_by or CanceledBy.TRANSFORMATION]
     if delivery.status == "delivered":
         return Status("Delivered", "good", "Your endpoint accepted this event.")
+    if delivery.reason and not delivery.reason.is_known:
+        return Status("Failed", "bad", f"We stopped sending this event ({delivery.reason}).")
     if delivery.status == "dead":
         return Status("Failed", "bad", _FINAL_FAILURES.get(delivery.reason, "An error on our side stopped this event."))
     if delivery.waiting_for == "ack":
@@ -198,7 +200,7 @@ def error_code(last_error: str | None) -> str:
     code = re.split(r"[ :]", last_error or "")[0]
     if code.isdecimal():
         return f"http_{code}"
-    return code if error_labels.error_label(code, "") else ""
+    return code if error_labels.has_label(code) else ""
 
 
 def _was_stopped_by_script(attempt: AttemptShown) -> bool:

@@ -80,7 +80,7 @@ class MetricsListener:
             return lambda event: self._observe(metric, (getattr(event, field),))
 
         def count(event: t.TelemetryEvent) -> None:
-            labels = [getattr(event, label.name) for label in metric.labels]
+            labels = [definitions.label_value(getattr(event, label.name)) for label in metric.labels]
             self._values[self._layout.cell(metric, tuple(labels))] += getattr(event, field) if field else 1
 
         return count
@@ -143,7 +143,8 @@ class MetricsListener:
             self._add(definitions.CUSTOMER_DLQ_INFLOW, event.count)
             return
         row = self._layout.row(self._consumer_labels.index(event.consumer))
-        self._values[row + self._layout.row_offset(definitions.DLQ_INFLOW, (event.reason,))] += event.count
+        reason = definitions.label_value(event.reason)
+        self._values[row + self._layout.row_offset(definitions.DLQ_INFLOW, (reason,))] += event.count
 
     def _on_acks(self, event: t.DeliveriesAcked) -> None:
         self._observe(definitions.DELIVERY, [ack.seconds for ack in event.acks])

@@ -14,6 +14,7 @@ from relay.domain.delivery.lifecycle import DeadReason, DeliveryStatus
 from relay.domain.delivery.outcome import DeferralReason, HandBackReason, OutcomeClass
 from relay.domain.events.ingest_failure import IngestFailureReason
 from relay.domain.events.receipt import ReceiptOutcome
+from relay.domain.open_enum import OpenEnum
 from relay.domain.telemetry import events as t
 from relay.domain.telemetry.events import Loop, Process, RejectReason
 from relay.domain.telemetry.maintenance import BrokerStrangersFound, DaysDropped, DayTable, EventsPruned
@@ -22,6 +23,8 @@ from relay.domain.vendors.providers import PROVIDERS
 CONSUMER = "consumer"
 OTHER = "other"
 """The `consumer` label value shared by all endpoints beyond the series limit."""
+
+_UNKNOWN = "unknown"
 
 
 class MetricType(StrEnum):
@@ -105,6 +108,15 @@ _WAIT = (0.0005, 0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1.0, 5.0, 10.0)
 
 def _enum_label(name: str, values: Iterable[str]) -> Label:
     return Label(name, tuple(str(value) for value in values))
+
+
+def _reason_label(reasons: Iterable[OpenEnum]) -> Label:
+    return _enum_label("reason", (*reasons, _UNKNOWN))
+
+
+def label_value(value: str) -> str:
+    """Count a later release's reason as `unknown`, because a process's series are fixed when it starts."""
+    return _UNKNOWN if isinstance(value, OpenEnum) and not value.is_known else value
 
 
 def _per_consumer(*labels: Label) -> tuple[Label, ...]:
@@ -236,7 +248,7 @@ DEFERRED = _counter(
     "relay_deliveries_deferred_total",
     _DISPATCHER,
     "Number of times that an endpoint's limits postponed a delivery, by reason",
-    _enum_label("reason", DeferralReason),
+    _reason_label(DeferralReason),
     trigger=Trigger(t.EndpointBlocked),
 )
 HANDED_BACK = _counter(
@@ -437,9 +449,7 @@ DLQ_INFLOW = Metric(
     ),
     _BOTH,
     _per_consumer(
-        _enum_label(
-            "reason", (reason for reason in DeadReason if reason not in (DeadReason.NO_ROUTE, DeadReason.ERASED))
-        )
+        _reason_label(reason for reason in DeadReason if reason not in (DeadReason.NO_ROUTE, DeadReason.ERASED))
     ),
     extra=(("", DeadReason.NO_ROUTE.value),),
 )

@@ -18,6 +18,7 @@ from relay.services.fields import (
     DeliveryText,
     EndpointText,
     FilterText,
+    Known,
     PageQuery,
     ReceiptInput,
     ReceiptText,
@@ -46,7 +47,7 @@ class DeadLettersWanted(RequestModel):
     )
 
     consumer: Consumer | None = Field(None, description=CONSUMER_HELP)
-    reason: DeadReason | None = Field(None, description="Filter by reason.")
+    reason: Known[DeadReason] | None = Field(None, description="Filter by reason.")
     type: TypePattern | None = Field(None, description=TYPE_HELP)
     since: TimestampInput | None = Field(None, description=_SINCE_HELP)
     until: TimestampInput | None = Field(None, description=_UNTIL_HELP)
@@ -133,7 +134,9 @@ class DeadLetterQuery(PageQuery):
 
     tenant: FilterText | None = Field(None, description=TENANT_HELP)
     consumer: Consumer | None = Field(None, description=CONSUMER_HELP)
-    reason: DeadReason | None = Field(None, description="Filter by reason.", json_schema_extra={"example": "exhausted"})
+    reason: Known[DeadReason] | None = Field(
+        None, description="Filter by reason.", json_schema_extra={"example": "exhausted"}
+    )
     type: TypePattern | None = Field(None, description=TYPE_HELP)
     since: TimestampInput | None = Field(None, description=_SINCE_HELP)
     until: TimestampInput | None = Field(None, description=_UNTIL_HELP)

@@ -28,8 +28,12 @@ from relay.store.dead_letters.listing import (
     GroupCursor,
 )
 from relay.web import paging, timestamps
+from relay.web.problems import ErrorCode, reject
 
-_REASONS = tuple(DeadReason)
+_NUMBERED_REASONS = tuple(DeadReason)[:13]
+"""The reasons that 0.5.0's cursors identify by number. A cursor has any other reason's name at its end."""
+
+_NAMED = 255
 
 
 @query(portal=True)
@@ -52,6 +56,8 @@ async def list_dead_letters(ctx: Context, params: DeadLetterQuery) -> DeadLetter
 @query(portal=True)
 async def group_dead_letters(ctx: Context, params: PageQuery) -> DeadGroupPage:
     after = FIRST_GROUP if params.cursor is None else _GROUPS.read_cursor(params.cursor)
+    if not DeadReason(after.reason).is_known and after.reason not in await ctx.deps.dead_letters.stored_reasons():
+        raise reject(ErrorCode.BAD_CURSOR, "The cursor is not valid for this list. Start again without a cursor.")
     page = await ctx.deps.dead_letters.groups(ctx.tenant, after=after, limit=params.limit)
     return DeadGroupPage(
         data=[_group(each) for each in page.groups],
@@ -83,13 +89,17 @@ def listing_of(name: str, matching: DeadLetterFilter) -> paging.Paginator[DeadLe
 
 
 def _encode_position(position: GroupCursor) -> bytes:
-    return bytes([_REASONS.index(DeadReason(position.reason))]) + position.endpoint.bytes
+    if position.reason not in _NUMBERED_REASONS:
+        return bytes([_NAMED]) + position.endpoint.bytes + position.reason.encode()
+    return bytes([_NUMBERED_REASONS.index(DeadReason(position.reason))]) + position.endpoint.bytes
 
 
 def _decode_position(raw: bytes) -> GroupCursor:
-    if not raw or raw[0] >= len(_REASONS):
+    if raw and raw[0] == _NAMED:
+        return GroupCursor(UUID(bytes=raw[1:17]), raw[17:].decode())
+    if not raw or raw[0] >= len(_NUMBERED_REASONS):
         raise ValueError("invalid position in the list of groups")
-    return GroupCursor(UUID(bytes=raw[1:]), _REASONS[raw[0]])
+    return GroupCursor(UUID(bytes=raw[1:]), _NUMBERED_REASONS[raw[0]])
 
 
 _GROUPS = paging.Paginator("groups of dead letters", paging.CursorCodec(_encode_position, _decode_position))

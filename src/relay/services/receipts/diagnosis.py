@@ -200,7 +200,12 @@ def explain_deliveries(receipt: ReceiptView, evidence: Evidence) -> list[tuple[D
     """Explain each unacknowledged delivery. The one that most needs attention comes first."""
     facts = evidence.deliveries
     explained = [(each, _explain(receipt, each, facts[each.id])) for each in receipt.deliveries if each.id in facts]
-    return sorted(explained, key=lambda pair: _RANK[pair[1].code])
+    return sorted(explained, key=lambda pair: _rank(*pair))
+
+
+def _rank(delivery: DeliveryView, explanation: Explanation) -> int:
+    """Rank a code by urgency. An unknown code is a dead letter's reason or a limit, and ranks with the last of them."""
+    return _RANK.get(explanation.code, _RANK[Code.SOURCE_CHANGED if delivery.dead_reason else Code.RATE_LIMIT])
 
 
 def _unacknowledged(receipt: ReceiptView, evidence: Evidence) -> tuple[Code, str]:
@@ -264,7 +269,7 @@ def _erased(delivery: DeliveryView, last: LastAttempt | None) -> _Finding:
 
 
 def _dead_letter(receipt: ReceiptView, delivery: DeliveryView, reason: DeadReason) -> _Finding:
-    cause = _DEAD_LETTER_CAUSES[reason]
+    cause = _DEAD_LETTER_CAUSES.get(reason, f"it failed with the reason {reason}")
     if delivery.discarded_at:
         return _given_up(receipt, cause)
     if delivery.endpoint_removed:
@@ -368,7 +373,9 @@ def _due(limit: str | None, facts: DeliveryEvidence) -> _Finding:
     if not (facts.is_pull or facts.has_dispatcher):
         return _Finding(Code.NO_DISPATCHER, "it is queued, but no dispatcher is running", "Start a dispatcher.")
     if limit:
-        return _Finding(Code(limit), describe_limit(limit), "Sending continues as other requests finish.")
+        code = Code(limit)
+        next_step = "Sending continues as other requests finish." if code.is_known else ""
+        return _Finding(code, describe_limit(limit), next_step)
     if facts.is_pull:
         return _Finding(Code.AWAITING_CONSUMER, "it is waiting for a pull consumer to receive it")
     if facts.breaker != "closed":
@@ -404,7 +411,7 @@ def _error_code(stored: str) -> str | None:
     code = stored.partition(" ")[0].removesuffix(":")
     if code.isdecimal():
         return f"http_{code}"
-    return code if code in set(ErrorClass) else None
+    return code if ErrorClass(code).is_known else None
 
 
 def _result(delivery: DeliveryView, last: LastAttempt) -> str:

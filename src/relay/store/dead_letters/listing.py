@@ -188,6 +188,10 @@ class DeadLetters:
             page = await scan_page(scan, before, limit)
             return Page(await _load(connection, tenants, page.items, unrouted), page.next)
 
+    async def stored_reasons(self) -> set[str]:
+        """Return every reason that the database can store, including a later release's."""
+        return {row["reason"] for row in await on(self._database).fetch("list_dead_reasons")}
+
     async def groups(self, tenant: str, *, after: GroupCursor = FIRST_GROUP, limit: int) -> GroupPage:
         """List the tenant's dead letters grouped and ordered by endpoint and reason."""
         async with self._database.snapshot() as connection:

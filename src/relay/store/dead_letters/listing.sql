@@ -346,3 +346,8 @@ from group_dead_letters($1, $2, stored_reason($3::text), $4, $5, $6) g;
 -- index: receipts_unrouted
 -- See group_unrouted.sql.
 select * from group_unrouted($1, $2);
+
+-- name: list_dead_reasons
+-- parameters:
+-- index:
+select unnest(enum_range(null::dead_reason))::text as reason;

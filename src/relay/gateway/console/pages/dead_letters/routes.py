@@ -45,7 +45,7 @@ class DeadLetterGroup:
 
     consumer: str | None
     label: str
-    reason: str
+    reason: DeadReason
     count: int
     more: bool
     is_removed: bool
@@ -65,6 +65,11 @@ class DeadLetterRow:
     listing: ListRequest
 
 
+def _reason_filter(reason: DeadReason) -> str:
+    """Omit a later release's reason, which the filter would reject."""
+    return reason if reason.is_known else ""
+
+
 def _merge_groups(listed: Iterable[DeadGroupShown], labels: Mapping[str | None, str]) -> list[DeadLetterGroup]:
     """Combine dead-letter counts that have the same endpoint name and reason, and sort them newest first."""
     found: dict[tuple[str | None, str], DeadLetterGroup] = {}
@@ -80,7 +85,7 @@ def _merge_groups(listed: Iterable[DeadGroupShown], labels: Mapping[str | None, 
             is_removed=each.removed and (previous is None or previous.is_removed),
             oldest_at=min(each.oldest_at, previous.oldest_at) if previous else each.oldest_at,
             newest_at=max(each.newest_at, previous.newest_at) if previous else each.newest_at,
-            listing=ListRequest(PATH, {"consumer": each.consumer or "", "reason": each.reason}),
+            listing=ListRequest(PATH, {"consumer": each.consumer or "", "reason": _reason_filter(each.reason)}),
         )
     return sorted(found.values(), key=lambda group: group.newest_at, reverse=True)
 
@@ -105,7 +110,8 @@ async def dead_letter_rows(client: Client, letters: Sequence[DeadLetterShown]) -
             cause=(each.reason in _FAILED_ATTEMPTS and wording.error_code(each.last_error)) or each.reason,
             can_be_redriven=each.reason != DeadReason.ENDPOINT_REMOVED,
             listing=ListRequest(
-                PATH, {"receipt_id": each.receipt_id, "consumer": each.consumer or "", "reason": each.reason}
+                PATH,
+                {"receipt_id": each.receipt_id, "consumer": each.consumer or "", "reason": _reason_filter(each.reason)},
             ),
         )
         for each in letters

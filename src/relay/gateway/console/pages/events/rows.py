@@ -98,7 +98,8 @@ def _status(status: EventStatus, limits: Collection[str], *, is_erased: bool) ->
     cause = wording.stored_error_label(status.last_error)
     if status.dead or status.reason is not None:
         return Status("Failed", "bad", cause if status.reason is None else "No matching endpoint")
-    limit = next((text for each, text in LIMITS.items() if each in limits), "")
+    unlabeled = min(set(limits) - {*LIMITS, WAITS_FOR_SCHEDULE}, default="")
+    limit = next((text for each, text in LIMITS.items() if each in limits), unlabeled)
     if status.retrying:
         return Status("Failed, will retry", "warn", limit if DISABLED in limits or PAUSED in limits else cause or limit)
     if WAITS_FOR_SCHEDULE in limits and not limit:
