@@ -1,5 +1,7 @@
 -- Lock the state of each endpoint that nothing blocks, without waiting. `max_rows` is how many deliveries it may take.
-select r.endpoint_id, v.*, c.slots, greatest(least(r.share, c.slots, whole_tokens(v.tokens)), 0) as max_rows
+select r.endpoint_id, v.state_row, v.scan_from, v.tokens, c.slots,
+       v.is_suspect, v.starts_from_demand, v.revision, v.sign_with_previous,
+       greatest(least(r.share, c.slots, whole_tokens(v.tokens)), 0) as max_rows
 from unnest($endpoints::uuid[], $busy::integer[], $windows::integer[], $shares::integer[])
     as r (endpoint_id, busy, window_size, share)
 cross join lateral (

@@ -62,7 +62,9 @@ returning number, case when $quorum then wal_position() end as lsn_before,
     where exists (select from stored j where not $quorum and j.timeline is null)
 ), picked as materialized (
     -- An attempt's time counts from its lease, and must not precede the time at which its event was stored.
-    select l.*, 1 as claimed_count, now() as first_due, now() as last_due, (select committed_at from stored) as leased_at
+    select l.endpoint_id, l.state_row, l.scan_from, l.tokens, l.slots,
+           l.is_suspect, l.starts_from_demand, l.revision, l.sign_with_previous,
+           1 as claimed_count, now() as first_due, now() as last_due, (select committed_at from stored) as leased_at
     from locked l
     where l.max_rows > 0 and (
         select d.due_at from deliveries d

@@ -19,12 +19,13 @@
 --   updated   Update the endpoint's state.
 --   reported  Report on each endpoint.
 --
--- Up to `to_lease`, a step has one row per endpoint: the previous step's columns, and those that it names.
+-- Up to `to_lease`, a step has one row per endpoint. It lists the columns that it passes on, then those that it adds.
 -- The rules for a circuit breaker's probe are in functions/breaker/probe.sql.
 with visited as (
     -- This takes no lock. `share` is the endpoint's part of the batch, and `head_due_at` is when its first pending
     -- delivery is due.
-    select r.endpoint_id, r.share, v.*
+    select r.endpoint_id, r.share, v.head_due_at, v.claimable_at, v.is_suspect, v.starts_from_demand,
+           v.looked_from_before_lock, v.claimed_second, v.free_slots, v.marked_block, v.blocking_limit
     from unnest($endpoints::uuid[], $busy::integer[], $windows::integer[], $shares::integer[])
         as r (endpoint_id, busy, window_size, share)
     cross join lateral (
@@ -50,7 +51,8 @@ with visited as (
 
 ), checked as (
     -- `slots` is how many requests this process may add. A suspect endpoint gets one, unless it starts from demand.
-    select v.*,
+    select v.endpoint_id, v.head_due_at, v.claimable_at, v.is_suspect, v.starts_from_demand,
+           v.looked_from_before_lock, v.claimed_second, v.share, v.free_slots, v.marked_block,
            case when v.is_suspect and not v.starts_from_demand then 1 else v.free_slots end as slots,
            coalesce(v.blocking_limit, case when v.free_slots <= 0 then 'endpoint_concurrency' end) as blocked_by
     from visited v
@@ -58,7 +60,10 @@ with visited as (
 ), locked as (
     -- Lock an endpoint with a due delivery to claim from it, or to mark a new block. Its state may have changed since
     -- `visited`, so read it again. The columns of `l` are null for an endpoint that was not locked.
-    select c.*, l.*
+    select c.endpoint_id, c.head_due_at, c.claimable_at, c.is_suspect, c.starts_from_demand, c.slots, c.blocked_by,
+           c.looked_from_before_lock, c.claimed_second, c.share, c.free_slots,
+           l.is_locked, l.is_newly_blocked, l.name, l.revision, l.sign_with_previous, l.breaker_admits, l.is_unblocked,
+           l.tokens, l.past_blocks, l.probe_seconds, l.state_with_priorities, l.redrive_from, l.redrive_before, l.turn
     from checked c
     left join lateral (
         select true as is_locked, e.name, e.revision, e.previous_secret_expires_at > now() as sign_with_previous,
@@ -84,7 +89,10 @@ with visited as (
 
 ), allotted as (
     -- First attempts that pass an open circuit breaker may use every free slot, although their endpoint is suspect.
-    select l.*,
+    select l.endpoint_id, l.head_due_at, l.claimable_at, l.is_suspect, l.starts_from_demand, l.slots, l.blocked_by,
+           l.looked_from_before_lock, l.claimed_second,
+           l.is_locked, l.is_newly_blocked, l.name, l.revision, l.sign_with_previous, l.breaker_admits,
+           l.tokens, l.past_blocks, l.probe_seconds, l.state_with_priorities, l.redrive_from, l.redrive_before, l.turn,
            case when l.blocked_by is not null or l.is_unblocked is not true then 0
                 when l.breaker_admits = 'all' then least(l.share, l.slots, whole_tokens(l.tokens))
                 when l.breaker_admits = 'first_attempts' then least(l.share, l.free_slots, whole_tokens(l.tokens))
@@ -95,7 +103,11 @@ with visited as (
 
 ), picked as materialized (
     -- Take the priority deliveries. If the circuit breaker admits all, fill up from the queue: see claim_order.
-    select a.*, priority.ids as priority_ids, priority.probe_requests, priority.is_free_probe,
+    select a.endpoint_id, a.head_due_at, a.claimable_at, a.is_suspect, a.starts_from_demand, a.slots, a.blocked_by,
+           a.looked_from_before_lock, a.claimed_second,
+           a.is_locked, a.is_newly_blocked, a.name, a.revision, a.sign_with_previous, a.breaker_admits,
+           a.tokens, a.past_blocks, a.probe_seconds, a.state_with_priorities, a.redrive_from, a.redrive_before, a.turn,
+           priority.ids as priority_ids, priority.probe_requests, priority.is_free_probe,
            batch.ids, batch.claimed_count, batch.first_due, batch.last_due
     from allotted a
     cross join lateral priority_deliveries(a.state_with_priorities, a.max_rows, a.breaker_admits) priority
@@ -128,7 +140,10 @@ with visited as (
 
 ), to_lease as materialized (
     -- This must precede the lease, which overwrites `claimed_at`. A first attempt did not wait for the circuit breaker.
-    select p.*, (p.past_blocks[cardinality(p.past_blocks)]).until as blocked_until,
+    select p.endpoint_id, p.head_due_at, p.claimable_at, p.is_suspect, p.starts_from_demand, p.slots, p.blocked_by,
+           p.is_locked, p.is_newly_blocked, p.name, p.revision, p.sign_with_previous, p.breaker_admits,
+           p.is_free_probe, p.ids, p.claimed_count,
+           (p.past_blocks[cardinality(p.past_blocks)]).until as blocked_until,
            case when p.past_blocks is null or p.claimed_count = 0 then 0
                 when p.breaker_admits = 'first_attempts'
                     then record_deferrals(p.ids, array(select b from unnest(p.past_blocks) b where b.reason <> 'breaker'))
@@ -203,7 +218,9 @@ with visited as (
 with locked as materialized (
     -- include: lock_unblocked_endpoints
 ), picked as materialized (
-    select l.*, batch.ids, batch.claimed_count, batch.first_due, batch.last_due, date_part('epoch', (
+    select l.endpoint_id, l.state_row, l.scan_from, l.tokens, l.slots,
+           l.is_suspect, l.starts_from_demand, l.revision, l.sign_with_previous,
+           batch.ids, batch.claimed_count, batch.first_due, batch.last_due, date_part('epoch', (
                select d.due_at from deliveries d
                where d.status = 'pending' and d.endpoint_id = l.endpoint_id
                  and d.due_at >= coalesce(batch.first_due, l.scan_from)
