@@ -1,39 +1,50 @@
--- Return the endpoints that may have a problem worth a notice, each with a tenant that may have to hear of it.
+-- Return the endpoints that may need a notice, with one row for each tenant that may get it. Rows can repeat.
 --
--- A customer's backlog and its organization's script are for the organization to fix. The cost depends on the number of
--- endpoints that are unhealthy, or have dead letters or a backlog, and not on the number of those deliveries.
+-- This only narrows the search: the caller checks each endpoint. It is unrelated to the claim's `is_suspect`.
+-- Both recursive steps skip through an index from one endpoint to the next, starting from an ID that no endpoint has.
+-- The cost therefore depends on the number of endpoints with a problem, and not on the number of their deliveries.
 create or replace function suspect_endpoints(p_dead_since timestamptz, p_pending_before timestamptz)
 returns table (tenant text, endpoint_id uuid) language sql stable as $$
-    with recursive dead (endpoint_id, dead_at) as (
+    with recursive newest_dead_letters (endpoint_id, dead_at) as (
         select 'ffffffff-ffff-ffff-ffff-ffffffffffff'::uuid, null::timestamptz
         union all
-        select n.* from dead p cross join lateral (
+        select n.endpoint_id, n.dead_at from newest_dead_letters previous cross join lateral (
             select d.endpoint_id, d.dead_at from deliveries d
-            where d.status = 'dead' and d.discarded_at is null and d.endpoint_id < p.endpoint_id
+            where d.status = 'dead' and d.discarded_at is null and d.endpoint_id < previous.endpoint_id
             order by d.endpoint_id desc, d.dead_at desc limit 1
         ) n
+
     ), past_wait as materialized (
+        -- This lets next_backlog skip the endpoints whose deliveries are all scheduled for later.
         select endpoints_past_wait(now()) as endpoints
-    ), pending (endpoint_id) as (
+
+    ), backlogs (endpoint_id) as (
         select '00000000-0000-0000-0000-000000000000'::uuid
         union all
-        select n.endpoint_id from pending p, past_wait w, next_backlog(p.endpoint_id, w.endpoints) n
-    ), suspects as (
-        select s.endpoint_id, false as is_waiting from endpoint_state s where s.failing_since is not null
-        union all select p.endpoint_id, false from disabled_periods p where p.enabled_at is null and p.cause <> 'manual'
-        union all select d.endpoint_id, false from dead d where d.dead_at > p_dead_since
-        union all select p.endpoint_id, true from pending p
-                  cross join lateral (select from backlog_before(p.endpoint_id, p_pending_before) limit 1) b
+        select n.endpoint_id from backlogs previous, past_wait w, next_backlog(previous.endpoint_id, w.endpoints) n
+
+    ), symptoms (endpoint_id, symptom) as (
+        select s.endpoint_id, 'failing' from endpoint_state s where s.failing_since is not null
+        union all
+        select p.endpoint_id, 'disabled' from disabled_periods p where p.enabled_at is null and p.cause <> 'manual'
+        union all
+        select d.endpoint_id, 'new_dead_letter' from newest_dead_letters d where d.dead_at > p_dead_since
+        union all
+        select b.endpoint_id, 'old_backlog' from backlogs b
+        cross join lateral (select from backlog_before(b.endpoint_id, p_pending_before) limit 1) old_delivery
     )
-    select v.tenant, e.id from suspects x
+    select recipient.tenant, e.id from symptoms x
     cross join lateral (select * from endpoints e0 where e0.id = x.endpoint_id offset 0) e
     cross join lateral (
         select e.tenant
         union all
+        -- Add a customer's organization if it may have to fix the problem: a backlog at a healthy endpoint, a script,
+        -- or a request that Relay could not build.
         select t.parent from tenants t cross join lateral state_of(e.id) s
         where t.id = e.tenant and t.parent is not null
-          and (x.is_waiting and e.status = 'active' and s.failing_since is null
-               or e.transformation_enabled is not null or is_unsent_error(s.last_error))
-    ) v
+          and ((x.symptom = 'old_backlog' and e.status = 'active' and s.failing_since is null)
+               or e.transformation_enabled is not null
+               or is_unsent_error(s.last_error))
+    ) recipient
     where e.removed_at is null
 $$;
