@@ -5,7 +5,7 @@ from base64 import b64decode
 import pytest
 
 from relay.domain.auth.secret import Secret
-from relay.domain.endpoints import own_format
+from relay.domain.endpoints import format_secrets, own_format
 from relay.domain.endpoints.config import EndpointConfig, OAuth2Options, SignatureProfile, Transformation
 from relay.domain.endpoints.signing import InvalidSecret, create_signer, new_secret
 from relay.domain.transformations.script import Script
@@ -77,14 +77,14 @@ def test_headers_that_a_script_cannot_and_must_set(options, reserved, required):
 )
 def test_unusable_secret_is_rejected(encoding, text):
     with pytest.raises(InvalidSecret):
-        own_format.check_imported_secret(STANDARD, HMAC | {"key_encoding": encoding}, text)
+        format_secrets.check_imported_secret(STANDARD, HMAC | {"key_encoding": encoding}, text)
 
 
 @pytest.mark.parametrize("encoding", KEY_ENCODINGS)
 def test_generated_secret_fits_the_key_encoding(encoding):
     hmac = HMAC | {"key_encoding": encoding}
-    secret = own_format.new_secret_for(hmac, bytes(32))
-    assert own_format.check_imported_secret(STANDARD, hmac, secret.expose()) == secret
+    secret = format_secrets.new_secret_for(hmac, bytes(32))
+    assert format_secrets.check_imported_secret(STANDARD, hmac, secret.expose()) == secret
     assert encoding != "base64" or b64decode(secret.expose(), validate=True) == bytes(32)
 
 
@@ -100,10 +100,10 @@ def test_only_a_single_signature_has_a_rotation_warning():
         HMAC | {"separator": ","},
         HMAC | {"rotation": "shared_prefix"},
     ):
-        assert own_format.rotation_warning("none", hmac, 60, is_overlapping=False) is None
+        assert format_secrets.rotation_warning("none", hmac, 60, is_overlapping=False) is None
     cases = [("none", 0, False), ("none", 60, False), ("none", 86_400, False), ("none", 60, True), ("svix", 60, True)]
     warnings = {
-        own_format.rotation_warning(name, HMAC, seconds, is_overlapping=again) for name, seconds, again in cases
+        format_secrets.rotation_warning(name, HMAC, seconds, is_overlapping=again) for name, seconds, again in cases
     }
     assert len(warnings - {None}) == len(cases)
 

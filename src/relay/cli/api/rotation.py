@@ -9,7 +9,7 @@ from typing import Any
 from relay.cli.input.stdin import confirm, is_interactive
 from relay.cli.output.streams import Streams
 from relay.command_errors import CommandFailed
-from relay.domain.endpoints.own_format import rotation_warning
+from relay.domain.endpoints.format_secrets import rotation_warning
 
 
 def check_overlap(resource: Mapping[str, Any], verb: str) -> None:

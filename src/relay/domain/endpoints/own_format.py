@@ -3,27 +3,22 @@
 Relay sends them beside the signature profile's headers, and keys both signatures with the endpoint's secret. A format
 is checked with the rest of the endpoint whenever either changes, so signing cannot fail.
 
-If the header holds one signature, the old secret signs until a rotation's overlap ends. That gives the receiver time to
-accept the new secret too.
+`relay.domain.endpoints.format_secrets` has the rules for that secret and its rotation.
 """
 
 from __future__ import annotations
 
 import re
-from base64 import b64encode
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from relay.domain.auth.secret import Secret
 from relay.domain.delivery.headers import PUBLIC_HEADERS, SIGNATURE_HEADERS, is_reserved
-from relay.domain.egress.masking import MASK
 from relay.domain.endpoints.config import EndpointConfig, SignatureProfile
 from relay.domain.endpoints.destination import Destination
-from relay.domain.endpoints.signing import InvalidSecret, is_private_key, new_secret
 from relay.domain.vendors.header_names import header_key
-from relay.domain.vendors.option_fields import ROTATIONS, SENDING_FIELDS, SENT_ENCODINGS, UPPERCASE_HEX
-from relay.domain.vendors.options import MAX_SECRET_LENGTH, InvalidOption, check_choice, check_header_name, parse_hmac
+from relay.domain.vendors.option_fields import SENDING_FIELDS, SENT_ENCODINGS, UPPERCASE_HEX
+from relay.domain.vendors.options import InvalidOption, check_choice, check_header_name, parse_hmac
 from relay.domain.vendors.schemes import ED25519, Hmac
 from relay.domain.vendors.timestamps import FORMATS
 
@@ -36,43 +31,11 @@ ALWAYS_SENT = frozenset({
 })  # fmt: skip
 """The headers that every request has before it is signed."""
 
-_NOT_IN_THE_HEADER = re.compile(r"[\t\r\n{}]")
+_FORBIDDEN_IN_HEADER = re.compile(r"[\t\r\n{}]")
 
 
 def has_format(endpoint: EndpointConfig | Destination) -> bool:
     return (endpoint.hmac, endpoint.event_id_header, endpoint.event_type_header) != (None, None, None)
-
-
-def parse_format(hmac: Mapping[str, Any]) -> Hmac:
-    """Return the signer for an endpoint's `hmac`, or raise `InvalidOption`."""
-    if hmac.get("algorithm") == ED25519:
-        raise InvalidOption("hmac.algorithm", "use a hash function; for Ed25519, use the signature profile ed25519")
-    given = {name: value for name, value in hmac.items() if value is not None}
-    sending = {
-        each.name: check_choice(f"hmac.{each.name}", given.pop(each.name), each.choices)
-        for each in SENDING_FIELDS
-        if each.name in given
-    }
-    # Unlike a source, an endpoint can have a timestamp header that is not the place of {timestamp}.
-    if given.get("timestamp_prefix") or "{timestamp}" not in given.get("signed_text", ""):
-        given.pop("timestamp_header", None)
-    is_uppercase = check_choice("hmac.encoding", given.get("encoding", "hex"), SENT_ENCODINGS) == UPPERCASE_HEX
-    scheme = parse_hmac(given | {"encoding": "hex"} if is_uppercase else given)
-    single, listed, shared_prefix = ROTATIONS
-    rotation = sending.get("rotation", listed if scheme.lists_signatures else single)
-    header = hmac.get("timestamp_header")
-    scheme = replace(
-        scheme,
-        timestamp_header=None if header is None else check_header_name("hmac.timestamp_header", header),
-        timestamp_example=FORMATS[sending.get("timestamp_format", "seconds")],
-        lists_signatures=rotation != single,
-        shares_prefix=rotation == shared_prefix,
-        is_uppercase=is_uppercase,
-    )
-    _check_header_text(scheme)
-    if "timestamp_header_format" in sending and not (scheme.timestamp_prefix and scheme.timestamp_header):
-        raise InvalidOption("hmac.timestamp_header_format", "the format has no second timestamp; use timestamp_format")
-    return scheme
 
 
 def is_same_format(old: Mapping[str, Any] | None, new: Mapping[str, Any] | None) -> bool:
@@ -83,10 +46,59 @@ def is_same_format(old: Mapping[str, Any] | None, new: Mapping[str, Any] | None)
     return all(old.get(name) == new.get(name) for name in unparsed) and parse_format(old) == parse_format(new)
 
 
+def parse_format(hmac: Mapping[str, Any]) -> Hmac:
+    """Return the signer for an endpoint's `hmac`, or raise `InvalidOption`.
+
+    It has the fields of a source's `hmac`, plus the choices that only a sender makes, such as how to write the time.
+    """
+    given = {name: value for name, value in hmac.items() if value is not None}
+    _check_sender_choices(given)
+    scheme = _with_sender_choices(parse_hmac(_as_source_hmac(given)), given)
+    _check_header_text(scheme)
+    has_two_timestamps = scheme.timestamp_prefix and scheme.timestamp_header
+    if "timestamp_header_format" in given and not has_two_timestamps:
+        raise InvalidOption("hmac.timestamp_header_format", "the format has no second timestamp; use timestamp_format")
+    return scheme
+
+
+def _check_sender_choices(hmac: Mapping[str, Any]) -> None:
+    if hmac.get("algorithm") == ED25519:
+        raise InvalidOption("hmac.algorithm", "use a hash function; for Ed25519, use the signature profile ed25519")
+    for field in SENDING_FIELDS:
+        if field.name in hmac:
+            check_choice(f"hmac.{field.name}", hmac[field.name], field.choices)
+    check_choice("hmac.encoding", hmac.get("encoding", "hex"), SENT_ENCODINGS)
+
+
+def _as_source_hmac(hmac: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the `hmac` with which a source would verify this format."""
+    sender_only = {field.name for field in SENDING_FIELDS}
+    signs_timestamp_header = not hmac.get("timestamp_prefix") and "{timestamp}" in hmac.get("signed_text", "")
+    if not signs_timestamp_header:
+        sender_only.add("timestamp_header")
+    shared = {name: value for name, value in hmac.items() if name not in sender_only}
+    return shared | {"encoding": "hex"} if hmac.get("encoding") == UPPERCASE_HEX else shared
+
+
+def _with_sender_choices(scheme: Hmac, hmac: Mapping[str, Any]) -> Hmac:
+    """Add the parts of the format that `_as_source_hmac` left out."""
+    rotation = hmac.get("rotation", "list" if scheme.lists_signatures else "single")
+    header = hmac.get("timestamp_header")
+    return replace(
+        scheme,
+        timestamp_header=None if header is None else check_header_name("hmac.timestamp_header", header),
+        timestamp_example=FORMATS[hmac.get("timestamp_format", "seconds")],
+        lists_signatures=rotation != "single",
+        shares_prefix=rotation == "shared_prefix",
+        is_uppercase=hmac.get("encoding") == UPPERCASE_HEX,
+    )
+
+
 def _check_header_text(scheme: Hmac) -> None:
+    """Reject a prefix or separator that would make the signature's header invalid or ambiguous."""
     parts = {"prefix": scheme.prefix, "timestamp_prefix": scheme.timestamp_prefix or "", "separator": scheme.separator}
     for name, text in parts.items():
-        if _NOT_IN_THE_HEADER.search(text) or (name != "separator" and text.startswith(" ")):
+        if _FORBIDDEN_IN_HEADER.search(text) or (name != "separator" and text.startswith(" ")):
             raise InvalidOption(f"hmac.{name}", "remove any line break, tab, brace or leading space")
     if scheme.timestamp_prefix and scheme.separator and scheme.separator in scheme.timestamp_example:
         raise InvalidOption("hmac.separator", "use punctuation that does not occur in the timestamp")
@@ -101,30 +113,37 @@ def check_format(config: EndpointConfig) -> None:
         raise InvalidOption("sign_as_vendor", f"the vendor's format decides the headers; remove this or {fields}")
     if config.hmac and config.signature is SignatureProfile.ED25519:
         raise InvalidOption("signature", "hmac needs a shared secret; choose another profile, or set hmac to null")
-    _check_names(config)
-    script = config.transformation
-    code = script.script.code.lower() if script and script.enabled else ""
+    _check_header_conflicts(config)
+    _check_signed_headers_exist(config)
+
+
+def _check_signed_headers_exist(config: EndpointConfig) -> None:
+    """Reject a `{header:NAME}` placeholder unless an option sets that header, or the script mentions and may set it."""
+    transformation = config.transformation
+    code = transformation.script.code.lower() if transformation and transformation.enabled else ""
     for name in sorted(headers_from_script(config)):
-        if name not in code or is_reserved(name) or (name == "authorization" and config.oauth2):
+        is_closed_to_scripts = is_reserved(name) or (name == "authorization" and config.oauth2)
+        if name not in code or is_closed_to_scripts:
             remedy = "set it in headers, event_id_header, event_type_header or a script, or remove the placeholder"
             raise InvalidOption("hmac.signed_text", f"the endpoint has no header {name} to sign; {remedy}")
 
 
-def _check_names(config: EndpointConfig) -> None:
-    owners = dict.fromkeys(map(header_key, config.headers), "a custom header")
-    owners |= dict.fromkeys(PUBLIC_HEADERS, "Relay")
-    owners |= dict.fromkeys(SIGNATURE_HEADERS[config.signature], f"the signature profile {config.signature}")
+def _check_header_conflicts(config: EndpointConfig) -> None:
+    """Reject a header of the format that is reserved, or that something else also sets."""
+    set_by = dict.fromkeys(map(header_key, config.headers), "a custom header")
+    set_by |= dict.fromkeys(PUBLIC_HEADERS, "Relay")
+    set_by |= dict.fromkeys(SIGNATURE_HEADERS[config.signature], f"the signature profile {config.signature}")
     if config.oauth2:
-        owners["authorization"] = "oauth2"
-    for field, name in _own_headers(config).items():
+        set_by["authorization"] = "oauth2"
+    for field, name in _header_names_by_field(config).items():
         key = header_key(check_header_name(field, name))
         if is_reserved(key):
             raise InvalidOption(field, f"{name} is reserved; use another header")
-        if owners.setdefault(key, field) != field:
-            raise InvalidOption(field, f"both {field} and {owners[key]} set {name}; change one of them")
+        if set_by.setdefault(key, field) != field:
+            raise InvalidOption(field, f"both {field} and {set_by[key]} set {name}; change one of them")
 
 
-def _own_headers(endpoint: EndpointConfig | Destination) -> dict[str, str]:
+def _header_names_by_field(endpoint: EndpointConfig | Destination) -> dict[str, str]:
     """Return the name of each header that the format sets, by its field."""
     names = {f"hmac.{field}": (endpoint.hmac or {}).get(field) for field in ("header", "timestamp_header")}
     names |= {"event_id_header": endpoint.event_id_header, "event_type_header": endpoint.event_type_header}
@@ -135,7 +154,7 @@ def signature_headers(endpoint: EndpointConfig | Destination) -> frozenset[str]:
     """Return the headers of both the profile's and the format's signature."""
     if endpoint.hmac is None:
         return SIGNATURE_HEADERS[endpoint.signature]
-    own = {name.lower() for field, name in _own_headers(endpoint).items() if field.startswith("hmac.")}
+    own = {name.lower() for field, name in _header_names_by_field(endpoint).items() if field.startswith("hmac.")}
     return SIGNATURE_HEADERS[endpoint.signature] | own
 
 
@@ -143,56 +162,6 @@ def headers_from_script(endpoint: EndpointConfig | Destination) -> frozenset[str
     """Return the signed headers that a request has only if a script sets them."""
     if endpoint.hmac is None:
         return frozenset()
-    configured = map(str.lower, (*dict(endpoint.headers), *_own_headers(endpoint).values()))
+    configured = map(str.lower, (*dict(endpoint.headers), *_header_names_by_field(endpoint).values()))
     signed = frozenset(parse_format(endpoint.hmac).signed_headers)
     return signed.difference(ALWAYS_SENT, SIGNATURE_HEADERS[endpoint.signature], configured)
-
-
-def check_imported_secret(profile: SignatureProfile, hmac: Mapping[str, Any], text: str) -> Secret:
-    """Validate the secret of an endpoint with `hmac`, or raise `InvalidSecret`. The text is kept exactly."""
-    if not 0 < len(text) <= MAX_SECRET_LENGTH or re.search(r"[\x00-\x1f\ud800-\udfff]", text) or text == MASK:
-        raise InvalidSecret(f"the secret must be one line of 1 to {MAX_SECRET_LENGTH} characters, and not {MASK}")
-    if is_private_key(profile, text):
-        raise InvalidSecret("hmac needs a shared secret, but whsk_ starts an Ed25519 private key")
-    if not parse_format(hmac).can_sign(text):
-        raise InvalidSecret(f"the secret must be {hmac['key_encoding']}, as hmac.key_encoding says")
-    return Secret(text)
-
-
-def new_secret_for(hmac: Mapping[str, Any], entropy: bytes) -> Secret:
-    """Build a secret that a receiver can decode without removing a prefix."""
-    if hmac.get("key_encoding") == "base64":
-        return Secret(b64encode(entropy).decode())
-    return Secret(entropy.hex()) if hmac.get("key_encoding") == "hex" else new_secret(entropy)
-
-
-def has_one_signature(hmac: Mapping[str, Any] | None) -> bool:
-    return hmac is not None and not parse_format(hmac).lists_signatures
-
-
-def keeps_oldest_secret(profile: str, hmac: Mapping[str, Any] | None, overlap_seconds: float | None) -> bool:
-    """Return whether a rotation during an overlap replaces the newer secret, because that has signed nothing yet."""
-    return overlap_seconds != 0 and profile == SignatureProfile.NONE and has_one_signature(hmac)
-
-
-def rotation_warning(
-    profile: str, hmac: Mapping[str, Any] | None, overlap_seconds: float, *, is_overlapping: bool
-) -> str | None:
-    """Say what a rotation would do to a header that holds one signature. Return None for any other endpoint."""
-    if hmac is None or not has_one_signature(hmac):
-        return None
-    start = f"{hmac['header']} holds only one signature."
-    if not overlap_seconds:
-        return f"{start} The new secret signs at once, so the receiver rejects requests unless it has that secret."
-    signer = "The secret that you replace"
-    if is_overlapping and keeps_oldest_secret(profile, hmac, overlap_seconds):
-        start += " Rotating again discards the last rotation's secret, which has signed nothing yet."
-        signer = "The secret in use"
-    elif is_overlapping:
-        start += " A rotation during an overlap immediately stops the oldest secret, which signed it until then."
-    hours = overlap_seconds / 3_600
-    period = f"{hours:g} hours" if hours > 1 and hours.is_integer() else f"{overlap_seconds:,.10g} seconds"
-    return (
-        f"{start} {signer} signs the header for {period} after the rotation, and then the new secret does. "
-        "Make the receiver accept both secrets before then."
-    )

@@ -26,11 +26,12 @@ from relay.domain.endpoints.default_format import usable_defaults
 from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.ed25519 import PRIVATE_PREFIX
 from relay.domain.endpoints.flow import MAX_CHECKED, Subscriber
+from relay.domain.endpoints.format_secrets import rotation_warning
 from relay.domain.endpoints.handlers import FIELDS as RULE_FIELDS
 from relay.domain.endpoints.handlers import HandlerDefaults, retry_warnings
 from relay.domain.endpoints.implied_links import named_sources
 from relay.domain.endpoints.operational import OperationalEvents, for_own_endpoint
-from relay.domain.endpoints.own_format import is_same_format, rotation_warning
+from relay.domain.endpoints.own_format import is_same_format
 from relay.domain.endpoints.source_link import follows_secret
 from relay.domain.events.operational import RESERVED_PREFIX, SVIX_PREFIX
 from relay.domain.events.routing import matching_patterns

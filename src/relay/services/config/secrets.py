@@ -11,7 +11,7 @@ from relay.domain import ids
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import Endpoint, EndpointConfig, SignatureProfile
 from relay.domain.endpoints.destination import Destination
-from relay.domain.endpoints.own_format import has_one_signature
+from relay.domain.endpoints.format_secrets import has_one_signature
 from relay.domain.endpoints.signing import is_private_key
 from relay.services.config.plan import Plan
 from relay.services.context import Context

@@ -6,7 +6,7 @@ from relay.domain.auth.secret import Secret
 from relay.domain.endpoints import signing
 from relay.domain.endpoints.config import EndpointConfig, SignatureProfile
 from relay.domain.endpoints.destination import Destination
-from relay.domain.endpoints.own_format import check_imported_secret, has_one_signature, new_secret_for
+from relay.domain.endpoints.format_secrets import check_imported_secret, has_one_signature, new_secret_for
 from relay.services.context import Context
 from relay.services.parsing import invalid_field
 from relay.store.endpoints.config import Rotation

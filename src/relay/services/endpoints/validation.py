@@ -30,7 +30,8 @@ from relay.domain.egress.masking import MASK
 from relay.domain.egress.rejection import EgressRejection, EgressRejectionReason
 from relay.domain.egress.url import keep_literals
 from relay.domain.endpoints.config import EndpointConfig, Ordering, SignatureProfile
-from relay.domain.endpoints.own_format import check_format, check_imported_secret
+from relay.domain.endpoints.format_secrets import check_imported_secret
+from relay.domain.endpoints.own_format import check_format
 from relay.domain.endpoints.signing import InvalidSecret
 from relay.domain.vendors.options import InvalidOption
 from relay.services.deps import ServiceDeps

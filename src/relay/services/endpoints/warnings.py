@@ -6,8 +6,8 @@ from typing import TYPE_CHECKING
 
 from relay.domain.endpoints.config import Endpoint, EndpointConfig, Ordering, SignatureProfile
 from relay.domain.endpoints.flow import Subscriber
+from relay.domain.endpoints.format_secrets import rotation_warning
 from relay.domain.endpoints.operational import OperationalEvents, chat_warnings, subscription_warnings
-from relay.domain.endpoints.own_format import rotation_warning
 from relay.domain.filters.warnings import filter_warnings
 from relay.domain.transformations.mistakes import code_warnings
 from relay.transports.registry import CHAT_TRANSPORTS, DRIVERS

@@ -35,7 +35,7 @@ from relay.domain.endpoints.credentials import (
     masked_fields,
     split_credentials,
 )
-from relay.domain.endpoints.own_format import keeps_oldest_secret
+from relay.domain.endpoints.format_secrets import keeps_oldest_secret
 from relay.domain.endpoints.signing import public_key
 from relay.domain.events.operational import OperationalType
 from relay.store.auth import audit

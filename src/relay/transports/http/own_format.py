@@ -9,7 +9,8 @@ from relay.domain.delivery.headers import encode_header_id, encode_header_value
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.request import OutboundRequest
 from relay.domain.endpoints.destination import Destination
-from relay.domain.endpoints.own_format import check_imported_secret, has_format, parse_format
+from relay.domain.endpoints.format_secrets import check_imported_secret
+from relay.domain.endpoints.own_format import has_format, parse_format
 from relay.domain.endpoints.signing import Headers
 from relay.domain.vendors.header_names import header_key
 from relay.domain.vendors.request import VendorRequest

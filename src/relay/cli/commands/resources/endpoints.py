@@ -40,7 +40,7 @@ from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import show, show_fields, show_list, table
 from relay.command_errors import CommandFailed
-from relay.domain.endpoints.own_format import keeps_oldest_secret
+from relay.domain.endpoints.format_secrets import keeps_oldest_secret
 from relay.domain.files.json_text import decode_json
 from relay.transports.registry import CREDENTIALS
 
