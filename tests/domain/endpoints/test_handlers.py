@@ -25,33 +25,35 @@ IN_ORGANIZATION = replace(DEFAULTS, inherited=INHERITED)
 def test_defaults_follow_the_installations_limits():
     assert DEFAULTS.rules == IN_ORGANIZATION.rules == RULES
     assert replace(DEFAULTS, max_timeout_seconds=20).rules["timeout_seconds"] == 20
-    patient = replace(DEFAULTS, timeout_seconds=50, retry=replace(DEFAULT, window_seconds=1e6)).upgraded(PLAIN_RULES)
+    patient = replace(DEFAULTS, timeout_seconds=50, retry=replace(DEFAULT, window_seconds=1e6)).from_older_release(
+        PLAIN_RULES
+    )
     assert (patient["timeout_seconds"], patient["retry"]["window_seconds"]) == (50, 1e6)
 
 
 def test_restricted_key_stays_within_its_organizations_defaults():
     restricted = replace(IN_ORGANIZATION, is_restricted=True)
     assert restricted.rules == INHERITED
-    assert restricted.changed(INHERITED, {"retry": {"base_seconds": 9}})["retry"]["max_attempts"] == 10
+    assert restricted.override(INHERITED, {"retry": {"base_seconds": 9}})["retry"]["max_attempts"] == 10
 
 
 def test_numbers_after_a_preset_keep_its_window():
-    retry = DEFAULTS.changed(INHERITED, {"retry": {"max_attempts": 200}})["retry"]
+    retry = DEFAULTS.override(INHERITED, {"retry": {"max_attempts": 200}})["retry"]
     assert retry == PATIENT.numbers() | {"max_attempts": 200}
 
 
 @pytest.mark.parametrize("defaults", [DEFAULTS, IN_ORGANIZATION])
 def test_only_chosen_values_survive_becoming_a_handler(defaults):
     ordinary = {**PLAIN_RULES, **defaults.inherited}
-    assert defaults.adopted(ordinary) == defaults.upgraded(PLAIN_RULES) == RULES
+    assert defaults.from_plain_endpoint(ordinary) == defaults.from_older_release(PLAIN_RULES) == RULES
     chosen = ordinary | {"retry": {"max_attempts": 200}, "timeout_seconds": 3}
     expected = RULES | {"retry": RETRY | {"max_attempts": 200}, "timeout_seconds": 3}
-    assert defaults.adopted(chosen) == defaults.upgraded(chosen) == expected
+    assert defaults.from_plain_endpoint(chosen) == defaults.from_older_release(chosen) == expected
     assert (lacks_rules(chosen), lacks_rules(expected)) == (True, False)
 
 
 def test_upgrade_keeps_an_opt_out():
-    rules = DEFAULTS.upgraded({**PLAIN_RULES, "retry": {"max_attempts": 3}})
+    rules = DEFAULTS.from_older_release({**PLAIN_RULES, "retry": {"max_attempts": 3}})
     assert rules == {**PLAIN_RULES, "retry": DEFAULT.numbers() | {"max_attempts": 3}, "timeout_seconds": 30}
 
 
@@ -64,19 +66,19 @@ def test_only_a_handler_has_no_other_policy_for_vendors():
 
 @pytest.mark.parametrize("numbers", [{"window_seconds": 604_800}, {"window_seconds": 2_592_000}, {"max_seconds": 600}])
 def test_default_attempts_fill_the_window(numbers):
-    changed = DEFAULTS.changed(RULES, {"retry": numbers})
+    changed = DEFAULTS.override(RULES, {"retry": numbers})
     other = endpoint_policy(DEFAULT, EndpointConfig(name="", url="", retry=numbers)).for_vendors
     for policy in (DEFAULT.with_overrides(changed["retry"]), other):
         assert planned_retries(policy, 0)[1] > policy.window_seconds - policy.max_seconds
         assert not retry_warnings(policy)
-    assert DEFAULTS.changed(changed, {"retry": {name: RETRY[name] for name in numbers}}) == RULES
-    limited = DEFAULTS.changed(RULES, {"retry": {"max_attempts": 50}})
-    assert DEFAULTS.changed(limited, {"retry": numbers})["retry"]["max_attempts"] == 50
+    assert DEFAULTS.override(changed, {"retry": {name: RETRY[name] for name in numbers}}) == RULES
+    limited = DEFAULTS.override(RULES, {"retry": {"max_attempts": 50}})
+    assert DEFAULTS.override(limited, {"retry": numbers})["retry"]["max_attempts"] == 50
 
 
 @pytest.mark.parametrize("numbers", [{"max_attempts": 50}, {"max_attempts": 1}, {"max_seconds": 60}])
 def test_attempts_that_end_before_the_window_get_a_warning(numbers):
-    assert retry_warnings(DEFAULT.with_overrides(DEFAULTS.changed(RULES, {"retry": numbers})["retry"]))
+    assert retry_warnings(DEFAULT.with_overrides(DEFAULTS.override(RULES, {"retry": numbers})["retry"]))
 
 
 @pytest.mark.parametrize(
@@ -89,7 +91,7 @@ def test_attempts_that_end_before_the_window_get_a_warning(numbers):
     ],
 )
 def test_added_attempts_that_do_not_fit_the_window_get_a_warning(retry, count):
-    assert len(retry_warnings(DEFAULT.with_overrides(DEFAULTS.changed(RULES, {"retry": retry})["retry"]))) == count
+    assert len(retry_warnings(DEFAULT.with_overrides(DEFAULTS.override(RULES, {"retry": retry})["retry"]))) == count
 
 
 @pytest.mark.parametrize(
@@ -104,5 +106,12 @@ def test_added_attempts_that_do_not_fit_the_window_get_a_warning(retry, count):
     ],
 )
 def test_a_test_event_keeps_the_retries_that_it_had_before_the_upgrade(own):
-    upgraded = DEFAULTS.upgraded({**PLAIN_RULES, "retry": own or None})["retry"]
+    upgraded = DEFAULTS.from_older_release({**PLAIN_RULES, "retry": own or None})["retry"]
     assert policy_for_tests(DEFAULT, DEFAULT.with_overrides(upgraded)) == DEFAULT.with_overrides(own)
+
+
+def test_a_change_fills_in_rules_unless_the_handler_has_all_of_them():
+    chosen = {**RULES, "retry_on": PLAIN_RULES["retry_on"]}
+    assert DEFAULTS.starting_rules(chosen, was_handler=True) == chosen
+    assert DEFAULTS.starting_rules(chosen, was_handler=False) == RULES
+    assert DEFAULTS.starting_rules(PLAIN_RULES, was_handler=True) == RULES

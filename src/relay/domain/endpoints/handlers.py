@@ -79,28 +79,36 @@ class HandlerDefaults:
             "timeout_seconds": min(timeout, self.max_timeout_seconds),
         }
 
-    def changed(self, current: Rules, given: Rules) -> dict[str, Any]:
-        """Return the rules after a change. In `given`, None selects the default."""
+    def override(self, current: Rules, given: Rules) -> dict[str, Any]:
+        """Return the `current` rules with the `given` ones applied. In `given`, None selects the default."""
         defaults = self.rules
         rules = {name: given.get(name, current[name]) or defaults[name] for name in FIELDS}
         if (numbers := given.get("retry")) and "preset" not in numbers:
             rules["retry"] = self._merged(self._as_numbers(current["retry"] or defaults["retry"]), numbers).numbers()
         return rules
 
-    def adopted(self, current: Rules) -> dict[str, Any]:
+    def starting_rules(self, stored: Rules, *, was_handler: bool) -> dict[str, Any]:
+        """Return the rules that a change to an existing endpoint overrides."""
+        if not was_handler:
+            return self.from_plain_endpoint(stored)
+        return self.from_older_release(stored) if lacks_rules(stored) else dict(stored)
+
+    def from_plain_endpoint(self, current: Rules) -> dict[str, Any]:
         """Return the rules of an endpoint that becomes a handler. It keeps the values that differ from its defaults."""
         ordinary = {**PLAIN_RULES, **self.inherited}
         chosen = {name: current[name] for name in FIELDS if current[name] != ordinary[name]}
         if (own := chosen.get("retry")) and "preset" not in own and not self.is_restricted:
             chosen["retry"] = vendor_policy(self.retry, own).numbers()
-        return self.changed(self.rules, chosen)
+        return self.override(self.rules, chosen)
 
-    def upgraded(self, current: Rules) -> dict[str, Any]:
+    def from_older_release(self, current: Rules) -> dict[str, Any]:
         """Return the rules of a handler that an earlier release stored. One that opted out gains only the timeout."""
         if opts_out(own := current["retry"] or {}):
-            timeout = self.adopted(current)["timeout_seconds"]
+            timeout = self.from_plain_endpoint(current)["timeout_seconds"]
             return {**current, "retry": self.retry.with_overrides(own).numbers(), "timeout_seconds": timeout}
-        return self.adopted({name: None if current[name] == PLAIN_RULES[name] else current[name] for name in FIELDS})
+        return self.from_plain_endpoint(
+            {name: None if current[name] == PLAIN_RULES[name] else current[name] for name in FIELDS}
+        )
 
     def _merged(self, old: RetryPolicy, numbers: Rules) -> RetryPolicy:
         new = old.with_overrides(numbers)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pydantic_core import to_jsonable_python
 
 from relay.domain.endpoints.config import EndpointConfig
-from relay.domain.endpoints.handlers import FIELDS, PLAIN_RULES, HandlerDefaults, Rules, lacks_rules, rules_of
+from relay.domain.endpoints.handlers import FIELDS, PLAIN_RULES, HandlerDefaults, Rules, rules_of
 from relay.services.config.models import Fields
 from relay.services.endpoints import validation
 from relay.services.endpoints.models import EndpointChange
@@ -16,26 +16,23 @@ def new_rules(defaults: HandlerDefaults, entry: Fields) -> Fields:
     """Return all of a new handler's rules. An entry without `source` was written for 0.4.0."""
     given = _given(entry)
     is_literal = "source" in entry and not _is_ordinary_export(entry)
-    return _as_json(defaults.changed(defaults.rules, given) if is_literal else _upgraded(defaults, given))
+    return _as_json(defaults.override(defaults.rules, given) if is_literal else _from_older_entry(defaults, given))
 
 
 def changed_rules(
     defaults: HandlerDefaults, entry: Fields, old: EndpointConfig, *, was_handler: bool, resets: bool
 ) -> Fields:
     """Return the rules that the entry sets, and those that the endpoint gains by becoming a handler."""
-    given, current = _given(entry), rules_of(old)
-    if not was_handler:
-        current = defaults.adopted(current)
-    elif given == current:
+    given, stored = _given(entry), rules_of(old)
+    if was_handler and given == stored:
         return _as_json(given)  # An unchanged export is no change, even before a dispatcher has stored the rules.
-    elif lacks_rules(current):
-        current = defaults.upgraded(current)
+    current = defaults.starting_rules(stored, was_handler=was_handler)
     if _is_ordinary_export(entry):
-        return _as_json(_upgraded(defaults, given))
-    if "source" not in entry and _upgraded(defaults, given) == current:
+        return _as_json(_from_older_entry(defaults, given))
+    if "source" not in entry and _from_older_entry(defaults, given) == current:
         # The handler still has the rules that this entry gave it in 0.4.0, so the omitted ones have not drifted.
         given = current | {name: each for name, each in given.items() if name != "retry"}
-    rules = defaults.changed(defaults.rules if resets else current, given)
+    rules = defaults.override(defaults.rules if resets else current, given)
     return _as_json({name: rules[name] for name in FIELDS if name in given or current[name] != getattr(old, name)})
 
 
@@ -47,8 +44,8 @@ def _is_ordinary_export(entry: Fields) -> bool:
     return entry.keys() >= set(FIELDS) and ("source" not in entry or entry["retry"] is None)
 
 
-def _upgraded(defaults: HandlerDefaults, given: Rules) -> Fields:
-    return defaults.upgraded(
+def _from_older_entry(defaults: HandlerDefaults, given: Rules) -> Fields:
+    return defaults.from_older_release(
         {name: given.get(name, defaults.inherited.get(name, PLAIN_RULES[name])) for name in FIELDS}
     )
 

@@ -1,4 +1,12 @@
-"""Apply the rules of `relay.domain.endpoints.handlers` to requests."""
+"""Fill in a handler's delivery rules when a request creates or changes it.
+
+A handler is an HTTP endpoint whose `source` is a vendor's. Its rules are four options, such as `retry`, for which
+`relay.domain.endpoints.handlers` has more patient defaults. The `complete_` functions add the rules that a request
+omits, so that they are stored like any other option. They leave other endpoints' requests unchanged.
+
+A request written for 0.4.0 has no `source`, and `relay.domain.endpoints.implied_links` infers one later. The two
+`complete_older_` functions run after that, so they work on the configuration instead of the request.
+"""
 
 from __future__ import annotations
 
@@ -7,7 +15,7 @@ from typing import TypeVar
 
 from relay.domain.delivery.vendor_retries import endpoint_policy
 from relay.domain.endpoints.config import Endpoint, EndpointConfig
-from relay.domain.endpoints.handlers import FIELDS, HandlerDefaults, Rules, lacks_rules, retry_warnings, rules_of
+from relay.domain.endpoints.handlers import FIELDS, HandlerDefaults, Rules, retry_warnings, rules_of
 from relay.services.context import Context
 from relay.services.endpoints import validation
 from relay.services.endpoints.defaults import inherited_defaults
@@ -16,7 +24,7 @@ from relay.services.parsing import parse_body
 from relay.store.endpoints.config import ConfigChange
 from relay.transports.registry import DRIVERS
 
-B = TypeVar("B", EndpointNew, EndpointChange)
+Body = TypeVar("Body", EndpointNew, EndpointChange)
 
 
 def handler_defaults(ctx: Context, inherited: Rules) -> HandlerDefaults:
@@ -33,42 +41,40 @@ async def complete_new(ctx: Context, new: EndpointNew) -> EndpointNew:
     if not await _is_handler(ctx, validation.requested_transport(new), new.source):
         return new
     defaults = await load_defaults(ctx)
-    return _with_rules(new, defaults.changed(defaults.rules, validation.given_fields(new)))
+    return _with_rules(new, defaults.override(defaults.rules, validation.given_fields(new)))
 
 
 async def complete_change(ctx: Context, old: EndpointConfig, change: EndpointChange) -> EndpointChange:
     """Return a change that spells out a handler's new rules. It is valid only for `old`."""
     given = validation.given_fields(change)
     source = given.get("source", old.source)
-    if given.keys().isdisjoint((*FIELDS, "source")) or not await _is_handler(ctx, old.transport, source):
+    affects_rules = any(name in given for name in (*FIELDS, "source"))
+    if not affects_rules or not await _is_handler(ctx, old.transport, source):
         return change
-    defaults, current = await load_defaults(ctx), rules_of(old)
-    if source != old.source and not await _is_handler(ctx, old.transport, old.source):
-        current = defaults.adopted(current)
-    elif lacks_rules(current):
-        current = defaults.upgraded(current)
-    rules = defaults.changed(current, given)
-    return _with_rules(
-        change, {name: rules[name] for name in FIELDS if name in given or rules[name] != getattr(old, name)}
-    )
+    defaults = await load_defaults(ctx)
+    was_handler = source == old.source or await _is_handler(ctx, old.transport, old.source)
+    stored = rules_of(old)
+    rules = defaults.override(defaults.starting_rules(stored, was_handler=was_handler), given)
+    to_write = {name: rules[name] for name in FIELDS if name in given or rules[name] != stored[name]}
+    return _with_rules(change, to_write)
 
 
-async def complete_implied(ctx: Context, config: EndpointConfig) -> EndpointConfig:
-    """Give its rules to a handler whose request was written for 0.4.0, and only implies the source."""
+async def complete_older_config(ctx: Context, config: EndpointConfig) -> EndpointConfig:
+    """Fill in the rules of a new handler whose source Relay inferred."""
     if not await _is_handler(ctx, config.transport, config.source):
         return config
-    return replace(config, **(await load_defaults(ctx)).upgraded(rules_of(config)))
+    return _with_older_rules(config, await load_defaults(ctx))
 
 
-async def with_implied_rules(ctx: Context, old: EndpointConfig, change: ConfigChange) -> ConfigChange:
-    """Extend a change that links an endpoint unasked, so that it also stores a handler's rules."""
+async def complete_older_change(ctx: Context, old: EndpointConfig, change: ConfigChange) -> ConfigChange:
+    """Extend a change that gives an endpoint an inferred source, so that it also fills in a handler's rules."""
     if old.source or ctx.client.is_planned or not await _is_handler(ctx, old.transport, change(old).source):
         return change
     defaults = await load_defaults(ctx)
-    return lambda latest: replace(linked := change(latest), **defaults.upgraded(rules_of(linked)))
+    return lambda latest: _with_older_rules(change(latest), defaults)
 
 
-def check_retry(ctx: Context, body: EndpointNew | EndpointChange, endpoint: Endpoint) -> list[str]:
+def warn_about_retry(ctx: Context, body: EndpointNew | EndpointChange, endpoint: Endpoint) -> list[str]:
     """Warn once, when a request sets `retry`, if vendors' events then run out of attempts early."""
     if not (body.retry and endpoint.config.source and endpoint.has_vendor_source):
         return []
@@ -82,6 +88,10 @@ async def _is_handler(ctx: Context, transport: str, source: str | None) -> bool:
     return await ctx.deps.endpoints.handlers.is_vendor_source(ctx.tenant, source)
 
 
-def _with_rules(body: B, rules: Rules) -> B:
+def _with_rules(body: Body, rules: Rules) -> Body:
     retry = {"retry": RetryRule.model_construct(**rules["retry"])} if rules.get("retry") else {}
     return body.model_copy(update={**rules, **retry})
+
+
+def _with_older_rules(config: EndpointConfig, defaults: HandlerDefaults) -> EndpointConfig:
+    return replace(config, **defaults.from_older_release(rules_of(config)))

@@ -91,7 +91,7 @@ async def _rotate(
     linked = await source_rules.read_rotation(ctx, endpoint, secret)
     if profile is not endpoint.config.signature or linked != endpoint.config:
         link = partial(replace, signature=profile, source=linked.source, sign_as_vendor=linked.sign_as_vendor)
-        change = await handlers.with_implied_rules(ctx, endpoint.config, link)
+        change = await handlers.complete_older_change(ctx, endpoint.config, link)
         revisions = frozenset({endpoint.revision})
         rotated = await ctx.endpoints.update(ctx.tenant, endpoint_id, change, revisions=revisions, rotation=rotation)
     else:

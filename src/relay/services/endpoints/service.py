@@ -116,7 +116,7 @@ async def create_endpoint(ctx: Context, new: EndpointNew, *, replacing: int = 0)
     created = created_endpoint(endpoint, ctx.deps, secret.expose())
     created.warnings += source_rules.implied_changes(new, None, endpoint.config)
     created.warnings += await skipped_format_warnings(ctx, new, endpoint.config)
-    created.warnings += handlers.check_retry(ctx, new, endpoint)
+    created.warnings += handlers.warn_about_retry(ctx, new, endpoint)
     created.warnings += await flow.check_endpoint(ctx, endpoint)
     return Versioned(created, endpoint.revision)
 
@@ -151,7 +151,7 @@ async def store_endpoint(
         await verify_credentials(ctx, None, config)
         config, shared = await source_rules.read_new(ctx, new, config, supplied)
         if new.source is None:
-            config = await handlers.complete_implied(ctx, config)
+            config = await handlers.complete_older_config(ctx, config)
         is_ed25519 = config.signature is SignatureProfile.ED25519
         secret = shared or supplied or generate_secret(ctx, ed25519=is_ed25519, hmac=config.hmac)
         try:
@@ -234,7 +234,7 @@ async def change_endpoint(
     if before and changed:
         stopped = await vendor_conflicts.reasons_to_stop(ctx, before, lambda _: changed.config, change)
         shown.value.warnings += stopped or source_rules.change_warnings(change, before, changed)
-        shown.value.warnings += handlers.check_retry(ctx, change, changed)
+        shown.value.warnings += handlers.warn_about_retry(ctx, change, changed)
         shown.value.warnings += unsigned_warnings(before.config, changed.config)
     return shown
 
@@ -253,7 +253,7 @@ async def _change(
         return await _change(ctx, endpoint_id, change.model_copy(update={"sign_as_vendor": False}), revisions, secret)
     update, relinking = await source_rules.read_change(ctx, endpoint, change, update)
     if "source" not in change.model_fields_set and change.model_fields_set & {"filter", "metadata", "signature"}:
-        update = await handlers.with_implied_rules(ctx, endpoint.config, update)
+        update = await handlers.complete_older_change(ctx, endpoint.config, update)
     if any(validation.given_credentials(change).values()):
         await verify_credentials(ctx, endpoint.config, update(endpoint.config))
     rotation = None

@@ -225,7 +225,7 @@ async def _link(ctx: Context, endpoint: Endpoint, linked: EndpointConfig, source
     if linked == endpoint.config or linked.source != source.name:
         return []
     link = partial(replace, source=linked.source, sign_as_vendor=linked.sign_as_vendor)
-    change = await handlers.with_implied_rules(ctx, endpoint.config, link)
+    change = await handlers.complete_older_change(ctx, endpoint.config, link)
     await _store(ctx).update(endpoint.tenant, endpoint.id, change)
     return [f"{linked.name}: {text}" for text in describe_link_change(endpoint.config, linked)]
 

@@ -31,7 +31,9 @@ class HandlerStore:
             for row in rows:
                 defaults = replace(installation, inherited=json.loads(row["inherited"] or "{}"))
                 current = {name: row[name] for name in FIELDS} | {"retry": json.loads(row["retry"] or "null")}
-                changes.append({"id": str(row["id"]), "revision": row["revision"], **defaults.upgraded(current)})
+                changes.append(
+                    {"id": str(row["id"]), "revision": row["revision"], **defaults.from_older_release(current)}
+                )
             await self._database.execute("store_handler_rules", json.dumps(changes))
             first, found = UUID(int=rows[-1]["id"].int + 1), True
         return found
