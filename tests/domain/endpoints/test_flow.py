@@ -7,6 +7,32 @@ from relay.domain.endpoints.flow import MAX_CHECKED, Flow, Producer, Subscriber,
 
 LIVE, EU, OWN = Producer("live", "stripe", "stripe"), Producer("live", "eu", "stripe"), Producer("live")
 
+# Warnings have no codes, so each is recognized by a term that only it contains.
+TERMS = {
+    "missing_source": "`source`",
+    "wrong_type": "never sends",
+    "former_type": ".unknown",
+    "channels": "`channels`",
+    "stripe_path": "data.data.object",
+    "filter": "filter matches",
+    "unreceived": "No endpoint",
+    "new_prefix": "no longer",
+    "unchecked": "too many",
+}
+
+
+def kind(warning):
+    (found,) = (name for name, term in TERMS.items() if term in warning)
+    return found
+
+
+def kinds(warnings):
+    return [kind(each) for each in warnings]
+
+
+def by_endpoint(warnings):
+    return [(each.split(":")[0], kind(each)) for each in warnings]
+
 
 def handler(**fields):
     return Subscriber.of(EndpointConfig(**{"name": "app", "url": "", "source": "live", **fields}))
@@ -30,34 +56,35 @@ def flow(*endpoints, source=LIVE, **options):
 )
 def test_the_right_type_is_suggested(source, fields, suggestion):
     (warning,) = link_warnings(handler(**fields), source)
-    assert warning.split()[-1] == f"{suggestion}."
+    assert (kind(warning), warning.split()[-1]) == ("wrong_type", f"{suggestion}.")
 
 
 @pytest.mark.parametrize(
     ("fields", "for_vendor", "for_application"),
     [
-        ({"event_types": ["*", "*.paid", "stripe.*", "stripe.invoice.paid"]}, 0, 0),
-        ({"event_types": list("abcdefg")}, 1, 0),
-        ({"event_types": ["a"], "source": None}, 0, 0),
-        ({"channels": ["eu"]}, 1, 0),
-        ({"filter": {"data": {"object": {"amount": {"$gte": 400}}}}}, 1, 0),
-        ({"filter": {"$or": [{"id": "a"}, {"data": {"object": {"$not": {"paid": True}}}}]}}, 1, 0),
-        ({"filter": {"data": {"object": {"$in": ["event"]}, "data": {"object": {"amount": 400}}}}}, 0, 0),
-        ({"filter": {"metadata": {"source": "sandbox"}}}, 1, 1),
-        ({"filter": {"metadata": {"source": "live"}, "data": {"type": "invoice.paid"}}}, 0, 0),
-        ({"filter": {"type": {"$in": "invoice", "$startsWith": "str", "$endsWith": "paid"}}}, 0, 0),
-        ({"filter": {"$not": {"type": {"$startsWith": "stripe."}}}}, 1, 0),
-        ({"filter": {"type": "stripe.a"}, "event_types": ["stripe.b"]}, 0, 0),  # The filter has its own warning.
+        ({"event_types": ["*", "*.paid", "stripe.*", "stripe.invoice.paid"]}, [], []),
+        ({"event_types": list("abcdefg")}, ["wrong_type"], []),
+        ({"event_types": ["a"], "source": None}, [], []),
+        ({"channels": ["eu"]}, ["channels"], []),
+        ({"filter": {"data": {"object": {"amount": {"$gte": 400}}}}}, ["stripe_path"], []),
+        ({"filter": {"$or": [{"id": "a"}, {"data": {"object": {"$not": {"paid": True}}}}]}}, ["stripe_path"], []),
+        ({"filter": {"data": {"object": {"$in": ["event"]}, "data": {"object": {"amount": 400}}}}}, [], []),
+        ({"filter": {"metadata": {"source": "sandbox"}}}, ["filter"], ["filter"]),
+        ({"filter": {"metadata": {"source": "live"}, "data": {"type": "invoice.paid"}}}, [], []),
+        ({"filter": {"type": {"$in": "invoice", "$startsWith": "str", "$endsWith": "paid"}}}, [], []),
+        ({"filter": {"$not": {"type": {"$startsWith": "stripe."}}}}, ["filter"], []),
+        ({"filter": {"type": "stripe.a"}, "event_types": ["stripe.b"]}, [], []),  # The filter has its own warning.
     ],
 )
 def test_only_what_the_source_cannot_send_is_a_warning(fields, for_vendor, for_application):
-    assert [len(link_warnings(handler(**fields), each)) for each in (LIVE, OWN)] == [for_vendor, for_application]
+    assert [kinds(link_warnings(handler(**fields), each)) for each in (LIVE, OWN)] == [for_vendor, for_application]
 
 
 def test_a_source_needs_an_endpoint_unless_it_may_send_to_customers():
     assert flow(handler()).warnings() == flow(handler(source=None)).warnings() == []
-    assert flow().warnings() == flow(is_organization=True).warnings() != []
-    assert flow(source=OWN).warnings() != flow(source=OWN, is_organization=True).warnings() == []
+    for unreceived in (flow(), flow(is_organization=True), flow(source=OWN)):
+        assert kinds(unreceived.warnings()) == ["unreceived"]
+    assert flow(source=OWN, is_organization=True).warnings() == []
 
 
 def test_a_change_warns_only_about_what_it_disconnects():
@@ -65,9 +92,10 @@ def test_a_change_warns_only_about_what_it_disconnects():
     one = both.with_endpoint("app", None)
     none = one.with_endpoint("archive", None)
 
-    assert (one.unreceived_since(both), none.unreceived_since(none), len(none.unreceived_since(one))) == ([], [], 1)
-    assert [each.split(":")[0] for each in both.with_source("live", EU).disconnected_since(both)] == ["archive"]
-    assert [each.split(":")[0] for each in both.with_source("live", None).warnings()] == ["app"]
+    assert one.unreceived_since(both) == none.unreceived_since(none) == []
+    assert kinds(none.unreceived_since(one)) == ["unreceived"]
+    assert by_endpoint(both.with_source("live", EU).disconnected_since(both)) == [("archive", "new_prefix")]
+    assert by_endpoint(both.with_source("live", None).warnings()) == [("app", "missing_source")]
 
 
 def test_a_partly_read_tenant_gets_no_false_warning():
@@ -79,7 +107,8 @@ def test_a_partly_read_tenant_gets_no_false_warning():
 @pytest.mark.parametrize("is_new", [True, False])
 def test_a_former_type_gets_a_warning_at_a_new_source(source, is_new):
     endpoints = {"a": Subscriber("a", source, ["postmark.unknown"])}
-    assert len(Flow({"mail": Producer("mail", "postmark", "postmark", is_new)}, endpoints).warnings()) == is_new
+    warnings = Flow({"mail": Producer("mail", "postmark", "postmark", is_new)}, endpoints).warnings()
+    assert by_endpoint(warnings) == ([("a", "former_type")] if is_new else [])
 
 
 @pytest.mark.parametrize("source", ["live", None])
@@ -87,4 +116,4 @@ def test_a_partly_read_tenant_says_which_sources_are_unchecked(source):
     many = [Subscriber(str(each), event_types=["order.*"]) for each in range(MAX_CHECKED + 1)]
     received = flow(*many, handler(source=source))
     assert flow().unchecked(["live"]) == received.unchecked(["live"]) == []
-    assert len(flow(*many).unchecked(["live"])) == len(received.unchecked(["live"], without="app")) == 1
+    assert kinds(flow(*many).unchecked(["live"])) == kinds(received.unchecked(["live"], without="app")) == ["unchecked"]
