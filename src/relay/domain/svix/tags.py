@@ -12,7 +12,7 @@ import msgspec
 HEADER = "relay-tag"
 MAX_BYTES = 4 * 1024
 TOO_LARGE = "relay:tags-too-large"
-"""Replaces tags that exceed `MAX_BYTES`. It matches every filter, so no list omits the message. See has_tag.sql."""
+"""Replaces tags that exceed `MAX_BYTES`. In SQL, `has_tag` matches it to any tag, so no list omits the message."""
 
 _split = msgspec.json.Decoder(list[msgspec.Raw]).decode
 _decode_text = msgspec.json.Decoder(str).decode
