@@ -60,7 +60,8 @@ class Run:
         """Clean up after this user's killed runs. Then create a directory and make it the temporary directory."""
         given = Path(tempfile.gettempdir()).resolve()
         disk = given if len(bytes(given)) <= _MAX_PARENT_BYTES or not os.access(_SHORT, os.W_OK) else _SHORT.resolve()
-        for directory in [*disk.glob(f"{_PREFIX}*"), *_MEMORY.glob(f"{_PREFIX}*")]:
+        parents = [parent for parent in (disk, _MEMORY) if os.access(parent, os.W_OK)]
+        for directory in [each for parent in parents for each in parent.glob(f"{_PREFIX}*")]:
             with contextlib.suppress(OSError, ServerInUse):  # The run is alive, or another one is removing it.
                 if directory.lstat().st_uid == os.geteuid():
                     cls(directory).end(timeout=0)
