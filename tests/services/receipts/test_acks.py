@@ -47,6 +47,7 @@ async def test_ack_closes_receipt(harness: Harness) -> None:
     body = reply.json()
     acked_at = body.pop("acked_at")
     assert body == {
+        "delivery_state": "delivered",
         "canceled": False,
         "receipt_id": accepted["receipt_id"],
         "delivery_id": delivery["id"],

@@ -51,6 +51,7 @@ async def test_receipt_has_envelope_and_deliveries(harness: Harness) -> None:
     (delivery,) = view.pop("deliveries")
     assert TIMESTAMP.fullmatch(delivery.pop("next_attempt_at"))
     assert delivery == {
+        "state": "pending",
         "canceled_by": None,
         "replaced_by": None,
         "replaced_by_event_id": None,

@@ -92,7 +92,11 @@ async def test_late_attempt_and_ack_leave_the_delivery_canceled(harness, case):
     await act(harness, event, "cancel")
     assert (await harness.queue.record([attempt_record(claimed, DeliveryTransition.ACK, OutcomeClass.SUCCESS)])).lost
     acked = await case.call("POST", f"/v1/receipts/{event['receipt_id']}/acks", {"consumer": "ledger"})
-    assert acked.json()["canceled"]
+    assert [acked.json()[name] for name in ("canceled", "delivery_state", "outcome")] == [
+        True,
+        "canceled",
+        "closed_incomplete",
+    ]
     await case.expect("canceled", "attempt 1")
 
 

@@ -161,7 +161,13 @@ def test_user_facing_statements_filter_by_tenant() -> None:
     tenant_management |= {"lock_for_apply", "wait_for_apply", "try_exclude_applies", "have_credentials_changed"}
     tenant_passed_to_function = {"is_customer", "group_dead_letters", "group_unrouted"}
     follow_up_reads = {"delivery_attempts", "closed_receipts", "past_generations"}
-    follow_up_reads |= {"failed_among", "progress_among", "from_source_among", "end_of_attempt_batch"}
+    follow_up_reads |= {
+        "failed_among",
+        "walk_endpoint_deliveries",
+        "progress_among",
+        "from_source_among",
+        "end_of_attempt_batch",
+    }
     journal_wide = {"add_commits", "recent_commits", "commit_baseline", "count_running_processes"}
     rollups = {"try_rollup_lock", "days_to_roll_up", "commits_between", "save_commit_day", "prune_signals"}
     rollups |= {"recently_removed_tenants"}

@@ -21,6 +21,11 @@ async def test_cancel_ends_only_pending_deliveries_and_closes_their_receipts(har
         "select id, canceled_at is not null, replaced_by from deliveries where acked_at is not null"
     )
     assert set(map(tuple, rows)) == {(sent.id, False, None), (first, True, newer), (second, True, None)}
-    assert [tuple(row) for row in await harness.sql("select acked, outcome::text from receipts")] == [
-        (1, "delivered")
-    ] * 3
+    rows = await harness.sql(
+        "select d.id, r.acked, r.outcome::text from deliveries d join receipts r on r.id = d.receipt_id"
+    )
+    assert set(map(tuple, rows)) == {
+        (sent.id, 1, "delivered"),
+        (first, 1, "delivered"),
+        (second, 1, "closed_incomplete"),
+    }

@@ -572,6 +572,10 @@ DeadReason: TypeAlias = Literal[
     "source_changed",
 ]
 
+DeliveryState: TypeAlias = Literal[
+    "scheduled", "pending", "retrying", "delivered", "dead", "discarded", "canceled", "replaced"
+]
+
 CanceledBy: TypeAlias = Literal["transformation", "user", "newer_event"]
 
 
@@ -589,6 +593,7 @@ class DeliveryShown(TypedDict):
     endpoint_id: str
     consumer: str
     endpoint_state: Literal["active", "paused", "disabled", "removed"]
+    state: DeliveryState
     status: Literal["pending", "in_flight", "delivered", "dead"]
     canceled: NotRequired[bool]
     canceled_by: NotRequired[CanceledBy | None]

@@ -30,6 +30,45 @@ class DeliveryStatus(StrEnum):
     VOID = "void"
 
 
+class DeliveryState(StrEnum):
+    """Where a delivery stands.
+
+    - `scheduled`: it waits for the endpoint's delay or the event's `deliver_at`.
+    - `pending`: it is queued, in flight or waiting for its acknowledgment.
+    - `retrying`: it has failed, and is queued or in flight again.
+    - `delivered`: the endpoint acknowledged it.
+    - `dead`: it is in the dead-letter queue.
+    - `discarded`: it was discarded, expired as a dead letter, or was erased before it was delivered.
+    - `canceled`: a user or the endpoint's script canceled it.
+    - `replaced`: a newer event replaced it at a `latest_only` endpoint.
+    """
+
+    # The SQL function `delivery_state` derives these.
+    SCHEDULED = "scheduled"
+    PENDING = "pending"
+    RETRYING = "retrying"
+    DELIVERED = "delivered"
+    DEAD = "dead"
+    DISCARDED = "discarded"
+    CANCELED = "canceled"
+    REPLACED = "replaced"
+
+
+FAILED_STATES = (DeliveryState.RETRYING, DeliveryState.DEAD)
+"""The states that a list's `failed` filter selects."""
+
+STATUSES_BY_STATE = {
+    DeliveryState.SCHEDULED: (DeliveryStatus.PENDING,),
+    DeliveryState.PENDING: (DeliveryStatus.PENDING, DeliveryStatus.IN_FLIGHT),
+    DeliveryState.RETRYING: (DeliveryStatus.PENDING, DeliveryStatus.IN_FLIGHT),
+    DeliveryState.DELIVERED: (DeliveryStatus.DELIVERED,),
+    DeliveryState.DEAD: (DeliveryStatus.DEAD,),
+    DeliveryState.DISCARDED: (DeliveryStatus.DEAD,),
+    DeliveryState.CANCELED: (DeliveryStatus.DELIVERED,),
+    DeliveryState.REPLACED: (DeliveryStatus.DELIVERED,),
+}
+
+
 class DeliveryTransition(StrEnum):
     """An action that changes a delivery's status."""
 
@@ -47,7 +86,7 @@ class DeliveryTransition(StrEnum):
 
 
 class CanceledBy(StrEnum):
-    """What ended a delivery without an acknowledgment. Its status is then `delivered`."""
+    """What ended a delivery without an acknowledgment."""
 
     TRANSFORMATION = "transformation"
     USER = "user"

@@ -19,7 +19,7 @@ class ReceiptOutcome(StrEnum):
     DELIVERED = "delivered"
     DELIVERED_AFTER_REDRIVE = "delivered_after_redrive"
     CLOSED_INCOMPLETE = "closed_incomplete"
-    """A user discarded the remaining dead letters."""
+    """A user discarded a dead letter or canceled a delivery."""
     EXPIRED = "expired"
     """The receipt was still open when its retention period ended."""
     NO_SUBSCRIBERS = "no_subscribers"

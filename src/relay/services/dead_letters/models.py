@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Annotated
+from typing import Annotated, Literal
 
 from pydantic import Field, field_validator
 
@@ -28,6 +28,7 @@ from relay.services.fields import (
     reject_null,
     request_config,
 )
+from relay.services.receipts.models import TEST_HELP
 from relay.services.request_model import RequestModel
 from relay.services.response_model import ResponseModel
 
@@ -91,6 +92,8 @@ class DeadLetterShown(ResponseModel):
     consumer: str | None = Field(examples=["ledger"])
     type: str = Field(examples=["invoice.paid"])
     event_id: str = Field(examples=["invoice-4711-paid"])
+    test: bool = Field(False, description=TEST_HELP)
+    state: Literal["dead"] = Field(description="The list omits discarded dead letters.", examples=["dead"])
     reason: DeadReason
     boundary: Boundary = Field(examples=["B3"])
     last_error: str | None = Field(examples=["503 Service Unavailable"])

@@ -127,6 +127,8 @@ def _shown(letter: DeadLetter) -> DeadLetterShown:
         consumer=letter.consumer,
         type=letter.type,
         event_id=letter.event_id,
+        test=letter.is_test,
+        state="dead",
         reason=letter.reason,
         boundary=Boundary.B4 if letter.was_received else Boundary.B3,
         last_error=mask_error(letter.last_error, letter.display_url),

@@ -7,7 +7,7 @@ from uuid import UUID
 
 from pydantic import Field
 
-from relay.domain.delivery.lifecycle import DeliveryStatus
+from relay.domain.delivery.lifecycle import FAILED_STATES, DeliveryState, DeliveryStatus
 from relay.services.context import Context, query
 from relay.services.endpoints.service import load_endpoint
 from relay.services.fields import PageQuery
@@ -20,28 +20,36 @@ from relay.web import paging
 class DeliveryQuery(PageQuery):
     """A filter for listing an endpoint's deliveries."""
 
+    state: DeliveryState | None = Field(
+        None,
+        description="Filter by state. A page can be short or empty, so continue until `next_cursor` is null.",
+        json_schema_extra={"example": "dead"},
+    )
     status: Literal[Status, "failed"] | None = Field(
         None,
         description=(
-            "Filter by status. `failed` selects the dead letters and the deliveries whose last attempt failed. "
-            "Its pages can be short or empty, so continue until `next_cursor` is null."
+            "Filter by the status in the queue. `failed` selects the states `retrying` and `dead`, and its pages can "
+            "also be short or empty."
         ),
-        json_schema_extra={"example": "dead"},
     )
 
 
 @query(portal=True)
 async def list_deliveries(ctx: Context, endpoint_id: UUID, params: DeliveryQuery) -> DeliveryPage:
     await load_endpoint(ctx, endpoint_id)
-    listing = paging.Paginator("deliveries", paging.BY_ID, (endpoint_id.hex, params.status))
+    bound_to = (endpoint_id.hex, params.status, *filter(None, [params.state]))
+    listing = paging.Paginator("deliveries", paging.BY_ID, bound_to)
     before = NEWEST if params.cursor is None else listing.read_cursor(params.cursor)
-    history = ctx.deps.history
+    status, states = None, None if params.state is None else [params.state]
     if params.status == "failed":
-        page = await history.failures.page(ctx.tenant, endpoint_id, before=before, limit=params.limit)
-    else:
-        status = None if params.status is None else DeliveryStatus(params.status)
-        page = await history.deliveries(ctx.tenant, endpoint_id, status=status, before=before, limit=params.limit)
+        states = [each for each in FAILED_STATES if params.state in (None, each)]
+    elif params.status is not None:
+        status = DeliveryStatus(params.status)
+    page = await ctx.deps.history.deliveries(
+        ctx.tenant, endpoint_id, status=status, states=states, before=before, limit=params.limit
+    )
     return DeliveryPage(
         data=[endpoint_delivery(delivery) for delivery in page.items],
         next_cursor=None if page.next is None else listing.write_cursor(page.next),
+        incomplete=page.next is not None and len(page.items) < params.limit,
     )

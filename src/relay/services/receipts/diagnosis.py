@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from relay.domain import ids
 from relay.domain.delivery.diagnosis_codes import DiagnosisCode as Code
-from relay.domain.delivery.lifecycle import CanceledBy, DeadReason, DeliveryStatus
+from relay.domain.delivery.lifecycle import CanceledBy, DeadReason, DeliveryState, DeliveryStatus
 from relay.domain.delivery.request import ErrorClass
 from relay.domain.egress.masking import mask_error
 from relay.domain.endpoints.config import EndpointState
@@ -101,7 +101,7 @@ def _join(*sentences: str) -> str:
 
 
 def _completed(receipt: ReceiptView, skipped: str) -> Diagnosis:
-    sent = [each for each in receipt.deliveries if each.canceled_by is None]
+    sent = [each for each in receipt.deliveries if each.state is DeliveryState.DELIVERED]
     canceled = {by: [each for each in receipt.deliveries if each.canceled_by is by] for by in reversed(CanceledBy)}
     code = Code.DELIVERED if sent else Code.SUPERSEDED if canceled[CanceledBy.NEWER_EVENT] else Code.CANCELED
     return _diagnosis(
@@ -340,7 +340,7 @@ def _out_of_turn(receipt: ReceiptView, delivery: DeliveryView, facts: DeliveryEv
 def _wait_ends(delivery: DeliveryView) -> str:
     """Return when the delivery's planned wait ends, or an empty string if it is not scheduled."""
     at = delivery.scheduled_for
-    return format_timestamp(at.isoformat()) if at and delivery.is_scheduled else ""
+    return format_timestamp(at.isoformat()) if at and delivery.state is DeliveryState.SCHEDULED else ""
 
 
 def _waiting(delivery: DeliveryView, facts: DeliveryEvidence) -> _Finding:

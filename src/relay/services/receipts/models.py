@@ -7,7 +7,7 @@ from typing import Literal, Self
 from pydantic import Field, field_validator, model_validator
 
 from relay.domain.delivery.diagnosis_codes import DiagnosisCode
-from relay.domain.delivery.lifecycle import CanceledBy, DeadReason
+from relay.domain.delivery.lifecycle import CanceledBy, DeadReason, DeliveryState
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.events.receipt import Boundary, ReceiptOutcome, TimelineWhat
 from relay.domain.transformations.runs import RunResult
@@ -30,10 +30,12 @@ Status = Literal["pending", "in_flight", "delivered", "dead"]
 EndpointNow = Literal["active", "paused", "disabled", "removed"]
 
 
-_CANCELED_HELP = (
-    "Whether the delivery was canceled or replaced. Its status is then `delivered` and `acked_at` is when it ended, "
-    "but the endpoint did not acknowledge it."
+TEST_HELP = "Whether the event is a test of a source or an endpoint."
+_STATUS_HELP = (
+    "The status in the queue. Prefer `state`: here `delivered` includes canceled and replaced deliveries, and `dead` "
+    "includes discarded ones."
 )
+_CANCELED_HELP = "Whether the state is `canceled` or `replaced`. `acked_at` is then when the delivery ended."
 _CANCELED_BY_HELP = "What canceled the delivery. Null unless `canceled` is true."
 _REPLACED_BY_HELP = "The receipt of the newer event that replaced this one at a `latest_only` endpoint."
 _NEWER_EVENT_HELP = "The ID of that newer event. Null if there is none, or if it is no longer stored."
@@ -57,7 +59,8 @@ class DeliveryShown(ResponseModel):
     endpoint_id: EndpointText
     consumer: str = Field(examples=["ledger"])
     endpoint_state: EndpointNow
-    status: Status = Field(examples=["delivered"])
+    state: DeliveryState = Field(examples=["delivered"])
+    status: Status = Field(description=_STATUS_HELP, examples=["delivered"])
     canceled: bool = Field(False, description=_CANCELED_HELP)
     canceled_by: CanceledBy | None = Field(None, description=_CANCELED_BY_HELP)
     replaced_by: ReceiptText | None = Field(None, description=_REPLACED_BY_HELP)
@@ -106,6 +109,7 @@ class EndpointDelivery(DeliveryListed):
 
     event_id: str = Field(examples=["invoice-4711-paid"])
     type: str = Field(description="The event's type.", examples=["invoice.paid"])
+    test: bool = Field(False, description=TEST_HELP)
 
 
 class DeliveryPage(ResponseModel):
@@ -113,6 +117,9 @@ class DeliveryPage(ResponseModel):
 
     data: list[EndpointDelivery]
     next_cursor: str | None
+    incomplete: bool = Field(
+        False, description="Whether the page ended early, with deliveries left to examine. Continue with `next_cursor`."
+    )
 
 
 class Moment(ResponseModel):
@@ -148,7 +155,7 @@ class ReceiptShown(ResponseModel):
     schema_: str | None = Field(serialization_alias="schema")
     tenant: str = Field(examples=["acct_default"])
     source: str = Field(examples=["anonymous"])
-    test: bool = Field(description="Whether this is a test of a source or an endpoint.", examples=[False])
+    test: bool = Field(description=TEST_HELP, examples=[False])
     received_at: Timestamp
     deliver_at: Timestamp | None = Field(
         None, description="The time before which the event is not delivered. Null if it had none, or a past one."
@@ -162,7 +169,8 @@ class ReceiptShown(ResponseModel):
     )
     rules_version: int = Field(examples=[3])
     state: Literal["open", "closed"] = Field(
-        description="`open` until every delivery is acknowledged or discarded, then `closed`.", examples=["closed"]
+        description="`open` until every delivery is delivered, discarded, canceled or replaced, then `closed`.",
+        examples=["closed"],
     )
     outcome: ReceiptOutcome | None = Field(examples=["delivered"])
     reason: DeadReason | None = Field(description="`no_route` if the event matched no endpoint.")
@@ -268,7 +276,8 @@ class AckShown(ResponseModel):
     consumer: str = Field(examples=["ledger"])
     acked_at: Timestamp = Field(description="When the delivery was first acknowledged, or canceled.")
     canceled: bool = Field(False, description="Whether the delivery had been canceled or replaced. It stays so.")
-    state: Literal["open", "closed"] = Field(examples=["closed"])
+    delivery_state: DeliveryState = Field(examples=["delivered"])
+    state: Literal["open", "closed"] = Field(description="The receipt's state.", examples=["closed"])
     outcome: ReceiptOutcome | None = Field(examples=["delivered"])
 
 
@@ -357,10 +366,12 @@ class DeliveryDetail(ResponseModel):
     receipt_id: ReceiptText
     event_id: str | None = Field(None, examples=["invoice-4711-paid"])
     type: str | None = Field(None, description="The event's type.", examples=["invoice.paid"])
+    test: bool = Field(False, description=TEST_HELP)
     endpoint_id: EndpointText
     consumer: str = Field(examples=["ledger"])
     endpoint_state: EndpointNow
-    status: Status = Field(examples=["delivered"])
+    state: DeliveryState = Field(examples=["delivered"])
+    status: Status = Field(description=_STATUS_HELP, examples=["delivered"])
     canceled: bool = Field(False, description=_CANCELED_HELP)
     canceled_by: CanceledBy | None = Field(None, description=_CANCELED_BY_HELP)
     replaced_by: ReceiptText | None = Field(None, description=_REPLACED_BY_HELP)

@@ -14,6 +14,7 @@ from relay.domain import ids
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.portal import TEST_SOURCE
 from relay.domain.auth.tenants import AllTenants
+from relay.domain.delivery.lifecycle import DeliveryState
 from relay.domain.events.subject import check_subject, subject_digest
 from relay.services.context import Context, command, known_consumer, query
 from relay.services.fields import (
@@ -256,7 +257,8 @@ async def acknowledge(ctx: Context, receipt_id: UUID, given: AckGiven) -> AckSho
         endpoint_id=ids.write(ids.ENDPOINT, ack.endpoint_id),
         consumer=ack.consumer,
         acked_at=timestamps.write(ack.acked_at),
-        canceled=ack.is_canceled,
+        canceled=ack.state is not DeliveryState.DELIVERED,
+        delivery_state=ack.state,
         state="open" if ack.outcome is None else "closed",
         outcome=ack.outcome,
     )

@@ -9,7 +9,7 @@ from uuid import UUID
 
 from relay.domain import ids
 from relay.domain.delivery import response_headers
-from relay.domain.delivery.lifecycle import DeliveryStatus
+from relay.domain.delivery.lifecycle import DeliveryState, DeliveryStatus
 from relay.domain.delivery.outcome import DeferralReason
 from relay.domain.egress.masking import mask_echoes, mask_error, mask_tokens
 from relay.domain.endpoints.config import EndpointState
@@ -94,6 +94,7 @@ def show_delivery(
         receipt_id=ids.write(ids.RECEIPT, view.receipt_id),
         event_id=event and event.event_id,
         type=event and event.type,
+        test=event is not None and event.is_test,
         attempt_count=view.attempts,
         attempts=list(map(_attempt, attempts, requests, transformations)),
         incomplete=incomplete,
@@ -107,7 +108,9 @@ def list_delivery(view: DeliveryView) -> DeliveryListed:
 
 
 def endpoint_delivery(view: DeliveryView) -> EndpointDelivery:
-    return EndpointDelivery(**dict(list_delivery(view)), event_id=view.event_id, type=view.event_type)
+    return EndpointDelivery(
+        **dict(list_delivery(view)), event_id=view.event_id, type=view.event_type, test=view.is_test
+    )
 
 
 def waiting_for(view: DeliveryView) -> str | None:
@@ -121,7 +124,7 @@ def waiting_for(view: DeliveryView) -> str | None:
     if view.endpoint_state is not EndpointState.ACTIVE:
         # A disabled endpoint is treated as paused: both hold deliveries until they are resumed.
         return DeferralReason.PAUSED
-    if view.is_scheduled and next_attempt_at(view) == view.scheduled_for:
+    if view.state is DeliveryState.SCHEDULED and next_attempt_at(view) == view.scheduled_for:
         return WAITS_FOR_SCHEDULE
     if view.held_reason is not None and (view.held_until is None or view.held_until > view.due_at):
         return view.held_reason
@@ -134,7 +137,7 @@ def next_attempt_at(view: DeliveryView) -> datetime | None:
     """Return when the delivery can next be sent, or None if no attempt is scheduled or the time is unknown."""
     if view.status is not DeliveryStatus.PENDING or view.endpoint_state is not EndpointState.ACTIVE or view.awaited:
         return None
-    if view.is_scheduled:
+    if view.state is DeliveryState.SCHEDULED:
         return max(filter(None, (view.scheduled_for, view.held_until)))
     if view.held_reason in (DeferralReason.ENDPOINT_CONCURRENCY, WAITS_FOR_CAPACITY):
         return None
@@ -154,6 +157,7 @@ def _delivery_fields(view: DeliveryView) -> dict[str, Any]:
         "endpoint_id": ids.write(ids.ENDPOINT, view.endpoint_id),
         "consumer": view.consumer,
         "endpoint_state": "removed" if view.endpoint_removed else view.endpoint_state.value,
+        "state": view.state,
         "status": view.status.value,
         "canceled": view.canceled_by is not None,
         "canceled_by": view.canceled_by,

@@ -72,6 +72,7 @@ class DeadLetter:
     display_url: str | None
     dead_at: datetime
     was_received: bool = False
+    is_test: bool = False
 
     @property
     def cursor(self) -> DeadLetterCursor:

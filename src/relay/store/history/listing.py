@@ -13,14 +13,13 @@ from uuid import UUID
 
 from relay.domain import ids
 from relay.domain.auth.tenants import AllTenants
-from relay.domain.delivery.lifecycle import DeliveryStatus
+from relay.domain.delivery.lifecycle import STATUSES_BY_STATE, DeliveryState, DeliveryStatus
 from relay.store.auth.small_organizations import customers_if_few
 from relay.store.db.calls import Connection, on
 from relay.store.db.database import Database
 from relay.store.db.filters import ReceiptFilter, endpoints_named, type_match
 from relay.store.db.paging import WINDOWS, Page, WindowScan, scan_page
 from relay.store.history.all_tenants import AllTenantsScan
-from relay.store.history.failures import Failures
 from relay.store.history.filter_indexes import IndexedScan
 from relay.store.history.lookup import Lookup
 from relay.store.history.receipts import (
@@ -43,8 +42,6 @@ MAX_DELIVERIES = 100
 _TYPE_SAMPLE = (2_000, 1_000, 20)
 """How many of the newest events, how many types, and how many events of each type `sent_types` examines."""
 
-_VISIBLE_STATUSES = tuple(status for status in DeliveryStatus if status is not DeliveryStatus.VOID)
-
 
 @dataclass(frozen=True, slots=True)
 class _ScanPlan:
@@ -61,7 +58,6 @@ class History:
     def __init__(self, database: Database) -> None:
         self._database = database
         self.lookup = Lookup(database)
-        self.failures = Failures(database)
 
     async def receipts(
         self,
@@ -89,12 +85,31 @@ class History:
         return [row[0] for row in await self._database.fetch("sent_types", tenant, source, start, last, *_TYPE_SAMPLE)]
 
     async def deliveries(
-        self, tenant: str, endpoint: UUID, *, status: DeliveryStatus | None = None, before: UUID = NEWEST, limit: int
+        self,
+        tenant: str,
+        endpoint: UUID,
+        *,
+        status: DeliveryStatus | None = None,
+        states: Sequence[DeliveryState] | None = None,
+        before: UUID = NEWEST,
+        limit: int,
     ) -> Page[DeliveryView, UUID]:
-        statuses = [status] if status else list(_VISIBLE_STATUSES)
-        rows = await self._database.fetch("list_endpoint_deliveries", tenant, endpoint, before, limit + 1, statuses)
-        views = delivery_views(rows[:limit])
-        return Page(views, views[-1].id if len(rows) > limit else None)
+        """List an endpoint's deliveries. No index has the state, so a page of some `states` can be short."""
+        possible = {
+            each for state in (DeliveryState if states is None else states) for each in STATUSES_BY_STATE[state]
+        }
+        statuses = [each for each in possible if status in (None, each)]
+        async with self._database.snapshot() as connection:
+
+            async def scan(start: UUID, window: int, wanted: int) -> tuple[UUID | None, Sequence[UUID]]:
+                (row,) = await on(connection).fetch(
+                    "walk_endpoint_deliveries", endpoint, start, window, wanted, statuses, states
+                )
+                return row["floor"], row["found"]
+
+            page = await scan_page(scan, before, limit, (limit + 1,) if states is None else WINDOWS)
+            rows = await on(connection).fetch("show_endpoint_deliveries", tenant, page.items)
+        return Page(delivery_views(rows), page.next)
 
 
 async def receipt_scan(

@@ -169,7 +169,7 @@ order by r.id desc;
 -- parameters: tenants text[], receipts uuid[], max per receipt
 -- index: deliveries_pkey
 select d.*,
-       -- include: planned_wait
+       -- include: delivery_state
        -- include: cancellation
        -- include: history_omitted
 from unnest($2::uuid[]) as r (id)
@@ -182,24 +182,34 @@ cross join lateral (
 ) d
 order by d.id;
 
--- name: list_endpoint_deliveries
--- parameters: tenant, endpoint, before id, limit, statuses text[]
--- index: deliveries_to_unscheduled, deliveries_leased, deliveries_to_delivered, deliveries_to_dead, deliveries_pkey, receipts_pkey
-with chosen as materialized (
+-- name: walk_endpoint_deliveries
+-- parameters: endpoint, before id, window, limit, statuses text[], states text[]
+-- index: deliveries_to_unscheduled, deliveries_leased, deliveries_to_delivered, deliveries_to_dead, deliveries_pkey
+-- Examine the newest deliveries that have one of the statuses. Null states match all of them.
+with seen as materialized (
     select d.id from unnest($5::text[]::delivery_status[]) as s (status)
     cross join lateral (
-        select d.id from deliveries_to($2::uuid, s.status) d where d.id < $3::uuid
-        order by d.endpoint_id desc, d.id desc limit $4
+        select d.id from deliveries_to($1::uuid, s.status) d where d.id < $2::uuid
+        order by d.endpoint_id desc, d.id desc limit $3::bigint
     ) d
-    order by d.id desc limit $4
+    order by d.id desc limit $3
 )
+select (select s.id from seen s order by s.id desc offset $3 - 1) as floor,
+       array(select s.id from seen s
+             where $6::text[] is null or (select delivery_state(d) = any ($6) from deliveries d where d.id = s.id)
+             order by s.id desc limit $4) as found;
+
+-- name: show_endpoint_deliveries
+-- parameters: tenant, deliveries uuid[]
+-- index: deliveries_pkey, receipts_pkey
 select d.*, event_id_of(d.receipt_id, r.event_id) as event_id, r.type as event_type,
-       -- include: planned_wait
+       is_test_receipt(d.receipt_id) as is_test,
+       -- include: delivery_state
        -- include: cancellation
        -- include: history_omitted
 from shown_deliveries d
 cross join lateral (select r0.event_id, r0.type from receipts r0 where r0.id = d.receipt_id offset 0) r
-where d.tenant = $1 and d.id = any (array(select c.id from chosen c))
+where d.tenant = $1 and d.id = any ($2::uuid[])
 order by d.id desc;
 
 -- name: endpoints_named
@@ -218,8 +228,7 @@ where (select true from deliveries d
        where d.id between overlay(w.id::text placing '00000000' from 29)::uuid
                       and overlay(w.id::text placing 'ffffffff' from 29)::uuid
          and d.receipt_id = w.id and ($2::uuid[] is null or d.endpoint_id = any ($2))
-         and case d.status when 'dead' then d.discarded_at is null when 'delivered' then false
-                           else d.last_error is not null and d.received_at is null end
+         and delivery_state(d) in ('retrying', 'dead')
        order by d.id limit 1)
    or (select r.expected = 0 from receipts r where r.id = w.id)
 order by w.n;
@@ -231,7 +240,7 @@ order by w.n;
 select w.id from unnest($1::uuid[]) with ordinality as w (id, n)
 where case $2::text
     when 'delivered' then (
-        select r.outcome in ('delivered', 'delivered_after_redrive') and (r.had_cancellation is null or exists (
+        select r.acked = greatest(r.expected, 1) and (r.had_cancellation is null or exists (
             select from deliveries d
             where d.id between overlay(w.id::text placing '00000000' from 29)::uuid
                            and overlay(w.id::text placing 'ffffffff' from 29)::uuid

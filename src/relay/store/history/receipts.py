@@ -14,11 +14,11 @@ from uuid import UUID
 import asyncpg
 
 from relay.domain import ids
-from relay.domain.delivery.lifecycle import CanceledBy, DeadReason, DeliveryStatus
+from relay.domain.delivery.lifecycle import CanceledBy, DeadReason, DeliveryState, DeliveryStatus
 from relay.domain.endpoints.config import EndpointState
 from relay.domain.events.envelope import JournalPosition
 from relay.domain.events.receipt import ReceiptOutcome
-from relay.domain.transformations.runs import RunResult, ScriptRun, find_run
+from relay.domain.transformations.runs import ScriptRun
 from relay.store.db.calls import Connection, on, read_row, read_rows
 from relay.store.db.database import Database
 from relay.store.history.evidence import Evidence, read_delivery_evidence, read_skipped
@@ -56,8 +56,7 @@ class DeliveryView:
         was_received: Whether the endpoint returned a 2xx that did not count as an ack. A re-drive resets this.
         held_reason: Why sending to the endpoint is blocked, or None if it is not.
         held_until: When that block ends.
-        is_scheduled: Whether it is pending and `scheduled_for`, the end of its planned wait, is still ahead.
-        event_id: The event's id. Like `event_type`, it is set only in the list of an endpoint's deliveries.
+        event_id: The event's id. Like `event_type` and `is_test`, it is set only in the list of an endpoint's deliveries.
     """
 
     id: UUID
@@ -65,6 +64,7 @@ class DeliveryView:
     endpoint_id: UUID
     consumer: str
     status: DeliveryStatus
+    state: DeliveryState
     attempts: int
     generation: int
     due_at: datetime
@@ -82,8 +82,8 @@ class DeliveryView:
     held_until: datetime | None
     event_id: str | None = None
     event_type: str | None = None
+    is_test: bool | None = None
     scheduled_for: datetime | None = None
-    is_scheduled: bool = False
     awaited: AwaitedEvent | None = None
     script_runs: tuple[ScriptRun, ...] = ()
     history_omitted: bool = False
@@ -91,12 +91,10 @@ class DeliveryView:
 
     @property
     def canceled_by(self) -> CanceledBy | None:
-        """What completed the delivery without sending it. The SQL function `ended_unsent` has the same rule."""
+        """What completed the delivery without sending it."""
         if self.cancellation:
             return CanceledBy.NEWER_EVENT if self.cancellation.replaced_by else CanceledBy.USER
-        run = find_run(self.script_runs, generation=self.generation, attempt=self.attempts)
-        is_canceled = self.status is DeliveryStatus.DELIVERED and run is not None and run.result is RunResult.CANCELED
-        return CanceledBy.TRANSFORMATION if is_canceled else None
+        return CanceledBy.TRANSFORMATION if self.state is DeliveryState.CANCELED else None
 
 
 @dataclass(frozen=True, slots=True)
@@ -195,6 +193,7 @@ class DeliveryEvent:
     forwarded: tuple[tuple[str, str], ...]
     hops: int
     is_erased: bool
+    is_test: bool
     endpoint_updated_at: datetime
 
 
@@ -281,7 +280,7 @@ def delivery_views(rows: Sequence[asyncpg.Record]) -> tuple[DeliveryView, ...]:
 
 def _computed_fields(row: asyncpg.Record) -> dict[str, object]:
     awaited = row["awaited"]
-    scheduled_for, is_scheduled = row["planned_wait"]
+    state, scheduled_for = row["state_and_schedule"]
     # The SQL function `shown_reason` has the same rule.
     has_other_source = row["dead_reason"] == DeadReason.ENDPOINT_REMOVED and not row["endpoint_removed"]
     reason = DeadReason.SOURCE_CHANGED if has_other_source else row["dead_reason"]
@@ -291,7 +290,8 @@ def _computed_fields(row: asyncpg.Record) -> dict[str, object]:
         "was_received": row["received_at"] is not None,
         "endpoint_state": row["endpoint_status"],
         "scheduled_for": scheduled_for,
-        "is_scheduled": bool(is_scheduled),
+        "state": DeliveryState(state),
+        "is_test": row.get("is_test"),
         "event_id": row.get("event_id"),
         "event_type": row.get("event_type"),
         "awaited": awaited and _awaited_event(UUID(awaited[0]), UUID(awaited[1]), awaited[2]),

@@ -17,7 +17,7 @@ where r.tenant = $1 and r.id = $2 and r.void_at is null;
 -- parameters: tenant, receipt, first delivery id, last delivery id
 -- index: deliveries_pkey
 select d.*,
-       -- include: planned_wait
+       -- include: delivery_state
        -- include: cancellation
        -- include: history_omitted
 from shown_deliveries d
@@ -28,7 +28,7 @@ order by d.id;
 -- parameters: tenant, id
 -- index: deliveries_pkey
 select d.*,
-       -- include: planned_wait
+       -- include: delivery_state
        -- include: cancellation
        -- include: history_omitted
 from shown_deliveries d where d.tenant = $1 and d.id = $2;
@@ -68,5 +68,6 @@ limit $3;
 -- parameters: tenant, receipt, journal day, endpoint
 -- index: journal_pkey, endpoints_pkey
 select j.event_id, j.type, j.received_at, j.partition, j.number, j.content_type, j.payload_sha256, j.forwarded, j.hops,
+       is_test_event(j.source) or is_source_test(j.forwarded) as is_test,
        j.erased_at is not null as is_erased, (select e.updated_at from endpoints e where e.id = $4) as endpoint_updated_at
 from journal j where j.tenant = $1 and j.day = $3 and j.receipt_id = $2;

@@ -130,7 +130,7 @@ with event as materialized (
     from event e full join receipt r on r.id = e.id
 ), delivery as materialized (
     select d.id, d.receipt_id, d.endpoint_id, d.tenant, d.journal_day, d.status, d.discarded_at is not null as discarded,
-           ended_unsent(d) as canceled,
+           ended_unsent(d) as canceled, d.canceled_at is not null and d.replaced_by is null as canceled_by_user,
            substr(uuid_send(d.id), 1, 12) <> substr(uuid_send(d.receipt_id), 1, 12) as misplaced,
            -- A dead letter that is acknowledged later keeps its dead_at, which the receipt shows.
            (d.lease_token is null) <> (d.lease_until is null) or d.status = 'dead' and d.dead_at is null
@@ -141,7 +141,7 @@ with event as materialized (
 ), endpoint as materialized (
     select e.id, e.tenant from endpoints e where e.id = any (array(select distinct d.endpoint_id from delivery d))
 ), paired as materialized (
-    select d.id, d.receipt_id, d.status, d.discarded, d.canceled,
+    select d.id, d.receipt_id, d.status, d.discarded, d.canceled, d.canceled_by_user,
            case when s.id is null then 'delivery_without_receipt'
                 when not s.has_receipt then null
                 when d.tenant <> s.tenant or d.journal_day <> s.day then 'delivery_differs'
@@ -155,13 +155,13 @@ with event as materialized (
     select * from paired p where p.id is not null
 ), fan_out as materialized (
     select o.receipt_id, count(*) as created, count(*) filter (where o.status = 'delivered') as delivered,
-           count(*) filter (where o.canceled) as canceled,
+           count(*) filter (where o.canceled) as canceled, bool_or(o.canceled_by_user) as canceled_by_user,
            count(*) filter (where o.status in ('pending', 'in_flight')) as waiting,
            count(*) filter (where o.status = 'dead') as dead, count(*) filter (where o.discarded) as discarded
     from stored_delivery o group by o.receipt_id
 ), whole as materialized (
     select s.*, coalesce(f.created, 0) as created, coalesce(f.delivered, 0) as delivered,
-           coalesce(f.canceled, 0) as canceled, coalesce(f.waiting, 0) as waiting,
+           coalesce(f.canceled, 0) as canceled, f.canceled_by_user, coalesce(f.waiting, 0) as waiting,
            coalesce(f.dead, 0) as dead, coalesce(f.discarded, 0) as discarded_deliveries,
            s.has_event and s.has_receipt and not s.void and s.expected = coalesce(f.created, 0) as complete,
            case when s.outcome = 'no_subscribers' then s.expected else greatest(s.expected, 1) end as required,
@@ -185,6 +185,8 @@ with event as materialized (
         w.complete and w.closed and case when w.outcome = 'expired' then w.waiting > 0 else w.settled < w.required end,
         w.complete and not w.closed and w.settled >= w.required,
         w.void and w.closed or w.complete and w.closed and w.outcome <> 'expired' and w.settled >= w.required
+            -- A user's cancellation allows both outcomes, because 0.5.0 closed such a receipt as delivered.
+            and (w.canceled_by_user and w.outcome = 'closed_incomplete') is not true
             and w.outcome <> case when w.settled > w.delivered then 'closed_incomplete'::receipt_outcome
                                   when w.expected = 0 then 'no_subscribers'
                                   when w.redriven then 'delivered_after_redrive' else 'delivered' end,

@@ -12,7 +12,7 @@ from datetime import datetime
 from operator import itemgetter
 from uuid import UUID
 
-from relay.domain.delivery.lifecycle import DeadReason
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryState
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.telemetry.events import DeadLettered
 from relay.store.db.calls import on
@@ -35,7 +35,7 @@ class Ack:
     """An acknowledged delivery. `is_new` means that this request acknowledged it.
 
     `outcome` is the receipt's outcome, or None while it is open. `closed` means that this request closed it.
-    `is_canceled` means that the delivery had been canceled, which an ack does not change.
+    An ack does not change the `state` of a canceled or replaced delivery.
     """
 
     tenant: str
@@ -48,7 +48,7 @@ class Ack:
     outcome: ReceiptOutcome | None
     closed: bool
     scheduled_for: datetime | None = None
-    is_canceled: bool = False
+    state: DeliveryState = DeliveryState.DELIVERED
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,7 +81,8 @@ class AckStore:
         )
         # A separate statement sees a cancellation that the ack's lock waited for.
         finished = [row["delivery_id"] for row in rows if not row["is_new"]]
-        canceled = {row[0] for row in await self._database.fetch("canceled_among", finished)} if finished else set()
+        canceled = await self._database.fetch("canceled_among", finished) if finished else []
+        states = {row["id"]: DeliveryState(row["state"]) for row in canceled}
         results: list[Ack | None] = [None] * len(requests)
         seen: set[UUID] = set()
         closed: set[UUID] = set()
@@ -99,7 +100,7 @@ class AckStore:
                 outcome=None if outcome is None else ReceiptOutcome(outcome),
                 closed=closes and receipt not in closed,
                 scheduled_for=scheduled_for,
-                is_canceled=delivery in canceled,
+                state=states.get(delivery, DeliveryState.DELIVERED),
             )
             seen.add(delivery)
             if closes:

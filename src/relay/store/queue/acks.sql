@@ -10,7 +10,7 @@ from ack_deliveries($1, $2, $3, $4) a;
 -- name: canceled_among
 -- parameters: deliveries uuid[]
 -- index: deliveries_pkey
-select d.id from deliveries d where d.id = any ($1::uuid[]) and ended_unsent(d);
+select d.id, delivery_state(d) as state from deliveries d where d.id = any ($1::uuid[]) and ended_unsent(d);
 
 -- name: reconcile
 -- parameters: batch integer, deadline seconds, max generations, last_error text

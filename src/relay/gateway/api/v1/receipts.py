@@ -109,8 +109,8 @@ async def wait_for_receipt(
     timeout: Timeout = 30.0,
     tenant: Owner = None,
 ) -> ReceiptDetail:
-    """Wait until a receipt closes. It closes when every delivery is acknowledged or discarded. After `timeout` seconds,
-    the receipt is returned even if it is still open.
+    """Wait until a receipt closes. It closes when every delivery is delivered, discarded, canceled or replaced. After
+    `timeout` seconds, the receipt is returned even if it is still open.
     """
     client = await client_for(client, receipt_id, tenant)
     return await service.wait_for_receipt(client, receipt_id, timeout, until_disconnected)
@@ -266,8 +266,8 @@ async def redrive_delivery(client: ApiClient, delivery_id: DeliveryId, key: Idem
 async def cancel_delivery(client: ApiClient, delivery_id: DeliveryId, key: IdempotencyKey) -> Response:
     """Cancel a pending delivery. Relay makes no more attempts, and the next event of its ordering key can be sent.
 
-    The delivery ends with the status `delivered` and `canceled: true`. Recoveries and replays skip it. To send it after
-    all, resend the delivery.
+    The delivery's state becomes `canceled`, and its receipt will close as `closed_incomplete`. Recoveries and replays
+    skip it. To send it after all, resend the delivery.
     """
     return _accepted(await redrive.cancel_delivery(client, delivery_id, key))
 

@@ -70,21 +70,15 @@ begin
         select array_agg(l.id), array_agg(l.outcome) into locked_receipts, old_outcomes
         from (select r.id, r.outcome from receipts r where r.id = any (receipt_ids) order by r.id for no key update) l;
         update receipts r
-        set acked = r.acked + a.acks, discarded = r.discarded - a.discards, outcome = n.outcome,
-            -- A receipt that was closed by a discard gets a new closing time only if its outcome changes.
-            closed_at = case when n.outcome is null then null
-                             when n.outcome = r.outcome then r.closed_at else clock_timestamp() end
+        set acked = r.acked + a.acks, discarded = r.discarded - a.discards,
+            (outcome, closed_at) = (
+                -- A receipt that was closed by a discard gets a new closing time only if its outcome changes.
+                select n.outcome, case when n.outcome is null then null
+                                       when n.outcome = r.outcome then r.closed_at else clock_timestamp() end
+                from (select case when r.outcome = 'expired' and r.discarded > a.discards then r.outcome
+                                  else outcome_after_acks(r, r.acked + a.acks, r.discarded - a.discards) end as outcome) n)
         from (select x.id, count(*)::integer as acks, sum(x.discards)::integer as discards
               from unnest(receipt_ids, discard_counts) as x (id, discards) group by x.id) a
-        cross join lateral (
-            select case when k.outcome = 'expired' and o.outcome = 'closed_incomplete' then k.outcome
-                        else o.outcome end as outcome
-            from receipts k
-            cross join lateral (
-                select closing_outcome(k.expected, k.acked + a.acks, k.discarded - a.discards, k.redriven) as outcome
-            ) o
-            where k.id = a.id
-        ) n
         where r.id = a.id;
         perform end_failure_periods(newly_acked);
     end if;

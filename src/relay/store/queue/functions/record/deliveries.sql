@@ -82,7 +82,7 @@ begin
     with progressed as (
         update receipts r
         set acked = r.acked + a.acks,
-            outcome = closing_outcome(r.expected, r.acked + a.acks, r.discarded, r.redriven),
+            outcome = outcome_after_acks(r, r.acked + a.acks, r.discarded),
             -- Use the clock, so that this follows every ack, even one from a transaction that began later.
             closed_at = case when r.acked + a.acks + r.discarded >= r.expected then clock_timestamp() end
         from (select x.id, count(*)::integer as acks from unnest(p_receipts) as x (id) group by x.id) a

@@ -47,7 +47,7 @@ begin
     with progressed as (
         update receipts r
         set (acked, outcome, closed_at) = (
-            select a.acked, closing_outcome(r.expected, a.acked, r.discarded, r.redriven),
+            select a.acked, outcome_after_acks(r, a.acked, r.discarded),
                    -- Use the clock, so that this follows every ack, even one from a transaction that began later.
                    case when a.acked + r.discarded >= r.expected then clock_timestamp() end
             from (select r.acked + cardinality(array_positions(acked_receipts, r.id)) as acked offset 0) a)
