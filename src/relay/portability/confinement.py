@@ -45,7 +45,7 @@ def confine() -> bool:
     """
     system = os.uname()
     # A 32-bit Python on a 64-bit kernel has other call numbers.
-    if system.sysname != "Linux" or system.machine not in _MACHINES or sys.maxsize < 2**32:
+    if not hasattr(ctypes.CDLL(None), "prctl") or system.machine not in _MACHINES or sys.maxsize < 2**32:
         return False
     instructions = _build_filter(_MACHINES.index(system.machine))
     program = _FilterProgram(len(instructions), b"".join(instructions))

@@ -118,9 +118,9 @@ def memory_kib(pid: int) -> int:
 
 def adopt_orphans(*, enabled: bool) -> bool:
     """Set whether this process becomes the parent of its orphaned descendants. Return False if that is unsupported."""
-    if sys.platform != "linux":
+    if (prctl := getattr(ctypes.CDLL(None), "prctl", None)) is None:
         return False
-    return bool(ctypes.CDLL(None).prctl(_PR_SET_CHILD_SUBREAPER, *map(ctypes.c_ulong, (enabled, 0, 0, 0))) == 0)
+    return bool(prctl(_PR_SET_CHILD_SUBREAPER, *map(ctypes.c_ulong, (enabled, 0, 0, 0))) == 0)
 
 
 def set_command_line(args: Sequence[str]) -> None:

@@ -30,7 +30,9 @@ def _is_hidden(path):
     return caller.f_globals.get("__package__") != "psutil"
 
 
-def _hide_kernel_files(event, args):
+def _hide_kernel_features(event, args):
+    if event == "ctypes.dlsym" and args[1] == "prctl":
+        raise AttributeError(args[1])
     if event in ("open", "os.listdir", "os.scandir") and _is_hidden(args[0]):
         raise FileNotFoundError(errno.ENOENT, os.strerror(errno.ENOENT), args[0])
 
@@ -52,4 +54,4 @@ if hasattr(os, "process_cpu_count"):  # Linux's version calls `sched_getaffinity
 os.access = lambda path, *args, **options: not _is_hidden(path) and _access(path, *args, **options)
 selectors.DefaultSelector = selectors.PollSelector
 resource.setrlimit = _setrlimit_like_macos
-sys.addaudithook(_hide_kernel_files)
+sys.addaudithook(_hide_kernel_features)
