@@ -5,6 +5,7 @@ Symbolic links cannot do this, because pip unpacks a link in a zip archive as a 
 
 from pathlib import Path
 from runpy import run_path
+from tempfile import TemporaryDirectory
 
 from setuptools import setup
 from setuptools.command.build_py import build_py
@@ -24,4 +25,6 @@ class BuildWithCopies(build_py):
         client["copy_client"](self.build_lib / CLI / client["PACKAGED"].name)
 
 
-setup(cmdclass={"build_py": BuildWithCopies})
+# setuptools packages everything in `build/lib`, including another version's SQL files, so build in a new directory.
+with TemporaryDirectory() as directory:
+    setup(cmdclass={"build_py": BuildWithCopies}, options={"build": {"build_base": directory}})

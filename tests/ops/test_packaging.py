@@ -32,10 +32,16 @@ def source(tmp_path):
 
 
 def test_wheel_from_a_zip_archive_has_the_ops_files_and_the_client(source, tmp_path):
+    leftover = source / "build/lib/relay/from_another_version.sql"
+    leftover.parent.mkdir(parents=True)
+    leftover.touch()
     result = build_wheel(source)
     assert result.returncode == 0, result.stderr
     installed = tmp_path / "installed"
     shutil.unpack_archive(next(source.glob("dist/*.whl")), installed, "zip")
+    # An upgrade or a rollback runs `pip install .` in the same checkout, so builds must share no files.
+    assert not (installed / "relay" / leftover.name).exists()
+    assert list(leftover.parent.iterdir()) == [leftover]
 
     # With `-m`, Python imports from the current directory first.
     result = python("-m", "relay", "ops-files", "written", cwd=installed)
