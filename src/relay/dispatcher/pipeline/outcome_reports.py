@@ -52,7 +52,7 @@ def report_failures_and_changes(
     dead_letters = Counter(
         (o.consumer, o.record.dead_reason, o.endpoint.organization is not None)
         for o in batch
-        if o.record.dead_reason is not None
+        if o.record.dead_reason is not None and not o.is_source_test
     )
     for (consumer, reason, is_customer), count in dead_letters.items():
         # An internal error is Relay's fault, even on a customer's endpoint.

@@ -22,6 +22,7 @@ from relay.domain.delivery.outcome import (
     after_config_change,
 )
 from relay.domain.delivery.request import PhaseTimings, SendResult
+from relay.domain.events.source_test import TEST_MARK
 
 MAX_DETAIL_LENGTH = 500
 
@@ -55,6 +56,10 @@ class PendingOutcome:
     @property
     def consumer(self) -> str:
         return self.endpoint.consumer
+
+    @property
+    def is_source_test(self) -> bool:
+        return TEST_MARK in self.forwarded
 
 
 def is_refusal(outcome: PendingOutcome) -> bool:

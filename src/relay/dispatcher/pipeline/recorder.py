@@ -291,7 +291,7 @@ class Recorder:
         was_held = await self._queue.release_unrecorded((outcome.record.delivery_id, outcome.record.lease_token), delay)
         if delay is not None:
             self._wakeup.notify_after(delay)
-        elif was_held:
+        elif was_held and not outcome.is_source_test:
             self._emit(DeadLettered(outcome.consumer, DeadReason.INTERNAL_ERROR, 1))
 
     async def _retry_if_reconfigured(self, batch: list[PendingOutcome]) -> list[PendingOutcome]:

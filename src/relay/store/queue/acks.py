@@ -121,7 +121,7 @@ class AckStore:
                 max_generations,
                 f"no ack arrived within {deadline_seconds:g} s of the 2xx response",
             )
-            if last := [row for row in rows if row["is_last"]]:
+            if last := [row for row in rows if row["is_last"] and not row["is_source_test"]]:
                 await append_exhausted_events(
                     connection, [row["endpoint_id"] for row in last], [row["id"] for row in last]
                 )

@@ -18,19 +18,20 @@ select d.id, delivery_state(d) as state from deliveries d where d.id = any ($1::
 -- Requeue deliveries that got a 2xx response but no ack before the deadline, most overdue first. A requeue starts a new
 -- generation (a fresh series of attempts). A delivery that reaches the maximum since its last manual re-drive is
 -- dead-lettered instead. Locked rows are skipped. The receipts are still open, so their counters do not change.
+-- A source's test is never requeued.
 with late as materialized (
-    select d.id, d.generation from deliveries d
+    select d.id, d.generation, d.journal_day, d.receipt_id from deliveries d
     where d.status = 'in_flight' and d.received_at is not null
       and d.received_at < now() - $2::double precision * interval '1 second'
     order by d.received_at limit $1
     for no key update skip locked
 ), overdue as materialized (
-    select l.id, l.generation + 1 - coalesce((
+    select l.id, t.is_source_test, t.is_source_test or l.generation + 1 - coalesce((
         select g.generation + 1 from past_generations g
         where g.delivery_id = l.id and g.on_demand
         order by g.generation desc limit 1
     ), 0) >= $3::integer as is_last
-    from late l
+    from late l cross join lateral carries_source_test(l.journal_day, l.receipt_id) as t (is_source_test)
 ), moved as (
     update deliveries d
     set status = case when o.is_last then 'dead' else 'pending' end::delivery_status,
@@ -45,7 +46,7 @@ with late as materialized (
         received_at = case when o.is_last then d.received_at end,
         has_omitted_history = case when keeps_history() or o.is_last then d.has_omitted_history else true end
     from overdue o where d.id = o.id
-    returning d.id, d.receipt_id, d.endpoint_id, d.generation, o.is_last
+    returning d.id, d.receipt_id, d.endpoint_id, d.generation, o.is_last, o.is_source_test
 ), ended as (
     insert into past_generations (delivery_id, generation)
     select m.id, m.generation - 1 from moved m where not m.is_last and keeps_history()
@@ -56,6 +57,7 @@ with late as materialized (
 ), marked as (
     update receipts r set redriven = true where r.id = any (array(select l.id from locked l))
 )
-select m.id, m.receipt_id, m.endpoint_id, m.is_last, e.name as consumer, is_customer(e.tenant) as is_customer
+select m.id, m.receipt_id, m.endpoint_id, m.is_last, m.is_source_test, e.name as consumer,
+       is_customer(e.tenant) as is_customer
 from moved m
 cross join lateral (select e0.name, e0.tenant from endpoints e0 where e0.id = m.endpoint_id offset 0) e;

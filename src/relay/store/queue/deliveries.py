@@ -10,6 +10,8 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from uuid import UUID
 
+import asyncpg
+
 from relay.domain.delivery.attempt import AttemptRecord
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import classify
@@ -80,8 +82,9 @@ class Queue:
     async def dead_letter_unsent(
         self, leases: Sequence[tuple[UUID, UUID]], reason: DeadReason, error: str, *, may_postpone: bool = False
     ) -> Mapping[str, int]:
-        """Dead-letter claimed deliveries without counting an attempt. Return the counts by endpoint name."""
-        return Counter(await self._release(leases, 0.0, error, reason, may_postpone=may_postpone))
+        """Fail claimed deliveries without counting an attempt. Return the new dead letters' counts by endpoint name."""
+        rows = await self._release(leases, 0.0, error, reason, may_postpone=may_postpone)
+        return Counter(row["consumer"] for row in rows if row["is_dead_letter"])
 
     async def track_signing_failures(self, leases: Sequence[tuple[UUID, UUID]]) -> None:
         """Mark the endpoints of these leases as failing. Call this before the leases are released."""
@@ -105,7 +108,7 @@ class Queue:
         *,
         was_sent: bool = False,
         may_postpone: bool = False,
-    ) -> list[str]:
+    ) -> list[asyncpg.Record]:
         async with self._records.connection() as connection:
             rows = await connection.fetch(
                 statements.text("release_leases"),
@@ -119,7 +122,7 @@ class Queue:
             )
             if len(rows) < len(leases):
                 await connection.execute(statements.text("end_erased_claims"), [delivery for delivery, _ in leases])
-        return [row["consumer"] for row in rows]
+        return list(rows)
 
     async def still_held(self, leases: Sequence[tuple[UUID, UUID]]) -> set[UUID]:
         """Return the ids of the deliveries whose leases are still valid, after waiting for concurrent updates."""
@@ -166,7 +169,8 @@ class Queue:
         rows = await self._removed.next_batch(batch)
         return [
             DeadLettered(consumer, DeadReason.ENDPOINT_REMOVED, count, is_customer=is_customer)
-            for (_, consumer, is_customer), count in Counter(map(tuple, rows)).items()
+            for (_, consumer, is_customer, is_source_test), count in Counter(map(tuple, rows)).items()
+            if not is_source_test
         ]
 
     async def unknown_ids(self, deliveries: Sequence[UUID]) -> list[UUID]:

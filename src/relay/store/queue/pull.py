@@ -113,7 +113,7 @@ def dead_lettered(
     counts = Counter(
         (each.consumer, each.is_customer)
         for each, attempt in zip(leased, attempts, strict=True)
-        if attempt.dead_reason is not None and each.lease not in unchanged
+        if attempt.dead_reason is not None and each.lease not in unchanged and not each.is_source_test
     )
     return [
         DeadLettered(consumer, DeadReason.EXHAUSTED, count, is_customer=is_customer)

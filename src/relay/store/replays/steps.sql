@@ -83,8 +83,8 @@ order by d.id for no key update;
 -- name: delivery_histories
 -- parameters: tenant, endpoint, receipts uuid[], journal days date[], source prefix of examples
 -- index: receipts_pkey, journal_pkey, deliveries_pkey
--- Return the state of each event's delivery to the endpoint. Void and pruned events are omitted, and so are
--- tests and notices that were not sent to this endpoint, and events from outside the endpoint's source.
+-- Return the state of each event's delivery to the endpoint. Void and pruned events are omitted, and so are sources'
+-- tests, other tests and notices that were not sent to this endpoint, and events from outside the endpoint's source.
 select w.receipt as receipt_id, d.id, j.erased_at is not null as is_erased, d.lease_token is not null as is_leased,
        case when d.id is null then 'missing'
             when d.canceled_at is not null then 'canceled'
@@ -110,8 +110,8 @@ left join lateral (
       and d0.receipt_id = w.receipt and d0.endpoint_id is not distinct from $2::uuid
     limit 1
 ) d on true
-where (d.id is not null or not (starts_with(j.source, $5) or is_source_test(j.forwarded)
-                                or j.source = 'relay:operations' and j.type = 'relay.notice'))
+where not is_source_test(j.forwarded)
+  and (d.id is not null or not (starts_with(j.source, $5) or j.source = 'relay:operations' and j.type = 'relay.notice'))
   and ((select e.source is null from endpoints e where e.id = $2) or may_receive($2, w.receipt));
 
 -- name: expect_replayed

@@ -1,4 +1,6 @@
 -- Trigger: count a delivery toward the dead-letter inflow signal when its status becomes dead, unless it was erased.
+--
+-- A source's test is discarded instead. The trigger sees every way to fail, also in the statements of earlier releases.
 create or replace function count_dead_letter() returns trigger language plpgsql as $$ begin
     if new.dead_reason = 'erased' then
         return null;
@@ -7,6 +9,10 @@ create or replace function count_dead_letter() returns trigger language plpgsql 
     -- upgrades from 0.1.0 ends.
     if session_schema() < release_schema('0.2.0') then
         update receipts set event_id = event_id_of(id, null) where id = new.receipt_id and event_id is null;
+    end if;
+    if carries_source_test(new.journal_day, new.receipt_id) then
+        perform discard_failed_test(new.id);
+        return null;
     end if;
     insert into dead_letters_noted (tenant, endpoint_id, reason) values (new.tenant, new.endpoint_id, new.dead_reason);
     return null;

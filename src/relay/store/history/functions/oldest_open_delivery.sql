@@ -7,6 +7,7 @@
 -- Overdue deliveries are ignored, because a long outage would otherwise keep the alert firing forever. See is_overdue
 -- for the last four arguments. Replayed deliveries are ignored, because their events are old by design. A parked
 -- delivery counts only behind a scheduled one. Otherwise, the delivery that it waits for decides.
+-- A source's test never counts.
 --
 -- Only the first 1,000 deliveries with a planned wait are checked, and as many without. More than that can be overdue
 -- only behind an open circuit breaker, which has its own gauge. The planner inlines this function.
@@ -44,11 +45,13 @@ create or replace function oldest_open_delivery(
                        then (select h.scheduled_for > now() from first_in_order(p_endpoint, d.order_key) f
                              cross join lateral (select * from deliveries h0 where h0.id = f.id offset 0) h) end
                    when not is_overdue(d.received_at, d.generation_started_at, p_retry, p_window_seconds,
-                                       p_preset_seconds, p_ack_seconds) then true
+                                       p_preset_seconds, p_ack_seconds)
+                   then not carries_source_test(d.journal_day, d.receipt_id)
                    -- The presets' window also covers the three days for which a vendor's event is retried.
                    when d.received_at is null and d.generation_started_at + p_preset_seconds * interval '1 second' > now()
                         and (select may_retry_for_vendors(p_endpoint))
-                   then is_vendor_event(d.journal_day, d.receipt_id) end
+                   then is_vendor_event(d.journal_day, d.receipt_id)
+                        and not carries_source_test(d.journal_day, d.receipt_id) end
         limit 1
     ) oldest
     cross join lateral (

@@ -1,6 +1,6 @@
 -- Return since when an endpoint's deliveries wait for their turn, and whether their number grows. Return null if none has
 -- waited for a minute. Only a backlog of `p_min_age` can count as growing. A delivery with a planned wait arrives when
--- that ends.
+-- that ends. A source's test does not start a backlog.
 --
 -- It grows if the deliveries that arrived within `p_window` and still wait outnumber that window's attempts, or if there
 -- were no attempts. For a busy endpoint, only a part of the window is counted.
@@ -17,7 +17,9 @@ declare
     counted_from timestamptz;
 begin
     since := least(
-        (select min(d.due_at) from deliveries d where d.status = 'pending' and d.endpoint_id = p_endpoint),
+        (select d.due_at from deliveries d
+         where d.status = 'pending' and d.endpoint_id = p_endpoint and not carries_source_test(d.journal_day, d.receipt_id)
+         order by d.due_at limit 1),
         (select min(coalesce(o.scheduled_for, time_in_id(o.id))) from oldest_backlog(p_endpoint, 100) o
          where o.due_at = parked_at() and o.is_replayed is not true and o.attempts = 0));
     if since is null or since > now() - interval '1 minute' then

@@ -11,5 +11,6 @@ create or replace function oldest_failing_event(p_endpoint uuid) returns jsonb l
                order by l.endpoint_id, l.id limit 100)) o
         cross join lateral (select * from deliveries d0 where d0.id = o.id offset 0) d
         where o.last_error is not null and o.generation_started_at is not null
+          and not carries_source_test(d.journal_day, d.receipt_id)
         order by d.generation_started_at limit 1);
 end $$;

@@ -79,8 +79,10 @@ begin
         endpoint_id := endpoint.id;
         consumer := endpoint.name;
         is_customer := is_customer(endpoint.tenant);
-        deliveries := cardinality(expired);
+        -- A source's test has been discarded by now, so it is no dead letter.
+        deliveries := (select count(*) - count(d.discarded_at) from deliveries d where d.id = any (expired));
         remaining := remaining - cardinality(expired);
+        continue when deliveries = 0;
         return next;
     end loop;
     if events <> '[]' then

@@ -4,7 +4,7 @@
 -- `delivery_id` also gets that delivery's description. The event belongs to the endpoint's organization, or to its own
 -- tenant if that has enabled operational events. It is stored only if an endpoint there subscribes to it with a pattern
 -- that starts with `relay.`, so it is never unrouted. Nothing is stored about the delivery of another operational
--- event, so events cannot cause each other forever.
+-- event, so events cannot cause each other forever. Nothing is stored about a source's test either.
 --
 -- An event about a customer is stored a second time, in Svix's format, if an endpoint subscribes to it with a pattern that
 -- starts with `relay.svix.`. An object whose `type` has that prefix is stored only in that format.
@@ -48,6 +48,8 @@ begin
         where s.subscribers is not null
         order by o.partition, n.ordinal
     loop
+        continue when (select carries_source_test(d.journal_day, d.receipt_id) from deliveries d
+                       where d.id = (event.fields ->> 'delivery_id')::uuid);
         if event.type like 'relay.svix.%' then
             fields := svix_event_payload(event.type, event.fields);
         else

@@ -67,6 +67,12 @@ begin
             ) q
             order by q.tries, q.claimed_at limit 1);
     end if;
+    -- A working handler may reject a source's test, so the probe remains available to a real event.
+    -- The test's only attempt counts, or it would be sent again.
+    if (select carries_source_test(d.journal_day, d.receipt_id) from deliveries d where d.id = ids[1]) then
+        probe_requests := coalesce(probe_requests, '{}');
+        is_free := false;
+    end if;
 end $$;
 
 -- Return an endpoint's state after a claim has leased its probe with `p_token`. The claim stores the columns set here.

@@ -5,6 +5,11 @@ create or replace function transition_deliveries(p_leased finished_attempt[]) re
 declare
     acked_receipts uuid[];
 begin
+    -- A failed test, which is exempt, updates its receipt in a trigger. Lock it in order with those of the acks.
+    if exists (select from unnest(p_leased) a where a.transition = 'bury' and a.health_signal = 'exempt') then
+        perform from receipts r where r.id = any (array(select a.receipt_id from unnest(p_leased) a))
+        order by r.id for no key update;
+    end if;
     with moved as (
         update deliveries d
         set status = case a.transition when 'ack' then 'delivered' when 'receive' then 'in_flight'
