@@ -192,7 +192,7 @@ RESPONSES = {
     f"POST /v1/sources/{SOURCE_ID}/test": {
         "receipt_id": RECEIPT_ID,
         "type": "a",
-        "deliveries": [{"consumer": UNUSUAL_TEXT}],
+        "deliveries": [{"id": DELIVERY_ID, "consumer": UNUSUAL_TEXT}],
         "notes": [UNUSUAL_TEXT],
     },
     f"POST /v1/sources/{SOURCE_ID}/rejections/retry": {

@@ -12,6 +12,7 @@ import httpx
 import pytest
 
 from relay.domain.vendors.providers import PROVIDERS
+from tests.cli.conftest import Shell
 from tests.support.every_vendor import PUBLIC_KEYS, secret_of, vendor_request
 from tests.support.installation import UNLIMITED, api, eventually, free_port
 from tests.support.tools import downloaded, node
@@ -286,6 +287,20 @@ async def test_waiting_event_of_a_deleted_source_is_not_sent_with_another_secret
     call("POST", "dead-letters/redrive", consumer="gitlab")
     (request,) = await echo.take(1)
     assert (request.body, request.headers["x-gitlab-token"]) == (b'"test"', "secret-of-live-mode")
+
+
+def test_sources_test_shows_the_response_and_a_failure_is_no_dead_letter(call, echo):
+    url = connect(call, "github", echo.url)["ingest_url"].partition("/in/")[0]
+    shell = Shell(RELAY_URL=url, RELAY_API_KEY=call("POST", "keys", name="cli", scopes=["admin"])["secret"])
+    command, echo.statuses = ("sources", "test", "github", "--timeout", str(DEADLINE)), [500, 418]
+
+    failed, text, accepted = shell.run_json(*command), shell.run(*command, "--text"), shell.run_json(*command)
+
+    results = [(each["result"], each["status_code"]) for each in failed["results"] + accepted["results"]]
+    assert results == [("failed", 500), ("accepted", 200)]
+    assert (text.returncode, b": 418 " in text.stdout) == (0, True)
+    assert call("GET", "dead-letters")["data"] == []
+    assert len(shell.run_json("events", "resend", failed["receipt_id"])["redriven"]) == 1
 
 
 async def test_an_endpoint_test_gets_only_the_retries_that_the_user_chose(call, echo):

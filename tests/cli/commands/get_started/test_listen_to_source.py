@@ -23,7 +23,7 @@ def stripe_event(request, secret):
 
 def test_admin_gets_the_sources_signature_and_a_read_key_only_its_own(shell, handler):
     sources(shell, "create pay --provider stripe --secret-file -", SECRET.encode())
-    receipt = sources(shell, "test pay --type invoice.paid")["receipt_id"]
+    receipt = sources(shell, "test pay --type invoice.paid --timeout 0")["receipt_id"]
     assert shell.run("listen", str(handler.port), "pay", "--receipt", receipt).returncode == 0
     assert stripe_event(handler.requests[0], SECRET).type == "invoice.paid"
     assert handler.requests[0].values("relay-test") == ["true"]
@@ -38,7 +38,7 @@ def test_admin_gets_the_sources_signature_and_a_read_key_only_its_own(shell, han
 
 def test_plain_listener_signs_as_the_vendor_with_a_short_secret(shell, handler):
     sources(shell, f"create code --provider github --forward-to {URL} --secret-file -", b"live")
-    receipt = sources(shell, "test code - --type push", b'{"ref": "main"}')["receipt_id"]
+    receipt = sources(shell, "test code - --type push --timeout 0", b'{"ref": "main"}')["receipt_id"]
     assert listen(shell, handler, receipt, "--secret", "abc", "-H", "Host:app.test").returncode == 0
     (request,) = handler.requests
     assert request.values("x-hub-signature") == ["sha1=" + hmac.digest(b"abc", b'{"ref": "main"}', "sha1").hex()]
@@ -47,7 +47,7 @@ def test_plain_listener_signs_as_the_vendor_with_a_short_secret(shell, handler):
 
 def test_signed_url_is_the_one_that_the_handler_sees(shell, handler):
     sources(shell, "create till --provider square --secret-file -", b"live")
-    receipt = sources(shell, "test till --query a=b")["receipt_id"]
+    receipt = sources(shell, "test till --query a=b --timeout 0")["receipt_id"]
     assert shell.run("listen", f"a:b@127.0.0.1:{handler.port}", "till", "--receipt", receipt).returncode == 0
     (request,) = handler.requests
     digest = hmac.digest(b"live", handler.url("/?a=b").encode() + request.body, "sha256")
@@ -61,14 +61,14 @@ def test_listener_gets_the_handlers_events_unless_it_names_types(shell, handler,
     for each in (f"{name}-other", name):
         sources(shell, f"create {each} --provider token --forward-to {URL}")
     shell.run_json("endpoints", "update", name, "--type", "token.a")
-    sources(shell, f"test {name}-other --type {wanted}")
-    stored = {each: sources(shell, f"test {name} --type {each}")["receipt_id"] for each in "ab"}
+    sources(shell, f"test {name}-other --type {wanted} --timeout 0")
+    stored = {each: sources(shell, f"test {name} --type {each} --timeout 0")["receipt_id"] for each in "ab"}
     arguments = ("listen", "-f", handler.url(), "--source", name, "--since", "1h", *options)
     listener = Service("listen", arguments, shell.environment, tmp_path / "listen.log")
     listener.start()
     try:
         listener.wait_for(lambda line: "secret" in line, START_SECONDS, "listens")
-        new = sources(shell, f"test {name} --type {wanted}")["receipt_id"]
+        new = sources(shell, f"test {name} --type {wanted} --timeout 0")["receipt_id"]
         listener.wait_for(lambda line: line.get("receipt_id") == new, START_SECONDS, "forwards a new event")
     finally:
         listener.signal(signal.SIGINT)

@@ -69,6 +69,12 @@ def test_testing_a_handler_suggests_testing_its_source(shell):
     assert [(each.returncode, b"sources test tried" in each.stderr) for each in results] == [(0, True), (0, False)]
 
 
+def test_source_test_stops_waiting_at_its_timeout(shell):
+    sources(shell, f"create idle --provider token --forward-to {URL}")
+    (result,) = sources(shell, "test idle --timeout 0.2")["results"]
+    assert (result["consumer"], result["result"]) == ("idle", "pending")
+
+
 def test_trying_a_handlers_filter_warns_like_saving_it(shell):
     sources(shell, f"create narrow --provider stripe --forward-to {URL} --secret-file -", b"whsec_hunter")
     paid = {"data": {"object": {"paid": True}}}

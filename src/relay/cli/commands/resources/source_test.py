@@ -2,17 +2,28 @@
 
 from __future__ import annotations
 
+import time
+from collections.abc import Mapping
+from typing import Any
+
 import click
 
 from relay.api_client import ApiClient
 from relay.cli.api.command import api_command
 from relay.cli.api.lookup import find_id
+from relay.cli.input.durations import Seconds
 from relay.cli.input.files import read_file
 from relay.cli.input.options import parse_pairs
+from relay.cli.output.blocked import best_effort
 from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.domain.files.text import decode_text
+
+Json = Mapping[str, Any]
+
+_POLL_SECONDS = 0.1
+_MAX_BODY_LENGTH = 200
 
 
 @api_command(
@@ -27,6 +38,13 @@ from relay.domain.files.text import decode_text
 @click.option("--type", "event_type", metavar="TYPE", help="The vendor's event type, such as invoice.paid.")
 @click.option("--header", "headers", multiple=True, metavar="NAME:VALUE", help="A header of the vendor's. Repeatable.")
 @click.option("--query", default="", metavar="TEXT", help="The query of the vendor's request, such as shop=eu.")
+@click.option(
+    "--timeout",
+    type=Seconds(min=0, max=3600),
+    default=5,
+    show_default=True,
+    help="How long to wait for the handlers' responses.",
+)
 def command(
     relay: ApiClient,
     streams: Streams,
@@ -36,11 +54,14 @@ def command(
     event_type: str | None,
     headers: tuple[str, ...],
     query: str,
+    timeout: float,
 ) -> None:
     """Send a test event through a vendor source, without a vendor account.
 
     The source's own endpoints handle it as a real event. No other endpoint gets it. FILE holds the body, which is a
     minimal event by default. A test does not prove that the source has the right secret.
+
+    The command shows each handler's response. It exits with 0 once the test is stored, even if a handler rejects it.
     """
     body = {
         "type": event_type,
@@ -50,10 +71,63 @@ def command(
     }
     tested = relay.call("POST", f"/v1/sources/{find_id(relay, 'source', source)}/test", body=body)
     streams.mark_done(f"the test event was accepted as {tested['receipt_id']}")
-    if names := ", ".join(each["consumer"] for each in tested["deliveries"]):
-        watch = suggest("events", "show", tested["receipt_id"], "--watch")
-        first = f"Sending a test {tested['type']} to {names}, which will handle it as a real event."
-        lines = [first, *tested["notes"], "", "To follow its delivery, run:", watch]
-    else:
-        lines = [f"Stored a test {tested['type']} as {tested['receipt_id']}. No endpoint gets it.", *tested["notes"]]
-    streams.result(tested, "\n".join(map(printable, lines)))
+    results = None
+    with best_effort(streams):
+        deadline = time.monotonic() + timeout
+        results = [_wait_for_result(relay, each["id"], deadline) for each in tested["deliveries"]]
+    streams.result({**tested, "results": results}, "\n".join(map(printable, _report(tested, results))))
+
+
+def _wait_for_result(relay: ApiClient, delivery_id: str, deadline: float) -> Json:
+    """Return a delivery's result once it has one, or at the deadline. A stopped endpoint is not waited for."""
+    while True:
+        delivery = relay.call("GET", f"/v1/deliveries/{delivery_id}")
+        result = _result(delivery)
+        if result != "pending" or delivery["endpoint_state"] != "active" or time.monotonic() >= deadline:
+            break
+        time.sleep(_POLL_SECONDS)
+    attempt: Json = next((each for each in delivery["attempts"][::-1] if each["outcome_class"] != "deferred"), {})
+    return {
+        "delivery_id": delivery_id,
+        "consumer": delivery["consumer"],
+        "result": result,
+        "status_code": attempt.get("status_code"),
+        "snippet": attempt.get("snippet"),
+        "error": delivery["last_error"] if result in ("failed", "pending") else None,
+    }
+
+
+def _result(delivery: Json) -> str:
+    if delivery.get("canceled"):
+        return "canceled"
+    if delivery["status"] == "delivered" or delivery["waiting_for"] == "ack":
+        return "accepted"
+    return "failed" if delivery["status"] == "dead" else "pending"
+
+
+def _report(tested: Json, results: list[Json] | None) -> list[str]:
+    receipt = tested["receipt_id"]
+    stored = f"Stored a test {tested['type']} as {receipt}."
+    if not tested["deliveries"]:
+        return [f"{stored} No endpoint gets it.", *tested["notes"]]
+    lines = [*map(_describe, results or ()), f"{stored} Handlers take it for a real event.", *tested["notes"]]
+    kinds = {each["result"] for each in results} if results else {"pending"}
+    if "failed" in kinds:
+        lines += ["", "Relay does not retry a test. To resend it, run:", suggest("events", "resend", receipt)]
+    if "pending" in kinds:
+        lines += ["", "To follow its delivery, run:", suggest("events", "show", receipt, "--watch")]
+    return lines
+
+
+def _describe(result: Json) -> str:
+    summary = {
+        "accepted": "{} accepted the test",
+        "failed": "The test failed at {}",
+        "canceled": "The test was canceled before it reached {}",
+        "pending": "{} has not responded yet",
+    }[result["result"]].format(result["consumer"])
+    status, detail = result["status_code"], result["error"]
+    body = " ".join((result["snippet"] or "").split())[:_MAX_BODY_LENGTH]
+    if status and (body or not detail):
+        detail = f"{status} {body}".strip()
+    return f"{summary}: {detail}" if detail else f"{summary}."
