@@ -29,6 +29,7 @@ RESOURCES = {
         "disable": "disable_endpoint",
         "test": "send_test_event",
         "test_transformation": "test_transformation",
+        "deliveries": "list_deliveries",
         "secret": "get_secret",
         "rotate_secret": "rotate_secret",
     },

@@ -48,6 +48,11 @@ export class Endpoints extends Resource {
     return this.relay.paginate("/v1/endpoints", { ...options, query });
   }
 
+  /** List an endpoint's deliveries, newest first. */
+  deliveries(id: string, query?: Query<"list_deliveries">, options?: CallOptions): Items<"list_deliveries"> {
+    return this.relay.paginate("/v1/endpoints/{id}/deliveries", { ...options, path: { id }, query });
+  }
+
   /** Change an endpoint. Omitted fields keep their values. */
   update(id: string, body: Body<"change_endpoint">, options?: CallOptions): Returns<"change_endpoint"> {
     return this.relay.request("PATCH", "/v1/endpoints/{id}", { ...options, path: { id }, body });

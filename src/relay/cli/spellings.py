@@ -89,7 +89,7 @@ ADMIN_SECTIONS: Sections = {
 OLD_SPELLINGS: Mapping[str, OldSpelling] = {
     "receipt": OldSpelling("events show", "resources.receipt"),
     "redrive": OldSpelling("events resend", "resources.redrive"),
-    "dlq redrive": OldSpelling("events resend --status failed", "failures.dlq:redrive"),
+    "dlq redrive": OldSpelling("events resend --state dead", "failures.dlq:redrive"),
     "replays start": OldSpelling("events resend --status missing", "admin.replays:start"),
     "deliveries": OldSpelling("deliveries list", "failures.deliveries:list_or_show"),
     "erase": OldSpelling("events erase"),

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from enum import Enum, auto
 from typing import Any
 
-from relay.domain.delivery.lifecycle import CanceledBy
+from relay.domain.delivery.lifecycle import FAILED_STATES, OPEN_STATES, CanceledBy
 from relay.wording.durations import format_duration
 
 Json = Mapping[str, Any]
@@ -93,48 +93,68 @@ def _final_stage(receipt: Json, closed: float | None, dead: int) -> Stage:
     if not receipt["deliveries"]:
         return Stage("B4", StageStatus.AHEAD, "nothing sent", None)
     canceled = _count_canceled(receipt)
-    acked = sum(each["status"] == "delivered" for each in receipt["deliveries"]) - canceled
+    acked = sum(state_of(each) == "delivered" for each in receipt["deliveries"])
     return Stage("B4", StageStatus.AHEAD, f"{acked}/{receipt['delivery_count'] - canceled} acked", None)
 
 
 def _count_canceled(receipt: Json) -> int:
-    return sum(bool(each.get("canceled")) for each in receipt["deliveries"])
+    return sum(map(is_unsent, receipt["deliveries"]))
 
 
 def _is_abandoned(receipt: Json) -> bool:
     """Return whether users or newer events canceled every delivery."""
-    ended = sum(bool(each.get("canceled")) and not is_canceled_by_script(each) for each in receipt["deliveries"])
+    ended = sum(map(is_withdrawn, receipt["deliveries"]))
     return bool(0 < ended == receipt["delivery_count"])
 
 
 def outcome_text(receipt: Json) -> str:
-    """Return the outcome, or "" for an open receipt. The API's outcome counts canceled deliveries as delivered."""
+    """Return the outcome, or "" for an open receipt. Name its canceled and replaced deliveries."""
     outcome, canceled = str(receipt["outcome"] or ""), _count_canceled(receipt)
     if not outcome or not canceled:
         return outcome
     if canceled < receipt["delivery_count"]:
         return f"{outcome}, {canceled} canceled"
-    labels = set(map(cancellation_text, receipt["deliveries"]))
+    labels = set(map(state_text, receipt["deliveries"]))
     return labels.pop() if len(labels) == 1 else "canceled"
+
+
+def state_of(delivery: Json) -> str:
+    return str(delivery.get("state") or _state_from_older_gateway(delivery))
+
+
+def _state_from_older_gateway(delivery: Json) -> str:
+    """Approximate the state for commands that call a gateway before 0.6.0, which omits it."""
+    if delivery.get("canceled"):
+        return "replaced" if delivery.get("replaced_by") else "canceled"
+    if delivery["status"] not in ("pending", "in_flight"):
+        return "discarded" if delivery.get("discarded_at") else str(delivery["status"])
+    if delivery.get("waiting_for") == "scheduled":
+        return "scheduled"
+    return "retrying" if delivery.get("last_error") is not None and delivery["boundary"] == "B3" else "pending"
+
+
+def is_unsent(delivery: Json) -> bool:
+    """Return whether the delivery was canceled or replaced."""
+    return state_of(delivery) in ("canceled", "replaced")
 
 
 def is_canceled_by_script(delivery: Json) -> bool:
     """Return whether a script canceled the delivery. Older gateways omit `canceled_by`."""
-    return bool(delivery.get("canceled")) and delivery.get("canceled_by") in (None, CanceledBy.TRANSFORMATION)
+    return is_unsent(delivery) and delivery.get("canceled_by") in (None, CanceledBy.TRANSFORMATION)
 
 
 def is_withdrawn(delivery: Json) -> bool:
     """Return whether a user canceled the delivery, or a newer event replaced it. It is resent only by name."""
-    return bool(delivery.get("canceled")) and not is_canceled_by_script(delivery)
+    return is_unsent(delivery) and not is_canceled_by_script(delivery)
 
 
-def cancellation_text(delivery: Json) -> str:
-    """Return the status of a canceled delivery."""
+def state_text(delivery: Json) -> str:
+    """Return a delivery's state, with a note on a script's cancellation or an unknown kind of cancellation."""
     if is_canceled_by_script(delivery):
         return "canceled, not sent"
-    if delivery["canceled_by"] not in set(CanceledBy):
+    if is_unsent(delivery) and delivery["canceled_by"] not in set(CanceledBy):
         return f"canceled ({delivery['canceled_by']})"
-    return "replaced" if delivery["replaced_by"] else "canceled"
+    return state_of(delivery)
 
 
 def entry_labels(receipt: Json) -> list[str]:
@@ -155,17 +175,11 @@ def is_complete(receipt: Json) -> bool:
 
 def is_dead(delivery: Json) -> bool:
     """Return whether the delivery is a dead letter that has not been discarded."""
-    return bool(delivery["status"] == "dead" and not delivery.get("discarded_at"))
+    return state_of(delivery) == "dead"
 
 
 def is_failed(delivery: Json) -> bool:
-    """Return whether the delivery is a dead letter, or is unfinished and its last attempt failed.
-
-    This is the rule of the API's `failed` filters. Every list and count of failed deliveries uses it.
-    """
-    if delivery["status"] in ("pending", "in_flight"):
-        return delivery["last_error"] is not None and delivery["boundary"] == "B3"
-    return is_dead(delivery)
+    return state_of(delivery) in FAILED_STATES
 
 
 def has_no_endpoint(delivery: Json) -> bool:
@@ -173,8 +187,8 @@ def has_no_endpoint(delivery: Json) -> bool:
 
 
 def is_outstanding(delivery: Json) -> bool:
-    """Return whether the delivery is neither acknowledged nor discarded."""
-    return bool(delivery["status"] != "delivered" and not delivery.get("discarded_at"))
+    """Return whether the delivery keeps its receipt open."""
+    return state_of(delivery) in OPEN_STATES
 
 
 def timeline_deliveries(receipt: Json) -> list[Json]:

@@ -40,6 +40,9 @@ async def test_each_state_is_shown_and_selects_its_delivery(harness, case):
     for state in DeliveryState:
         assert (await harness.get(path(events[state]))).json()["state"] == state
         assert await listed(f"state={state}") == [state]
+        for more in ("", "&consumer=ledger", "&tenant=*", "&search=evt_"):
+            receipts = await harness.pages(f"/v1/receipts?delivery_state={state}{more}")
+            assert [each["receipt_id"] for each in receipts] == [events[state]["receipt_id"]]
     assert await listed("status=delivered") == ["replaced", "canceled", "delivered"]
     assert await listed("status=failed") == ["retrying", "dead"]
     assert await listed("status=failed&state=dead") == ["dead"]

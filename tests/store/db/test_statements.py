@@ -162,7 +162,7 @@ def test_user_facing_statements_filter_by_tenant() -> None:
     tenant_passed_to_function = {"is_customer", "group_dead_letters", "group_unrouted"}
     follow_up_reads = {"delivery_attempts", "closed_receipts", "past_generations"}
     follow_up_reads |= {
-        "failed_among",
+        "in_states_among",
         "walk_endpoint_deliveries",
         "progress_among",
         "from_source_among",

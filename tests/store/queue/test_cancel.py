@@ -2,7 +2,12 @@
 
 from __future__ import annotations
 
+import asyncio
+
+import pytest
+
 from relay.domain.delivery.lifecycle import DeliveryTransition
+from relay.store.db.database import Database
 from tests.store.harness import Harness, attempt, new_id
 
 
@@ -29,3 +34,19 @@ async def test_cancel_ends_only_pending_deliveries_and_closes_their_receipts(har
         (first, 1, "delivered"),
         (second, 1, "closed_incomplete"),
     }
+
+
+@pytest.mark.parametrize("failures", [0, 1], ids=["fast path", "general path"])
+async def test_success_sees_the_cancellation_that_it_waited_for(harness, database_dsn, failures):
+    await harness.enqueue(1, *await harness.add_endpoints(2))
+    (sent,) = (await harness.claim(batch=1)).deliveries
+    await harness.sql("update endpoint_state set failures = $1", failures)
+    other = await Database.connect(database_dsn, name="canceler", size=1)
+    try:
+        async with other.transaction() as connection:
+            await connection.execute("select cancel_deliveries(array(select id from deliveries), null)")
+            recording = asyncio.create_task(harness.record(attempt(sent)))
+            await harness.until_blocked(recording)
+    finally:
+        await other.close()
+    assert (await recording).closed == {sent.receipt_id: "closed_incomplete"}

@@ -104,6 +104,15 @@ class Endpoints(Resource):
             ),
         )
 
+    def deliveries(
+        self, endpoint_id: str, /, *, tenant: str | None = None, **query: Unpack[types.ListDeliveriesQuery]
+    ) -> Iterator[types.EndpointDelivery]:
+        """List an endpoint's deliveries, newest first."""
+        return cast(
+            "Iterator[types.EndpointDelivery]",
+            self._client.paginate(f"/v1/endpoints/{segment(endpoint_id)}/deliveries", tenant=tenant, **query),
+        )
+
     def secret(self, endpoint_id: str, /, *, tenant: str | None = None) -> types.SecretShown:
         """Retrieve an endpoint's signing secret."""
         return cast(
@@ -325,6 +334,15 @@ class AsyncEndpoints(AsyncResource):
             await self._client.request(
                 "POST", f"/v1/endpoints/{segment(endpoint_id)}/transformation/test", json=fields, tenant=tenant
             ),
+        )
+
+    def deliveries(
+        self, endpoint_id: str, /, *, tenant: str | None = None, **query: Unpack[types.ListDeliveriesQuery]
+    ) -> AsyncIterator[types.EndpointDelivery]:
+        """List an endpoint's deliveries, newest first."""
+        return cast(
+            "AsyncIterator[types.EndpointDelivery]",
+            self._client.paginate(f"/v1/endpoints/{segment(endpoint_id)}/deliveries", tenant=tenant, **query),
         )
 
     async def secret(self, endpoint_id: str, /, *, tenant: str | None = None) -> types.SecretShown:

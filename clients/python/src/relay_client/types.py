@@ -490,6 +490,76 @@ class TransformationTested(TypedDict):
     error: TransformationError | None
 
 
+DeliveryState: TypeAlias = Literal[
+    "scheduled", "pending", "retrying", "delivered", "dead", "discarded", "canceled", "replaced"
+]
+
+
+class ListDeliveriesQuery(TypedDict):
+    limit: NotRequired[int]
+    cursor: NotRequired[str]
+    state: NotRequired[DeliveryState]
+    status: NotRequired[Literal["pending", "in_flight", "delivered", "dead", "failed"]]
+
+
+CanceledBy: TypeAlias = Literal["transformation", "user", "newer_event"]
+
+
+class AwaitedEventShown(TypedDict):
+    event_id: str
+    receipt_id: str
+    delivery_id: str
+
+
+DeadReason: TypeAlias = Literal[
+    "exhausted",
+    "permanent_failure",
+    "refused",
+    "no_route",
+    "too_large",
+    "endpoint_removed",
+    "event_missing",
+    "internal_error",
+    "endpoint_disabled",
+    "too_old",
+    "erased",
+    "transformation_failed",
+    "source_changed",
+]
+
+Boundary: TypeAlias = Literal["B1", "B2", "B3", "B4"]
+
+
+class EndpointDelivery(TypedDict):
+    id: str
+    endpoint_id: str
+    consumer: str
+    endpoint_state: Literal["active", "paused", "disabled", "removed"]
+    state: DeliveryState
+    status: Literal["pending", "in_flight", "delivered", "dead"]
+    canceled: NotRequired[bool]
+    canceled_by: NotRequired[CanceledBy | None]
+    replaced_by: NotRequired[str | None]
+    replaced_by_event_id: NotRequired[str | None]
+    history_omitted: NotRequired[bool]
+    attempts: int
+    generation: int
+    acked_at: str | None
+    next_attempt_at: str | None
+    scheduled_for: NotRequired[str | None]
+    waiting_for: str | None
+    waiting_for_event: NotRequired[AwaitedEventShown | None]
+    reason: DeadReason | None
+    boundary: Boundary
+    last_error: str | None
+    redriven_at: str | None
+    discarded_at: str | None
+    receipt_id: str
+    event_id: str
+    type: str
+    test: NotRequired[bool]
+
+
 class SecretShown(TypedDict):
     id: str
     secret: str
@@ -555,37 +625,6 @@ class PortalSessionCreated(TypedDict):
 ReceiptOutcome: TypeAlias = Literal[
     "delivered", "delivered_after_redrive", "closed_incomplete", "expired", "no_subscribers"
 ]
-
-DeadReason: TypeAlias = Literal[
-    "exhausted",
-    "permanent_failure",
-    "refused",
-    "no_route",
-    "too_large",
-    "endpoint_removed",
-    "event_missing",
-    "internal_error",
-    "endpoint_disabled",
-    "too_old",
-    "erased",
-    "transformation_failed",
-    "source_changed",
-]
-
-DeliveryState: TypeAlias = Literal[
-    "scheduled", "pending", "retrying", "delivered", "dead", "discarded", "canceled", "replaced"
-]
-
-CanceledBy: TypeAlias = Literal["transformation", "user", "newer_event"]
-
-
-class AwaitedEventShown(TypedDict):
-    event_id: str
-    receipt_id: str
-    delivery_id: str
-
-
-Boundary: TypeAlias = Literal["B1", "B2", "B3", "B4"]
 
 
 class DeliveryShown(TypedDict):
@@ -726,6 +765,7 @@ class ListReceiptsQuery(TypedDict):
     limit: NotRequired[int]
     cursor: NotRequired[str]
     state: NotRequired[Literal["open", "closed", "failed", "pending", "delivered"]]
+    delivery_state: NotRequired[DeliveryState]
     search: NotRequired[str]
     subject: NotRequired[str]
     type: NotRequired[str]

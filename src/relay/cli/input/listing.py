@@ -13,6 +13,7 @@ from relay.api_client import PAGE_SIZE, ApiClient
 from relay.cli.output.escaping import printable
 from relay.cli.output.progress import StatusLine
 from relay.cli.output.streams import Streams
+from relay.domain.delivery.lifecycle import DeliveryState
 from relay.domain.durations import parse_duration
 
 F = TypeVar("F", bound=Callable[..., Any])
@@ -129,3 +130,5 @@ def _parse_time(text: str, sign: int) -> datetime:
 
 TIMESTAMP = TimestampType()
 TIME_FORMATS = "a UTC date such as 2026-11-30, a time such as 2026-11-30T12:00:00Z, or an age such as 15m, 2h or 3d"
+
+DELIVERY_STATE = click.Choice([each.value for each in DeliveryState])

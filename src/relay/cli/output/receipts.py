@@ -12,36 +12,39 @@ from typing import Any
 from rich.text import Text
 
 from relay.cli.output.tables import Columns, escaped_text
+from relay.domain.delivery.lifecycle import OPEN_STATES
 from relay.wording.limits import PAUSED, wait_reason
-from relay.wording.stages import cancellation_text, entry_labels, is_dead, is_failed, outcome_text
+from relay.wording.stages import entry_labels, outcome_text, state_of, state_text
 
 Receipt = Mapping[str, Any]
 
 _MAX_BEFORE = 10
 
-_STYLES = {"delivered": "green", "dead": "red", "in_flight": "yellow", "pending": "yellow", "closed": "green"}
+_STYLES = {"delivered": "green", "dead": "red", "retrying": "yellow", "pending": "yellow", "closed": "green"}
 
 
 def status(delivery: Mapping[str, Any]) -> Text:
-    """Return a delivery's colored status, marking dead letters that were discarded."""
-    if delivery.get("canceled"):
-        return escaped_text(cancellation_text(delivery), "")
-    text = "dead, discarded" if delivery.get("discarded_at") else delivery["status"]
-    return escaped_text(text, _STYLES.get(delivery["status"], ""))
+    """Return a delivery's colored state."""
+    return escaped_text(state_text(delivery), _STYLES.get(state_of(delivery), ""))
+
+
+def mark_test(text: Text, row: Mapping[str, Any]) -> Text:
+    """Mark a test event's row. Use a column that narrow terminals show in full."""
+    return Text.assemble(text, " (test)") if row.get("test") else text
 
 
 def event_status(receipt: Receipt) -> Text:
-    """Return an event's status in the words of the portal. The worst of its deliveries decides."""
+    """Return an event's outcome, or else the most urgent state of its deliveries."""
     if receipt["state"] == "closed":
+        if receipt["outcome"] == "closed_incomplete" and receipt.get("discarded"):
+            return escaped_text("Discarded")
         outcome = _outcome(receipt).replace("_", " ").capitalize()
         return escaped_text("Delivered", "green") if outcome.startswith("Delivered") else escaped_text(outcome)
     if receipt.get("reason"):
-        return escaped_text("Failed: no endpoint", "red")
-    deliveries = receipt["deliveries"]
-    if any(map(is_dead, deliveries)):
-        return escaped_text("Failed", "red")
-    will_retry = any(map(is_failed, deliveries))
-    return escaped_text("Failed, will retry" if will_retry else "Pending", "yellow")
+        return escaped_text("Dead: no endpoint", "red")
+    states = set(map(state_of, receipt["deliveries"]))
+    worst = next((each for each in reversed(OPEN_STATES) if each in states), "pending")
+    return escaped_text(worst.capitalize(), _STYLES.get(worst, ""))
 
 
 def match_text(receipt: Receipt) -> Text:
@@ -73,23 +76,21 @@ RECEIPT_COLUMNS: Columns = {
     "receipt": "receipt_id",
     "type": "type",
     "deliveries": "delivery_count",
-    "state": _state_text,
+    "state": lambda each: mark_test(_state_text(each), each),
     "not delivered": lambda each: "" if each["state"] == "closed" else _undelivered(each),
 }
 
 
 def _undelivered(receipt: Receipt) -> str:
     """Summarize a receipt's outstanding deliveries as counts by status and wait reason."""
-    kinds = Counter(
-        _kind(each) for each in receipt["deliveries"] if each["status"] != "delivered" or each.get("canceled")
-    )
+    kinds = Counter(_kind(each) for each in receipt["deliveries"] if state_of(each) != "delivered")
     return ", ".join(f"{count} {kind}" for kind, count in kinds.items())
 
 
 def _kind(delivery: Mapping[str, Any]) -> str:
     if reason := wait_reason(delivery):
         return f"waiting: {reason}"
-    return "due" if delivery["status"] == "pending" else str(status(delivery).plain).replace("_", " ")
+    return "due" if delivery["status"] == "pending" else state_text(delivery)
 
 
 def headline(receipt: Receipt) -> Text:

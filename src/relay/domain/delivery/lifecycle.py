@@ -57,6 +57,9 @@ class DeliveryState(StrEnum):
 FAILED_STATES = (DeliveryState.RETRYING, DeliveryState.DEAD)
 """The states that a list's `failed` filter selects."""
 
+OPEN_STATES = (DeliveryState.SCHEDULED, DeliveryState.PENDING, *FAILED_STATES)
+"""The states that keep a receipt open, from the least to the most urgent."""
+
 STATUSES_BY_STATE = {
     DeliveryState.SCHEDULED: (DeliveryStatus.PENDING,),
     DeliveryState.PENDING: (DeliveryStatus.PENDING, DeliveryStatus.IN_FLIGHT),

@@ -11,7 +11,7 @@ from datetime import datetime
 from itertools import pairwise
 from typing import NamedTuple
 
-from relay.domain.delivery.lifecycle import CanceledBy, DeadReason
+from relay.domain.delivery.lifecycle import CanceledBy, DeadReason, DeliveryState
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.delivery.results import SERVICE_ERRORS
 from relay.domain.endpoints import error_labels
@@ -19,7 +19,6 @@ from relay.domain.transformations.runs import RunResult
 from relay.services.endpoints.models import EndpointShown
 from relay.services.receipts.models import AttemptShown, DeliveryDetail, DeliveryShown
 from relay.wording import endpoints
-from relay.wording.stages import is_failed
 
 
 class Status(NamedTuple):
@@ -132,43 +131,46 @@ def is_our_error(endpoint: EndpointShown) -> bool:
     return endpoint_error(endpoint) == error_labels.OUR_ERROR
 
 
-_CANCELED = {
-    CanceledBy.NEWER_EVENT: Status("Replaced", "wait", "A newer event replaced this one."),
-    CanceledBy.USER: Status("Canceled", "wait", "This delivery was canceled while it was waiting."),
-    CanceledBy.TRANSFORMATION: Status("Not sent", "wait", "The endpoint's transformation canceled this delivery."),
+STATES = {
+    DeliveryState.SCHEDULED: Status("Scheduled", "wait", "This event is scheduled for later."),
+    DeliveryState.PENDING: Status("Pending", "wait", "This event is queued to be sent."),
+    DeliveryState.RETRYING: Status("Failed, will retry", "warn", "We will try again automatically."),
+    DeliveryState.DELIVERED: Status("Delivered", "good", "Your endpoint accepted this event."),
+    DeliveryState.DEAD: Status("Failed", "bad", "An error on our side stopped this event."),
+    DeliveryState.DISCARDED: Status("Discarded", "wait", "An error on our side stopped this event."),
+    DeliveryState.CANCELED: Status("Canceled", "wait", "This delivery was canceled while it was waiting."),
+    DeliveryState.REPLACED: Status("Replaced", "wait", "A newer event replaced this one."),
 }
+
+PARTLY_CANCELED = Status("Partly canceled", "wait")
+
+STATE_CHOICES = [
+    (state.value, "Failed, not retried" if state is DeliveryState.DEAD else status.label)
+    for state, status in STATES.items()
+]
+"""The options of a filter by state. Beside them, "Failed" selects both failed states."""
 
 
 def delivery_status(delivery: DeliveryShown | DeliveryDetail) -> Status:
-    if delivery.canceled:
-        return _CANCELED[delivery.canceled_by or CanceledBy.TRANSFORMATION]
-    if delivery.status == "delivered":
-        return Status("Delivered", "good", "Your endpoint accepted this event.")
+    status = ERASED if delivery.reason == DeadReason.ERASED else STATES[delivery.state]
+    return status._replace(explanation=_circumstance(delivery) or status.explanation)
+
+
+def _circumstance(delivery: DeliveryShown | DeliveryDetail) -> str | None:
+    """Return a more exact explanation than that of the delivery's state, if there is one."""
+    if delivery.canceled_by is CanceledBy.TRANSFORMATION:
+        return "The endpoint's transformation canceled this delivery."
     if delivery.reason and not delivery.reason.is_known:
-        return Status("Failed", "bad", f"We stopped sending this event ({delivery.reason}).")
-    if delivery.status == "dead":
-        return Status("Failed", "bad", _FINAL_FAILURES.get(delivery.reason, "An error on our side stopped this event."))
+        return f"We stopped sending this event ({delivery.reason})."
+    if delivery.status not in ("pending", "in_flight"):
+        return _FINAL_FAILURES.get(delivery.reason)
     if delivery.waiting_for == "ack":
-        return Status("Sent", "wait", "Your endpoint received this event but has not confirmed it yet.")
-    will_retry = is_failed(dict(delivery))
-    if delivery.status == "in_flight" and will_retry:
-        return Status("Failed, will retry", "warn", "We are trying again now.")
+        return "Your endpoint received this event but has not confirmed it yet."
+    is_retry = delivery.state is DeliveryState.RETRYING
     if delivery.status == "in_flight":
-        return Status("Sending", "wait", "This event is being sent.")
+        return "We are trying again now." if is_retry else "This event is being sent."
     waiting = _WAITS.get("paused" if delivery.endpoint_state in ("paused", "disabled") else delivery.waiting_for)
-    if will_retry:
-        plan = "We will try again automatically." if has_failed(delivery) else "This event is queued to be resent."
-        return Status("Failed, will retry", "warn", waiting or plan)
-    if delivery.waiting_for == "scheduled":
-        return Status("Scheduled", "wait", "This event is scheduled for later.")
-    return Status("Pending", "wait", waiting or "This event is queued to be sent.")
-
-
-def listed_status(delivery: DeliveryShown) -> Status:
-    """Return a delivery's status in a list. It says "Failed" only if the list of failed deliveries has it."""
-    if delivery.discarded_at:
-        return ERASED if delivery.reason == DeadReason.ERASED else Status("Discarded", "wait")
-    return delivery_status(delivery)
+    return waiting or ("This event is queued to be resent." if is_retry and not has_failed(delivery) else None)
 
 
 def has_failed(delivery: DeliveryShown | DeliveryDetail) -> bool:

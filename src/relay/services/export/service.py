@@ -97,6 +97,8 @@ async def _endpoints_named(ctx: Context, scope: str | AllTenants, name: str) -> 
 async def _encode(ctx: Context, pages: AsyncIterator[list[ExportedAttempt]], *, is_csv: bool) -> AsyncGenerator[bytes]:
     """Take a slot, then yield the file's header and a chunk for each page."""
     columns = _PORTAL_COLUMNS if ctx.is_restricted else COLUMNS
+    if not is_csv:  # A new CSV column would break programs that load the file by position.
+        columns = {**columns, "test": lambda row: row.is_test}
     encoder = msgspec.json.Encoder()
     with ctx.deps.export_slots.hold(ctx.caller.actors_tenant, ctx.caller.organization or ctx.tenant):
         yield csv_lines([columns]).encode() if is_csv else b""

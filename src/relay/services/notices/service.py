@@ -280,7 +280,7 @@ async def _last_result(ctx: Context, status: RecipientStatus) -> tuple[NoticeRes
         if error.problem.code is not ErrorCode.NOT_FOUND:
             raise
         return None, None  # The event has expired.
-    if any(each.status == "delivered" and not each.canceled for each in receipt.deliveries):
+    if any(each.state == "delivered" for each in receipt.deliveries):
         return "delivered", None
-    is_pending = any(each.status in ("pending", "in_flight") and not each.last_error for each in receipt.deliveries)
+    is_pending = any(each.state in ("scheduled", "pending") for each in receipt.deliveries)
     return "pending" if is_pending else "failed", receipt.diagnosis.text

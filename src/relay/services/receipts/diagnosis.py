@@ -211,7 +211,7 @@ def _rank(delivery: DeliveryView, explanation: Explanation) -> int:
 def _unacknowledged(receipt: ReceiptView, evidence: Evidence) -> tuple[Code, str]:
     explained, total = explain_deliveries(receipt, evidence), len(receipt.deliveries)
     delivery, worst = explained[0]
-    acked = total - len(explained) - sum(each.canceled_by is not None for each in receipt.deliveries)
+    acked = sum(each.state is DeliveryState.DELIVERED for each in receipt.deliveries)
     return worst.code, _join(
         f"{worst.verdict.format(delivery.consumer)}: {worst.cause}.",
         worst.last_try,
@@ -270,7 +270,10 @@ def _erased(delivery: DeliveryView, last: LastAttempt | None) -> _Finding:
 
 def _dead_letter(receipt: ReceiptView, delivery: DeliveryView, reason: DeadReason) -> _Finding:
     cause = _DEAD_LETTER_CAUSES.get(reason, f"it failed with the reason {reason}")
-    if delivery.discarded_at:
+    if delivery.state is DeliveryState.DISCARDED:
+        if receipt.is_test and receipt.outcome is not ReceiptOutcome.EXPIRED:
+            cause = "the test failed" if reason is DeadReason.EXHAUSTED else cause
+            return _Finding(Code.DISCARDED, cause, "Recoveries skip this test. To try again, resend it.")
         return _given_up(receipt, cause)
     if delivery.endpoint_removed:
         remedy = "Its endpoint was removed. Resend the missing events to any replacement, then discard it."

@@ -14,7 +14,7 @@ from relay.domain import ids
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.portal import TEST_SOURCE
 from relay.domain.auth.tenants import AllTenants
-from relay.domain.delivery.lifecycle import DeliveryState
+from relay.domain.delivery.lifecycle import OPEN_STATES, DeliveryState
 from relay.domain.events.subject import check_subject, subject_digest
 from relay.services.context import Context, command, known_consumer, query
 from relay.services.fields import (
@@ -68,6 +68,13 @@ class ReceiptQuery(PageQuery):
         ),
         json_schema_extra={"example": "open"},
     )
+    delivery_state: DeliveryState | None = Field(
+        None,
+        description=(
+            "Only events with a delivery in this state, to `consumer` if that is set. An event that matched no "
+            "endpoint counts as `dead` while it is in the dead-letter queue, and then as `discarded`."
+        ),
+    )
     search: FilterText | None = Field(
         None,
         description=(
@@ -102,6 +109,8 @@ async def list_receipts(ctx: Context, params: ReceiptQuery) -> ReceiptPage:
         # The filter would reveal the names that `_show` hides. Each has a prefix, such as `org:`.
         raise bad_filter("source", "Use the name of one of your own sources.")
     is_open = None if params.state is None else params.state not in ("closed", "delivered")
+    if is_open is None and params.delivery_state in OPEN_STATES:
+        is_open = True
     matching = ReceiptFilter(
         open=is_open,
         type=params.type,
@@ -113,10 +122,12 @@ async def list_receipts(ctx: Context, params: ReceiptQuery) -> ReceiptPage:
         progress=params.state if params.state in ("pending", "delivered") else None,
         subject=None if params.subject is None else subject_digest(params.subject),
         source=source,
+        delivery_state=params.delivery_state,
     )
     state = {"open": "True", "closed": "False"}.get(params.state or "", params.state)
     bound_to = (state, params.type, params.event_id, params.consumer, isoformat(params.since), isoformat(params.until))
     optional = [params.search, source and f"source={source}", params.subject and f"subject={params.subject}"]
+    optional.append(params.delivery_state and f"delivery_state={params.delivery_state}")
     read_page = _list_page if params.search is None else _search_page
     tenant = await ctx.resolve_tenants(params.tenant)
     async with known_consumer(ctx, params.consumer, tenant if isinstance(tenant, str) else None):

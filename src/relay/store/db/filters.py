@@ -11,7 +11,7 @@ from typing import Any, Literal
 from uuid import UUID
 
 from relay.domain import ids
-from relay.domain.delivery.lifecycle import DeadReason
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryState
 from relay.domain.events.routing import ALL
 from relay.store.db.calls import Queryable, on
 
@@ -39,6 +39,7 @@ class ReceiptFilter:
     progress: Literal["pending", "delivered"] | None = None
     subject: bytes | None = None
     source: str | None = None
+    delivery_state: DeliveryState | None = None
 
     @property
     def is_only_time(self) -> bool:

@@ -46,6 +46,7 @@ class ExportedAttempt(NamedTuple):
     total_ms: float | None
     snippet: str | None
     is_canceled: bool
+    is_test: bool
 
 
 class ExportReader:

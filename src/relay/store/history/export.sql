@@ -59,7 +59,8 @@ order by w.n, d.id limit $7;
 select w.n, a.at, d.tenant, t.uid, d.endpoint_id, e.name as endpoint, a.display_url,
        event_id_of(r.id, r.event_id) as event_id, r.type, d.receipt_id, a.delivery_id, a.attempt,
        a.outcome_class = 'success' as is_success, a.status_code, a.error_class, a.reason, a.total_ms, a.snippet,
-       a.outcome_class = 'success' and is_canceled(d.script_runs, a.generation) as is_canceled
+       a.outcome_class = 'success' and is_canceled(d.script_runs, a.generation) as is_canceled,
+       is_test_receipt(r.id) as is_test
 from unnest($1::uuid[]) with ordinality as w (id, n)
 cross join lateral (
     select a0.* from all_attempts a0

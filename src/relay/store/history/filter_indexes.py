@@ -16,6 +16,7 @@ from uuid import UUID
 
 from relay.domain import ids
 from relay.domain.auth.tenants import AllTenants
+from relay.domain.delivery.lifecycle import FAILED_STATES
 from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX
 from relay.store.db.calls import Connection, on
 from relay.store.db.filters import ReceiptFilter, type_match
@@ -81,7 +82,8 @@ class IndexedScan:
     def _arguments(self, index: _Index, before: UUID) -> dict[str, Any]:
         """Return the arguments that only this index's statement takes."""
         if index is _Index.STATE:
-            return {"last_delivery": ids.last_delivery_before(before), "only_failed": self.filters.failed}
+            only_failed = self.filters.failed or self.filters.delivery_state in FAILED_STATES
+            return {"last_delivery": ids.last_delivery_before(before), "only_failed": only_failed}
         if index is _Index.TYPE:
             return {}
         if isinstance(self.scope, str):

@@ -13,7 +13,7 @@ from uuid import UUID
 
 from relay.domain import ids
 from relay.domain.auth.tenants import AllTenants
-from relay.domain.delivery.lifecycle import STATUSES_BY_STATE, DeliveryState, DeliveryStatus
+from relay.domain.delivery.lifecycle import FAILED_STATES, STATUSES_BY_STATE, DeliveryState, DeliveryStatus
 from relay.store.auth.small_organizations import customers_if_few
 from relay.store.db.calls import Connection, on
 from relay.store.db.database import Database
@@ -134,7 +134,9 @@ async def receipt_scan(
     if filters.source is not None:
         scan = _only_from(scan, connection, filters.source)
     if filters.failed:
-        scan = _only_failed(scan, connection, endpoints)
+        scan = _only_in(scan, connection, endpoints, FAILED_STATES)
+    if filters.delivery_state is not None:
+        scan = _only_in(scan, connection, endpoints, [filters.delivery_state])
     if filters.progress is not None:
         scan = _only_at(scan, connection, filters.progress)
     return scan, tenants
@@ -173,15 +175,15 @@ def _window_scan(connection: Connection, plan: _ScanPlan, tenant: str, first: UU
     return read
 
 
-def _only_failed(
-    scan: WindowScan[UUID], connection: Connection, endpoints: Collection[UUID] | None
+def _only_in(
+    scan: WindowScan[UUID], connection: Connection, endpoints: Collection[UUID] | None, states: Sequence[DeliveryState]
 ) -> WindowScan[UUID]:
-    """Narrow a scan of open receipts to unrouted events and those with a dead or failing delivery to `endpoints`."""
+    """Narrow a scan to the events with a delivery to `endpoints` in one of the `states`."""
 
     async def read(before: UUID, window: int, _: int) -> tuple[UUID | None, Sequence[UUID]]:
         # A scan of open receipts merges two indexes, and each can supply a whole window.
         end, candidates = await scan(before, window, 2 * window)
-        return end, [row[0] for row in await on(connection).fetch("failed_among", candidates, endpoints)]
+        return end, [row[0] for row in await on(connection).fetch("in_states_among", candidates, endpoints, states)]
 
     return read
 

@@ -219,18 +219,19 @@ order by d.id desc;
 select e.id from endpoints e where e.tenant = $1 and e.name = $2
 order by e.removed_at desc nulls first, e.id desc;
 
--- name: failed_among
--- parameters: receipts uuid[], endpoints uuid[]
+-- name: in_states_among
+-- parameters: receipts uuid[], endpoints uuid[], states text[]
 -- index: receipts_pkey, deliveries_pkey
--- Null endpoints match all endpoints.
+-- Null endpoints match all endpoints. An unrouted event is a dead letter until it is discarded.
 select w.id from unnest($1::uuid[]) with ordinality as w (id, n)
 where (select true from deliveries d
        where d.id between overlay(w.id::text placing '00000000' from 29)::uuid
                       and overlay(w.id::text placing 'ffffffff' from 29)::uuid
          and d.receipt_id = w.id and ($2::uuid[] is null or d.endpoint_id = any ($2))
-         and delivery_state(d) in ('retrying', 'dead')
+         and delivery_state(d) = any ($3::text[])
        order by d.id limit 1)
-   or (select r.expected = 0 from receipts r where r.id = w.id)
+   or (select case when r.outcome is null then 'dead' when r.discarded > 0 then 'discarded' end = any ($3)
+       from receipts r where r.id = w.id and r.expected = 0)
 order by w.n;
 
 -- name: progress_among

@@ -22,8 +22,9 @@ class EventStatus:
     last_error: str | None
     reason: str | None
     outcome: str | None
-    # How many of the `acked` deliveries a script, a user or a newer event canceled.
+    # How many of the `acked` deliveries a script, a user or a newer event canceled, and how many the last did.
     canceled: int
+    replaced: int
     had_cancellation: bool = False
 
     @property

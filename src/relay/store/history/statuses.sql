@@ -7,26 +7,27 @@
 select r.id, r.expected, r.acked, r.reason::text as reason, r.outcome::text as outcome,
        d.dead, d.received, d.retrying, coalesce(d.dead_error, d.retry_error) as last_error,
        r.had_cancellation is true as had_cancellation,
-       case when r.had_cancellation or r.acked > 0 and r.tenant = any (array(
-           select t.id from unnest($1::text[]) as t (id)
-           where (select max(e.transformation_revision) from endpoints e where e.tenant = t.id) > 0
-       )) then (
-           select count(*) from deliveries c
-           where c.receipt_id = r.id
-             and c.id between overlay(r.id::text placing '00000000' from 29)::uuid
-                          and overlay(r.id::text placing 'ffffffff' from 29)::uuid
-             and ended_unsent(c)
-       ) else 0 end as canceled
+       u.canceled, u.replaced
 from unnest($2::uuid[]) as w (id)
 cross join lateral (select * from receipts r0 where r0.id = w.id offset 0) r
 cross join lateral (
+    select count(*) as canceled, count(*) filter (where delivery_state(c) = 'replaced') as replaced from deliveries c
+    where (r.had_cancellation or r.acked > 0 and r.tenant = any (array(
+              select t.id from unnest($1::text[]) as t (id)
+              where (select max(e.transformation_revision) from endpoints e where e.tenant = t.id) > 0)))
+      and c.receipt_id = r.id
+      and c.id between overlay(r.id::text placing '00000000' from 29)::uuid
+                   and overlay(r.id::text placing 'ffffffff' from 29)::uuid
+      and ended_unsent(c)
+) u
+cross join lateral (
     select count(*) filter (where o.status = 'dead') as dead,
            count(*) filter (where o.received_at is not null and o.status <> 'dead') as received,
-           count(*) filter (where o.last_error is not null and o.received_at is null and o.status <> 'dead') as retrying,
+           count(*) filter (where o.state = 'retrying') as retrying,
            min(coalesce(o.last_error, o.dead_reason::text)) filter (where o.status = 'dead') as dead_error,
            min(o.last_error) filter (where o.received_at is null) as retry_error
     from (
-        select * from deliveries d0
+        select d0.*, delivery_state(d0) as state from deliveries d0
         where r.outcome is null and d0.tenant = r.tenant and d0.receipt_id = r.id
           and d0.id between overlay(r.id::text placing '00000000' from 29)::uuid
                         and overlay(r.id::text placing 'ffffffff' from 29)::uuid

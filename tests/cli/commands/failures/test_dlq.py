@@ -91,7 +91,7 @@ def test_discard_removes_letters_and_closes_receipts(relay: Service, shell: Shel
     assert shell.run_json("dlq", "discard", *only, "--yes") == {"dry_run": False, "count": 1}
     assert shell.run_json("dlq", "list", *only) == []
     assert shell.run_json("receipt", receipts[1])["outcome"] == "closed_incomplete"
-    assert "dead, discarded" in run_on_terminal(shell, "receipt", receipts[0])
+    assert "discarded" in run_on_terminal(shell, "receipt", receipts[0])
 
 
 @pytest.mark.parametrize("what", ["redrive", "discard"])

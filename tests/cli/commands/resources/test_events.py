@@ -72,7 +72,7 @@ def test_a_customers_event_is_found_read_and_resent(organization, send):
     assert [found("--status", each) for each in ("delivered", "failed", "pending")] == [[delivered], [failed], []]
     assert found("--search", "inv_4711 ") == []
     assert organization.run("events", "list", "--endpoint", "typo").returncode == 1
-    assert {"ada", "bob", "Delivered", "Failed"} <= set(
+    assert {"ada", "bob", "Delivered", "Dead"} <= set(
         run_on_terminal(organization, "events", "list", columns=100).split()
     )
 
@@ -117,11 +117,15 @@ def test_a_set_is_resent_across_customers(organization, send):
     replays = organization.run_json("admin", "replays", "list", endpoint, "--customer", ada)
     assert [each["dry_run"] for each in replays] == [True]
     counted = organization.run("events", "resend", "--status", "failed", "--dry-run", "--text")
-    assert "--status listed" in only_line(counted.stderr)
+    assert "relay recover" in only_line(counted.stderr)
     listed = organization.run_json(
         "events", "resend", "--status", "listed", "--endpoint", endpoint, "--since", "1h", "--dry-run"
     )
     assert (listed["as_listed"], listed["count"]) == (True, 1)
+    assert len(organization.run_json("events", "list", "--state", "dead")) == count("--state", "dead", "--dry-run") == 2
+    for state, expected in (("dead", 1), ("retrying", 0)):
+        assert len(organization.run_json("deliveries", "list", "--endpoint", endpoint, "--state", state)) == expected
+    assert organization.run("events", "resend", "--state", "retrying").returncode == 2
     assert count("--status", "failed") == 2
 
 

@@ -63,3 +63,16 @@ async def test_failed_tab_reaches_behind_a_backlog_and_offers_a_resend(harness, 
     (resend,) = (each for each in page.values("href") if "mode=listed" in each)
     assert (await browser.post(resend.partition("?")[0], form_fields(await browser.get(resend)))).status == 303
     assert await harness.relay.count("replays where as_listed and since = 'epoch'") == 1
+
+
+async def test_every_list_marks_only_the_test(harness, browser):
+    case = Case(harness.relay)
+    await case.start()
+    await STEPS["die"](case)
+    endpoint = f"endpoints/{case.endpoint['id']}"
+    await case.call("POST", f"/v1/{endpoint}/test")
+    await STEPS["die"](case)
+    for path in ("receipts", f"{endpoint}/deliveries", "dead-letters"):
+        assert [each["test"] for each in await harness.relay.pages(f"/v1/{path}")] == [True, False]
+    for path in ("events", f"{endpoint}?state=dead", "dead-letters"):
+        assert (await browser.get(f"/console/{path}")).markup.count("<span data-test>") == 1

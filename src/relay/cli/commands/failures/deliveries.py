@@ -14,16 +14,17 @@ from relay.cli.api.customers import include_customers
 from relay.cli.api.idempotency import post_idempotent
 from relay.cli.api.lookup import DELIVERY_ID, locate_endpoint
 from relay.cli.groups import Group
-from relay.cli.input.listing import fetch_list, limit_options
+from relay.cli.input.listing import DELIVERY_STATE, fetch_list, limit_options
 from relay.cli.input.options import example
 from relay.cli.output.blocked import best_effort, blocked_notes
-from relay.cli.output.receipts import status
+from relay.cli.output.receipts import mark_test, status
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import Columns, escaped_text, key_values, show, show_list, table
 from relay.command_errors import CommandFailed
 from relay.wording.disk import HISTORY_OMITTED
 from relay.wording.limits import deferral_reason, wait_reason
+from relay.wording.stages import is_unsent
 from relay.wording.timeline import is_cancellation
 
 STATUSES = ("pending", "in_flight", "delivered", "dead", "failed")
@@ -43,7 +44,7 @@ _COLUMNS: Columns = {
     "receipt": "receipt_id",
     "type": "type",
     "event id": "event_id",
-    "status": status,
+    "state": lambda each: mark_test(status(each), each),
     "attempts": "attempts",
     "waiting for": wait_reason,
     "next attempt": "next_attempt_at",
@@ -55,7 +56,7 @@ _status_option = click.option(
     "--status",
     "wanted",
     type=click.Choice(STATUSES),
-    help="Filter by status. 'failed' is the dead letters and the deliveries that will be retried.",
+    help="Filter by the queue's coarser status. 'failed' is the states 'retrying' and 'dead'.",
 )
 
 
@@ -64,14 +65,17 @@ def command() -> None:
     """List an endpoint's deliveries, show their attempts, and cancel or send waiting ones."""
 
 
-@api_command(command, "list", "relay deliveries list --endpoint ledger --status failed", all_tenants=True)
+@api_command(command, "list", "relay deliveries list --endpoint ledger --state dead", all_tenants=True)
 @click.option("--endpoint", required=True, metavar="ID|NAME", help="The endpoint whose deliveries to list.")
+@click.option("--state", type=DELIVERY_STATE, help="Filter by state.")
 @_status_option
 @limit_options
-def list_all(relay: ApiClient, streams: Streams, endpoint: str, wanted: str | None, limit: int | None) -> None:
+def list_all(
+    relay: ApiClient, streams: Streams, endpoint: str, *, state: str | None, wanted: str | None, limit: int | None
+) -> None:
     """List an endpoint's deliveries, newest first."""
     include_customers(relay)
-    _list(relay, streams, locate_endpoint(relay, endpoint), wanted, limit)
+    _list(relay, streams, locate_endpoint(relay, endpoint), {"state": state, "status": wanted}, limit)
 
 
 @api_command(command, "show", "relay deliveries show 0198c0de-4b5e-7a3c-9f10-d2b4a6c8e0f1", all_tenants=True)
@@ -133,13 +137,15 @@ def list_or_show(relay: ApiClient, streams: Streams, of: str, wanted: str | None
         if of not in _MISSING_ARGUMENT:
             raise
         raise CommandFailed(_MISSING_ARGUMENT[of]) from error
-    _list(relay, streams, path, wanted, limit)
+    _list(relay, streams, path, {"status": wanted}, limit)
 
 
-def _list(relay: ApiClient, streams: Streams, endpoint: str, wanted: str | None, limit: int | None) -> None:
+def _list(
+    relay: ApiClient, streams: Streams, endpoint: str, query: Mapping[str, str | None], limit: int | None
+) -> None:
     show_list(
         streams,
-        fetch_list(relay, f"{endpoint}/deliveries", {"status": wanted}, limit, streams),
+        fetch_list(relay, f"{endpoint}/deliveries", query, limit, streams),
         "No matching deliveries.",
         _COLUMNS,
         wrappable=("last error",),
@@ -153,11 +159,13 @@ def _show(delivery: dict[str, Any], streams: Streams) -> None:
     if streams.json:
         streams.document(delivery)
         return
-    shown = {**delivery, "status": status(delivery), "waiting_for": wait_reason(delivery)}
+    shown = {**delivery, "state": status(delivery), "waiting_for": wait_reason(delivery)}
     if awaited := delivery.get("waiting_for_event"):
         shown["waiting_for_event"] = f"{awaited['event_id']} ({awaited['receipt_id']})"
-    below = ("attempts", "incomplete", "history_omitted")
-    fields = {name: value for name, value in shown.items() if name not in below and value is not None}
+    if is_unsent(delivery):
+        shown["ended_at"] = shown.pop("acked_at")
+    omitted = ("status", "canceled", "attempts", "incomplete", "history_omitted")
+    fields = {name: value for name, value in shown.items() if name not in omitted and value is not None}
     show(
         streams,
         key_values(fields.items()),

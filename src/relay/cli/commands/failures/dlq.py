@@ -23,8 +23,9 @@ from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP, fetch_list, limit_o
 from relay.cli.input.options import endpoint_option, example, options, yes_option
 from relay.cli.input.stdin import confirm_unless, is_interactive
 from relay.cli.output.progress import ProgressBar
+from relay.cli.output.receipts import mark_test
 from relay.cli.output.streams import Streams
-from relay.cli.output.tables import show_list
+from relay.cli.output.tables import escaped_text, show_list
 from relay.command_errors import CommandFailed
 
 PATH = "/v1/dead-letters"
@@ -98,7 +99,7 @@ change_options = options(
 def command() -> None:
     """List and discard dead letters: failed deliveries that are no longer retried.
 
-    To send them again, run `relay events resend --status failed`.
+    To send them again, run `relay events resend --state dead`.
     """
 
 
@@ -121,7 +122,7 @@ def list_all(relay: ApiClient, streams: Streams, /, limit: int | None, **filters
         streams,
         letters,
         f"Your organization has no {kind} of its own." if is_own else f"No {kind}.",
-        {**tenant_columns(relay), **columns},
+        {**tenant_columns(relay), **columns, "reason": lambda each: mark_test(escaped_text(each["reason"]), each)},
         wrappable=("last error",),
         optional=list(columns)[2:],
         shorten=("customer", "endpoint", "type", "last error"),
@@ -130,7 +131,7 @@ def list_all(relay: ApiClient, streams: Streams, /, limit: int | None, **filters
     )
 
 
-@api_command(None, "redrive", "relay events resend --status failed --endpoint ledger --reason exhausted")
+@api_command(None, "redrive", "relay events resend --state dead --endpoint ledger --reason exhausted")
 @filter_options
 @change_options
 def redrive(
@@ -142,7 +143,7 @@ def redrive(
     events that still have no subscriber. If the command is interrupted, you can run it again.
     """
     filters["consumer"] = endpoint_name(relay, filters["consumer"])
-    note_omitted_customers(relay, streams, "To include them, run `relay events resend --status failed`.")
+    note_omitted_customers(relay, streams, "To include them, run `relay events resend --state dead`.")
     change(relay, streams, "redrive", filters, limit, dry_run=dry_run, yes=yes or not is_interactive())
 
 

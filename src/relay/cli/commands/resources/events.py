@@ -20,11 +20,11 @@ from relay.cli.commands.admin import replays
 from relay.cli.commands.failures import dlq
 from relay.cli.commands.resources import erase, receipt, redrive
 from relay.cli.groups import Group
-from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP, fetch_batches, limit_options, type_option
+from relay.cli.input.listing import DELIVERY_STATE, TIME_FORMATS, TIMESTAMP, fetch_batches, limit_options, type_option
 from relay.cli.input.options import endpoint_option, example, yes_option
 from relay.cli.input.stdin import confirm_unless, is_interactive
 from relay.cli.output.escaping import printable
-from relay.cli.output.receipts import event_status, match_text
+from relay.cli.output.receipts import event_status, mark_test, match_text
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import Columns, show_list
@@ -51,8 +51,11 @@ _REPLAYS = {
 """The API's `mode` for each `--status` that starts a replay, and the set's name in the confirmation prompt."""
 
 _RETRIES_LEFT = (
-    "This covers only dead letters. Deliveries shown as 'Failed, will retry' are left to their next retry. "
-    "To resend those too, run `relay recover --since WHEN`, or use --status listed with --endpoint and --since."
+    "This covers only dead letters. To send the retrying deliveries now too, run `relay recover --since WHEN`."
+)
+_ONLY_DEAD = (
+    "Only --state dead can be resent as a set. To send retrying deliveries now, run `relay recover --since WHEN`. "
+    "Resend any other delivery by its ID, or choose a period's events with --status."
 )
 _NOT_AS_LISTED = (
     "This includes discarded dead letters, and skips events outside the endpoint's current event types and filter. "
@@ -60,7 +63,7 @@ _NOT_AS_LISTED = (
 )
 
 _ALL_ENDPOINTS = (
-    "To cover all endpoints, use --status failed for the dead letters, or run `relay recover --since WHEN`, which also "
+    "To cover all endpoints, use --state dead for the dead letters, or run `relay recover --since WHEN`, which also "
     "covers waiting retries and skipped events."
 )
 
@@ -76,13 +79,14 @@ def command() -> None:
     command,
     "list",
     "relay events list --customer cus_42 --search inv_4711",
-    "relay events list --status failed --type 'invoice.*' --since 2h",
+    "relay events list --state dead --type 'invoice.*' --since 2h",
     all_tenants=True,
 )
+@click.option("--state", "delivery_state", type=DELIVERY_STATE, help="Only events with a delivery in this state.")
 @click.option(
     "--status",
     type=click.Choice(_STATUSES),
-    help="Filter by status. 'failed' includes events that will be retried. 'open' is pending or failed.",
+    help="Filter by the event's status. 'failed' is retrying or dead. 'open' is pending or failed.",
 )
 @endpoint_option("Filter by endpoint.")
 @click.option("--source", metavar="NAME", help="Filter by source.")
@@ -150,7 +154,7 @@ def _show_events(
     relay: ApiClient, streams: Streams, events: list[dict[str, Any]], filters: Mapping[str, str | None]
 ) -> None:
     columns = {**tenant_columns(relay), **_COLUMNS}
-    columns["status"] = lambda event: event_status(_with_all_deliveries(relay, event))
+    columns["state"] = lambda event: mark_test(event_status(_with_all_deliveries(relay, event)), event)
     if filters["search"]:
         del columns["event id"]
         columns["match"] = match_text
@@ -271,14 +275,15 @@ def _payload_text(body: bytes, event: Mapping[str, Any]) -> str:
     command,
     "resend",
     "relay events resend rcp_0198c0de4b5e7a3c9f10d2b4a6c8e0f1",
-    "relay events resend --status failed --endpoint ledger --since 2h",
+    "relay events resend --state dead --endpoint ledger --since 2h",
     "relay events resend --status missing --endpoint ledger --since 7d --dry-run",
     fields=_FIELDS,
     all_tenants=True,
 )
 @click.argument("reference", metavar="[ID]", required=False)
 @endpoint_option("Resend only to this endpoint.")
-@click.option("--status", type=click.Choice(["failed", *_REPLAYS]), help="The set to resend. Default: failed.")
+@click.option("--state", type=DELIVERY_STATE, metavar="dead", help="Resend the dead letters. This is the default set.")
+@click.option("--status", type=click.Choice(["failed", *_REPLAYS]), help="Another set. 'failed' means --state dead.")
 @type_option(multiple=True)
 @click.option("--since", type=TIMESTAMP, metavar="WHEN", help=f"The start of the period: {TIME_FORMATS}.")
 @click.option("--until", type=TIMESTAMP, metavar="WHEN", help="The end of the period. Default: now.")
@@ -301,8 +306,9 @@ def resend(
     ID is a receipt ID, an event ID or a delivery ID. An event is resent to the endpoints that have not received it. If
     all have, it is resent to all. A canceled or replaced delivery is resent only if its ID or --endpoint names it.
 
-    Without ID, --status chooses the set. 'failed' is the dead letters, and the period is when they failed. It includes
-    an organization's customers, unless --customer names one. --endpoint always selects a single endpoint.
+    Without ID, --state dead resends the dead letters, which `relay events list --state dead` shows. The period is when
+    they failed. It includes an organization's customers, unless --customer names one. --endpoint always selects a
+    single endpoint.
 
     The other sets need --endpoint and --since, and the period is when the events arrived. The server resends them
     even if you interrupt this command. 'listed' is the events that `relay events list --status failed` shows. It waits
@@ -316,14 +322,18 @@ def resend(
     """
     chosen = {name: value for name, value in given.items() if value}
     if reference is None and not (consumer or chosen.keys() - {"dry_run", "no_wait"}):
-        raise click.UsageError("Name an event, or choose a set, as in --status failed.")
+        raise click.UsageError("Name an event, or choose a set, as in --state dead.")
+    if given["state"]:
+        _reject(chosen, ("status",), "--state")
+        if given["state"] != "dead":
+            raise click.UsageError(_ONLY_DEAD)
     status, yes = chosen.get("status", "failed"), yes or not is_interactive()
     if reference is not None:
         _reject(chosen, tuple(chosen), "an ID")
         include_customers(relay)
         _resend_one(relay, streams, reference, consumer)
     elif status == "failed":
-        _reject(chosen, ("no_wait",), "--status failed")
+        _reject(chosen, ("no_wait",), "--state dead" if given["state"] else "--status failed")
         _resend_dead_letters(relay, streams, consumer, given, yes=yes)
     else:
         _reject(chosen, ("reason", "limit"), f"--status {status}")
@@ -334,7 +344,7 @@ def _resend_dead_letters(
     relay: ApiClient, streams: Streams, consumer: str | None, given: Mapping[str, Any], *, yes: bool
 ) -> None:
     if len(given["types"]) > 1:
-        raise click.UsageError("--status failed takes one --type. Use a pattern such as 'invoice.*'.")
+        raise click.UsageError("A resend of dead letters takes one --type. Use a pattern such as 'invoice.*'.")
     include_customers(relay)
     filters = {name: given[name] for name in ("since", "until", "reason")}
     filters["type"] = next(iter(given["types"]), None)

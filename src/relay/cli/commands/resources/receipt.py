@@ -29,7 +29,7 @@ from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import escaped_text, show, show_list
 from relay.cli.output.timeline import ReceiptView, diagnosis_text
 from relay.command_errors import CommandFailed
-from relay.wording.stages import timeline_deliveries
+from relay.wording.stages import is_dead, timeline_deliveries
 
 PATH = "/v1/receipts"
 
@@ -219,5 +219,5 @@ def _why_open(receipt: dict[str, Any], timeout: float) -> Iterator[str]:
             f"Not routed: no enabled endpoint subscribed to {receipt['type']}. Resume one or add one with "
             f"`relay endpoints create`, then run {redrive_command}."
         )
-    elif any(each["status"] == "dead" and not each.get("discarded_at") for each in receipt["deliveries"]):
+    elif any(map(is_dead, receipt["deliveries"])):
         yield f"The remaining deliveries are in the dead-letter queue. Fix the last error, then run {redrive_command}."

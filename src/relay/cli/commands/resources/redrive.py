@@ -22,7 +22,7 @@ from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import show, table
 from relay.command_errors import CommandFailed
-from relay.wording.stages import is_canceled_by_script, is_withdrawn
+from relay.wording.stages import is_canceled_by_script, is_withdrawn, state_of
 
 
 @api_command(None, "redrive", "relay events resend rcp_0198c0de4b5e7a3c9f10d2b4a6c8e0f1 --endpoint ledger")
@@ -133,9 +133,7 @@ def _note_skipped(skipped: Sequence[Mapping[str, Any]], streams: Streams) -> Non
 _SKIP_REASONS: Mapping[str, Callable[[Mapping[str, Any]], bool]] = {
     "canceled by its script, not sent. To run it again, pass its delivery ID.": is_canceled_by_script,
     "canceled or replaced. To send it after all, pass its delivery ID.": is_withdrawn,
-    "already acknowledged. To resend it, pass its delivery ID.": lambda each: (
-        each["status"] == "delivered" and not each.get("canceled")
-    ),
+    "already acknowledged. To resend it, pass its delivery ID.": lambda each: state_of(each) == "delivered",
     "already in progress.": lambda each: each["status"] == "in_flight",
     "already queued for its first attempt.": lambda each: each["status"] == "pending" and not each["attempts"],
     "the endpoint was removed. Discard the delivery with `relay dlq discard`.": (lambda each: each["status"] == "dead"),

@@ -13,7 +13,16 @@ from typing import Any
 
 from relay.gateway.ui.timeline.time_scale import LEFT, TimeScale, fit_scale
 from relay.wording.durations import format_duration
-from relay.wording.stages import Stage, is_canceled_by_script, is_complete, is_dead, is_outstanding, stages
+from relay.wording.stages import (
+    Stage,
+    is_canceled_by_script,
+    is_complete,
+    is_dead,
+    is_outstanding,
+    is_unsent,
+    stages,
+    state_of,
+)
 from relay.wording.timeline import Interval, Milestone, Step
 
 Json = Mapping[str, Any]
@@ -84,7 +93,7 @@ class Swimlane:
 def stations(receipt: Json, retrying: int = 0) -> list[Station]:
     """Describe the four stages. `retrying` is the number of deliveries that failed and will be retried."""
     accept, store, route, prove = stages(receipt)
-    sent = [each for each in receipt["deliveries"] if not each.get("canceled")]
+    sent = [each for each in receipt["deliveries"] if not is_unsent(each)]
     return [
         Station(accept, "Accepted", accept.passage.name.lower(), _after(accept.at_ms)),
         Station(store, "Stored", store.passage.name.lower(), _after(store.at_ms)),
@@ -126,7 +135,7 @@ def _describe_confirmation(receipt: Json, deliveries: Sequence[Json]) -> tuple[s
         acks = (each["at_ms"] for each in receipt["timeline"] if each["what"] == "acked")
         return "passed", _after(max(acks, default=None))
     passage = "stopped" if any(each["boundary"] == "B4" and is_dead(each) for each in deliveries) else "ahead"
-    if acked := sum(each["status"] == "delivered" for each in deliveries):
+    if acked := sum(state_of(each) == "delivered" for each in deliveries):
         return passage, f"by {acked:,} of {len(deliveries):,}"
     return passage, "not yet" if receipt["state"] == "open" else "by no endpoint"
 

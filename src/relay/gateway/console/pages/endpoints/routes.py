@@ -80,12 +80,12 @@ async def show_endpoint(visit: PageVisit) -> Response:
     endpoint = (await get_endpoint(visit.client, endpoint_id)).value
     health = await get_endpoint_health(visit.client, endpoint_id)
     driver = DRIVERS[endpoint.transport]
-    listing = ListRequest.read(view.endpoint_url(endpoint.id), visit.request.query_params, ("status",))
+    listing = ListRequest.read(view.endpoint_url(endpoint.id), visit.request.query_params, ("state", "status"))
     errors: dict[str, str] = {}
     try:
         deliveries, links = await _recent_events(visit, listing)
     except ProblemError as rejection:
-        deliveries, links, errors = [], PageLinks(), filter_errors(rejection, ("status",))
+        deliveries, links, errors = [], PageLinks(), filter_errors(rejection, ("state", "status"))
     source = await find_source(visit, endpoint.source)
     defaults = await settings.load_defaults(visit.client, driver, endpoint.url, source)
     return visit.page(
@@ -132,5 +132,5 @@ async def _recent_events(visit: PageVisit, listing: ListRequest) -> tuple[list[E
 
 routes = [
     Route(PATH, page_endpoint(show_endpoints, *FILTERS, SCOPE, FROM), methods=["GET"]),
-    Route(f"{PATH}/{{id}}", page_endpoint(show_endpoint, "status", RANGE, FROM, RESUME), methods=["GET"]),
+    Route(f"{PATH}/{{id}}", page_endpoint(show_endpoint, "state", "status", RANGE, FROM, RESUME), methods=["GET"]),
 ]

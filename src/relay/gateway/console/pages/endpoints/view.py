@@ -112,7 +112,7 @@ def receipt_key(delivery: EndpointDelivery) -> UUID:
 
 def delivery_row(delivery: EndpointDelivery, preview: str | None) -> EventRow:
     """Build an event's row with the status of its delivery to this endpoint. An erased payload has no preview."""
-    status = wording.listed_status(delivery)
+    status = wording.delivery_status(delivery)
     note = wording.failure_cause(delivery) or LIMITS.get(wait_reason(dict(delivery)) or "", "")
     received_at = ids.EPOCH + timedelta(milliseconds=ids.unix_ms(receipt_key(delivery)))
     return EventRow(
@@ -125,4 +125,5 @@ def delivery_row(delivery: EndpointDelivery, preview: str | None) -> EventRow:
         status=status._replace(explanation=note or (wording.error_label(delivery.reason) if delivery.reason else "")),
         progress=f"{delivery.attempts} attempt{'' if delivery.attempts == 1 else 's'}",
         preview=preview,
+        is_test=delivery.test,
     )

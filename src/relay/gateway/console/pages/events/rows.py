@@ -6,6 +6,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 
 from relay.domain import ids
+from relay.domain.delivery.lifecycle import DeliveryState
 from relay.gateway.console.requests import PageVisit
 from relay.gateway.ui import wording
 from relay.gateway.ui.previews import PREVIEW_BYTES, previews
@@ -25,7 +26,6 @@ _OUTCOMES: Mapping[str, Status] = {
     "no_subscribers": Status("No subscribers", "wait"),
     "expired": Status("Expired", "bad"),
 }
-_CANCELED = Status("Not delivered", "wait", "Canceled or replaced")
 
 LIMITS = {
     DISABLED: "Endpoint disabled",
@@ -53,6 +53,7 @@ class EventRow:
     status: Status
     progress: str
     preview: str | None
+    is_test: bool
     match: SearchMatch | None = None
 
 
@@ -79,6 +80,7 @@ async def event_rows(visit: PageVisit, receipts: Sequence[ReceiptShown]) -> list
             status=_status(statuses[key], limits.get(key, ()), is_erased=each.erased_at is not None),
             progress=_progress(statuses[key]),
             preview=lines.get(key),
+            is_test=each.test,
             match=each.match,
         )
         for key, each in listed.items()
@@ -88,23 +90,29 @@ async def event_rows(visit: PageVisit, receipts: Sequence[ReceiptShown]) -> list
 
 def _status(status: EventStatus, limits: Collection[str], *, is_erased: bool) -> Status:
     if status.is_canceled:
-        return _CANCELED if status.had_cancellation else Status("Not sent", "wait", "Canceled by a script")
+        state = DeliveryState.REPLACED if status.replaced == status.expected else DeliveryState.CANCELED
+        return _badge(state, "" if status.had_cancellation else "By a script")
     if is_erased and not 0 < status.acked == status.expected:
         return wording.ERASED
     if status.outcome is not None:
-        finished = _OUTCOMES[status.outcome]
+        is_partial = status.outcome == "closed_incomplete" and 0 < status.acked == status.expected
+        finished = wording.PARTLY_CANCELED if is_partial else _OUTCOMES[status.outcome]
         note = f"{status.canceled} of {status.expected} canceled or replaced"
         return Status(finished.label, finished.tone, note) if status.canceled and status.had_cancellation else finished
     cause = wording.stored_error_label(status.last_error)
     if status.dead or status.reason is not None:
-        return Status("Failed", "bad", cause if status.reason is None else "No matching endpoint")
+        return _badge(DeliveryState.DEAD, cause if status.reason is None else "No matching endpoint")
     unlabeled = min(set(limits) - {*LIMITS, WAITS_FOR_SCHEDULE}, default="")
     limit = next((text for each, text in LIMITS.items() if each in limits), unlabeled)
     if status.retrying:
-        return Status("Failed, will retry", "warn", limit if DISABLED in limits or PAUSED in limits else cause or limit)
+        return _badge(DeliveryState.RETRYING, limit if DISABLED in limits or PAUSED in limits else cause or limit)
     if WAITS_FOR_SCHEDULE in limits and not limit:
-        return Status("Scheduled", "wait")
-    return Status("Pending", "wait", limit or ("Waiting for ack" if status.received else ""))
+        return _badge(DeliveryState.SCHEDULED, "")
+    return _badge(DeliveryState.PENDING, limit or ("Waiting for ack" if status.received else ""))
+
+
+def _badge(state: DeliveryState, note: str) -> Status:
+    return wording.STATES[state]._replace(explanation=note)
 
 
 def _progress(status: EventStatus) -> str:

@@ -6,6 +6,7 @@ discard skips dead letters created after that page was rendered. Submitting a fo
 
 from __future__ import annotations
 
+import json
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from datetime import datetime
@@ -45,7 +46,7 @@ from relay.store.dead_letters.idempotency import RequestKey
 from relay.web.auth.caller import require_scope
 from relay.wording.durations import format_timestamp
 from relay.wording.limits import describe_limit
-from relay.wording.stages import cancellation_text, has_no_endpoint, is_dead, is_withdrawn
+from relay.wording.stages import has_no_endpoint, is_dead, is_withdrawn, state_text
 
 MAX_LISTED = 50
 
@@ -78,7 +79,7 @@ class ActionPreview:
 
 
 def _completion(delivery: DeliveryShown) -> str:
-    return cancellation_text(as_json(delivery)) if delivery.canceled else "already acknowledged"
+    return "already acknowledged" if delivery.state == "delivered" else state_text(as_json(delivery))
 
 
 def redrive_plan(receipt: ReceiptShown, consumer: str | None, limits: Mapping[str, str | None]) -> ActionPreview:
@@ -284,8 +285,9 @@ async def confirm_cancel(visit: PageVisit) -> Response:
 
 
 async def cancel(visit: PageVisit) -> Response:
-    result = (await cancel_delivery(visit.client, *_chosen_delivery(visit))).result
-    return visit.redirect_with_notice(_return_url(visit, result.receipt_id), "delivery_canceled")
+    # A repeated request can return a result that 0.5.0 stored, which lacks fields of today's model.
+    result = json.loads((await cancel_delivery(visit.client, *_chosen_delivery(visit))).body)
+    return visit.redirect_with_notice(_return_url(visit, result["receipt_id"]), "delivery_canceled")
 
 
 def _send_now_effect(delivery: DeliveryShown) -> str:
@@ -301,9 +303,9 @@ async def confirm_send_now(visit: PageVisit) -> Response:
 
 
 async def send_now(visit: PageVisit) -> Response:
-    result = (await send_delivery_now(visit.client, *_chosen_delivery(visit))).result
-    notice = "delivery_due" if result.waiting_for in (None, "retry") else "delivery_still_waits"
-    return visit.redirect_with_notice(_return_url(visit, result.receipt_id), notice)
+    result = json.loads((await send_delivery_now(visit.client, *_chosen_delivery(visit))).body)
+    notice = "delivery_due" if result["waiting_for"] in (None, "retry") else "delivery_still_waits"
+    return visit.redirect_with_notice(_return_url(visit, result["receipt_id"]), notice)
 
 
 def _chosen_delivery(visit: PageVisit) -> tuple[UUID, RequestKey]:

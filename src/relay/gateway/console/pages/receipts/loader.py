@@ -35,7 +35,7 @@ DELIVERY_FILTERS: Mapping[str, Callable[[DeliveryShown], bool]] = {
     "failed": lambda each: is_failed(as_json(each)),
     "dead": lambda each: each.status == "dead",
     "missing": lambda each: is_outstanding(as_json(each)),
-    "acked": lambda each: each.status == "delivered" and not each.canceled,
+    "acked": lambda each: each.state == "delivered",
 }
 """The predicate that filters deliveries for each value of the `show` query parameter."""
 

@@ -120,7 +120,8 @@ def _about_event(snapshot: ReceiptSnapshot) -> Verdict:
         before, _, after = first.removesuffix(".").partition(f" to {escape_controls(deliveries[0].consumer)}")
         suffix, _, cause = after.partition(": ")
         headline = f"{before} to {snapshot.label(deliveries[0])}{suffix}"
-    status = _EVENT_STATES[diagnosis.code]
+    is_partial = diagnosis.code is Code.DELIVERED and snapshot.receipt.outcome == "closed_incomplete"
+    status = wording.PARTLY_CANCELED if is_partial else _EVENT_STATES[diagnosis.code]
     if not cause:
         return Verdict(diagnosis.code, status, status.tone, headline, rest)
     return Verdict(diagnosis.code, status, status.tone, headline, _sentence(cause), next_step=rest)

@@ -8,6 +8,7 @@ from typing import NamedTuple
 from starlette.responses import Response
 
 from relay.domain import ids
+from relay.domain.delivery.lifecycle import FAILED_STATES
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.telemetry.attempt_stats import Period
 from relay.gateway.portal.pages.catalog.routes import current_event_types
@@ -28,7 +29,6 @@ from relay.services.receipts.service import (
     list_receipts,
 )
 from relay.services.signals.charts import read_attempt_counts
-from relay.wording.stages import is_failed
 
 _FILTERS = ("type", "search", "since", "until")
 _MAX_ENDPOINTS = 100
@@ -57,26 +57,28 @@ async def payload_previews(visit: Visit, rows: Iterable[Row]) -> dict[str, str]:
 
 
 async def show_list(visit: Visit) -> Response:
-    endpoint_id, only_failed = visit.query("endpoint"), visit.query("status") == "failed"
+    endpoint_id, wanted = visit.query("endpoint"), visit.query("status")
     params = {name: visit.query(name) for name in (*_FILTERS, "cursor")}
     selected = None if endpoint_id is None else parse_id(ids.ENDPOINT, endpoint_id)
     if selected is not None:
         params["consumer"] = (await get_endpoint(visit.client, selected)).value.name
     params["cursor"] = visit.query("resume") or params["cursor"]
     params["search"] = text = (params["search"] or "").strip() or None
-    if only_failed:
-        params["state"] = "failed"
+    params["state" if wanted == "failed" else "delivery_state"] = wanted
     events = await list_receipts(visit.client, parse_filter(ReceiptQuery, {**params, "limit": PAGE_SIZE}))
     rows = log_rows(events.data, endpoint_id)
     if text and not params["cursor"] and any(row.delivery and row.delivery.id == text.lower() for row in rows):
         return visit.redirect(f"/deliveries/{text.lower()}")
-    failed = [row for row in rows if row.delivery and is_failed(dict(row.delivery))]
+    if wanted:
+        states = FAILED_STATES if wanted == "failed" else (wanted,)
+        rows = [row for row in rows if row.delivery and row.delivery.state in states]
+    has_failures = any(row.delivery and row.delivery.state in FAILED_STATES for row in rows)
     return visit.render(
         "deliveries/list.html",
-        rows=failed if only_failed else rows,
+        rows=rows,
         previews=await payload_previews(visit, rows),
         hours=await read_attempt_counts(visit.client, Period.DAY, selected),
-        is_outage=bool(failed) and await is_outage(visit.client, await _endpoints(visit)),
+        is_outage=has_failures and await is_outage(visit.client, await _endpoints(visit)),
         urls=await endpoint_urls(visit),
         types=[each.type for each in await current_event_types(visit)],
         values={name: visit.query(name) or "" for name in (*_FILTERS, "endpoint", "status")},
