@@ -447,3 +447,11 @@ async def test_long_pickers_say_so(harness, organization):
     for number in range(100):
         await harness.create(name=f"endpoint-{number}")
     assert (await ada.open("GET", f"{BASE}/deliveries")).values("data-cut-off") == ["endpoints", "types"]
+
+
+async def test_log_filters_by_state_and_marks_tests(organization):
+    ada = await customer(organization, "ada")
+    await ada.open("POST", BASE + "/endpoints/{id}/test")
+    pages = [await ada.open("GET", f"{BASE}/deliveries?status={each}") for each in ("dead", "pending", "canceled", "")]
+    assert [ada.ids["deliveries"] in each.markup for each in pages] == [True, False, False, True]
+    assert ["data-test>" in each.markup for each in pages] == [False, True, False, True]

@@ -222,6 +222,8 @@ async def test_dead_letter_list_fields(harness: Harness) -> None:
         "last_error": older["last_error"],
         "attempts": 1,
         "display_url": "https://example.com/hook",
+        "state": "dead",
+        "test": False,
     }
 
 
