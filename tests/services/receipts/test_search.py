@@ -43,6 +43,13 @@ async def test_search_matches_part_of_a_payload_or_event_id(harness):
         assert (await harness.get(f"/v1/receipts?search={bad}")).json()["code"] == "bad_filter"
 
 
+async def test_word_in_another_case_and_spacing_is_a_whole_match(harness):
+    await post(harness, "a", '{"country":"Österreich"}'.encode())
+    for text, whole in [('"country": "österreich"', True), ("öster", False)]:
+        (receipt,) = (await harness.get(f"/v1/receipts?{urlencode({'search': text})}")).json()["data"]
+        assert receipt["match"]["whole"] is whole
+
+
 async def test_search_has_no_default_range(harness):
     await post(harness, "old", b"a Needle\nhere")
     until = (datetime.now(UTC) + timedelta(days=90)).date()

@@ -10,8 +10,8 @@ from urllib.parse import quote, quote_plus, urlencode
 import pytest
 
 from relay.domain.auth.tenants import AllTenants
-from relay.domain.events.search import INDEXED_BYTES
 from relay.domain.events.subject import subject_digest
+from relay.domain.search.words import INDEXED_BYTES
 from relay.store.db.database import Database
 from relay.store.db.filters import ReceiptFilter
 from relay.store.history.listing import History
@@ -81,7 +81,11 @@ async def test_search_agrees_with_a_plain_scan(harness, seed):
         filters["type"] = rng.choice([None, None, "invoice.paid"])
         found = await pages(harness, text, tenant, limits=limits, limit=rng.choice([3, 50]), **filters)
         envelopes = [each.envelope for each in events[first:end] if each.envelope.tenant in visible]
-        expected = [each.event_id for each in envelopes if contains(each, text)]
+        expected = [
+            each.event_id
+            for each in envelopes
+            if any(contains(each, case) for case in (text, text.lower(), text.upper()))
+        ]
         assert sorted(each for page in found for each in page) == sorted(expected), text
 
 

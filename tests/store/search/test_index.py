@@ -6,7 +6,7 @@ from zlib import crc32
 import pytest
 
 from relay.dispatcher.maintenance.indexer import build_block
-from relay.domain.events.search import INDEXED_BYTES
+from relay.domain.search.words import INDEXED_BYTES
 from relay.store.db.errors import StoreBusy
 from relay.store.db.migrate import migrations
 from relay.store.history.listing import NEWEST, OLDEST

@@ -78,7 +78,7 @@ class ReceiptQuery(PageQuery):
     search: FilterText | None = Field(
         None,
         description=(
-            "Only events whose ID or payload contains this text, ignoring ASCII case, or that have it as their "
+            "Only events whose ID or payload contains this text, in either case, or that have it as their "
             "subject, receipt ID or delivery ID. If matches are rare, whole words come on earlier pages than parts "
             "of words."
         ),

@@ -21,7 +21,7 @@ from itertools import accumulate
 from typing import NamedTuple
 from zlib import crc32
 
-from relay.domain.events import search
+from relay.domain.search.words import tokens, words
 
 _BUCKETS = 256
 _MAX_TENANTS = 256 * 8
@@ -83,7 +83,7 @@ class BlockWords:
         self._pacer = Pacer()
 
     async def add(self, organization: str, tenant: str, text: bytes) -> None:
-        self._tokens[organization, tenant] |= search.tokens(text)
+        self._tokens[organization, tenant] |= tokens(text)
         await self._pacer.pause()
 
     async def encode(self) -> EncodedBlock:
@@ -96,9 +96,9 @@ class BlockWords:
             number = min(position, _MAX_TENANTS - 1)
             organizations[organization].append(number)
             tenants[tenant] = [number]
-            tokens, group, bit = list(self._tokens[organization, tenant]), number // 8 << 8, 1 << number % 8
-            for start in range(0, len(tokens), _SLICE_TOKENS):
-                for bucket, hashed in map(hash_word, search.words(tokens[start : start + _SLICE_TOKENS])):
+            runs, group, bit = list(self._tokens[organization, tenant]), number // 8 << 8, 1 << number % 8
+            for start in range(0, len(runs), _SLICE_TOKENS):
+                for bucket, hashed in map(hash_word, words(runs[start : start + _SLICE_TOKENS])):
                     buckets[bucket][hashed | group] |= bit
                 await self._pacer.pause()
         encoded = []

@@ -23,7 +23,7 @@ from typing import NamedTuple
 from uuid import UUID
 
 from relay.domain import ids
-from relay.domain.events.search import Match
+from relay.domain.search.matching import Match
 from relay.store.db.database import Database
 from relay.store.db.errors import TooManySearches
 from relay.store.db.fair_lock import FairLock
@@ -193,7 +193,7 @@ class _Walk:
             case Pass.SUBJECT:
                 can_match = self._matcher.scope.subject_hashes and filters.subject in (None, query.subject)
                 return replace(filters, subject=query.subject) if can_match else None
-            case Pass.WORDS if not self._matcher.words:
+            case Pass.WORDS if not self._matcher.text.words:
                 return None
             case _:
                 return filters
@@ -208,7 +208,7 @@ class _Walk:
         return [within], self._first
 
     async def _likely(self, within: IdRange) -> tuple[list[IdRange], UUID]:
-        return await likely_ranges(self._database, self._matcher.words, self._matcher.owner, within)
+        return await likely_ranges(self._database, self._matcher.text.words, self._matcher.owner, within)
 
     async def _collect(self, candidates: list[Candidate]) -> None:
         current, checked_to = self.at.current, NEWEST

@@ -18,7 +18,7 @@ from typing import NamedTuple
 from uuid import UUID
 
 from relay.domain import ids
-from relay.domain.events import search
+from relay.domain.search.words import INDEXED_BYTES, readable
 from relay.store.db.calls import Connection, Queryable, on
 from relay.store.db.database import Database, set_lock_timeout
 from relay.store.search.entries import BlockWords, has_word, hash_word, owner_key
@@ -83,7 +83,7 @@ class WordIndex:
             return lease
 
     async def _add_block(self, connection: Connection, now: datetime) -> bool:
-        sql, size = on(connection), (self.block_events, BLOCK_BYTES, search.INDEXED_BYTES)
+        sql, size = on(connection), (self.block_events, BLOCK_BYTES, INDEXED_BYTES)
         settled = ids.first_at(min(now, await sql.fetch_value("oldest_append_start") or now) - SETTLE)
         (indexed,) = await sql.fetch("indexed_range")
         bottom, top = indexed["first_id"] or settled, indexed["end_id"] or settled
@@ -103,11 +103,9 @@ class WordIndex:
     async def read(self, lease: Lease) -> BlockWords:
         words, block = BlockWords(), IdRange(lease.first_id, lease.end_id)
         while True:
-            rows = await self.database.fetch(
-                "read_search_block", block.days(), *block, 2 * BLOCK_BYTES, search.INDEXED_BYTES
-            )
+            rows = await self.database.fetch("read_search_block", block.days(), *block, 2 * BLOCK_BYTES, INDEXED_BYTES)
             for _, organization, tenant, event_id, content_type, payload, _ in rows:
-                await words.add(organization, tenant, search.readable(event_id, content_type, payload))
+                await words.add(organization, tenant, readable(event_id, content_type, payload))
             if not rows or not rows[-1]["is_last"]:
                 return words
             block = block._replace(end=rows[-1]["receipt_id"])

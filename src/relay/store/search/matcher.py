@@ -11,9 +11,11 @@ from uuid import UUID
 
 from relay.domain import ids
 from relay.domain.auth.tenants import AllTenants
-from relay.domain.events import search
-from relay.domain.events.search import Match
 from relay.domain.events.subject import InvalidSubject, subject_digest
+from relay.domain.search.folding import is_form
+from relay.domain.search.matching import Match, SearchText
+from relay.domain.search.prefilter import prefilter
+from relay.domain.search.words import INDEXED_BYTES, readable, tokens, words
 from relay.store.db.database import Database
 from relay.store.db.filters import ReceiptFilter
 from relay.store.history.listing import receipt_scan
@@ -86,11 +88,11 @@ class Matcher:
 
     def __init__(self, database: Database, query: Query, scope: Scope) -> None:
         self.scope = scope
-        self.words = search.words(search.tokens(query.text.encode()))
+        self.text = SearchText(query.text)
         self.owner = [each for each in (scope.organization, query.tenant) if isinstance(each, str)]
         self._database = database
         self._query = query
-        self._spellings = {in_form: search.spellings(query.text, in_form=in_form) for in_form in (False, True)}
+        self._prefilter = prefilter(self.text.needles)
         self._pacer = Pacer()
 
     @classmethod
@@ -126,11 +128,13 @@ class Matcher:
             first_id=floor,
             end_id=within.end,
             tenants=self.scope.tenants if receipts is None else (),
-            spellings=self._spellings[True],
+            like_patterns=self._prefilter.like_patterns,
+            regexes=self._prefilter.regexes,
+            form_regexes=self._prefilter.form_regexes,
             subject_hashes=self.scope.subject_hashes,
             receipt=self._query.receipt,
             max_bytes=max_bytes,
-            small_bytes=search.INDEXED_BYTES,
+            small_bytes=INDEXED_BYTES,
         )
         return found, found[-1].receipt_id if found and found[-1].is_last else floor
 
@@ -153,17 +157,19 @@ class Matcher:
             return None if payload is None else await self._match_text(event, payload)
 
     async def _match_text(self, event: Candidate, payload: bytes) -> tuple[Pass, Match] | None:
-        found = search.find("event_id", event.event_id.encode(), self._spellings[False])
-        for start in range(0, len(payload), search.INDEXED_BYTES):
+        text, in_form = self.text, is_form(event.content_type)
+        found = text.find("event_id", event.event_id.encode())
+        for start in range(0, len(payload), INDEXED_BYTES):
             await self._pacer.pause()
             if found is None or not (found.whole or start):
-                other = search.find("payload", payload, self._spellings[search.is_form(event.content_type)], start)
+                other = text.find("payload", payload, start, in_form=in_form)
                 found = other if other and other.whole else found or other
         if found is None:
             return None
-        words = search.words(search.tokens(search.readable(event.event_id, event.content_type, payload)))
-        has_words = bool(self.words) and self.words <= words
-        if has_words or (self.words and len(payload) <= search.INDEXED_BYTES and b"\0" not in payload):
+        indexed = words(tokens(readable(event.event_id, event.content_type, payload)))
+        has_words = bool(text.words) and text.words <= indexed
+        if has_words or (text.words and len(payload) <= INDEXED_BYTES and b"\0" not in payload):
             # Unlike an excerpt's neighbors, words allow for escapes and for punctuation within an identifier.
-            found = found._replace(whole=has_words)
+            both = b"%b %b" % (event.event_id.encode(), payload)
+            found = found._replace(whole=has_words or text.has_folded_words(both, in_form=in_form))
         return Pass.WORDS if has_words and not is_late(event.receipt_id, event.committed_at) else Pass.REST, found

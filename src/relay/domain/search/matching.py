@@ -1,0 +1,117 @@
+"""Decide whether an event contains a search's text.
+
+The text's usual spellings are tried first, on the stored bytes. That is cheap, and needs no well-formed escapes around
+the match. Otherwise the event is decoded, and both sides are folded.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Iterator
+from itertools import islice
+from typing import Literal, NamedTuple
+from urllib.parse import quote, quote_plus
+
+from relay.domain.search.folding import decodings, fold, needles, original_span
+from relay.domain.search.words import INDEXED_BYTES, tokens, words
+
+CONTEXT_BYTES = 40
+"""Length of an excerpt on each side of a match."""
+
+_MAX_OCCURRENCES = 100
+"""Number of occurrences to examine for one that stands alone."""
+
+_OVERLAP_BYTES = 16 * 1024
+"""How far a match can reach into the next part of a large payload. The longest text fits with all its escapes."""
+
+_OPTIONAL_ESCAPES = (
+    "",
+    "<>&\u2028\u2029",  # Go and Rails
+    "<>&='\u2028\u2029",  # Gson
+    "<>&+'`\"",  # .NET
+)
+"""The characters that common JSON encoders write as code points although they need not."""
+
+MatchField = Literal["event_id", "subject", "payload"]
+
+
+class Match(NamedTuple):
+    """The matching text and what surrounds it. `whole` is false for a part of a word."""
+
+    field: MatchField
+    before: str
+    text: str
+    after: str
+    whole: bool = True
+
+
+class SearchText:
+    """A search's text, prepared for matching. `words` are the ones to look up in the index."""
+
+    def __init__(self, text: str) -> None:
+        self.words = words(tokens(text.encode()))
+        self.needles = needles(text)
+        self._spellings = {in_form: _spellings(text, in_form=in_form) for in_form in (False, True)}
+
+    def find(self, field: MatchField, data: bytes, start: int = 0, *, in_form: bool = False) -> Match | None:
+        """Find the text in the `INDEXED_BYTES` from `start`. Prefer an occurrence that stands alone."""
+        part = data[start : start + INDEXED_BYTES + _OVERLAP_BYTES]
+        if found := _best_occurrence(part.lower(), self._spellings[in_form]):
+            return _excerpt(field, part[: found.at], part[found.at : found.end], part[found.end :], whole=found.whole)
+        for text in decodings(part, in_form=in_form):
+            folded = fold(text)
+            if found := _best_occurrence(folded, self.needles):
+                at, end = original_span(text, folded[: found.at], folded[found.at : found.end])
+                pieces = (each.encode(errors="ignore") for each in (text[:at], text[at:end], text[end:]))
+                return _excerpt(field, *pieces, whole=found.whole)
+        return None
+
+    def has_folded_words(self, data: bytes, *, in_form: bool = False) -> bool:
+        """Return whether the data has all of the text's words, in any case and with any escapes."""
+        wanted = words(tokens(self.needles[-1]))
+        return bool(wanted) and wanted <= words(tokens(fold(decodings(data, in_form=in_form)[-1])))
+
+
+class _Occurrence(NamedTuple):
+    at: int
+    end: int
+    whole: bool
+
+
+def _spellings(text: str, *, in_form: bool) -> list[bytes]:
+    """Return the byte strings that stand for the text, in lowercase."""
+    found = [text]
+    for only_ascii in (True, False):
+        escapes = {ord(each): json.dumps(each, ensure_ascii=only_ascii)[1:-1] for each in set(text)}
+        found.append(text.translate(escapes | {ord("/"): "\\/"}))  # PHP
+        for optional in _OPTIONAL_ESCAPES:
+            code_points = {code: f"\\u{code:04x}" for code in map(ord, optional)}
+            found.append(text.translate(escapes | code_points))
+    if in_form:
+        found += [quote(text, safe=""), quote_plus(text)]
+    return list(dict.fromkeys(each.encode().lower() for each in found))
+
+
+def _best_occurrence(data: bytes, wanted: Iterable[bytes]) -> _Occurrence | None:
+    first = None
+    for each in islice(_occurrences(data, wanted), _MAX_OCCURRENCES):
+        if each.whole:
+            return each
+        first = first or each
+    return first
+
+
+def _occurrences(data: bytes, wanted: Iterable[bytes]) -> Iterator[_Occurrence]:
+    for spelling in wanted:
+        at = -1
+        while (at := data.find(spelling, at + 1)) >= 0:
+            end = at + len(spelling)
+            yield _Occurrence(at, end, not (data[max(at - 1, 0) : at].isalnum() or data[end : end + 1].isalnum()))
+
+
+def _excerpt(field: MatchField, before: bytes, text: bytes, after: bytes, *, whole: bool) -> Match:
+    return Match(field, _printable(before[-CONTEXT_BYTES:]), _printable(text), _printable(after[:CONTEXT_BYTES]), whole)
+
+
+def _printable(data: bytes) -> str:
+    return "".join(each if each.isprintable() else " " for each in data.decode(errors="ignore"))

@@ -1,0 +1,142 @@
+"""Build the patterns with which PostgreSQL rules out events. They may pass too many, but never too few.
+
+The patterns apply to `lower(encode(bytes, 'escape'))`. That text is ASCII, so the database's locale does not matter. It
+has a backslash wherever the event has a JSON escape or a character beyond ASCII.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections import defaultdict
+from collections.abc import Iterable, Mapping, Sequence
+from functools import cache, lru_cache
+from typing import NamedTuple
+
+from relay.domain.search.folding import DOT_ABOVE, SAME_LETTERS, WHITESPACE, fold_case
+
+_PIECE_LENGTH = 8
+"""PostgreSQL matches several short expressions faster than a long one, because most events fail the first."""
+
+_MAX_PIECES = 6
+
+_SHORT_ESCAPES = '"\\/\b\f\n\r\t'
+
+_ASCII_CODE_POINT = rb"%\\u00%"
+"""An event with such an escape may spell any ASCII character that way."""
+
+_CASED_CODE_POINTS = 0x20000
+"""Only Unicode's first two planes have letters with case."""
+
+
+class Prefilter(NamedTuple):
+    """The conditions that a matching event meets.
+
+    A form matches all of `form_regexes`. Any other event matches one of the cheaper `like_patterns`, and all `regexes`.
+    """
+
+    like_patterns: list[bytes]
+    regexes: list[str]
+    form_regexes: list[str]
+
+
+def prefilter(needles: Sequence[bytes]) -> Prefilter:
+    texts = [each.decode(errors="surrogatepass") for each in needles]
+    pieces = _common_pieces(texts)
+    return Prefilter(
+        [*map(_like_pattern, texts), _ASCII_CODE_POINT],
+        [_regex(each, in_form=False) for each in pieces],
+        [_regex(each, in_form=True) for each in pieces],
+    )
+
+
+def _like_pattern(needle: str) -> bytes:
+    """Keep the characters that have only one spelling besides their code point."""
+    parts = []
+    for at, letter in enumerate(needle):
+        if not letter.isascii():
+            parts.append(r"%\\%" if needle[max(at - 1, 0) : at].isascii() else "")
+        elif letter in f" \0{_SHORT_ESCAPES}" or not _characters_at(needle, at)[0].isascii():
+            parts.append("%")
+        else:
+            parts.append(f"\\{letter}" if letter in "%_" else letter)
+    return f"%{''.join(parts)}%".encode()
+
+
+def _common_pieces(needles: Sequence[str]) -> list[str]:
+    """Sample pieces that every needle has. The last comes first, because values differ more than names and prefixes."""
+    text = needles[0].strip(" ")
+    starts = (max(end - _PIECE_LENGTH, 0) for end in range(len(text), 0, -_PIECE_LENGTH))
+    pieces = (text[start : start + _PIECE_LENGTH].strip(" ") for start in starts)
+    common = [piece for piece in pieces if all(piece in each for each in needles)]
+    return common[:: 1 + len(common) // _MAX_PIECES]
+
+
+def _regex(piece: str, *, in_form: bool) -> str:
+    """Match every spelling of a folded text."""
+    parts = []
+    for at, letter in enumerate(piece):
+        if letter == " ":
+            parts.append(_any_character(WHITESPACE, in_form) + "*")
+            continue
+        characters, is_optional = _characters_at(piece, at)
+        parts.append(_any_character(characters, in_form) + ("?" if is_optional else ""))
+        if letter == "i":
+            parts.append(_any_character(DOT_ABOVE, in_form) + "?")
+    return "".join(parts)
+
+
+def _characters_at(folded: str, at: int) -> tuple[str, bool]:
+    """Return the characters that can stand at a position, and whether an earlier one can cover it, like `ß` in `ss`."""
+    characters, is_optional = folded[at], False
+    for original, before, after in _originals().get(folded[at], ()):
+        left, right = folded[max(at - len(before), 0) : at], folded[at + 1 : at + 1 + len(after)]
+        if before.endswith(left) and after.startswith(right):
+            characters += original
+            is_optional |= bool(left)
+    return characters, is_optional
+
+
+@cache
+def _originals() -> Mapping[str, list[tuple[str, str, str]]]:
+    """Map a letter to the other characters whose folded form has it, with that form's text before and after it."""
+    found = defaultdict(list)
+    for original in (*SAME_LETTERS, *(each for each in map(chr, range(_CASED_CODE_POINTS)) if each != each.casefold())):
+        folded = fold_case(original)
+        for at, letter in enumerate(folded):
+            found[letter].append((original, folded[:at], folded[at + 1 :]))
+    return found
+
+
+@lru_cache(maxsize=1024)
+def _any_character(characters: str, in_form: bool) -> str:
+    """Match one of the characters, either itself or as a JSON escape. Nested JSON repeats an escape's backslash."""
+
+    def literal(text: str) -> str:
+        return "".join(_byte(each, in_form=in_form) for each in text.encode())
+
+    backslashes = "(?:" + literal("\\") + ")+"
+    escapes = []
+    for each in characters:
+        units = each.encode("utf-16-be").hex(" ", 2).split()
+        escapes.append(backslashes.join(literal(f"u{unit}") for unit in units))
+        if each in _SHORT_ESCAPES:
+            escapes.append(literal(json.dumps(each)[-2]))
+    return _either([*map(literal, characters), backslashes + _either(escapes)])
+
+
+def _byte(value: int, *, in_form: bool) -> str:
+    """Match a byte in either ASCII case, and in a form also percent-encoded."""
+    byte = bytes([value])
+    encoded = byte.lower().decode().replace("\\", "\\\\") if 0 < value < 128 else f"\\{value:03o}"
+    options = [re.escape(encoded)]
+    if in_form:
+        options += [f"%{byte.lower().hex()}", f"%{byte.upper().hex()}"]
+        if byte == b" ":
+            options.append(r"\+")
+    return _either(options)
+
+
+def _either(options: Iterable[str]) -> str:
+    distinct = list(dict.fromkeys(options))
+    return distinct[0] if len(distinct) == 1 else f"(?:{'|'.join(distinct)})"

@@ -1,0 +1,54 @@
+"""Tests for finding a search's text in one payload."""
+
+# ruff: noqa: RUF001 - Turkish has a dotless i
+
+import pytest
+
+from relay.domain.search.matching import SearchText
+
+
+@pytest.mark.parametrize(
+    ("payload", "text", "excerpt"),
+    [
+        ('{"order_id":1042}', '"order_id": 1042', ("{", '"order_id":1042', "}")),
+        ('{"a":[1,2],"b":3}', '  "a": [\n    1,\n    2\n', ("{", '"a":[1,2', '],"b":3}')),
+        ('{"a" :\t1}', '"a":1', ("{", '"a" : 1', "}")),
+        ("Maße: Österreich!", "österreich", ("Maße: ", "Österreich", "!")),
+        (r'"\u041f\u0451\u0442\u0440"', "ПЁТР", ('"', "Пётр", '"')),
+        ("οδός 5", "ΟΔΟΣ", ("", "οδός", " 5")),
+        ("ΟΔΟΣΤΡΩΜΑ", "οδος", ("", "ΟΔΟΣ", "ΤΡΩΜΑ")),
+        ("Straße 1", "STRASSE", ("", "Straße", " 1")),
+        ("STRASSE 1", "straße", ("", "STRASSE", " 1")),
+        ("İZMİR", "izmir", ("", "İZMİR", "")),
+        ("IŞIK", "ışık", ("", "IŞIK", "")),
+        (r'"{\"city\":\"Z\\u00fcrich\"}"', '"city": "Zürich"', ('"{', '"city":"Zürich"', '}"')),
+        ("Zürich", r"Z\u00fcrich", ("", "Zürich", "")),
+        (r"\u00c9:\\new", "é:\\new", ("", "É:\\new", "")),
+        ("a\xadb", r"a\xadb", ("", "a b", "")),
+        ("a\u200fb", "a[U+200F]b", ("", "a b", "")),
+    ],
+)
+def test_text_is_found_with_its_surroundings(payload, text, excerpt):
+    assert SearchText(text).find("payload", payload.encode())[1:4] == excerpt
+
+
+@pytest.mark.parametrize(
+    ("payload", "text"),
+    [("Zürich", "Zurich"), ("a b", "ab"), ("ab", "a b"), ("1423", " 42"), ('"a":21', '"a": 1'), ("a%40b", "a@b")],
+)
+def test_other_text_is_not_found(payload, text):
+    assert SearchText(text).find("payload", payload.encode()) is None
+
+
+def test_a_form_is_decoded():
+    payload = b"\xff\0to=Ada%40b&payload=%7B%22city%22%3A+%22Z%5Cu00fcrich%22%7D"
+    assert SearchText("ada@b").find("payload", payload, in_form=True)[1:3] == (" to=", "Ada%40b")
+    assert SearchText("ZÜRICH").find("payload", payload, in_form=True).text == "Zürich"
+    assert SearchText("ZÜRICH").has_folded_words(payload, in_form=True)
+    assert not SearchText("ZÜRI").has_folded_words(payload, in_form=True)
+
+
+@pytest.mark.parametrize(("payload", "after", "whole"), [(b"421 42!", "!", True), (b"421 x42", "1 x42", False)])
+def test_an_occurrence_that_stands_alone_is_preferred(payload, after, whole):
+    found = SearchText("42").find("payload", payload)
+    assert (found.after, found.whole) == (after, whole)

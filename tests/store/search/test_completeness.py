@@ -1,0 +1,75 @@
+"""The index, the prefilter and the matcher together find any part of an event, however it is spelled."""
+
+# ruff: noqa: RUF001 - Turkish has a dotless i
+
+import json
+import random
+from urllib.parse import quote, quote_plus
+
+import pytest
+
+from relay.domain.search.matching import SearchText
+from relay.gateway.ui.payloads import shown
+from relay.store.search.events import SearchLimits
+from tests.store.search.support import build_index, event_at, pages, store
+from tests.support.variants import slow_after
+
+FORM = "application/x-www-form-urlencoded"
+PARTS = [
+    *("Österreich", "Пётр", "οδός", "ΟΔΟΣ", "Straße", "ss", "İzmir", "ışık", "oﬃce", "ǅ", "ᾳ", "𐐀", "東京", "🎉"),
+    *("ord_1042", "ada@example.com", "paid", "u0041", "%41", "n", "\N{KELVIN SIGN}"),
+    *" \n\t\x01\xad\"\\/%_+&<'{}[]:,.*(|^$-#~",
+]
+
+
+def code_points(text):
+    return "".join(f"\\u{unit}" for unit in text.encode("utf-16-be").hex(" ", 2).upper().split())
+
+
+def encode(rng, value):
+    """Write a document with random escapes and spacing."""
+    if rng.random() < 0.3:
+        string = "".join(rng.choice([code_points(each), json.dumps(each)[1:-1]]) for each in value)
+    else:
+        string = json.dumps(value, ensure_ascii=rng.random() < 0.5)[1:-1].replace("/", rng.choice(["/", "\\/"]))
+    tokens = ["{", '"a"', ":", "[", f'"{string}"', ",", str(rng.randrange(1000)), "]", "}"]
+    return rng.choice(["", " ", "\r\n\t"]).join(tokens)
+
+
+def part_of(rng, text):
+    start = rng.randrange(len(text))
+    return text[start : start + rng.randint(1, 30)]
+
+
+def lines_of(rng, text):
+    start = rng.randrange(3)
+    return rng.choice(["\n", " ", ""]).join(text.split("\n")[start : start + rng.randint(2, 4)])
+
+
+@pytest.mark.parametrize("seed", slow_after(1, range(6)))
+async def test_search_never_misses(harness, seed):
+    rng = random.Random(seed)
+    events, searches = [], []
+    for second in range(24):
+        value = "".join(rng.choices(PARTS, k=rng.randint(1, 7)))
+        document = encode(rng, value)
+        form = rng.choice([quote(document), quote_plus(document), "%" + document.encode().hex("%")])
+        content_type, payload = rng.choice([("application/json", document), (FORM, f"payload={form}")])
+        events.append(event_at(second, payload.encode(), content_type=content_type))
+        printed = json.dumps(json.loads(document), indent=2, ensure_ascii=rng.random() < 0.5)
+        recased = rng.choice([str.upper, str.lower, str.title])(rng.choice([value, part_of(rng, value)]))
+        texts = [recased, part_of(rng, payload), lines_of(rng, rng.choice([printed, shown(document.encode()).pretty]))]
+        searches += [(f"#{second}", text) for text in texts]
+    await store(harness, *events)
+    await build_index(harness)
+    for origin, text in searches:
+        found = [each for page in await pages(harness, text, limits=SearchLimits(600, (6,))) for each in page]
+        assert origin in found, text
+        wanted = SearchText(text)
+        expected = [
+            each.event_id
+            for each in (event.envelope for event in events)
+            if wanted.find("event_id", each.event_id.encode())
+            or wanted.find("payload", each.payload, in_form=each.content_type == FORM)
+        ]
+        assert sorted(found) == sorted(expected), text
