@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import re
+import shlex
 import tempfile
 from collections.abc import AsyncGenerator, AsyncIterator
 from contextlib import aclosing, asynccontextmanager
@@ -21,6 +22,7 @@ from relay.process.errors import CannotRun
 from relay.store.backup.restores import TableData
 
 _MAGIC = b"PGDMP"
+_COMPRESSORS = {b"\x1f\x8b": "gzip", b"\x28\xb5\x2f\xfd": "zstd", b"\xfd7zXZ": "xz", b"BZh": "bzip2"}
 _OPTIONS = (
     "--no-owner",
     "--no-acl",
@@ -141,11 +143,23 @@ class Archive:
     def _check_format(self) -> None:
         try:
             if not self._path.is_file():
+                if str(self._path) == "-" or self._path.is_fifo():
+                    raise CannotRun(
+                        "Cannot restore from stdin or a pipe, because Relay checks the whole backup before loading it. "
+                        "Pipe the backup to `cat > streamed.dump`, and repeat this command with that file."
+                    )
                 raise CannotRun(f"{self._path} does not exist or is not a regular file.")
             with self._path.open("rb") as file:
                 magic = file.read(len(_MAGIC))
         except OSError as error:
             raise CannotRun(f"Cannot read {self._path}: {error.strerror}.") from error
+        for prefix, program in _COMPRESSORS.items():
+            if magic.startswith(prefix):
+                plain = shlex.quote(f"{self._path.stem.removesuffix('.dump')}-plain.dump")
+                raise CannotRun(
+                    f"{self._path} is compressed. Run `{program} -d < {shlex.quote(str(self._path))} > {plain}`, "
+                    "and repeat this command with the new file."
+                )
         if magic != _MAGIC:
             raise CannotRun(f"{self._path} is not a backup. Use a file from `relay admin backup` or `pg_dump -Fc`.")
 
