@@ -2,11 +2,18 @@
 
 from __future__ import annotations
 
+import re
 from decimal import Decimal
 
 import pytest
 
-from relay.sandbox.json_schema import InvalidJson, compile_schema, parse_json, validation_errors
+from relay.sandbox.json_schema import (
+    InvalidJson,
+    compile_schema,
+    compile_with_complex_patterns,
+    parse_json,
+    validation_errors,
+)
 
 
 @pytest.mark.parametrize(
@@ -47,3 +54,12 @@ def test_validation_of_a_megabyte_of_text_finishes(schema: dict[str, str]) -> No
     compiled, text = compile_schema({"properties": {"s": schema}}), "a" * 1_048_000 + "!"
     errors = validation_errors(compiled, {"s": text})
     assert bool(errors) == ("pattern" in schema)
+
+
+@pytest.mark.parametrize(
+    "characters", [r"\d", r"\D", r"\w", r"\W", r"[^\W_]", r"[\w\W]", r"[-\w.]", r"[\d-]", r"[\]\D]"]
+)
+def test_classes_are_ascii_beside_a_lookahead(characters: str) -> None:
+    compiled = compile_with_complex_patterns({"pattern": f"(?!x){characters}"})
+    for each in map(chr, [*range(256), 0x663, 0x1F389]):
+        assert compiled.is_valid(each) == bool(re.match(f"(?!x){characters}", each, re.ASCII)), each

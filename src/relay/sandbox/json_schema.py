@@ -1,13 +1,17 @@
 """Compile JSON Schemas and validate payloads in the calling process.
 
 A schema follows the rules of the dialect that it declares, or 2020-12 if it declares none. Remote references are never
-fetched, regular expressions run in linear time, and `format` is only an annotation (JSON Schema Validation 2020-12,
-section 7.2.1). Numbers are compared exactly. A parsed payload is discarded after validation and never serialized again.
+fetched, and `format` is only an annotation (JSON Schema Validation 2020-12, section 7.2.1). Numbers are compared
+exactly. A parsed payload is discarded after validation and never serialized again.
+
+Patterns normally run in linear time. A complex pattern has a lookaround or a backreference, or exceeds
+`MAX_PATTERN_BYTES`. Only the sandbox process may run one, because its CPU limit is the only bound.
 """
 
 from __future__ import annotations
 
 import json
+import sys
 from collections.abc import Iterable
 from decimal import Decimal, InvalidOperation
 from itertools import islice
@@ -17,16 +21,21 @@ import msgspec
 
 from relay.domain.events.unicode import allow_lone_surrogates, replace_lone_surrogates
 from relay.domain.schemas.dialects import DEFAULT_DIALECT, Dialect, dialect_of
+from relay.domain.schemas.limits import walk_schema
+from relay.domain.schemas.patterns import with_ascii_classes
 from relay.portability.imports import LazyModule
 from relay.web.json_bodies import check_utf8
 from relay.web.problems import MAX_FIELD_ERRORS, FieldError, ProblemError, pointer
 
 if TYPE_CHECKING:
     import jsonschema_rs
+
+    _PatternOptions = jsonschema_rs.RegexOptions | jsonschema_rs.FancyRegexOptions
 else:
     jsonschema_rs = LazyModule("jsonschema_rs")
 
 MAX_PATTERN_BYTES = 1024 * 1024
+MAX_COMPLEX_PATTERN_BYTES = 16 * 1024 * 1024
 
 _MAX_DETAIL_LENGTH = 300
 
@@ -38,7 +47,7 @@ _MAX_INTEGER_DIGITS = 1_000
 
 MAX_EXPLAINED_SCHEMA_BYTES = 16 * 1024
 
-_UNSUPPORTED_PATTERN = "must be a regular expression that runs in linear time, without lookarounds or backreferences"
+_UNSUPPORTED_PATTERN = "must be a valid regular expression that is not too large; use maxLength for long limits"
 
 
 class InvalidJson(ValueError):
@@ -81,13 +90,30 @@ def compile_schema(schema: object) -> CompiledSchema:
 
     Outside the sandbox process, the schema must already have passed the limit checks in `relay.domain`.
     """
+    return _compile(schema, jsonschema_rs.RegexOptions(size_limit=MAX_PATTERN_BYTES, dfa_size_limit=MAX_PATTERN_BYTES))
+
+
+def compile_with_complex_patterns(schema: object) -> CompiledSchema:
+    """Compile a schema in the sandbox process, rewriting its patterns in place. Raises `SchemaCompileError`."""
+    for _, each in walk_schema("", schema) if isinstance(schema, dict) else ():
+        if isinstance(pattern := each.get("pattern"), str):
+            each["pattern"] = with_ascii_classes(pattern)
+        if isinstance(properties := each.get("patternProperties"), dict):
+            each["patternProperties"] = {with_ascii_classes(name): value for name, value in properties.items()}
+    options = jsonschema_rs.FancyRegexOptions(
+        backtrack_limit=sys.maxsize, size_limit=MAX_COMPLEX_PATTERN_BYTES, dfa_size_limit=MAX_PATTERN_BYTES
+    )
+    return _compile(schema, options)
+
+
+def _compile(schema: object, patterns: _PatternOptions) -> CompiledSchema:
     try:
-        return _validator(schema, mask="the value")
+        return _validator(schema, patterns, mask="the value")
     except jsonschema_rs.ValidationError:
         pass
     try:
         # Compile again with values shown in the error message. Quoting a schema is safe, unlike quoting a payload.
-        return _validator(schema, mask=None)
+        return _validator(schema, patterns, mask=None)
     except jsonschema_rs.ValidationError as error:
         location = pointer(*error.instance_path)
         is_pattern = isinstance(error.kind, jsonschema_rs.ValidationErrorKind.Format) and error.kind.format == "regex"
@@ -116,7 +142,7 @@ def validation_errors(compiled: CompiledSchema, value: object) -> list[FieldErro
     return [FieldError(pointer(*error.instance_path), _truncate(error.message)) for error in errors]
 
 
-def _validator(schema: object, *, mask: str | None) -> CompiledSchema:
+def _validator(schema: object, patterns: _PatternOptions, *, mask: str | None) -> CompiledSchema:
     validators = {
         Dialect.DRAFT_07: jsonschema_rs.Draft7Validator,
         Dialect.DRAFT_2019_09: jsonschema_rs.Draft201909Validator,
@@ -125,7 +151,7 @@ def _validator(schema: object, *, mask: str | None) -> CompiledSchema:
     return validators[dialect_of(schema) or DEFAULT_DIALECT](
         schema,  # type: ignore[arg-type] # the library checks that it is a schema
         retriever=_reject_remote_ref,
-        pattern_options=jsonschema_rs.RegexOptions(size_limit=MAX_PATTERN_BYTES, dfa_size_limit=MAX_PATTERN_BYTES),
+        pattern_options=patterns,
         validate_formats=False,
         mask=mask,
     )

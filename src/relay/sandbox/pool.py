@@ -59,6 +59,7 @@ class AcceptedSchema:
     """
 
     weight: int | None
+    has_complex_patterns: bool = False
 
 
 DEFAULT_LIMITS = WorkerLimits()
@@ -86,7 +87,9 @@ class ValidatorPool:
         Raises `ValidationLimitExceeded`, or `ProblemError` (`overloaded`).
         """
         result = await self._submit(tenant, tenant, CheckSchema(schema, is_stored))
-        return AcceptedSchema(result.weight) if isinstance(result, SchemaAccepted) else _field_errors(result)
+        if isinstance(result, SchemaAccepted):
+            return AcceptedSchema(result.weight, result.has_complex_patterns)
+        return _field_errors(result)
 
     async def validate(
         self, tenant: str, schema: bytes, payload: bytes, *, owner: str | None = None

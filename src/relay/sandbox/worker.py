@@ -4,7 +4,10 @@ from __future__ import annotations
 
 import signal
 import sys
+import time
 import traceback
+from collections.abc import Callable
+from typing import NamedTuple
 
 import msgspec
 
@@ -16,6 +19,7 @@ from relay.sandbox.json_schema import (
     InvalidJson,
     SchemaCompileError,
     compile_schema,
+    compile_with_complex_patterns,
     parse_json,
     validation_errors,
 )
@@ -25,12 +29,14 @@ COMPILE_CPU_SECONDS = 1.0
 """CPU time limit for checking and compiling a schema."""
 
 VALIDATE_CPU_SECONDS = 0.25
-"""CPU time limit for one payload, including compiling its schema if that is not cached."""
+"""CPU time limit for one payload, once its schema is compiled."""
 
 MAX_MEMORY_BYTES = 2 * 1024 * 1024 * 1024
 
 
 _MAX_CACHED_SCHEMAS = 200
+_MAX_CACHED_SECONDS = 5.0
+"""Total compile time of the cached schemas. It stands in for their memory, which the library does not report."""
 
 
 class CheckSchema(msgspec.Struct, tag=True, array_like=True):
@@ -51,6 +57,7 @@ class SchemaAccepted(msgspec.Struct, tag=True, array_like=True):
     """The result for a valid schema. `weight` is its validation cost per payload byte, or None if unbounded."""
 
     weight: int | None
+    has_complex_patterns: bool
 
 
 class ErrorsFound(msgspec.Struct, tag=True, array_like=True):
@@ -76,19 +83,29 @@ class WorkerResponse(msgspec.Struct, array_like=True):
     seconds: float
 
 
+class _Compiled(NamedTuple):
+    schema: CompiledSchema
+    has_complex_patterns: bool
+    seconds: float
+
+
 INVALID_JSON = FieldError(
     "", "the payload must be valid JSON and not too deeply nested, because its event type has a schema"
 )
 
 _request_decoder = msgspec.msgpack.Decoder(WorkerRequest)
-_compiled: dict[bytes, CompiledSchema] = {}
+_compiled: dict[bytes, _Compiled] = {}
 
 
-def handle_request(request: WorkerRequest) -> WorkerResult:
+def handle_request(request: WorkerRequest, limit_cpu: Callable[[float], object] = lambda _: None) -> WorkerResult:
+    """Return a request's result. `limit_cpu` is called before each step, with its limit in seconds."""
+    limit_cpu(COMPILE_CPU_SECONDS)
     try:
         if isinstance(request, CheckSchema):
             return _check_schema(request)
-        return _errors_found(*_validate(request))
+        compiled = _cached(request.schema)
+        limit_cpu(VALIDATE_CPU_SECONDS)
+        return _errors_found(*_validate(compiled, request.payload))
     except MemoryError:
         signal.raise_signal(LIMIT_SIGNAL)
         raise
@@ -98,10 +115,10 @@ def handle_request(request: WorkerRequest) -> WorkerResult:
 
 def _respond(message: bytes) -> WorkerResponse:
     request = _request_decoder.decode(message)
-    seconds = COMPILE_CPU_SECONDS if isinstance(request, CheckSchema) else VALIDATE_CPU_SECONDS
-    set_cpu_timer(seconds)
-    result = handle_request(request)
-    return WorkerResponse(result, seconds - set_cpu_timer(0))
+    started = time.process_time()
+    result = handle_request(request, set_cpu_timer)
+    set_cpu_timer(0)
+    return WorkerResponse(result, time.process_time() - started)
 
 
 def main() -> None:
@@ -116,14 +133,23 @@ def _check_schema(request: CheckSchema) -> WorkerResult:
     try:
         schema = parse_json(request.schema)
         weight = _weight(schema, is_stored=request.is_stored)
-        compile_schema(schema)
+        is_complex = _compile(schema).has_complex_patterns
     except InvalidJson:
         return _errors_found(FieldError("", "the schema is not valid JSON or is nested too deeply"))
     except InvalidSchema as error:
         return _errors_found(FieldError(error.pointer, error.detail))
     except SchemaCompileError as invalid:
         return _errors_found(invalid.error)
-    return SchemaAccepted(weight)
+    return SchemaAccepted(None if is_complex else weight, is_complex)
+
+
+def _compile(schema: object) -> _Compiled:
+    started = time.process_time()
+    try:
+        compiled, is_complex = compile_schema(schema), False
+    except SchemaCompileError:
+        compiled, is_complex = compile_with_complex_patterns(schema), True
+    return _Compiled(compiled, is_complex, time.process_time() - started)
 
 
 def _weight(schema: object, *, is_stored: bool) -> int | None:
@@ -137,14 +163,18 @@ def _weight(schema: object, *, is_stored: bool) -> int | None:
     return cost.weight if cost.is_bounded else None
 
 
-def _validate(request: ValidatePayload) -> list[FieldError]:
-    compiled = _compiled.get(request.schema)
-    if compiled is None:
-        if len(_compiled) >= _MAX_CACHED_SCHEMAS:
+def _cached(text: bytes) -> CompiledSchema:
+    if text not in _compiled:
+        seconds = sum(each.seconds for each in _compiled.values())
+        if len(_compiled) >= _MAX_CACHED_SCHEMAS or seconds > _MAX_CACHED_SECONDS:
             _compiled.clear()
-        compiled = _compiled[request.schema] = compile_schema(parse_json(request.schema))
+        _compiled[text] = _compile(parse_json(text))
+    return _compiled[text].schema
+
+
+def _validate(compiled: CompiledSchema, payload: bytes) -> list[FieldError]:
     try:
-        return validation_errors(compiled, parse_json(request.payload))
+        return validation_errors(compiled, parse_json(payload))
     except InvalidJson:
         return [INVALID_JSON]
 

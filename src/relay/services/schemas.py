@@ -90,13 +90,14 @@ _EXACT = msgspec.json.Decoder(float_hook=msgspec.Raw)
 
 
 @command()
-async def put_schema(ctx: Context, event_type: str, version: str, text: bytes) -> SchemaSaved:
-    """Compile and store a schema version. A stored version never changes."""
+async def put_schema(
+    ctx: Context, event_type: str, version: str, text: bytes, checked: AcceptedSchema | None = None
+) -> SchemaSaved:
+    """Store a schema version, and compile it first unless it is already `checked`. A stored version never changes."""
     name = read_name(f"{event_type}/{version}")
-    if not ctx.client.is_planned:
-        await check_schema(ctx, text)
+    checked = checked or await check_schema(ctx, text)
     try:
-        put = await ctx.schemas.put(ctx.tenant, name, text)
+        put = await ctx.schemas.put(ctx.tenant, name, text, has_complex_patterns=checked.has_complex_patterns)
     except SchemaLimitReached as error:
         raise invalid_field(None, str(error)) from None
     stored = put.stored
@@ -122,7 +123,7 @@ def read_name(text: str) -> SchemaName:
         raise invalid_field(None, str(error)) from None
 
 
-async def check_schema(ctx: Context, text: bytes) -> None:
+async def check_schema(ctx: Context, text: bytes) -> AcceptedSchema:
     """Raise `ProblemError` unless the schema compiles within the limits."""
     if len(text) > MAX_SCHEMA_BYTES:
         detail = f"A schema can be at most {MAX_SCHEMA_BYTES} bytes."
@@ -133,6 +134,7 @@ async def check_schema(ctx: Context, text: bytes) -> None:
         raise invalid_field(None, "The schema takes too much time or memory to compile. Simplify it.") from None
     if not isinstance(compiled, AcceptedSchema):
         raise invalid(compiled)
+    return compiled
 
 
 def require_same(name: SchemaName, stored: StoredSchema, text: bytes) -> None:

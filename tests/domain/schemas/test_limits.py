@@ -14,8 +14,8 @@ from hypothesis import strategies as st
 
 from relay.domain.schemas.limits import (
     MAX_JSON_DEPTH,
+    MAX_KEYWORDS,
     MAX_SCHEMA_DEPTH,
-    MAX_WEIGHT,
     InvalidSchema,
     SchemaCost,
     analyze_schema,
@@ -195,7 +195,7 @@ def test_exponential_references_are_weighed_without_expansion(keyword: str) -> N
     schema = doubling(60, keyword)
     assert len(json.dumps(schema)) < 6000
     error = rejection(schema)
-    assert str(MAX_WEIGHT) in error.detail.replace(",", "")
+    assert str(MAX_KEYWORDS) in error.detail.replace(",", "")
     assert re.fullmatch(r"/\$defs/[0-9]+(/\w+/\w+)?", error.pointer)
 
 

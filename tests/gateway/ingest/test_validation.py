@@ -305,7 +305,7 @@ async def test_schema_never_opens_a_socket(harness: Harness, keyword: str) -> No
 
 
 async def test_invalid_stored_schema_rejects_event_cleanly(harness: Harness) -> None:
-    texts = [b"{", b"[]", b'{"type":"strin"}', b'{"pattern":"(?=a)"}', b"\xff"]
+    texts = [b"{", b"[]", b'{"type":"strin"}', b'{"pattern":"(?=a"}', b"\xff"]
     for version, text in enumerate(texts, 1):
         await harness.put_schema(f"bad/v{version}", text)
         assert UNUSABLE in field_errors(await harness.post(event("bad")))[0][1], text
@@ -375,6 +375,30 @@ async def test_backtracking_patterns_finish(harness: Harness) -> None:
             keys = await harness.post(event("redos.keys", **{HOSTILE * size: 1}))
             # Both validations finished. A backtracking engine would far exceed the CPU limit.
             assert (field_errors(slow)[0][0], keys.status) == ("/s", 202), (pattern, size)
+
+
+ORDINARY = [
+    ("^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$", "0198c0de-4b5e-7a3c-9f10-d2b4a6c8e0f1", "0198"),
+    ("^[^@]{1,64}@[^@]{1,255}$", "ada@example.com", "ada"),
+    (r"^(?!\.)(?!.*\.\.)[\w.+-]+@[a-z.]+$", "a.da@example.com", "a..da@example.com"),
+    (r"^(?!0)\d+$", "10", "1\N{ARABIC-INDIC DIGIT THREE}"),
+    (r"^[\p{L} ]{1,50}$", "Zoë Müller", "R2"),
+]
+
+
+@pytest.mark.parametrize(("pattern", "valid", "invalid"), ORDINARY)
+async def test_ordinary_pattern_is_accepted_and_enforced(harness: Harness, pattern, valid, invalid) -> None:
+    schema = {"properties": {f"s{n}": {"pattern": pattern} for n in range(50)}}
+    assert isinstance(await harness.validator_pool.check_schema(TENANT, json.dumps(schema).encode()), AcceptedSchema)
+    await harness.put_schema("a/v1", schema)
+    assert (await harness.post(event("a", s7=valid))).status == 202
+    assert field_errors(await harness.post(event("a", s7=invalid)))[0][0] == "/s7"
+
+
+async def test_exponential_pattern_is_stopped(harness: Harness) -> None:
+    await harness.put_schema("a/v1", {"patternProperties": {r"^(a|aa)*(?=b)\1": False}})
+    assert field_errors(await harness.post(event("a", **{"a" * 90: 1}))) == [("", BEYOND_BOUNDS.detail)]
+    assert (await harness.post(event("a", c=1))).status == 202
 
 
 async def test_format_keyword_is_not_enforced(harness: Harness) -> None:

@@ -123,8 +123,8 @@ async def test_foreign_cursor_is_rejected(harness: Harness) -> None:
         ({"$ref": "#/$defs/x"}, "/$ref"),
         ({"$ref": "#"}, "/$ref"),
         ({"$defs": {"a": {"$ref": "#/$defs/b"}, "b": {"$ref": "#/$defs/a"}}, "$ref": "#/$defs/a"}, "/$defs/b/$ref"),
-        ({"properties": {"s": {"pattern": "(?=a)b"}}}, "/properties/s/pattern"),
-        ({"patternProperties": {"(a)\\1": {}}}, "/patternProperties/(a)\\1"),
+        ({"properties": {"s": {"pattern": "(?=a"}}}, "/properties/s/pattern"),
+        ({"patternProperties": {"(a)\\2": {}}}, "/patternProperties/(a)\\2"),
         ({"pattern": "(((a{100}){100}){100})"}, ""),
         ({"pattern": "\\p{L}{900}"}, "/pattern"),
         ({"type": "strin"}, "/type"),
@@ -142,6 +142,17 @@ async def test_invalid_schema_is_rejected_with_pointer(harness: Harness, schema:
             remote.accept()
     assert reported.startswith(pointer)
     assert (await harness.get("/v1/schemas/bad/v1")).status == 404
+
+
+async def test_only_complex_patterns_wait_for_older_gateways(harness: Harness) -> None:
+    lookahead = {"pattern": "^(?!a)"}
+    async with harness.database.transaction() as older:
+        await older.execute("set local application_name = 'relay gateway checks'")
+        assert (await put(harness, "a/v1", {"pattern": "^[^@]{1,64}@[^@]{1,255}$"})).status == 201
+        assert (await put(harness, "a/v2", lookahead)).code == "upgrade_in_progress"
+        applied = await harness.send("POST", "/v1/config/apply", {"config": {"schemas": {"a/v2": lookahead}}})
+        assert applied.code == "upgrade_in_progress"
+    assert (await put(harness, "a/v2", lookahead)).status == 201
 
 
 def doubling(levels: int) -> dict[str, Any]:

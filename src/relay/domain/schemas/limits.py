@@ -3,9 +3,9 @@
 A schema must not have external references, or reference cycles that would validate the same value forever. It must also
 stay small when all references are expanded. The schema compiler, not this module, checks that each keyword is valid.
 
-A schema's weight estimates its number of keywords and values after references are expanded. For most schemas,
-validation costs at most the weight times the data size; `SchemaCost` lists the exceptions. See JSON Schema 2020-12
-Core, sections 8.2, 10.2 and 10.3.
+A schema's size is its number of keywords and values after references are expanded. Its weight adds the cost of its
+patterns, and decides only where it runs. For most schemas, validation costs at most the weight times the data size;
+`SchemaCost` lists the exceptions. See JSON Schema 2020-12 Core, sections 8.2, 10.2 and 10.3.
 """
 
 from __future__ import annotations
@@ -17,13 +17,14 @@ from typing import NamedTuple
 from urllib.parse import unquote, urljoin, urlsplit
 
 from relay.domain.schemas.dialects import DEFAULT_DIALECT, Dialect, dialect_of
+from relay.domain.schemas.patterns import pattern_weight
 
 MAX_JSON_DEPTH = 64
 
 MAX_SCHEMA_DEPTH = 128
 """Maximum nesting depth of subschemas after references are expanded."""
 
-MAX_WEIGHT = 100_000
+MAX_KEYWORDS = 100_000
 """Maximum number of keywords and values after references are expanded."""
 
 
@@ -73,6 +74,7 @@ class _Resource(NamedTuple):
 
 
 class _Cost(NamedTuple):
+    size: int
     weight: int
     depth: int
     is_bounded: bool
@@ -117,10 +119,8 @@ _REFERENCES = {
 _DEFAULT_URI = "json-schema://document/"
 _UNEVALUATED = frozenset({"unevaluatedItems", "unevaluatedProperties"})
 
-_LEAF = _Cost(1, 0, is_bounded=True)
-_RECURSIVE = _Cost(1, 0, is_bounded=False)
-
-_REPEATED = re.compile(r"\{([0-9]{1,9})(?:,([0-9]{0,9}))?\}")
+_LEAF = _Cost(1, 1, 0, is_bounded=True)
+_RECURSIVE = _Cost(1, 1, 0, is_bounded=False)
 
 
 def analyze_schema(schema: object) -> SchemaCost:
@@ -151,7 +151,7 @@ class _Analysis:
     def run(self) -> SchemaCost:
         self._index_subschemas()
         self._reject_cycles()
-        for pointer, schema in _walk("", self._root):
+        for pointer, schema in walk_schema("", self._root):
             self._weigh(pointer, schema, 0)
         cost = self._costs[id(self._root)]
         return SchemaCost(cost.weight, cost.is_bounded and self._has_static_references)
@@ -195,7 +195,7 @@ class _Analysis:
     def _reject_cycles(self) -> None:
         """Raise `InvalidSchema` if a cycle of references would validate the same value forever."""
         done: set[int] = set()
-        for start, schema in _walk("", self._root):
+        for start, schema in walk_schema("", self._root):
             if id(schema) in done:
                 continue
             visiting = {id(schema)}
@@ -265,18 +265,20 @@ class _Analysis:
             return known
         self._open.add(id(schema))
         pointer = self._pointers[id(schema)]
-        weight, own_depth, is_bounded = _own_weight(schema), 0, _UNEVALUATED.isdisjoint(schema)
+        size, own_depth, is_bounded = _own_size(schema), 0, _UNEVALUATED.isdisjoint(schema)
+        weight = size + sum(map(pattern_weight, _patterns(schema)))
         for child in self._applied(pointer, schema):
             cost = self._weigh(child.pointer, child.schema, depth + 1)
+            size += cost.size
             weight += cost.weight
             own_depth = max(own_depth, cost.depth + 1)
             is_bounded = is_bounded and cost.is_bounded
         self._open.discard(id(schema))
-        if weight > MAX_WEIGHT:
+        if size > MAX_KEYWORDS:
             raise InvalidSchema(
-                pointer, f"the schema has more than {MAX_WEIGHT:,} keywords after references are expanded"
+                pointer, f"the schema has more than {MAX_KEYWORDS:,} keywords after references are expanded"
             )
-        result = self._costs[id(schema)] = _Cost(weight, own_depth, is_bounded)
+        result = self._costs[id(schema)] = _Cost(size, weight, own_depth, is_bounded)
         return result
 
 
@@ -342,12 +344,12 @@ def _children(pointer: str, schema: dict[str, object]) -> Iterator[_Child]:
                 )
 
 
-def _walk(pointer: str, schema: dict[str, object]) -> Iterator[tuple[str, dict[str, object]]]:
+def walk_schema(pointer: str, schema: dict[str, object]) -> Iterator[tuple[str, dict[str, object]]]:
     """Yield a schema and then all of its subschemas, each with its JSON Pointer."""
     yield pointer, schema
     for child in _children(pointer, schema):
         if isinstance(child.schema, dict):
-            yield from _walk(child.pointer, child.schema)
+            yield from walk_schema(child.pointer, child.schema)
 
 
 def _step(value: object, part: str) -> object:
@@ -358,27 +360,22 @@ def _step(value: object, part: str) -> object:
     return None
 
 
-def _own_weight(schema: dict[str, object]) -> int:
-    """Return the estimated validation cost of a schema's own keywords, excluding its subschemas."""
-    weight = 1
+def _own_size(schema: dict[str, object]) -> int:
+    """Count a schema's own keywords and values, excluding its subschemas and patterns."""
+    size = 1
     for keyword, value in schema.items():
-        if keyword == "patternProperties" and isinstance(value, dict):
-            weight += sum(map(_pattern_weight, value))
-        elif keyword == "pattern" and isinstance(value, str):
-            weight += _pattern_weight(value)
-        elif keyword == "dependencies" and isinstance(value, dict):
-            weight += sum(len(names) for names in value.values() if isinstance(names, list))
-        elif keyword not in _SUBSCHEMA_KEYWORDS:
-            weight += _count_values(value)
-    return weight
+        if keyword == "dependencies" and isinstance(value, dict):
+            size += sum(len(names) for names in value.values() if isinstance(names, list))
+        elif keyword != "pattern" and keyword not in _SUBSCHEMA_KEYWORDS:
+            size += _count_values(value)
+    return size
 
 
-def _pattern_weight(pattern: str) -> int:
-    """Estimate a regular expression's cost as its length multiplied by each of its `{m,n}` repetition counts."""
-    weight = 1 + len(pattern)
-    for minimum, maximum in _REPEATED.findall(pattern):
-        weight *= max(int(minimum), int(maximum or 0), 1)
-    return weight
+def _patterns(schema: dict[str, object]) -> Iterator[str]:
+    if isinstance(pattern := schema.get("pattern"), str):
+        yield pattern
+    if isinstance(properties := schema.get("patternProperties"), dict):
+        yield from properties
 
 
 def _count_values(value: object) -> int:

@@ -80,7 +80,7 @@ class SchemaStore:
         """Return a copy that attributes its changes to `author` in the audit log."""
         return SchemaStore(self._database, author)
 
-    async def put(self, tenant: str, name: SchemaName, text: bytes) -> PutResult:
+    async def put(self, tenant: str, name: SchemaName, text: bytes, *, has_complex_patterns: bool = False) -> PutResult:
         """Store a schema. If the name exists, return the existing schema even if it differs.
 
         Raise `SchemaLimitReached` or `NoSuchTenant` on failure.
@@ -91,6 +91,8 @@ class SchemaStore:
                 "insert_schema", tenant, name.type, name.number, text, MAX_SCHEMAS
             )
             if created_at is not None:
+                if has_complex_patterns:
+                    await on(connection).execute("require_feature", "complex patterns in a schema")
                 await bump_version(lambda: on(connection).execute("bump_schemas"))
                 details = {"size_bytes": len(text), "sha256": hashlib.sha256(text).hexdigest()}
                 await audit.append(

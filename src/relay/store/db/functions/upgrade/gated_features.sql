@@ -102,6 +102,8 @@ language plpgsql immutable as $$ begin
         ('0.4.0', 'a list of Stripe secrets', null),
         ('0.4.0', 'a public key as a source secret', null),
         -- The source's condition would take the stored filter over the limit.
-        ('0.5.0', 'a source together with a filter of 64 conditions', null);
+        ('0.5.0', 'a source together with a filter of 64 conditions', null),
+        -- A gateway cannot compile them, and would reject every event of the type.
+        ('0.6.0', 'complex patterns in a schema', null);
     end if;
 end $$;
