@@ -554,6 +554,34 @@ CREATE TABLE public.sources (
     CONSTRAINT sources_secret_sha256_check CHECK ((octet_length(secret_sha256) = 32))
 );
 
+CREATE TABLE public.receipts (
+    id uuid NOT NULL,
+    tenant text NOT NULL,
+    journal_day date NOT NULL,
+    event_id text,
+    type text NOT NULL,
+    rules_version bigint NOT NULL,
+    expected integer NOT NULL,
+    acked integer DEFAULT 0 NOT NULL,
+    discarded integer DEFAULT 0 NOT NULL,
+    redriven boolean DEFAULT false NOT NULL,
+    reason public.dead_reason,
+    outcome public.receipt_outcome,
+    closed_at timestamp with time zone,
+    unrouted_at timestamp with time zone,
+    routed_at timestamp with time zone,
+    void_at timestamp with time zone,
+    payload_retention_seconds integer,
+    is_payload_held boolean,
+    is_payload_expired boolean,
+    deliver_at timestamp with time zone,
+    had_cancellation boolean,
+    CONSTRAINT receipts_check CHECK (((acked + discarded) <= GREATEST(expected, 1))),
+    CONSTRAINT receipts_check1 CHECK (((outcome IS NULL) = (closed_at IS NULL))),
+    CONSTRAINT receipts_void_check CHECK (((void_at IS NULL) OR ((outcome IS NULL) AND (unrouted_at IS NULL))))
+)
+WITH (autovacuum_vacuum_scale_factor='0.05', autovacuum_vacuum_threshold='20000', fillfactor='47');
+
 CREATE TABLE public.disabled_periods (
     endpoint_id uuid NOT NULL,
     disabled_at timestamp with time zone NOT NULL,
@@ -1098,34 +1126,6 @@ CREATE TABLE public.pruned_ranges (
     CONSTRAINT pruned_ranges_first_check CHECK ((first >= 1)),
     CONSTRAINT pruned_ranges_partition_check CHECK (((partition >= 0) AND (partition <= 15)))
 );
-
-CREATE TABLE public.receipts (
-    id uuid NOT NULL,
-    tenant text NOT NULL,
-    journal_day date NOT NULL,
-    event_id text,
-    type text NOT NULL,
-    rules_version bigint NOT NULL,
-    expected integer NOT NULL,
-    acked integer DEFAULT 0 NOT NULL,
-    discarded integer DEFAULT 0 NOT NULL,
-    redriven boolean DEFAULT false NOT NULL,
-    reason public.dead_reason,
-    outcome public.receipt_outcome,
-    closed_at timestamp with time zone,
-    unrouted_at timestamp with time zone,
-    routed_at timestamp with time zone,
-    void_at timestamp with time zone,
-    payload_retention_seconds integer,
-    is_payload_held boolean,
-    is_payload_expired boolean,
-    deliver_at timestamp with time zone,
-    had_cancellation boolean,
-    CONSTRAINT receipts_check CHECK (((acked + discarded) <= GREATEST(expected, 1))),
-    CONSTRAINT receipts_check1 CHECK (((outcome IS NULL) = (closed_at IS NULL))),
-    CONSTRAINT receipts_void_check CHECK (((void_at IS NULL) OR ((outcome IS NULL) AND (unrouted_at IS NULL))))
-)
-WITH (autovacuum_vacuum_scale_factor='0.05', autovacuum_vacuum_threshold='20000', fillfactor='47');
 
 CREATE TABLE public.recent_attempts (
     at timestamp with time zone NOT NULL,
