@@ -30,7 +30,13 @@ def test_header_is_the_default(api, app):
     assert "deliverAt" not in past.raise_for_status().json()
 
 
-@pytest.mark.parametrize("time", ["2026-12-01T09:00:00", "9000-01-01T00:00:00Z", 5])
+@pytest.mark.parametrize("time", ["2999-12-01T09:00:00", "9000-01-01T00:00:00Z", "tomorrow"])
 def test_invalid_time_is_rejected(api, app, time):
     response = api.post(f"/app/{app}/msg", json=MESSAGE | {"deliverAt": time})
     assert (response.status_code, response.json()["detail"][0]["loc"]) == (422, ["body", "deliverAt"])
+
+
+@pytest.mark.parametrize("time", ["", "2020-01-01T00:00:00", 0])
+def test_empty_or_past_time_needs_no_offset(api, app, time):
+    response = api.post(f"/app/{app}/msg", json=MESSAGE | {"deliverAt": time})
+    assert (response.status_code, "deliverAt" in response.json()) == (202, False)

@@ -18,6 +18,7 @@ from relay.domain.events.deliver_at import InvalidDeliverAt, parse_deliver_at
 from relay.domain.events.routing import check_event_type
 from relay.domain.events.unicode import replace_lone_surrogates
 from relay.domain.svix import ids
+from relay.domain.svix.deliver_at import asks_for_no_wait
 from relay.domain.svix.tags import read_tags
 from relay.domain.telemetry.events import RequestServed
 from relay.gateway.svix import responses
@@ -179,9 +180,12 @@ def _read_deliver_at(request: Request, given: MessageIn) -> datetime | None:
         if header is None:
             return None
         location, text = ("header", "Relay-Deliver-At"), header.decode("latin-1")
+    now = request.client.deps.runtime.now()
     try:
-        return parse_deliver_at(text, request.client.deps.runtime.now())
+        return parse_deliver_at(text, now)
     except InvalidDeliverAt as failure:
+        if asks_for_no_wait(text, now):
+            return None
         raise invalid(location, str(failure)) from None
 
 

@@ -1,0 +1,60 @@
+"""Recognize a `deliverAt` that asks for no wait, even if it is not an RFC 3339 time.
+
+Releases before 0.5.0 ignored the field, so programs send it in any format. A value passes only if it is empty, or if
+every reading of it is in the past.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from datetime import datetime, timedelta, timezone
+
+_MAX_LENGTH = 100
+_LAST_ZONE = timezone(timedelta(hours=-12))
+_MONTHS = ("jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec")
+
+_EMPTY = re.compile(r"null|none|nil|undefined|[-0:.tz ]*")
+# Four digits are a year, and eight a date.
+_UNIX_TIME = re.compile(r"(?!\d{4}$|\d{8}$)-?\d+(\.\d+)?")
+_MAX_UNIX_SECONDS = 1e11
+_TIME_OF_DAY = re.compile(r"t?\d\d?:\d\d(:\d\d([.,]\d+)?)? ?((gmt|utc)?[+-]\d\d(:?\d\d)?)?")
+
+
+def asks_for_no_wait(value: object, now: datetime) -> bool:
+    if not value:
+        return True
+    if not isinstance(value, str | int | float) or len(text := str(value).strip().lower()) > _MAX_LENGTH:
+        return False
+    if _EMPTY.fullmatch(text):
+        return True
+    if _UNIX_TIME.fullmatch(text):
+        seconds = float(text)
+        while seconds > _MAX_UNIX_SECONDS:  # The unit is milliseconds or smaller.
+            seconds /= 1000
+        return seconds <= now.timestamp()
+    try:
+        time = datetime.fromisoformat(text.upper())
+    except ValueError:
+        today = now.astimezone(_LAST_ZONE).timetuple()[:3]
+        return max(_possible_dates(text), default=today) < today
+    return time.replace(tzinfo=time.tzinfo or _LAST_ZONE) <= now
+
+
+def _possible_dates(text: str) -> Iterator[tuple[int, int, int]]:
+    """Yield each year, month and day that a text with a four-digit year can mean. A missing part is the latest."""
+    numbers = re.findall(r"\d+", _TIME_OF_DAY.sub(" ", text))
+    named = [number for number, name in enumerate(_MONTHS, 1) if name in text]
+    years = [int(each) for each in numbers if len(each) == len("yyyy")]
+    match years, named, [int(each) for each in numbers if len(each) != len("yyyy")]:
+        case [year], [month], [day]:
+            yield year, month, day
+        case [year], [], [first, second]:
+            if first <= len(_MONTHS):
+                yield year, first, second
+            if second <= len(_MONTHS) and int(numbers[0]) != year:
+                yield year, second, first
+        case [year], [], _ if re.fullmatch(r"\d{4}(-\d\d)?", text):
+            yield year, 12, 31
+        case _:
+            return
