@@ -15,10 +15,12 @@ from relay.domain.endpoints.implied_links import (
     without_implied_link,
 )
 from relay.domain.endpoints.source_link import (
+    UnmarkedPeriod,
     VendorSecret,
     describe_link_change,
     follows_secret,
     forwarding_fields,
+    is_from_namesake,
     may_receive,
     with_prefix,
 )
@@ -69,7 +71,12 @@ def asking(name):
         ({}, "old", ("a", False), ("a", False)),
         ({}, "shared", UNLINKED, UNLINKED),
         (asking("c"), "shared", ("c", True), ("c", True)),
-        ({}, "whsec_y", ("connect", False), UNLINKED),
+        ({}, "whsec_y", UNLINKED, UNLINKED),
+        ({"signature": SignatureProfile.STRIPE}, "whsec_y", ("connect", False), ("connect", False)),
+        ({"signature": SignatureProfile.RELAY}, "one", UNLINKED, UNLINKED),
+        ({"event_types": ("deploy.*",)}, "one", UNLINKED, ("a", False)),
+        ({"event_types": ("deploy.*", "github.push")}, "one", ("a", False), ("a", False)),
+        (filtering("key:ci"), "one", UNLINKED, ("a", False)),
     ],
 )
 def test_implied_link(fields, secret, stored, requested):
@@ -127,3 +134,15 @@ def test_each_change_of_a_link_is_described():
     linked, signing = replace(PLAIN, source="a"), replace(PLAIN, source="a", sign_as_vendor=True)
     changes = ((PLAIN, signing), (signing, linked), (linked, linked))
     assert [len([*describe_link_change(*each)]) for each in changes] == [2, 1, 0]
+
+
+def test_unmarked_event_is_the_vendors_only_within_the_period():
+    times = before, since, until = [ids.EPOCH.replace(year=year) for year in (2024, 2025, 2026)]
+    for period, namesakes in (
+        (None, []),
+        (UnmarkedPeriod(since, None), [before]),
+        (UnmarkedPeriod(since, until), [before, until]),
+        (UnmarkedPeriod(None, None), times),
+    ):
+        assert [each for each in times if is_from_namesake(period, each, is_marked=False)] == namesakes
+        assert not any(is_from_namesake(period, each, is_marked=True) for each in times)

@@ -11,6 +11,7 @@ from relay.domain.endpoints.implied_links import IGNORED_METADATA, SECRET_SOURCE
 from relay.store.endpoints.older_links import check_endpoints
 from relay.store.erasure.customers import CustomerDeletions, DeletionSteps
 from tests.gateway.api.harness import ENDPOINTS, JSON, URL
+from tests.released.database.vendors import sign
 from tests.services.customers.test_customer_keys import use_own_key
 from tests.services.failures.test_disabled_periods import act
 from tests.services.portal.test_portal_endpoints import change, destination, sign_in
@@ -40,9 +41,11 @@ async def code(harness):
     return await create_source(harness, "code", provider="github", secret=SECRET, forward_to=URL)
 
 
-async def post(harness, source, *headers):
+async def post(harness, source, *headers, github_secret=None):
     """Send a vendor's event, and return its receipt's ID."""
     body = json.dumps({"type": "paid", "n": await harness.count("receipts")}).encode()
+    if github_secret:
+        headers += (("x-github-event", "push"), ("x-hub-signature-256", f"sha256={sign(github_secret, body)}"))
     assert (
         await call(harness.app, "POST", urlsplit(source["ingest_url"]).path, headers=[JSON, *headers], body=body)
     ).status == 200
@@ -266,7 +269,7 @@ async def test_handler_that_0_4_0_widened_is_linked_and_named(harness, code, ste
 
 
 async def test_upgrade_limits_a_shared_secret_to_its_sources_and_doctor_names_a_leak(harness, sources):
-    shared = [await create_source(harness, name, provider="gitlab", secret=SECRET) for name in "ab"]
+    shared = [await create_source(harness, name, provider="github", secret=SECRET) for name in "ab"]
     endpoint, unrelated = await harness.create(signature="github", secret=SECRET), await harness.create()
     await edit_as_0_4_0(harness, "filter = null")
     vault, warnings = harness.api.state.deps.credentials.vault, []
@@ -275,7 +278,7 @@ async def test_upgrade_limits_a_shared_secret_to_its_sources_and_doctor_names_a_
     assert [endpoint["id"] in each for each in warnings] == [True]
     assert await harness.count("endpoints where not is_link_checked") == 0
     assert await diagnose_secret_copies(harness.database, vault) == ()
-    own = {await post(harness, each, ("x-gitlab-token", SECRET)) for each in shared}
+    own = {await post(harness, each, github_secret=SECRET) for each in shared}
     await harness.post_event()
     assert (set(await pending(harness, endpoint)), len(await pending(harness, unrelated))) == (own, 3)
 
@@ -383,3 +386,11 @@ async def test_deleted_sources_secret_restores_its_events_for_a_month(harness, d
     assert await replay(harness, await harness.create(source="code", sign_as_vendor=True)) == is_restored
     await harness.database.execute("detach_source_secrets", 10, 0.0)
     assert await harness.count("sources where removed_at is not null and secret_id is not null") == 0
+
+
+async def test_endpoint_with_relays_signature_keeps_a_shared_secret_when_it_is_unlinked(harness, code):
+    endpoint = await harness.create(source="code", secret=SECRET, event_types=["deploy.*"])  # As 0.5.0 converted it.
+    assert endpoint["warnings"]
+    await harness.post_event("deploy.done")
+    await change(harness, endpoint, source=None)
+    assert (await link(harness, endpoint), await replay(harness, endpoint)) == ((None, False, SECRET), 1)

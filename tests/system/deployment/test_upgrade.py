@@ -551,3 +551,25 @@ async def test_old_release_routes_and_signs_for_linked_handlers(installation):
         await wait_for_open_receipts(installation)
     found = [(each.line.split()[1], each.values("X-Hub-Signature-256")) for each in server.requests]
     assert sorted(found) == sorted(expected)
+
+
+@pytest.mark.slow
+@from_release("0.4.0")
+async def test_endpoint_that_only_shares_a_sources_secret_keeps_its_events(installation):
+    secret = "the-teams-one-long-webhook-secret"
+    endpoints = {"all": ("relay", "*"), "deploys": ("relay", "deploy.*"), "hub": ("github", "deploy.*")}
+    with ScriptedServer(responding(OK)) as server, api(installation.services[0]) as older:
+        key = older.post("/v1/keys", json={"name": "admin", "scopes": ["operator"]}).json()["secret"]
+        older.headers["Authorization"] = f"Bearer {key}"
+        older.post("/v1/sources", json={"name": "code", "provider": "github", "secret": secret}).raise_for_status()
+        for name, (profile, pattern) in endpoints.items():
+            fields = {"name": name, "url": server.url(f"/{name}"), "signature": profile, "event_types": [pattern]}
+            older.post("/v1/endpoints", json=fields | {"secret": secret}).raise_for_status()
+        assert installation.services[1].stop() == 0
+        older.post("/v1/events", json={"type": "deploy.started"}).raise_for_status()
+        assert installation.run("migrate").returncode == 0
+        installation.dispatcher()
+        with api(installation.gateway()) as newer:
+            newer.post("/v1/events", json={"type": "deploy.done"}, headers=older.headers).raise_for_status()
+        await wait_for_open_receipts(installation)
+    assert sorted(each.line.split()[1] for each in server.requests) == sorted(2 * [f"/{name}" for name in endpoints])

@@ -322,3 +322,41 @@ async def test_an_endpoint_test_gets_only_the_retries_that_the_user_chose(call, 
     call("PATCH", path, retry=None)
     assert await result(503, retry={"base_seconds": 3_600}) == "dead"  # The installation's window holds no retry.
     await echo.take(1)
+
+
+async def test_organizations_source_of_the_same_name_reaches_no_handler(installation, echo):
+    gateway = installation.gateway()
+    with api(gateway) as client:
+
+        def send(path, headers=None, **body):
+            return client.post(path, json=body, headers=headers).raise_for_status().json()
+
+        def bearer(credential):
+            return {"Authorization": f"Bearer {credential['secret']}"}
+
+        client.headers.update(bearer(send("/v1/keys", name="operator", scopes=["operator"])))
+        send("/v1/tenants", id="acct_saas", name="SaaS", kind="organization")
+        client.headers.update(bearer(send("/v1/keys", name="admin", scopes=["admin"], tenant="acct_saas")))
+        send("/v1/tenants", name="Ada", uid="ada")
+        application, ada = bearer(send("/v1/sources", name="billing", auth=["bearer"])), {"Relay-Tenant": "ada"}
+        endpoints = [send("/v1/endpoints", ada, name=name, url=f"{echo.url}/{name}") for name in "ab"]
+        send("/v1/events", application | ada, type="queued.earlier")
+        vendor = send("/v1/sources", ada, name="billing", provider="gitlab", secret="the-vendors-secret")
+        for endpoint, signs in zip(endpoints, (True, False), strict=True):
+            link = {"source": "billing", "sign_as_vendor": signs}
+            client.patch(f"/v1/endpoints/{endpoint['id']}", json=link, headers=ada).raise_for_status()
+        token = {"X-Gitlab-Token": "the-vendors-secret"}
+        client.post(httpx.URL(vendor["ingest_url"]).path, content=b"{}", headers=token).raise_for_status()
+        for is_deleted in (False, True):
+            if is_deleted:
+                client.delete(f"/v1/sources/{vendor['id']}", headers=ada).raise_for_status()
+            send("/v1/events", application | ada, type="single")
+            batch = [{"tenant": "ada", "type": "batch", "payload": {}}]
+            client.post("/v1/events/batch", json=batch, headers=application).raise_for_status()
+            send("/api/v1/app/ada/msg", application, eventType="svix", payload={})
+    assert await installation.value("select count(*) from journal where source = 'org:billing'") == 6
+    installation.dispatcher()
+    settled = "select count(*) = 0 from deliveries where status in ('pending', 'in_flight')"
+    await eventually(lambda: installation.value(settled), DEADLINE, "the end of all deliveries")
+    assert [each.body for each in echo.requests] == [b"{}"] * 2
+    assert await installation.value("select count(*) from deliveries where status = 'dead'") == 2

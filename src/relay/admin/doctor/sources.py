@@ -59,8 +59,10 @@ async def diagnose_secret_copies(database: Database, vault: Vault | None) -> Fin
     try:
         async with asyncio.timeout(_COMPARE_SECONDS):
             async for tenant, name, sources in SecretCopies(database, vault).exposed():
-                text = f"{name}: It signs API keys' events with the secret of {' and '.join(sources)}. Set its source."
-                findings.append(_finding(tenant, text))
+                text = f"{name}: It signs API keys' events with the secret of {' and '.join(sources)}."
+                findings.append(
+                    _finding(tenant, f"{text} If it is their handler, set its source. Otherwise, rotate its secret.")
+                )
     except TimeoutError:
         return (*_shortened(findings), skipped(_CHECK, "Not every endpoint's secret was compared with the sources'."))
     except StoreUnavailable as error:

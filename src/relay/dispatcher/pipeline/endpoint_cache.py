@@ -23,6 +23,7 @@ from relay.domain.delivery.outcome import DEFAULT_STATUS_RULES, StatusRules
 from relay.domain.delivery.vendor_retries import vendor_retry_on
 from relay.domain.endpoints.config import AckMode, SignatureProfile, TlsOptions
 from relay.domain.endpoints.destination import Destination
+from relay.domain.endpoints.source_link import UnmarkedPeriod
 from relay.domain.vendors.signing import SigningSource
 from relay.store.encryption.vault import DecryptionFailed
 from relay.store.endpoints.destinations import Destinations
@@ -65,6 +66,7 @@ class CachedEndpoint:
     vendor_status_rules: StatusRules = DEFAULT_STATUS_RULES
     vendor_failing_limit: int = 1
     source: str | None = None
+    unmarked_period: UnmarkedPeriod | None = None
     vendor: SigningSource | None = None
     # For a handler, this replaces `retry` for its own test events.
     test_retry: RetryPolicy | None = None
@@ -170,6 +172,7 @@ class EndpointCache:
             _shared_status_rules(for_vendors, found.success_statuses, is_svix),
             found.vendor_failing_limit,
             found.source,
+            found.unmarked_period,
             found.vendor,
             found.test_retry if is_webhook else None,
         )

@@ -31,7 +31,8 @@ from relay.domain.delivery.outcome import (
 )
 from relay.domain.delivery.request import ErrorClass, PhaseTimings, SendResult
 from relay.domain.delivery.trace_context import TRACE_ENTROPY_BYTES
-from relay.domain.endpoints.source_link import OTHER_SOURCE, may_receive
+from relay.domain.delivery.vendor_retries import VENDOR_MARK
+from relay.domain.endpoints.source_link import OTHER_SOURCE, is_from_namesake, may_receive
 from relay.domain.events.size_limit import size_limit
 from relay.domain.events.source_test import TEST_MARK
 from relay.domain.runtime import Runtime
@@ -249,7 +250,9 @@ def _database_time(delivery: InFlightDelivery, monotonic: float) -> datetime:
 
 
 def _is_from_source(claimed: ClaimedDelivery, endpoint: CachedEndpoint) -> bool:
+    if claimed.source != endpoint.source:
+        return may_receive(endpoint.source, claimed.source)
+    if is_from_namesake(endpoint.unmarked_period, claimed.received_at, is_marked=VENDOR_MARK in claimed.forwarded):
+        return False
     replaced_at = endpoint.vendor.replaced_at if endpoint.vendor else None
-    if replaced_at is not None and claimed.source == endpoint.source:
-        return claimed.received_at >= replaced_at
-    return may_receive(endpoint.source, claimed.source)
+    return replaced_at is None or claimed.received_at >= replaced_at

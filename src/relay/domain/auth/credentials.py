@@ -57,7 +57,7 @@ Without the prefix, the operator's key could be confused with a key of the same 
 ORGANIZATION_SOURCE_PREFIX = "org:"
 """Like `OPERATOR_SOURCE_PREFIX`, for an organization's API key that sends an event on behalf of a customer.
 
-An organization's source gets it too, if the customer has a source of the same name.
+An organization's source gets it too, if the customer has a source of the same name, or an endpoint for one.
 """
 
 
@@ -286,6 +286,7 @@ class CredentialSet:
         self._keys: SharedMap[bytes, Key] = SharedMap()
         self._by_id: SharedMap[UUID, Source | VendorSource] = SharedMap()
         self._sources: SharedMap[tuple[str, str], Source] = SharedMap()
+        self._vendors: SharedMap[tuple[str, str], VendorSource] = SharedMap()
         self._signing_ids: SharedMap[str, tuple[UUID, ...]] = SharedMap()
         self._by_subject: SharedMap[str | None, Source] = SharedMap()
         self._by_secret: SharedMap[bytes, tuple[Source, SourceSecret]] = SharedMap()
@@ -303,6 +304,7 @@ class CredentialSet:
         copy._keys = self._keys.with_changes(changes.keys)
         copy._by_id = self._by_id.with_changes(changes.sources)
         copy._sources = _replace(self._sources, old.by_name, new.by_name)
+        copy._vendors = _replace(self._vendors, old.vendors, new.vendors)
         copy._signing_ids = self._signing_ids.with_changes(self._changed_signing_ids(changes.sources))
         copy._by_subject = _replace(self._by_subject, old.by_subject, new.by_subject)
         copy._by_secret = _replace(self._by_secret, old.by_secret, new.by_secret)
@@ -326,6 +328,10 @@ class CredentialSet:
 
     def source(self, tenant: str, name: str) -> Source | None:
         return self._sources.get((tenant, name))
+
+    def has_source(self, tenant: str, name: str) -> bool:
+        """Return whether the tenant has an application source or a vendor source of this name."""
+        return (tenant, name) in self._sources or (tenant, name) in self._vendors
 
     def signing_sources(self, name_or_id: str) -> list[Source]:
         """Return the sources that may have signed a request with this `Relay-Source`. Only their secrets can tell."""
@@ -450,6 +456,7 @@ class _SourceIndex:
         sources = [each for each in listed if isinstance(each, Source)]
         secrets = [(source, secret) for source in sources for secret in source.secrets]
         self.by_name = {(source.tenant, source.name): source for source in sources}
+        self.vendors = {(each.tenant, each.name): each for each in listed if isinstance(each, VendorSource)}
         self.by_subject = {source.certificate_subject: source for source in sources if Proof.MTLS in source.auth}
         self.by_secret = {secret.sha256: (source, secret) for source, secret in secrets if secret.sha256 is not None}
         self.signing_secrets = {each.secret_id: (source, each) for source, each in secrets if each.secret_id}

@@ -16,6 +16,7 @@ from relay.domain.endpoints.config import (
     SignatureProfile,
     TlsOptions,
 )
+from relay.domain.endpoints.source_link import UnmarkedPeriod
 from relay.domain.vendors.signing import SigningSource
 
 
@@ -60,6 +61,8 @@ class Destination:
     rate_per_second: float = 0.0
     # The identifier in the trust policy of a cloud role. It is loaded only along with `credentials`.
     external_id: str | None = None
+    # Set if the endpoint's source is a vendor's.
+    unmarked_period: UnmarkedPeriod | None = None
     # Set if the endpoint has `sign_as_vendor`. It can change without a new revision.
     vendor: SigningSource | None = None
     # False for a handler that 0.4.0 created. Its URL may be signed, or be compared as a whole.

@@ -1,7 +1,7 @@
 """Recognize a source's handler that is written as in 0.4.0, which had no `source` field.
 
-Its source is the one whose secret it holds, or else the one that its filter names. It gets `sign_as_vendor` if its
-metadata also asks to follow that source's secret. The metadata alone grants nothing.
+Its source is the one whose secret and signature profile it has, or else the one that its filter names. It gets
+`sign_as_vendor` if its metadata also asks to follow that source's secret. The metadata alone grants nothing.
 """
 
 from __future__ import annotations
@@ -45,11 +45,21 @@ def held_sources(url: str, secret: Secret | None, vendors: Vendors) -> list[str]
     ]
 
 
+def handled_sources(config: EndpointConfig, secret: Secret, vendors: Vendors) -> list[str]:
+    """Return the sources whose events a stored endpoint signs as their vendor does. It only shares others' secrets."""
+    names_vendor = not vendors.keys().isdisjoint(named_sources(config))
+    return [
+        name
+        for name in held_sources(config.url, secret, vendors)
+        if has_vendor_profile(config, vendors[name]) and (names_vendor or _gets_events_of(config, vendors[name]))
+    ]
+
+
 def with_stored_link(
     config: EndpointConfig, secret: Secret, vendors: Vendors, webhooks: Collection[str]
 ) -> EndpointConfig:
     """Link an endpoint that an earlier release stored. If it serves several sources, a filter limits it to them."""
-    held, filtered = held_sources(config.url, secret, vendors), filtered_source(config)
+    held, filtered = handled_sources(config, secret, vendors), filtered_source(config)
     is_vendors = filtered in vendors or filtered == _followed_source(config, vendors, webhooks)
     if source := _choose(config, held) or (filtered if is_vendors else None):
         return _with_link(config, source, secret, vendors, webhooks)
@@ -65,8 +75,8 @@ def with_requested_link(
 ) -> EndpointConfig:
     """Link an endpoint in a request. `secret` is None if the request leaves it to Relay.
 
-    A request can set `source`, so it needs more evidence. A secret counts only with its vendor's profile. A filter
-    counts only with the source's name or metadata, as 0.4.0 generated it.
+    A request can set `source`, so it needs more evidence. A filter counts only with the source's name or metadata,
+    as 0.4.0 generated it.
     """
     held = [name for name in held_sources(config.url, secret, vendors) if has_vendor_profile(config, vendors[name])]
     filtered = filtered_source(config)
@@ -87,6 +97,12 @@ def without_implied_link(config: EndpointConfig, source: str) -> EndpointConfig:
     metadata = {name: value for name, value in config.metadata.items() if (name, value) != (SECRET_SOURCE, source)}
     kept = {key: each for key, each in (config.filter or {}).items() if (key, each) != ("metadata", {"source": source})}
     return replace(config, filter=kept or None, metadata=metadata)
+
+
+def _gets_events_of(config: EndpointConfig, vendor: VendorSecret) -> bool:
+    pattern = config.filter or {"metadata": {"source": vendor.name}}  # Without a filter, the types are not compared.
+    start = f"{vendor.type_prefix or vendor.provider}."
+    return not config.channels and can_match_source(pattern, config.event_types, vendor.name, start, None)
 
 
 def _choose(config: EndpointConfig, held: list[str]) -> str | None:

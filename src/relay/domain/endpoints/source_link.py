@@ -2,7 +2,8 @@
 
 An endpoint with a `source` gets only that source's events, and the tests that are sent to the endpoint itself. The link
 is the source's name within the tenant, so a source that is deleted and created again keeps its endpoints.
-If it then has another secret, it does not sign the earlier events.
+If it then has another secret, it does not sign the earlier events. A vendor source's endpoints never get the events
+of an application that has or had its name.
 
 With `sign_as_vendor`, each request also has the vendor's authentication. Two signature profiles use the same header as
 their vendors. An endpoint that combines the two follows the source's secret: it keeps a copy as its own.
@@ -12,6 +13,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
+from datetime import datetime
 from typing import NamedTuple
 
 from relay.domain.auth.secret import Secret
@@ -59,6 +61,7 @@ class VendorSecret:
     previous_secret: Secret | None = None
     # Whether a restricted customer chose how the source uses its organization's secret.
     has_inherited_scheme: bool = False
+    type_prefix: str | None = None
 
     def matches(self, other: Secret | None) -> bool:
         """Return whether the holder of `other` can sign as this vendor."""
@@ -79,6 +82,24 @@ class SecretOrigin(NamedTuple):
 
     source: str
     is_customers: bool
+
+
+class UnmarkedPeriod(NamedTuple):
+    """The period in which only a vendor could use its source's name. It identifies the events that 0.3.0 stored.
+
+    Without `since`, the period is empty. See unmarked_period.sql.
+    """
+
+    since: datetime | None
+    until: datetime | None
+
+    def covers(self, time: datetime) -> bool:
+        return self.since is not None and self.since <= time and (self.until is None or time < self.until)
+
+
+def is_from_namesake(period: UnmarkedPeriod | None, received_at: datetime, *, is_marked: bool) -> bool:
+    """Return whether an application sent an event under a vendor source's name. Other sources have no `period`."""
+    return period is not None and not is_marked and not period.covers(received_at)
 
 
 def describe_link_change(old: EndpointConfig, new: EndpointConfig) -> Iterator[str]:

@@ -97,6 +97,9 @@ class RoutingTable:
             cached = self._cache[key] = EventRoute.to(tuple(rules))
         return cached
 
+    def has_endpoint_for(self, tenant: str, source: str) -> bool:
+        return any(rule.source == source for rule in self._rules.for_tenant(tenant))
+
     def route_test(self, tenant: str, event_type: str, source: str) -> EventRoute:
         """Return the route of a source's test, which has only that source's own endpoints."""
         return EventRoute.to(tuple(rule for rule in self._rules.route(tenant, event_type) if rule.source == source))

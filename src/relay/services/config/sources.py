@@ -32,6 +32,7 @@ from relay.services.parsing import invalid_field, parse_body
 from relay.services.sources import sources, vendors
 from relay.services.sources.models import SourceChange, SourceChanged, SourceNew, SourceRotated
 from relay.services.sources.vendor_models import SETTING_NAMES, SourceRotation
+from relay.services.sources.waiting import warn_of_waiting_events
 from relay.store.endpoints.config import NEWEST
 from relay.store.sources.source_rows import SourceRow, VendorRow
 from relay.web.problems import ErrorCode, ProblemError, reject
@@ -180,6 +181,7 @@ async def _plan_change(ctx: Context, plan: Plan, source: SourceRow, fields: Fiel
         if secret is not None and vendor.secret not in (None, secret):
             overlap = 0.0 if "secret" in new else ctx.deps.secret_overlap_seconds
             await warn_of_source_secret(ctx, plan, source, secret, overlap)
+        plan.warnings += [f"{source.name}: {each}" for each in await warn_of_waiting_events(ctx, source, secret)]
         _record_vendor(plan, source.name, vendor, overrides, secret)
     names = differing(old | {"secret": None}, new)
     if names:

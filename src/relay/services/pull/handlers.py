@@ -62,7 +62,12 @@ class Handlers:
         return next(iter(self._subscribed(event) or self.endpoints), None)
 
     async def skip(self, event: FeedEvent) -> bool:
-        """Return whether there are handlers, but their types and filters all reject the event."""
+        """Return whether there are handlers, but their types and filters all reject the event.
+
+        A vendor's handlers also skip the events of an application with the same name.
+        """
+        if self.vendor is not None and not self.vendor.has_sent(event):
+            return True
         content = FilterInput(
             event.event_id,
             event.type,
@@ -80,7 +85,7 @@ class Handlers:
         return bool(self.endpoints)
 
     def show_vendor(self, event: FeedEvent) -> ListenedVendor | None:
-        if self.vendor is None:
+        if self.vendor is None or not self.vendor.has_sent(event):
             return None
         return ListenedVendor(
             source=self.vendor.name,

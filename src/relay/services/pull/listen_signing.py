@@ -58,8 +58,7 @@ class EventSigned(ResponseModel):
 async def sign_event(ctx: Context, given: EventToSign) -> EventSigned:
     event = await stored_event(ctx, ids.parse(ids.RECEIPT, given.receipt_id))
     vendor = await find_vendor(ctx, event.source)
-    # An earlier application source may have had the same name. IDs sort by time, and 0.3.0 marked no vendor's event.
-    if vendor is None or not (event.from_vendor or event.receipt_id > vendor.id):
+    if vendor is None or not vendor.has_sent(event):
         raise invalid_field(None, "The event is not from an existing vendor source.")
     vendor.require_control()
     replaced_at = await ctx.sources.source_replaced_at(ctx.tenant, vendor.name)

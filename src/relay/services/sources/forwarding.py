@@ -11,7 +11,7 @@ from typing import TypeVar
 
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.vendor_sources import stored_options
-from relay.domain.endpoints.config import DEFAULT_TRANSPORT, Endpoint, EndpointConfig
+from relay.domain.endpoints.config import DEFAULT_TRANSPORT, Endpoint, EndpointConfig, EndpointState
 from relay.domain.endpoints.implied_links import named_sources, with_requested_link
 from relay.domain.endpoints.source_link import (
     INHERITED_SCHEME,
@@ -20,6 +20,7 @@ from relay.domain.endpoints.source_link import (
     describe_link_change,
     follows_secret,
     forwarding_fields,
+    has_vendor_profile,
     with_prefix,
 )
 from relay.domain.endpoints.vendor_conflicts import describe_conflict, find_conflicts
@@ -27,7 +28,7 @@ from relay.services.context import Context, query
 from relay.services.endpoints import handlers, service, validation
 from relay.services.endpoints.models import MAX_NAME_LENGTH, EndpointChange, EndpointCreated, EndpointNew
 from relay.services.endpoints.rotation import generate_secret
-from relay.services.endpoints.source_rules import controls_secret
+from relay.services.endpoints.source_rules import NEEDS_NEW_SECRET, controls_secret
 from relay.services.parsing import invalid_field, parse_body
 from relay.services.sources.vendor_models import SourceEndpoint
 from relay.store.endpoints.config import EndpointStore, Rotation
@@ -37,6 +38,14 @@ from relay.web.problems import ErrorCode, ProblemError
 
 T = TypeVar("T")
 
+_FORMER_HANDLER = (
+    "Relay paused it, because it was the handler of a vendor source with this name. "
+    "Delete it, or resume it if it should get this application's events."
+)
+_APPLICATIONS_EVENTS = (
+    "It no longer gets the events of the application source that had this name. "
+    "Resend any that you need to an endpoint without a `source`."
+)
 _EARLIER_EVENTS = (
     "It no longer gets the events that the earlier secret accepted. Pending ones become `source_changed` dead letters. "
     "If they are a deleted source's, rotate this source to that secret within 30 days, set the new secret again, and "
@@ -144,7 +153,7 @@ async def check_links(ctx: Context) -> None:
 
 async def adopt_endpoints(ctx: Context, source: SourceRow) -> list[str]:
     """Connect a new source to the endpoints that already name it, and return warnings."""
-    vendor, warnings = await _load_vendor(ctx, source), []
+    vendor, warnings = await _load_vendor(ctx, source), await _separate_from_namesake(ctx, source)
     async for endpoint in _related(ctx, source):
         config = endpoint.config
         if config.source is None and vendor is not None and controls_secret(ctx):
@@ -156,6 +165,28 @@ async def adopt_endpoints(ctx: Context, source: SourceRow) -> list[str]:
         ):
             warnings.append(await _stop_signing(ctx, endpoint, "the new source has another provider"))
     return warnings + await share_secret(ctx, source, 0.0, {})
+
+
+async def _separate_from_namesake(ctx: Context, source: SourceRow) -> list[str]:
+    """Keep an application's events from a vendor's handlers, when a name passes from one to the other."""
+    was_vendor = await ctx.sources.was_vendor_source(source.tenant, source.name)
+    if was_vendor in (None, source.vendor is not None):
+        return []
+    await ctx.sources.revise_endpoints(source.tenant, source.name)  # Dispatchers cache their `unmarked_period`.
+    warnings = []
+    async for endpoint in service.all_endpoints(ctx, source.tenant, source.name):
+        config = endpoint.config
+        if was_vendor and config.transport in WEBHOOKS:
+            await _store(ctx).set_state(source.tenant, endpoint.id, EndpointState.PAUSED)
+            warnings.append(f"{config.name}: {_FORMER_HANDLER}")
+            current, _ = await ctx.endpoints.copies.read(endpoint, {})
+            if current.origins and has_vendor_profile(config, None) and not config.sign_as_vendor:
+                rotation = Rotation(ctx.new_id(), generate_secret(ctx, ed25519=False, hmac=config.hmac), 0.0)
+                await _store(ctx).update(source.tenant, endpoint.id, lambda same: same, rotation=rotation)
+                warnings.append(f"{config.name}: {NEEDS_NEW_SECRET}")
+        elif not was_vendor and not config.sign_as_vendor:
+            warnings.append(f"{config.name}: {_APPLICATIONS_EVENTS}")
+    return warnings
 
 
 async def read_cutoffs(ctx: Context, source: SourceRow) -> dict[str, datetime]:

@@ -229,7 +229,7 @@ class SourceRotated(ResponseModel):
     secret: str = Field(description="Empty for a vendor source.", examples=["whsec_C2FVsBQI..."])
     ingest_url: str | None = Field(description="A vendor source's URL. It changes only for the provider `token`.")
     previous_secret_expires_at: Timestamp | None = Field(examples=["2026-12-01T09:05:00.120Z"])
-    warnings: list[str] = Field(description="The endpoints that stopped signing as the vendor.", examples=[[]])
+    warnings: list[str] = Field(description="The effects on handlers and their waiting events.", examples=[[]])
 
 
 class SourcePage(ResponseModel):

@@ -30,10 +30,11 @@ from relay.services.sources.models import (
     SourceShown,
 )
 from relay.services.sources.vendor_models import SourceRotation, VendorSettings
+from relay.services.sources.waiting import warn_of_waiting_events
 from relay.store.auth.credentials import NoSuchSource
 from relay.store.db.errors import NameTaken
 from relay.store.endpoints.config import NEWEST
-from relay.store.sources.source_rows import SourceRow
+from relay.store.sources.source_rows import SourceRow, VendorRow
 from relay.store.sources.sources import NoSecret, SourceHasKeys
 from relay.store.sources.vendors import NotOwnSecret, TooManySources
 from relay.web import paging
@@ -108,6 +109,7 @@ async def change_source(
             warnings = await forwarding.follow_prefix(ctx, source, vendor)
             if change.secret is not None:
                 warnings += await forwarding.share_secret(ctx, source, 0.0, cutoffs)
+                warnings += await _warn_of_waiting(ctx, source, vendor)
     changed = SourceChanged.of(
         source, base_url, ctx.deps.limits.payload, is_admin=True, is_restricted=ctx.is_restricted, secret=secret
     )
@@ -134,6 +136,7 @@ async def rotate_source(
                 None,
             )
             warnings = await forwarding.share_secret(ctx, source, ctx.deps.secret_overlap_seconds, cutoffs)
+            warnings += await _warn_of_waiting(ctx, source, vendor)
     shown = _shown(ctx, source, base_url)
     return SourceRotated(
         id=shown.id,
@@ -172,6 +175,13 @@ async def _create_forwarding(ctx: Context, tenant: str, new: SourceNew, url: str
     )
     created.endpoint = endpoint
     return await _with_endpoints(ctx, source, created, warnings)
+
+
+async def _warn_of_waiting(ctx: Context, source: SourceRow, before: VendorRow) -> list[str]:
+    assert source.vendor is not None, "a source's provider cannot change"
+    if ctx.client.is_planned:  # An apply warns in its plan.
+        return []
+    return await warn_of_waiting_events(ctx, replace(source, vendor=before), source.vendor.secret)
 
 
 async def _with_endpoints(

@@ -9,13 +9,14 @@ from relay.domain.auth.audit import AuditAction
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import Endpoint
-from relay.domain.endpoints.source_link import INHERITED_SCHEME
+from relay.domain.endpoints.source_link import INHERITED_SCHEME, UnmarkedPeriod, is_from_namesake
 from relay.domain.endpoints.vendor_conflicts import has_public_key
 from relay.domain.vendors.options import VendorOptions
 from relay.services.context import Context
 from relay.services.endpoints.service import all_endpoints
 from relay.services.endpoints.source_rules import controls_secret
 from relay.services.parsing import invalid_field
+from relay.store.journal.feed import FeedEvent
 from relay.web.problems import ErrorCode, reject
 
 
@@ -29,6 +30,7 @@ class Vendor:
     secrets: list[Secret]
     is_controlled: bool
     has_inherited_scheme: bool
+    unmarked_period: UnmarkedPeriod | None
 
     @property
     def lacks_secret(self) -> bool:
@@ -37,6 +39,10 @@ class Vendor:
     @property
     def has_public_key(self) -> bool:
         return bool(self.secrets) and has_public_key(self.options, self.secrets[0])
+
+    def has_sent(self, event: FeedEvent) -> bool:
+        """Return whether an event with this source's name is the vendor's."""
+        return not is_from_namesake(self.unmarked_period, event.received_at, is_marked=bool(event.from_vendor))
 
     def require_control(self) -> None:
         if not self.is_controlled:
@@ -61,7 +67,9 @@ async def find_vendor(ctx: Context, name: str) -> Vendor | None:
     if not is_controlled and stored:
         # The cached secrets may be older than the owner.
         is_controlled = controls_secret(ctx, is_customers=stored.is_customers and all(map(stored.matches, secrets)))
-    return Vendor(source.id, name, source.options, secrets, is_controlled, bool(stored and stored.has_inherited_scheme))
+    is_inherited = bool(stored and stored.has_inherited_scheme)
+    period = await ctx.sources.unmarked_period(ctx.tenant, name)
+    return Vendor(source.id, name, source.options, secrets, is_controlled, is_inherited, period)
 
 
 async def linked_endpoints(ctx: Context, source: str) -> list[Endpoint]:

@@ -266,6 +266,7 @@ returning e.id, e.tenant, e.name;
 -- may no longer exist.
 select e.*, s.ciphertext, p.ciphertext as previous_ciphertext, c.ciphertext as config_ciphertext,
        case when e.source is not null then e.has_vendor_source else false end as is_linked_to_vendor,
+       unmarked_period(e.tenant, e.source),
        (select t.parent from tenants t where t.id = e.tenant) as organization,
        (select external_id(t) from tenants t where t.id = e.tenant and e.credentials <> '{}') as external_id
 from endpoints e

@@ -32,6 +32,7 @@ from relay.store.endpoints.handlers import HandlerStore
 from relay.store.endpoints.rows import decrypt_credentials, read_config
 from relay.store.endpoints.tokens import SharedToken
 from relay.store.endpoints.transformations import read_script
+from relay.store.sources.source_rows import read_period
 
 _SECRET_CACHE_SIZE = 50_000
 
@@ -143,6 +144,7 @@ class Destinations:
             secret=self._decrypt(row["secret_id"], row["ciphertext"]),
             previous_secret=self._decrypt_optional(row["previous_secret_id"], row["previous_ciphertext"]),
             vendor=vendor,
+            unmarked_period=read_period(row["unmarked_period"]),
             gets_vendor_query=not row["omits_vendor_query"],
             is_link_checked=row["is_link_checked"],
             headers=tuple(config.headers.items()),

@@ -17,7 +17,14 @@ import asyncpg
 from relay.domain import ids
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import EndpointConfig
-from relay.domain.endpoints.implied_links import SECRET_SOURCE, Vendors, filtered_source, held_sources, with_stored_link
+from relay.domain.endpoints.implied_links import (
+    SECRET_SOURCE,
+    Vendors,
+    filtered_source,
+    handled_sources,
+    held_sources,
+    with_stored_link,
+)
 from relay.domain.filters.pattern import InvalidFilter, check_filter
 from relay.store.db.calls import on
 from relay.store.db.database import Database
@@ -88,7 +95,7 @@ async def check_endpoint(
         await on(connection).execute("set_checked_link", tenant, endpoint_id, new.source, new.sign_as_vendor, narrowed)
         if new != old:
             await bump_version(lambda: on(connection).execute("bump_rules", endpoint_id))
-    if warning := _describe(old, new, held_sources(old.url, secret, vendors)):
+    if warning := _describe(old, new, handled_sources(old, secret, vendors)):
         warn(f"{label} {warning}")
 
 

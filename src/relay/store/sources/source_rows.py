@@ -15,7 +15,7 @@ import msgspec
 from relay.domain.auth.credentials import Proof, SourceConfig
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.vendor_sources import LastDuplicate, LastEvent, LastRejection, NotKept, PayloadLimit
-from relay.domain.endpoints.source_link import VendorSecret
+from relay.domain.endpoints.source_link import UnmarkedPeriod, VendorSecret
 from relay.domain.vendors.options import SCHEME_OPTIONS
 from relay.store.db.calls import read_row
 from relay.store.encryption.vault import DecryptionFailed, Vault
@@ -100,6 +100,10 @@ def read_vendor_secrets(rows: Iterable[asyncpg.Record], vault: Vault) -> dict[st
         )
         for row in rows
     }
+
+
+def read_period(stored: asyncpg.Range[datetime] | None) -> UnmarkedPeriod | None:
+    return None if stored is None else UnmarkedPeriod(stored.lower, stored.upper)
 
 
 def readable_secret(vault: Vault, ciphertext: bytes | None) -> Secret | None:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection
 from datetime import datetime
+from typing import NamedTuple
 from uuid import UUID
 
 import msgspec
@@ -17,14 +18,24 @@ from relay.domain.auth.audit import AuditAction, source_changes
 from relay.domain.auth.credentials import Proof, SourceConfig, hash_secret
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.vendor_sources import Activity, LastDuplicate, LastEvent, LastRejection, NotKept, Rejected
-from relay.domain.endpoints.source_link import VendorSecret
+from relay.domain.endpoints.source_link import UnmarkedPeriod, VendorSecret
 from relay.domain.vendors.rejections import MAX_DAYS
 from relay.store.auth.credentials import AdminKeyRequired, CredentialStore, NoSuchSource, write_unique
 from relay.store.db.calls import Connection, Queryable, on
 from relay.store.db.database import set_lock_timeout
 from relay.store.db.shared_transaction import current_shared
 from relay.store.encryption.keys import store_secret
-from relay.store.sources.source_rows import SourceRow, read_source, read_vendor_secrets
+from relay.store.sources.source_rows import SourceRow, read_period, read_source, read_vendor_secrets
+
+MAX_COUNTED = 1_000
+
+
+class WaitingEvents(NamedTuple):
+    """The undelivered events that a source's secret will sign. `dead` of them are dead letters."""
+
+    events: int
+    dead: int
+    is_complete: bool
 
 
 class OperatorRequired(Exception):
@@ -100,6 +111,22 @@ class SourceStore:
         """Return the time before which another account's secret accepted the source's events, if there is one."""
         replaced_at: datetime | None = await self._database.fetch_value("source_replaced_at", tenant, name)
         return replaced_at
+
+    async def unmarked_period(self, tenant: str, name: str) -> UnmarkedPeriod | None:
+        return read_period(await self._database.fetch_value("unmarked_period", tenant, name))
+
+    async def was_vendor_source(self, tenant: str, name: str) -> bool | None:
+        """Return whether the last deleted source of this name was a vendor's, or None if there was none."""
+        was_vendor: bool | None = await self._database.fetch_value("was_vendor_source", tenant, name)
+        return was_vendor
+
+    async def revise_endpoints(self, tenant: str, name: str) -> None:
+        """Make the dispatchers load a source's endpoints again."""
+        await self._database.execute("revise_linked_endpoints", tenant, name)
+
+    async def count_waiting(self, tenant: str, name: str, max_deliveries: int = MAX_COUNTED) -> WaitingEvents:
+        (row,) = await self._database.fetch("count_events_to_sign", tenant, name, max_deliveries)
+        return WaitingEvents(row["events"], row["dead"], row["is_complete"])
 
     async def find_source_id(self, tenant: str, name: str) -> UUID | None:
         found: UUID | None = await self._database.fetch_value("find_source", tenant, name)

@@ -41,6 +41,50 @@ order by s.removed_at desc limit 10;
 -- index:
 select source_replaced_at($1, $2);
 
+-- name: unmarked_period
+-- parameters: tenant, name
+-- index:
+select unmarked_period($1, $2);
+
+-- name: was_vendor_source
+-- parameters: tenant, name
+-- index: sources_removed
+select s.provider is not null from sources s
+where s.tenant = $1 and s.name in ($2, $2 || ':' || $1) and s.removed_at is not null
+order by s.removed_at desc limit 1;
+
+-- name: revise_linked_endpoints
+-- parameters: tenant, name
+-- index: endpoints_page or endpoints_name
+update endpoints e set revision = e.revision + 1 where e.tenant = $1 and e.removed_at is null and e.source = $2;
+
+-- name: count_events_to_sign
+-- parameters: tenant, name, max deliveries
+-- index: endpoints_page or endpoints_name, deliveries_pending, deliveries_leased, deliveries_dead_endpoint, journal_pkey
+-- Count the events among the first undelivered deliveries of the endpoints that sign as this source's vendor.
+with waiting as materialized (
+    select e.id as endpoint_id, w.* from endpoints e
+    cross join lateral (
+        (select d.receipt_id, d.journal_day, false as is_dead from deliveries d
+         where d.endpoint_id = e.id and d.status = 'pending' order by d.due_at limit $3::integer)
+        union all
+        (select d.receipt_id, d.journal_day, false from deliveries d
+         where d.endpoint_id = e.id and d.status = 'in_flight' order by d.id limit $3)
+        union all
+        (select d.receipt_id, d.journal_day, true from deliveries d
+         where d.endpoint_id = e.id and d.status = 'dead' and d.discarded_at is null order by d.dead_at, d.id limit $3)
+    ) w
+    where e.tenant = $1 and e.removed_at is null and e.source = $2 and e.sign_as_vendor
+    limit $3
+)
+select count(distinct w.receipt_id) as events, count(distinct w.receipt_id) filter (where w.is_dead) as dead,
+       (select count(*) from waiting) < $3 as is_complete
+from waiting w
+cross join lateral (
+    select j0.source, j0.erased_at from journal j0 where j0.day = w.journal_day and j0.receipt_id = w.receipt_id offset 0
+) j
+where j.source = $2 and j.erased_at is null and may_receive(w.endpoint_id, w.receipt_id);
+
 -- name: continue_sources
 -- parameters: ids uuid[]
 -- index: sources_pkey

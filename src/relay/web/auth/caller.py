@@ -410,8 +410,8 @@ def in_tenant(
         prefix = OPERATOR_SOURCE_PREFIX if is_operator else ORGANIZATION_SOURCE_PREFIX
         source = prefix + source.removeprefix(KEY_ACTOR_PREFIX)
     if customer is not None and (is_operator or customer.organization == caller.tenant):
-        if credentials.source(customer.id, source) is not None:
-            # The two sources must not share idempotency keys.
+        if credentials.has_source(customer.id, source):
+            # The two sources must not share idempotency keys or endpoints.
             source = ORGANIZATION_SOURCE_PREFIX + source
         # The arguments are positional because this runs for every event sent to a customer.
         return Caller(

@@ -10,6 +10,7 @@ from datetime import UTC, datetime
 import pytest
 from msgspec import structs
 
+from relay.domain.auth.credentials import CredentialSet
 from relay.domain.events.envelope import Envelope, JournalPosition
 from relay.domain.events.routing import Rule, RuleSet
 from relay.gateway.ingest.append.groups import (
@@ -77,7 +78,7 @@ def _unexpected_recheck(_: Caller) -> None:
 
 
 def take(queue: SubmissionQueue, snapshot: RoutingTable, **options: bool) -> AppendGroup:
-    selection = select_events(queue, snapshot, _unexpected_recheck, **options)
+    selection = select_events(queue, snapshot, CredentialSet(0), _unexpected_recheck, **options)
     return asyncio.run(build_group(selection, snapshot, Durability(1, 1), real_runtime()))
 
 
@@ -104,7 +105,7 @@ def test_other_tasks_run_while_a_large_group_is_built() -> None:
     waiting, snapshot = [submission() for _ in range(3)], routes(*["*"] * (MAX_ROWS + 1))
     for each in waiting:
         each.batch = "a"
-    selection = select_events(queue_of(waiting), snapshot, _unexpected_recheck)
+    selection = select_events(queue_of(waiting), snapshot, CredentialSet(0), _unexpected_recheck)
     asyncio.run(build_group(selection, snapshot, Durability(1, 1), replace(real_runtime(), sleep=sleep)))
     assert pauses == [0, 0]
 

@@ -276,7 +276,7 @@ class Appender:
         if writer.is_backlogged or len(writer.queue) > MAX_ROWS:
             writer.queue.interleave_tenants()
         recheck_caller = partial(self._credential_cache.recheck, credentials)
-        selection = select_events(writer.queue, routes, recheck_caller, one_request=writer is self._large)
+        selection = select_events(writer.queue, routes, credentials, recheck_caller, one_request=writer is self._large)
         writer.is_backlogged = bool(writer.queue)
         self._capacity.forget_usage()
         for submission, rejection in selection.rejected:

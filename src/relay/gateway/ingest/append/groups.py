@@ -13,6 +13,7 @@ from uuid import UUID
 from msgspec import Struct
 
 from relay.domain import ids
+from relay.domain.auth.credentials import ORGANIZATION_SOURCE_PREFIX, CredentialSet
 from relay.domain.auth.tenants import Customer
 from relay.domain.filters.payload import TooComplex
 from relay.domain.runtime import Runtime
@@ -125,7 +126,12 @@ def is_large(routes: RoutingTable, request: Sequence[Submission]) -> bool:
 
 
 def select_events(
-    queue: SubmissionQueue, routes: RoutingTable, recheck_caller: RecheckCaller, *, one_request: bool = False
+    queue: SubmissionQueue,
+    routes: RoutingTable,
+    credentials: CredentialSet,
+    recheck_caller: RecheckCaller,
+    *,
+    one_request: bool = False,
 ) -> Selection:
     """Remove the events for the next append from the front of the queue.
 
@@ -134,7 +140,7 @@ def select_events(
     events: list[RoutedEvent] = []
     missing_endpoint: list[Submission] = []
     rejected: list[tuple[Submission, Problem]] = []
-    credentials = routes.versions.credentials
+    version = routes.versions.credentials
     by_key: dict[tuple[str, str, str], RoutedEvent] = {}
     count = rows = size = 0
     max_group_size: int | None = None
@@ -145,10 +151,11 @@ def select_events(
             break  # Keep new events out of the retries of a rejected append, which would delay them.
         elif one_request and not _is_same_batch(events[-1].submission, submission):
             break
-        if submission.caller.version != credentials and (problem := recheck_caller(submission.caller)) is not None:
+        if submission.caller.version != version and (problem := recheck_caller(submission.caller)) is not None:
             rejected.append((submission, problem))
             count += 1
             continue
+        _distinguish_source(submission, routes, credentials)
         key_scope = submission.scoped_key
         if key_scope is not None and key_scope in by_key:
             by_key[key_scope].followers.append(submission)
@@ -246,6 +253,19 @@ def _can_split(last: Submission, following: Submission, rows: int, size: int) ->
 
 def _is_same_batch(first: Submission, second: Submission) -> bool:
     return first.batch is not None and first.batch is second.batch
+
+
+def _distinguish_source(submission: Submission, routes: RoutingTable, credentials: CredentialSet) -> None:
+    """Prefix the name of an organization's source if the customer uses it too.
+
+    Authentication misses a source that is newer than its cache, and a deleted one whose endpoints remain.
+    """
+    if submission.caller.home is None:
+        return
+    tenant, name = submission.envelope.tenant, submission.envelope.source
+    has_prefix = ":" in name
+    if not has_prefix and (credentials.has_source(tenant, name) or routes.has_endpoint_for(tenant, name)):
+        submission.envelope = submission.envelope._replace(source=ORGANIZATION_SOURCE_PREFIX + name)
 
 
 def _route(submission: Submission, routes: RoutingTable) -> EventRoute:

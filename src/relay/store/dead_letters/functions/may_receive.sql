@@ -8,10 +8,13 @@ begin
     if endpoint.source is null then
         return true;
     end if;
-    select j.source, j.received_at into event from journal j
+    select j.source, j.received_at, (j.forwarded @> '[["relay-vendor"]]') is true as is_marked into event from journal j
     where j.day = (select r.journal_day from receipts r where r.id = p_receipt) and j.receipt_id = p_receipt;
     if event.source is distinct from endpoint.source then
         return is_test_event(event.source) is true;
+    end if;
+    if not event.is_marked and not event.received_at <@ unmarked_period(endpoint.tenant, endpoint.source) then
+        return false;
     end if;
     return (endpoint.sign_as_vendor and event.received_at < source_replaced_at(endpoint.tenant, endpoint.source)) is not true;
 end $$;

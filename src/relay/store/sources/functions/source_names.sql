@@ -19,3 +19,13 @@ create or replace function stored_source_name(p_tenant text, p_name text) return
           and (s.name <> p_name or s.tenant <> p_tenant)
     ) then p_name || ':' || p_tenant else p_name end
 $$;
+
+-- Return a tenant's sources of one name, including the deleted ones. Each half has its own index.
+create or replace function sources_named(p_tenant text, p_name text)
+returns table (provider text, created_at timestamptz, removed_at timestamptz) language sql stable as $$
+    select s.provider, s.created_at, s.removed_at from sources s
+    where s.tenant = p_tenant and s.name in (p_name, p_name || ':' || p_tenant) and s.removed_at is null
+    union all
+    select s.provider, s.created_at, s.removed_at from sources s
+    where s.tenant = p_tenant and s.name in (p_name, p_name || ':' || p_tenant) and s.removed_at is not null
+$$;

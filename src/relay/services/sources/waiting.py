@@ -1,0 +1,34 @@
+"""Say how many stored events a source's new secret will sign. Relay cannot tell a rotation from another account."""
+
+from __future__ import annotations
+
+from relay.domain.auth.secret import Secret
+from relay.domain.auth.vendor_sources import stored_options
+from relay.domain.endpoints.vendor_conflicts import has_public_key
+from relay.services.context import Context
+from relay.store.sources.source_rows import SourceRow
+
+
+async def warn_of_waiting_events(ctx: Context, before: SourceRow, secret: Secret | None) -> list[str]:
+    if not _changes_signatures(before, secret):
+        return []
+    waiting = await ctx.sources.count_waiting(before.tenant, before.name)
+    if not waiting.events and waiting.is_complete:
+        return []
+    bound = "" if waiting.is_complete else "at least "
+    noun = "event" if waiting.events == 1 else "events"
+    dead = f", including {bound}{waiting.dead:,} in the dead-letter queue" if waiting.dead else ""
+    remedy = "Cancel or discard any that came from another account, such as a test account."
+    return [f"The new secret will sign {bound}{waiting.events:,} waiting {noun}{dead}. {remedy}"]
+
+
+def _changes_signatures(before: SourceRow, secret: Secret | None) -> bool:
+    vendor = before.vendor
+    if vendor is None or vendor.secret is None or secret is None:
+        return False
+    options = stored_options(vendor.provider, vendor.overrides)
+    if options is None or not options.provider.needs_secret or has_public_key(options, secret):
+        return False
+    # An event keeps its account's secret while that stays in the list.
+    parts = options.provider.secret_parts
+    return not set(parts(vendor.secret.expose())) <= set(parts(secret.expose()))

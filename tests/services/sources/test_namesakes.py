@@ -1,0 +1,63 @@
+"""An application that has a vendor source's name reaches none of its handlers."""
+
+import pytest
+
+from tests.gateway.api.harness import ENDPOINTS, JSON, URL
+from tests.services.resending.test_replays import pending, replay
+from tests.services.sources.test_endpoint_sources import SECRET, link, post
+from tests.services.sources.test_source_changes import EVENTS, SOURCES, authenticate, create_source
+from tests.support.asgi import call
+from tests.support.credentials import bearer
+
+VENDOR = {"provider": "github", "secret": SECRET, "forward_to": URL}
+
+
+async def publish(harness, source, *headers):
+    headers = [JSON, bearer(source["secret"]), *headers]
+    return (await call(harness.app, "POST", EVENTS, headers=headers, body=b'{"type":"a"}')).json()["receipt_id"]
+
+
+async def is_signed_for_listener(harness, receipt):
+    (copy,) = (await harness.send("POST", "/v1/listen", {"receipt_id": receipt})).json()["data"]
+    signed = await harness.send("POST", "/v1/listen/sign", {"receipt_id": receipt, "url": URL})
+    assert signed.status == (200 if copy["vendor"] else 422)
+    return signed.status == 200
+
+
+async def test_organizations_events_are_neither_routed_nor_resent(harness, organization):
+    application, to_ada = await create_source(harness, auth=["bearer"]), ("Relay-Tenant", "ada")
+    organization.act_in("ada")
+    before = await publish(harness, application, to_ada)
+    vendor = await create_source(harness, **VENDOR)
+    own, during = await post(harness, vendor, github_secret=SECRET), await publish(harness, application, to_ada)
+    await harness.sql("update journal set source = 'billing'")  # As 0.5.0 stored it.
+    assert [await is_signed_for_listener(harness, each) for each in (before, own, during)] == [False, True, False]
+    for signs in (True, False):
+        assert await replay(harness, await harness.create(source="billing", sign_as_vendor=signs)) == 1
+    await harness.send("DELETE", f"{SOURCES}/{vendor['id']}")
+    await publish(harness, application, to_ada)
+    assert list(await pending(harness, vendor["endpoint"])) == [own]
+
+
+async def test_vendors_unmarked_event_is_told_from_an_earlier_applications(harness):
+    await authenticate(harness)
+    application = await create_source(harness, auth=["bearer"])
+    other = await publish(harness, application)
+    await harness.send("DELETE", f"{SOURCES}/{application['id']}")
+    vendor = await create_source(harness, **VENDOR)
+    own = await post(harness, vendor, github_secret=SECRET)
+    await harness.sql("update journal set forwarded = null")  # As 0.3.0 stored it.
+    assert [await is_signed_for_listener(harness, each) for each in (own, other)] == [True, False]
+    assert await replay(harness, await harness.create(source="billing")) == 1
+
+
+@pytest.mark.parametrize("fields", [{}, {"sign_as_vendor": True}, {"secret": SECRET}])
+async def test_application_that_takes_the_name_pauses_the_handler(harness, fields):
+    await authenticate(harness)
+    vendor = await create_source(harness, provider="github", secret=SECRET)
+    handler = await harness.create(source="billing", signature="github", **fields)
+    await harness.send("DELETE", f"{SOURCES}/{vendor['id']}")
+    assert (await create_source(harness, auth=["bearer"]))["warnings"]
+    _, signs, secret = await link(harness, handler)
+    assert (signs, secret == SECRET) == (False, False)
+    assert [each["state"] for each in await harness.pages(ENDPOINTS)] == ["paused"]
