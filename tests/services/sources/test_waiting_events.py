@@ -33,6 +33,14 @@ async def test_only_a_new_secret_reports_the_count(harness, source, way):
         assert re.findall(r" (\d+) ", " ".join((await harness.send(*request)).json()["warnings"])) == expected
 
 
+async def test_dead_letters_count_until_they_are_discarded(harness, source):
+    await harness.sql("update deliveries set status = 'dead', dead_at = now(), dead_reason = 'internal_error'")
+    for secret, expected in (("next", ["3", "3"]), ("live", [])):
+        changed = await harness.send("PATCH", f"{SOURCES}/{source['id']}", {"secret": secret})
+        assert re.findall(r" (\d+) ", " ".join(changed.json()["warnings"])) == expected
+        await harness.send("POST", "/v1/dead-letters/discard", {})
+
+
 async def test_count_says_when_it_reached_its_bound(harness, source):
     for bound, expected in ((2, (2, 0, False)), (8, (3, 0, True))):
         (row,) = await harness.database.fetch("count_events_to_sign", source["tenant"], "code", bound)

@@ -60,19 +60,20 @@ update endpoints e set revision = e.revision + 1 where e.tenant = $1 and e.remov
 
 -- name: count_events_to_sign
 -- parameters: tenant, name, max deliveries
--- index: endpoints_page or endpoints_name, deliveries_pending, deliveries_leased, deliveries_dead_endpoint, journal_pkey
+-- index: endpoints_page or endpoints_name, deliveries_pending, deliveries_leased, deliveries_dead_endpoint, receipts_pkey, journal_pkey
 -- Count the events among the first undelivered deliveries of the endpoints that sign as this source's vendor.
 with waiting as materialized (
     select e.id as endpoint_id, w.* from endpoints e
     cross join lateral (
-        (select d.receipt_id, d.journal_day, false as is_dead from deliveries d
+        (select d.receipt_id, false as is_dead from deliveries d
          where d.endpoint_id = e.id and d.status = 'pending' order by d.due_at limit $3::integer)
         union all
-        (select d.receipt_id, d.journal_day, false from deliveries d
+        (select d.receipt_id, false from deliveries d
          where d.endpoint_id = e.id and d.status = 'in_flight' order by d.id limit $3)
         union all
-        (select d.receipt_id, d.journal_day, true from deliveries d
-         where d.endpoint_id = e.id and d.status = 'dead' and d.discarded_at is null order by d.dead_at, d.id limit $3)
+        (select d.receipt_id, true from deliveries d
+         where d.endpoint_id = e.id and d.status = 'dead' and d.discarded_at is null
+         order by d.endpoint_id, d.dead_at, d.id limit $3)
     ) w
     where e.tenant = $1 and e.removed_at is null and e.source = $2 and e.sign_as_vendor
     limit $3
@@ -81,7 +82,8 @@ select count(distinct w.receipt_id) as events, count(distinct w.receipt_id) filt
        (select count(*) from waiting) < $3 as is_complete
 from waiting w
 cross join lateral (
-    select j0.source, j0.erased_at from journal j0 where j0.day = w.journal_day and j0.receipt_id = w.receipt_id offset 0
+    select j0.source, j0.erased_at from journal j0
+    where j0.day = (select r.journal_day from receipts r where r.id = w.receipt_id) and j0.receipt_id = w.receipt_id offset 0
 ) j
 where j.source = $2 and j.erased_at is null and may_receive(w.endpoint_id, w.receipt_id);
 
