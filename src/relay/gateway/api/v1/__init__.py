@@ -17,6 +17,7 @@ from relay.gateway.api.v1 import (
     schemas,
     signals,
     source_tests,
+    sources,
 )
 
 ROUTERS = (
@@ -32,6 +33,7 @@ ROUTERS = (
     notices.router,
     schemas.router,
     config.router,
+    sources.router,
     credentials.router,
     rejections.router,
     source_tests.router,
