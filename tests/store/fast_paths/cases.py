@@ -12,6 +12,7 @@ from dataclasses import replace
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.store.queue.limits import UNBOUNDED, Allowance
+from tests.store.fast_paths.options import undrawn_values
 from tests.store.harness import attempt, event
 
 SEED = os.environ.get("RELAY_TEST_FAST_PATH_SEED", "0")
@@ -25,11 +26,19 @@ def _state(assignments):
     return f"update endpoint_state set {assignments} where endpoint_id = $1"  # noqa: S608 - a constant
 
 
-ORDERED = _endpoint("ordering = 'endpoint'")
+WAITS = {
+    "ordered by endpoint": _endpoint("ordering = 'endpoint'"),
+    "ordered by key": _endpoint("ordering = 'key'"),
+    "latest only": _endpoint("ordering = 'key', latest_only = true"),
+    "delayed": _endpoint("delay_seconds = 30"),
+}
+"""The options with which only the general append may create an endpoint's deliveries."""
 
 VARIATIONS = (
     _endpoint("max_in_flight = 3"),
     _endpoint("adaptive_concurrency = true"),
+    *(_endpoint(f"transport = '{each}'") for each in ("telegram", "discord", "slack")),
+    _endpoint("transport = 'other', other_transport = 'sqs'"),
     _endpoint("revision = revision + 4"),
     _endpoint("previous_secret_id = secret_id, previous_secret_expires_at = now() + interval '1 hour'"),
     _endpoint("rate_per_second = 0.5, burst = 3"),
@@ -111,7 +120,7 @@ class Case(random.Random):
             "type": "order.shipped",
             "schema": "invoice.paid/v3",
             "content_type": "text/plain",
-            "forwarded": (("ce-é", '"'), ("x-request-id", "7")),
+            "forwarded": (("ce-é", '"'), ("x-request-id", "7"), ("relay-ordering-key", "k")),
             "hops": self.randint(1, 5),
             "checked_us": self.randint(1, 999),
             "assigned_us": self.randint(1, 999),
@@ -161,10 +170,11 @@ class Case(random.Random):
         await self.store.sql("update endpoint_state set looked_from = null")
 
 
-async def check_cases(comparison, check, *, ordinary, obstacles):
+async def check_cases(comparison, fast_path, check, *, ordinary, obstacles):
     """Call `check` for the ordinary cases, and twice for each obstacle. Return how many cases took the fast path.
 
     `check` builds a state, compares the two runs, and returns whether the fast path was taken.
+    The cases must draw every value of each option that the fast path reads.
     """
     now, taken = await comparison.store.value("select now()"), 0
     for number, obstacle in enumerate([None] * ordinary + [*obstacles] * 2):
@@ -176,4 +186,6 @@ async def check_cases(comparison, check, *, ordinary, obstacles):
             error.add_note(f"seed {SEED}, case {number}, obstacle: {obstacle}")
             raise
         taken += was_taken
+    undrawn = await undrawn_values(comparison, fast_path)
+    assert not undrawn, f"{fast_path} reads options with values that no case drew: {undrawn}"
     return taken

@@ -9,6 +9,7 @@ One transaction cannot show lock conflicts. The tests in `tests/store/journal` a
 from __future__ import annotations
 
 import json
+from collections import defaultdict
 from collections.abc import Callable
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
@@ -70,12 +71,15 @@ class _SwitchedConnection:
         self._names = {statements.text(name): name for name in FAST_PATHS}
         self.declines = False
         self.taken = set()
+        self.arguments = {}
 
     def __getattr__(self, name):
         return getattr(self._connection, name)
 
     async def fetch(self, text, *arguments, **options):
         name = self._names.get(text)
+        if name and not self.declines:
+            self.arguments[name] = repr(arguments)
         if name == "record_successes" and self.declines:  # It declines with one row of nulls.
             text = f"select r.* from (select) one left join ({text} limit 0) r on true"  # noqa: S608 - the store's SQL
         elif name and self.declines:
@@ -92,6 +96,8 @@ class Comparison:
     def __init__(self, connection, keys):
         self._connection = _SwitchedConnection(connection)
         self._keys = keys
+        self.offered = defaultdict(list)
+        """The tenants and endpoints with which each fast path was called, by its name and their table."""
         self.store = Harness.for_database(single_connection(self._connection))
 
     @classmethod
@@ -113,7 +119,7 @@ class Comparison:
 
     async def run(self, call, *, fast):
         """Await `call()` with or without the fast paths, and undo its writes."""
-        self._connection.declines, self._connection.taken = not fast, set()
+        self._connection.declines, self._connection.taken, self._connection.arguments = not fast, set(), {}
         sequences = await self._connection.fetch(SEQUENCES)
         async with self.rolled_back():
             run = Run(await call(), frozenset(self._connection.taken), await self._rows())
@@ -121,6 +127,10 @@ class Comparison:
         # A rollback does not rewind sequences.
         await self._connection.executemany("select setval($1::text, $2, $3)", sequences)
         assert fast or not run.taken
+        for name, arguments in self._connection.arguments.items():
+            for (table, *_), row in run.rows.items():
+                if table == "tenants" or (table == "endpoints" and row["id"] in arguments):
+                    self.offered[name, table].append(row)
         return run
 
     async def _rows(self):

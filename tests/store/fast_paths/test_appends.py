@@ -9,14 +9,14 @@ from relay.domain.auth.tenants import Customer
 from relay.store.journal.append import CustomersChanged, StaleSnapshot
 from relay.store.queue.claims import Claim, LeaseOffer, LeaseRequest
 from tests.store.fast_paths import differences
-from tests.store.fast_paths.cases import BLOCKS, FAILING, ORDERED, VARIATIONS, check_cases
+from tests.store.fast_paths.cases import BLOCKS, FAILING, VARIATIONS, WAITS, check_cases
 from tests.store.fast_paths.comparison import assert_same_rows
 from tests.store.harness import TENANT, idempotency_key
 
 CUSTOMER = Customer("acct_customer", "acct_organization", "ada")
 
 OBSTACLES = (
-    "old rules", "old credentials", "old schemas", "rate limit", "ordered", "changed customer", "repeated key",
+    "old rules", "old credentials", "old schemas", "rate limit", *WAITS, "changed customer", "repeated key",
     "reused key", "expired key", "no deliveries", "subject", "unique id",
 )  # fmt: skip
 
@@ -50,14 +50,17 @@ class Request:
     async def prepare(self):
         """Read the versions, and set up the case's obstacle."""
         store, obstacle = self.case.store, self.case.obstacle
+        if self.case.chance(0.3):
+            await store.sql("update tenants set svix_payload_retention = false")
         self.versions = await store.versions()
         match obstacle:
             case "old rules" | "old credentials" | "old schemas":
                 self.versions = replace(self.versions, **{obstacle.removeprefix("old "): -1})
             case "rate limit":
                 await store.sql("update tenants set events_per_second = 5 where id = $1", self.tenant)
-            case "ordered":
-                await store.sql(ORDERED, self.endpoints[-1])
+            case _ if obstacle in WAITS:
+                await store.sql("update endpoints set removed_at = null where id = $1", self.endpoints[-1])
+                await store.sql(WAITS[obstacle], self.endpoints[-1])
             case "changed customer":
                 self.customers = [CUSTOMER._replace(uid="bob")]
             case "repeated key" | "reused key" | "expired key":
@@ -97,7 +100,7 @@ async def test_append_one_event_equals_general_append(comparison, endpoints):
         assert_same_rows(fast, general, differences.APPEND)
         return "append_one_event" in fast.taken
 
-    assert await check_cases(comparison, check, ordinary=50, obstacles=OBSTACLES) == 50
+    assert await check_cases(comparison, "append_one_event", check, ordinary=50, obstacles=OBSTACLES) == 50
 
 
 async def test_append_and_lease_equals_append_and_claim(comparison, endpoints):
@@ -131,7 +134,7 @@ async def test_append_and_lease_equals_append_and_claim(comparison, endpoints):
         return request.endpoints[0] in leased
 
     obstacles = (*OBSTACLES, *BLOCKS, "quorum", "backlog")
-    assert await check_cases(comparison, check, ordinary=60, obstacles=obstacles) >= 25
+    assert await check_cases(comparison, "append_and_lease", check, ordinary=60, obstacles=obstacles) >= 25
 
 
 async def prepare_endpoints(case, request):

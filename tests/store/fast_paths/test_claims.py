@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 from tests.store.fast_paths import differences
-from tests.store.fast_paths.cases import BLOCKS, FAILING, ORDERED, VARIATIONS, check_cases
+from tests.store.fast_paths.cases import BLOCKS, FAILING, VARIATIONS, WAITS, check_cases
 from tests.store.fast_paths.comparison import assert_same_rows
 
 
@@ -13,7 +13,7 @@ async def test_claim_unblocked_equals_claim_deliveries(comparison):
 
     async def check(case):
         if case.chance(0.2):
-            await store.sql(ORDERED, case.choice(endpoints))
+            await store.sql(case.choice(list(WAITS.values())), case.choice(endpoints))
         await case.build_queues(endpoints, case.randint(1, 8))
         await case.vary(endpoints, [*VARIATIONS, *FAILING.values()])
         visited = case.some(endpoints)
@@ -34,4 +34,4 @@ async def test_claim_unblocked_equals_claim_deliveries(comparison):
         assert_same_rows(fast, general, differences.CLAIM)
         return "claim_unblocked" in fast.taken and bool(case.obstacle or fast.result.deliveries)
 
-    assert await check_cases(comparison, check, ordinary=80, obstacles=(*BLOCKS, "stuck")) >= 50
+    assert await check_cases(comparison, "claim_unblocked", check, ordinary=80, obstacles=(*BLOCKS, "stuck")) >= 50

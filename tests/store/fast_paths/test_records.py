@@ -6,7 +6,7 @@ from relay.domain.delivery.request import PhaseTimings
 from relay.store.queue.acks import AckRequest, AckStore
 from relay.store.queue.outcomes import MIN_SPLIT
 from tests.store.fast_paths import differences
-from tests.store.fast_paths.cases import BLOCKS, BREAKERS, FAILING, ORDERED, VARIATIONS, check_cases
+from tests.store.fast_paths.cases import BLOCKS, BREAKERS, FAILING, VARIATIONS, WAITS, check_cases
 from tests.store.fast_paths.comparison import assert_same_rows
 from tests.store.harness import GONE, TENANT, attempt, event, throttled_for
 
@@ -55,7 +55,7 @@ async def ordinary_batch(case, endpoints):
     """Return mostly first successes. A batch that is large enough to be split also has other outcomes."""
     is_large = case.chance(0.1)
     if case.chance(0.2):
-        await case.store.sql(ORDERED, endpoints[1])
+        await case.store.sql(case.choice(list(WAITS.values())), endpoints[1])
     await case.build_queues(endpoints[1:] if is_large else endpoints, case.randint(2, 5))
     if is_large:
         await case.store.append(*(event(to=endpoints[:1], receipt=case.new_id()) for _ in range(MIN_SPLIT + 5)))
@@ -106,4 +106,4 @@ async def test_record_successes_equals_general_recorder(comparison):
         return "record_successes" in fast.taken
 
     obstacles = (*UNHEALTHY, *MISHAPS, *OTHER_OUTCOMES, "second attempt")
-    assert await check_cases(comparison, check, ordinary=70, obstacles=obstacles) >= 35
+    assert await check_cases(comparison, "record_successes", check, ordinary=70, obstacles=obstacles) >= 35
