@@ -18,6 +18,8 @@ TERMS = {
     "unreceived": "No endpoint",
     "new_prefix": "no longer",
     "unchecked": "too many",
+    "keyless": "`ordering_key_from`",
+    "unordered": "out of order",
 }
 
 
@@ -117,3 +119,12 @@ def test_a_partly_read_tenant_says_which_sources_are_unchecked(source):
     received = flow(*many, handler(source=source))
     assert flow().unchecked(["live"]) == received.unchecked(["live"]) == []
     assert kinds(flow(*many).unchecked(["live"])) == kinds(received.unchecked(["live"], without="app")) == ["unchecked"]
+
+
+@pytest.mark.parametrize("link", ["live", None])
+@pytest.mark.parametrize(
+    ("source", "expected"), [(LIVE, ["unordered"]), (LIVE._replace(lacks_ordering_key=True), ["keyless"]), (OWN, [])]
+)
+def test_latest_only_warns_about_the_vendors_that_an_endpoint_receives(link, source, expected):
+    endpoints = [Subscriber("a", link, latest_only=True), Subscriber("b", event_types=["site.*"], latest_only=True)]
+    assert kinds(Flow({"live": source}, {each.name: each for each in endpoints}).warnings()) == expected

@@ -33,3 +33,19 @@ def test_ignored_properties(code, names):
 )
 def test_json_that_is_encoded_twice(value, result):
     assert is_encoded_twice(json.dumps(value).encode()) is result
+
+
+@pytest.mark.parametrize(
+    ("body", "cancels"),
+    [
+        ("w.cancel = w.payload.draft; return w", True),
+        ("const out = w; out['cancel'] ||= true; return out", True),
+        ("return {cancel: true}", True),
+        ("const cancel = true; return {...w, cancel}", True),
+        ("w.cancel = false; return w", False),
+        ("if (w.cancel === true) w.url += 'w.cancel = 1'; return w /* w.cancel = true */", False),
+    ],
+)
+def test_canceling_is_a_mistake_only_with_latest_only(body, cancels):
+    code = f"function handler(w) {{ {body} }}"
+    assert (code_warnings(code), len(code_warnings(code, latest_only=True))) == ([], cancels)

@@ -61,3 +61,29 @@ async def test_a_removal_warns_about_the_side_that_remains(harness, source, orde
     assert "payments" in (await harness.send("DELETE", first)).headers["relay-warning"]
     assert len((await harness.get(second)).json()["warnings"]) == len(await diagnose(harness)) == 1
     assert "relay-warning" not in (await harness.send("DELETE", second)).headers
+
+
+@pytest.mark.parametrize("link", [{"source": "payments"}, {}])
+async def test_latest_only_warns_about_a_vendors_keys_and_order(harness, source, link):
+    endpoint = await harness.create(name="debounced", ordering="key", latest_only=True, **link)
+    (keyless,) = endpoint["warnings"]
+    changed = await patch(harness, source, ordering_key_from="body:id")
+    (unordered,) = (await harness.get(f"/v1/endpoints/{endpoint['id']}")).json()["warnings"]
+
+    assert ["ordering_key_from" in each for each in (keyless, unordered)] == [True, False]
+    assert changed["warnings"] == [f"debounced: {unordered}"]
+    assert (await patch(harness, source, ordering_key_from=None))["warnings"] == [f"debounced: {keyless}"]
+    assert len(await diagnose(harness)) == 1
+
+
+async def test_apply_gives_the_warnings_of_latest_only(harness):
+    await authenticate(harness)
+    script = {"code": 'function handler(w) { w.cancel = w.payload.ref !== "main"; return w; }'}
+    deploy = {"url": URL, "source": "code", "ordering": "key", "latest_only": True, "transformation": script}
+    for place in (None, "body:repository.id", None):
+        sources = {"code": {"provider": "token", "ordering_key_from": place}}
+        config = {"sources": sources, "endpoints": {"deploy": deploy}}
+        applied = (await harness.send("POST", "/v1/config/apply", {"config": config})).json()
+        (shown,) = (await harness.get("/v1/endpoints")).json()["data"]
+        assert len(shown["warnings"]) == 2
+        assert applied["warnings"] == [f"deploy: {each}" for each in shown["warnings"]]

@@ -36,6 +36,8 @@ class Producer(NamedTuple):
     provider: str | None = None
     # Whether it has its provider's types, and neither `type_from` nor the `former_types`.
     has_new_types: bool = False
+    # Whether it is a vendor without `ordering_key_from`.
+    lacks_ordering_key: bool = False
 
     @property
     def start(self) -> str:
@@ -57,11 +59,19 @@ class Subscriber:
     channels: Sequence[str] = ()
     state: str = EndpointState.ACTIVE
     when_disabled: str = WhenDisabled.HOLD
+    latest_only: bool = False
 
     @classmethod
     def of(cls, config: EndpointConfig, state: str = EndpointState.ACTIVE) -> Subscriber:
         return cls(
-            config.name, config.source, config.event_types, config.filter, config.channels, state, config.when_disabled
+            config.name,
+            config.source,
+            config.event_types,
+            config.filter,
+            config.channels,
+            state,
+            config.when_disabled,
+            config.latest_only,
         )
 
     def receives(self, source: Producer, solver: Solver | None = None) -> bool:
@@ -97,6 +107,25 @@ def link_warnings(endpoint: Subscriber, source: Producer | None, solver: Solver 
     ):
         warnings.append(
             f'The filter matches no event from "{source.name}". Change its conditions on the type or source.'
+        )
+    return warnings + latest_only_warnings(endpoint, [source], solver)
+
+
+def latest_only_warnings(endpoint: Subscriber, sources: Iterable[Producer], solver: Solver | None = None) -> list[str]:
+    """Warn about the vendors whose events `latest_only` cannot replace, or may replace with an older state."""
+    if not endpoint.latest_only:
+        return []
+    solver, warnings = solver or Solver(MAX_STEPS), []
+    vendors = [each for each in sources if each.provider and endpoint.receives(each, solver)]
+    if keyless := sorted(f'"{each.name}"' for each in vendors if each.lacks_ordering_key):
+        warnings.append(
+            f"`latest_only` replaces no events from {_listed(keyless)}, because they have no ordering key. "
+            "Set the source's `ordering_key_from`."
+        )
+    if keyed := sorted(f'"{each.name}"' for each in vendors if not each.lacks_ordering_key):
+        warnings.append(
+            f"Events from {_listed(keyed)} can arrive out of order, and `latest_only` keeps the last to arrive. "
+            "Have your handler fetch the current state from the vendor."
         )
     return warnings
 
@@ -180,8 +209,9 @@ class Flow:
         warnings = [f"{each.name}: {text}" for each in linked for text in link_warnings(each, source, self._solver)]
         if source is None:
             return warnings
-        others = (each for each in self.endpoints.values() if each.source is None)
-        warnings += (f"{each.name}: {text}" for each in others for text in _former_type(source, each))
+        for each in (each for each in self.endpoints.values() if each.source is None):
+            debouncing = latest_only_warnings(each, [source], self._solver) if self.is_complete else []
+            warnings += (f"{each.name}: {text}" for text in (*_former_type(source, each), *debouncing))
         return [*warnings, *self._unreceived(source)]
 
     def warnings(self) -> list[str]:

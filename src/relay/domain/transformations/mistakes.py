@@ -7,6 +7,10 @@ from collections.abc import Iterable, Iterator
 from itertools import islice
 
 ENCODED_TWICE = "The body is a JSON string that contains JSON. To send an object, set `payload` without JSON.stringify."
+CANCELS_LATEST = (
+    "With `latest_only`, an event replaces the earlier ones before the script runs. If the script then cancels it, "
+    "none of them is sent. Use a `filter` instead of `cancel`."
+)
 
 _MAX_WARNINGS = 10
 # A script may give its own inputs a default, so changes to the last two are no mistake.
@@ -29,6 +33,8 @@ _CHANGE = re.compile(
     r"(?<![\w$.])(?P<delete>delete\s++)?(?P<owner>[\w$]++)\.(?P<name>[\w$]{1,64}+)"
     r"(?(delete)|(?:\.[\w$]++|\[[^\[\]]*+\])*+\s*+(?:\+|\|\||\?\?)?=(?!=))"
 )
+# An assignment to any object's `cancel`, or such a key in an object literal, unless the value is just `false`.
+_CANCEL = re.compile(r"(?:\.cancel\s*+(?:\|\||\?\?)?=(?!=)|[{,]\s*+cancel\s*+(?::|(?=[,}])))(?!\s*+false *+[;,}\n])")
 _QUOTED_MEMBER = re.compile(r"""\[(["'])(\w++)\1\]""")
 _QUOTED_KEY = re.compile(r"""([{,]\s*+)(["'])(\w++)\2(?=\s*+:)""")
 # These end where the keys start in `return {...webhook, a: 1}` and in `Object.assign(webhook, {a: 1})`.
@@ -46,9 +52,15 @@ def property_warnings(changed: Iterable[str]) -> list[str]:
     ][:_MAX_WARNINGS]
 
 
-def code_warnings(code: str) -> list[str]:
-    """Find ignored properties without running the script. Only direct changes to the handler's parameter show."""
+def code_warnings(code: str, *, latest_only: bool = False) -> list[str]:
+    """Find mistakes without running the script."""
     code = _NOT_CODE.sub(" ", _QUOTED_KEY.sub(r"\1\3", _QUOTED_MEMBER.sub(r".\2", code)))
+    warnings = property_warnings(_changed_properties(code))
+    return [*warnings, CANCELS_LATEST] if latest_only and _CANCEL.search(code) else warnings
+
+
+def _changed_properties(code: str) -> list[str]:
+    """Return the properties that code without strings or comments changes directly on the handler's parameter."""
     parameter = _PARAMETER.search(code)
     if parameter is None:
         return []
@@ -56,7 +68,7 @@ def code_warnings(code: str) -> list[str]:
     for each in islice(_EXTENSION.finditer(code), _MAX_WARNINGS):
         if parameter[1] in each.groups():
             names += _object_keys(code, each.end())
-    return property_warnings(names)
+    return names
 
 
 def _object_keys(code: str, start: int) -> Iterator[str]:

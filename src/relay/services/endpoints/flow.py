@@ -12,7 +12,7 @@ from uuid import UUID
 
 from relay.domain.auth.tenants import TenantKind
 from relay.domain.endpoints.config import Endpoint
-from relay.domain.endpoints.flow import Flow, Producer, Subscriber, link_warnings
+from relay.domain.endpoints.flow import Flow, Producer, Subscriber, latest_only_warnings, link_warnings
 from relay.domain.endpoints.operational import OperationalEvents, operational_patterns
 from relay.services.context import Context, query
 from relay.services.endpoints import source_rules, vendor_conflicts
@@ -54,9 +54,14 @@ async def check_endpoints(ctx: Context, endpoints: Sequence[Endpoint]) -> list[l
     sources = await ctx.deps.endpoints.flows.find_sources({each for each in links if each[1]})
     subscribing = {each.tenant for each in endpoints if operational_patterns(each.config.event_types)}
     events = await ctx.deps.endpoints.flows.operational_events(subscribing)
+    debouncing = {each.tenant for each in endpoints if each.config.latest_only and not each.config.source}
+    all_sources = {each: await ctx.deps.endpoints.flows.sources(each) for each in debouncing if not ctx.is_portal}
     checked = zip(endpoints, links, await vendor_conflicts.check_endpoints(ctx, endpoints), strict=True)
     return [
         link_warnings(subscriber(each), sources.get(link))
+        + latest_only_warnings(
+            subscriber(each), () if each.config.source else all_sources.get(each.tenant, {}).values()
+        )
         + conflicts
         + operational_warnings(each.config, events.get(each.tenant, OperationalEvents.ON))
         for each, link, conflicts in checked
@@ -102,7 +107,8 @@ def producer(source: SourceRow) -> Producer:
     if (vendor := source.vendor) is None:
         return Producer(source.name)
     has_new_types = vendor.created_since_0_5 and "type_from" not in vendor.overrides
-    return Producer(source.name, vendor.overrides.get("type_prefix") or vendor.provider, vendor.provider, has_new_types)
+    prefix = vendor.overrides.get("type_prefix") or vendor.provider
+    return Producer(source.name, prefix, vendor.provider, has_new_types, "ordering_key_from" not in vendor.overrides)
 
 
 def _received(flow: Flow, endpoint: Endpoint) -> Iterator[str]:

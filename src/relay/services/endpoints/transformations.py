@@ -200,7 +200,7 @@ async def _run(ctx: Context, draft: _Draft, claimed: ClaimedDelivery, *, with_re
     if draft.needs_same_body and output and output.body != claimed.payload:
         warnings.append(CHANGED_BODY)
     if with_request:
-        warnings += code_warnings(script.code)
+        warnings += code_warnings(script.code, latest_only=config.latest_only)
     return TransformationTested(
         request=await preview_request(ctx, config, claimed, script, given, output) if output and with_request else None,
         method=output.method if output else None,

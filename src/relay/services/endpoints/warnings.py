@@ -26,7 +26,7 @@ def endpoint_warnings(config: EndpointConfig) -> list[str]:
     if config.ordering is Ordering.NONE and DRIVERS[config.transport].keeps_order(config.url):
         warnings.append(UNORDERED)
     if config.transformation and config.transformation.enabled:
-        warnings += code_warnings(config.transformation.script.code)
+        warnings += code_warnings(config.transformation.script.code, latest_only=config.latest_only)
     return warnings
 
 

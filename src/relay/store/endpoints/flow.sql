@@ -4,7 +4,8 @@
 -- parameters: tenant, limit
 -- index: sources_page
 select source_name(s.name) as name, coalesce(s.options ->> 'type_prefix', s.provider) as type_prefix, s.provider,
-       s.created_since_0_5 and s.options ->> 'type_from' is null as has_new_types
+       s.created_since_0_5 and s.options ->> 'type_from' is null as has_new_types,
+       s.provider is not null and s.options ->> 'ordering_key_from' is null as lacks_ordering_key
 from sources s
 where s.tenant = $1 and s.removed_at is null and (s.auth <> '{}' or s.provider is not null)
 order by s.id desc limit $2;
@@ -13,7 +14,8 @@ order by s.id desc limit $2;
 -- parameters: tenants, names
 -- index: sources_name or sources_page
 select w.tenant, w.name, coalesce(s.options ->> 'type_prefix', s.provider) as type_prefix, s.provider,
-       s.created_since_0_5 and s.options ->> 'type_from' is null as has_new_types
+       s.created_since_0_5 and s.options ->> 'type_from' is null as has_new_types,
+       s.provider is not null and s.options ->> 'ordering_key_from' is null as lacks_ordering_key
 from unnest($1::text[], $2::text[]) as w (tenant, name)
 cross join lateral (
     select s.options, s.provider, s.created_since_0_5 from sources s
@@ -26,7 +28,8 @@ cross join lateral (
 -- parameters: tenant, limit
 -- index: endpoints_page or endpoints_name
 -- Choose the endpoints that have a source before the others.
-select e.name, e.source, e.event_types, e.filter::text, e.channels, e.status::text as state, e.when_disabled
+select e.name, e.source, e.event_types, e.filter::text, e.channels, e.status::text as state, e.when_disabled,
+       e.latest_only is true as latest_only
 from endpoints e
 where e.tenant = $1 and e.removed_at is null
 order by e.source is null, e.id desc limit $2;
@@ -36,7 +39,8 @@ order by e.source is null, e.id desc limit $2;
 -- index: endpoints_page or endpoints_name, endpoint_state_pkey
 -- Choose the endpoints that have a source before the others. `total` exceeds the number of rows if any is left out.
 with chosen as materialized (
-    select e.id, e.name, e.source, e.event_types, e.filter, e.channels, e.status, e.when_disabled from endpoints e
+    select e.id, e.name, e.source, e.event_types, e.filter, e.channels, e.status, e.when_disabled, e.latest_only
+    from endpoints e
     where e.tenant = $1 and e.removed_at is null
     order by e.source is null, e.id desc limit $2::bigint + 1
 ), sized as (
@@ -45,7 +49,8 @@ with chosen as materialized (
     from chosen c
     window earlier as (order by c.source is null, c.id desc rows between unbounded preceding and 1 preceding)
 )
-select e.id, e.total, e.name, e.source, e.event_types, e.filter::text, e.channels, e.status::text as state, e.when_disabled
+select e.id, e.total, e.name, e.source, e.event_types, e.filter::text, e.channels, e.status::text as state, e.when_disabled,
+       e.latest_only is true as latest_only
 from sized e cross join lateral state_of(e.id) s
 where e.place <= $2 and e.bytes_before < $3::bigint
 order by unhealthy_since(s) is null, e.status = 'active', e.source is null, e.name;
