@@ -1302,6 +1302,23 @@ CREATE TABLE public.secrets (
     is_customers boolean
 );
 
+CREATE TABLE public.series_marks (
+    id bigint NOT NULL,
+    tenant text NOT NULL,
+    endpoint_id uuid NOT NULL,
+    series bigint NOT NULL
+)
+WITH (autovacuum_vacuum_scale_factor='0', autovacuum_vacuum_threshold='5000', autovacuum_vacuum_cost_delay='0', vacuum_truncate='false');
+
+ALTER TABLE public.series_marks ALTER COLUMN id ADD GENERATED ALWAYS AS IDENTITY (
+    SEQUENCE NAME public.series_marks_id_seq
+    START WITH 1
+    INCREMENT BY 1
+    NO MINVALUE
+    NO MAXVALUE
+    CACHE 1
+);
+
 CREATE TABLE public.service_settings (
     kind text NOT NULL,
     settings jsonb NOT NULL
@@ -1640,6 +1657,9 @@ ALTER TABLE ONLY public.search_blocks
 ALTER TABLE ONLY public.secrets
     ADD CONSTRAINT secrets_pkey PRIMARY KEY (id);
 
+ALTER TABLE ONLY public.series_marks
+    ADD CONSTRAINT series_marks_pkey PRIMARY KEY (id);
+
 ALTER TABLE ONLY public.service_settings
     ADD CONSTRAINT service_settings_pkey PRIMARY KEY (kind);
 
@@ -1754,6 +1774,8 @@ END;
 CREATE INDEX deliveries_leased ON public.deliveries USING btree (endpoint_id, id, lease_until) WHERE (status = 'in_flight'::public.delivery_status);
 
 CREATE INDEX deliveries_least_tried ON public.deliveries USING btree (endpoint_id, public.tries_rank(status, attempts), due_at) WITH (deduplicate_items=off) WHERE (public.tries_rank(status, attempts) IS NOT NULL);
+
+CREATE INDEX deliveries_of_series ON public.deliveries USING btree (endpoint_id, series, status, order_no) WHERE ((series IS NOT NULL) AND (((canceled_at IS NULL) AND (discarded_at IS NULL)) IS TRUE));
 
 CREATE INDEX deliveries_owed ON public.deliveries USING btree (tenant, id) WHERE ((status = ANY (ARRAY['pending'::public.delivery_status, 'in_flight'::public.delivery_status, 'dead'::public.delivery_status])) AND (discarded_at IS NULL) AND (lease_token IS NULL));
 

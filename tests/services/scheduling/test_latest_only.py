@@ -12,7 +12,7 @@ from relay.store.replays.steps import ReplaySteps
 from tests.gateway.api.harness import ENDPOINTS, new_id
 from tests.support.asgi import call
 from tests.support.claiming import claim_due
-from tests.support.failing import exhaust, fail, succeed
+from tests.support.failing import fail, succeed
 from tests.support.latest_only import LatestOnly
 from tests.support.pull import Consumer
 
@@ -323,16 +323,6 @@ async def test_delivery_in_flight_is_replaced_only_after_it_fails(harness, lates
     assert (await latest.drain(), await latest.replaced()) == ([], {"a1": "a2"})
     await latest.wait(60)
     assert await latest.drain() == ["a2"]
-
-
-async def test_dead_letter_is_not_replaced_and_still_blocks(harness, latest):
-    latest.delay = 0
-    await latest.post("a1")
-    await exhaust(harness, (await latest.claim())["a1"])
-    await latest.post("a2", "a3")
-    assert await latest.drain() == []
-    await latest.resend("a1")
-    assert await latest.drain() == ["a1", "a3"]
 
 
 async def test_resend_neither_replaces_nor_is_replaced(latest):

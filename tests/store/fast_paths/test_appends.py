@@ -50,8 +50,7 @@ class Request:
     async def prepare(self):
         """Read the versions, and set up the case's obstacle."""
         store, obstacle = self.case.store, self.case.obstacle
-        if self.case.chance(0.3):
-            await store.sql("update tenants set svix_payload_retention = false")
+        await store.sql("update tenants set svix_payload_retention = false where $1", self.case.chance(0.3))
         self.versions = await store.versions()
         match obstacle:
             case "old rules" | "old credentials" | "old schemas":

@@ -71,7 +71,11 @@ class Event:
         return None if self.wait_seconds is None else self.posted_at + timedelta(seconds=self.wait_seconds)
 
     def is_in_series_with(self, other):
-        return self.key is not None and (self.key, self.type) == (other.key, other.type)
+        return self.key is not None and (self.key, self.type, self.is_from_vendor) == (
+            other.key,
+            other.type,
+            other.is_from_vendor,
+        )
 
 
 @dataclass(eq=False)
@@ -153,9 +157,14 @@ class Generation:
         return responses.classify(self.endpoint, self.event, arrivals[-1].status) if arrivals else None
 
     @property
+    def is_dead_letter(self):
+        return self.outcome not in (None, *COMPLETED, "erased") and self.discarded_at == NEVER
+
+    @property
     def may_be_replaced(self):
         """Whether it was replaced, or may have been since Relay last showed it."""
-        if self.outcome is not None or self.superseded_at != NEVER:
+        is_outdated = self.is_dead_letter and self.endpoint.later_in_series(self.event)
+        if (self.outcome is not None and not is_outdated) or self.superseded_at != NEVER:
             return self.outcome == "replaced"
         return self.event.key is not None and True in self.endpoint.latest_only.values(self.queued_at)
 
@@ -267,6 +276,17 @@ class Endpoint:
 
     def latest(self, event):
         return self.deliveries[event][-1]
+
+    def had_latest_only_since(self, event):
+        return False not in self.latest_only.values(self.latest(event).queued_at)
+
+    def later_in_series(self, event):
+        events = self.customer.events
+        return [
+            each
+            for each in events[events.index(event) + 1 :]
+            if each.is_in_series_with(event) and each in self.deliveries
+        ]
 
     def breaker_may_have_opened(self, before=NEVER):
         failures = sum(each.at < before and responses.counts_toward_breaker(each.status) for each in self.all_arrivals)

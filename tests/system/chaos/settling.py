@@ -11,12 +11,13 @@ from tests.system.chaos import checks, consumers
 from tests.system.chaos.checks import liveness, outcomes, scheduling
 from tests.system.chaos.model import BLOCKING_REASONS, UNFINISHED
 from tests.system.chaos.responses import RETRY_TOO_LATE
-from tests.system.chaos.timeline import is_after_the_test
+from tests.system.chaos.timeline import is_after_the_test, wall_clock
 
 _SEQUENCER_WORK = """
     select w.kind from endpoints e join (
         select 'mark' as kind, endpoint_id from order_marks where held_until is null or held_until <= now()
         union all select 'timer', endpoint_id from order_timers where wake_at < now() + interval '10 minutes'
+        union all select 'series', endpoint_id from series_marks
         union all select 'change', endpoint_id from order_changes
     ) w on w.endpoint_id = e.id
     where e.name = $1
@@ -37,6 +38,7 @@ def settle(world, endpoint):
 
     world.wait_for_no(f"unfinished deliveries at {endpoint}", moving)
     checks.run(endpoint, *checks.OF_AN_ENDPOINT)
+    checks.run((endpoint, shown), scheduling.outdated_dead_letters_are_replaced)
     return shown
 
 
@@ -75,14 +77,17 @@ def _is_due_after_the_test(row, field="next_attempt_at"):
 
 def _unfinished_replacements(world, endpoint, shown):
     """A delivery at rest can still be replaced. The API cannot show that, so wait for the sequencer and look again."""
-    pending = [event for event, row in shown.items() if row["status"] == "pending"]
-    if not (endpoint.is_latest_only and pending):
+    unsent = [event for event, row in shown.items() if row["status"] in ("pending", "dead")]
+    if not (endpoint.is_latest_only and unsent):
         return []
+    times = [each.deliver_at for each in unsent if each.deliver_at]
+    if soon := [each for each in times if each > wall_clock() and not is_after_the_test(each)]:
+        return soon
     if work := world.fetch(_SEQUENCER_WORK, endpoint.name):
         return work
     rows = world.deliveries(endpoint)
     fields = ("status", "scheduled_for", "waiting_for_event")
-    return [rows[each.id] for each in pending if any(rows[each.id][name] != shown[each][name] for name in fields)]
+    return [rows[each.id] for each in unsent if any(rows[each.id][name] != shown[each][name] for name in fields)]
 
 
 def _is_at_rest(world, endpoint, event, shown):

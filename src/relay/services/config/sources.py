@@ -133,7 +133,9 @@ async def _plan_creation(ctx: Context, plan: Plan, name: str, fields: Fields, ba
         check_key(options, secret)
         if options.provider.needs_secret and secret is None:
             plan.warnings.append(f"{name} has no `secret`, so it accepts no events until you set one.")
-        plan.sources[name] = Producer(name, options.type_prefix, options.provider.name, new.type_from is None)
+        plan.sources[name] = Producer(
+            name, options.type_prefix, options.provider.name, new.type_from is None, options.ordering_key_from is None
+        )
         plan.vendors[name] = VendorSecret(name, options.provider.name, secret)
         plan.supplied_secrets.add(name)
         plan.vendor_options[name] = options
@@ -206,7 +208,7 @@ def _record_vendor(plan: Plan, name: str, vendor: VendorRow, overrides: Fields, 
     old, new = (each.get("type_prefix") or vendor.provider for each in (vendor.overrides, overrides))
     has_new_types = vendor.created_since_0_5 and "type_from" not in overrides
     plan.vendor_options[name] = stored_options(vendor.provider, overrides)
-    plan.sources[name] = Producer(name, new, vendor.provider, has_new_types)
+    plan.sources[name] = Producer(name, new, vendor.provider, has_new_types, "ordering_key_from" not in overrides)
     plan.vendors[name] = VendorSecret(name, vendor.provider, secret or vendor.secret, vendor.url_token)
     if new != old:
         plan.changed_prefixes[name] = (old, new)

@@ -13,6 +13,7 @@ from relay.store.db.filters import DeadLetterFilter
 from relay.store.dead_letters.listing import PICK_WINDOWS, DeadLetterCursor, pick
 from relay.store.dead_letters.requeue import Requeuer
 from relay.store.dead_letters.unrouted import MAX_FAN_OUT, current_rules, route_again
+from relay.store.queue.ordering import replace_outdated
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,9 +74,9 @@ class BulkActions:
         await requeuer.reopen(rows)
         unrouted = [row for row in locked if row["unrouted"]]
         routed, has_more = await route_again(requeuer, unrouted, rules, self.limits.fan_out)
-        await requeuer.queue_behind_live(
-            {row["id"]: row["endpoint_id"] for row in rows} | {each.id: each.endpoint_id for each in routed}
-        )
+        created = {each.id: each.endpoint_id for each in routed}
+        requeuer.closed += await replace_outdated(requeuer.connection, requeuer.tenant, created)
+        await requeuer.queue_behind_live({row["id"]: row["endpoint_id"] for row in rows} | created)
         count = len(rows) + len({each.receipt_id for each in routed}) + requeuer.closed[ReceiptOutcome.NO_SUBSCRIBERS]
         await self._audit(AuditAction.DEAD_LETTERS_REDRIVE, filters, count)
         # Events that were left for later come before `picked.next`, so keep the old cursor.

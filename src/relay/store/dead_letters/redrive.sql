@@ -48,7 +48,7 @@ order by d.id for no key update of d;
 -- parameters: tenant, deliveries uuid[], which text, dead before timestamptz or null
 -- index: deliveries_pkey, endpoints_pkey, journal_pkey
 -- Start a new generation of each delivery, due now and with the same id. `which` is `any`, `unacked` (except those
--- still waiting for their first attempt) or `dead` (not discarded, and dead before the given time, which skips a
+-- still waiting for their first attempt) or `dead` (not discarded or outdated, and dead before the given time, which skips a
 -- delivery that failed again after it was selected).
 --
 -- An ordered delivery waits for its turn: a parked one stays parked, and a trigger parks one that had finished.
@@ -68,6 +68,7 @@ with held as materialized (
       and case $3::text when 'any' then true
                         when 'unacked' then d.acked_at is null and (d.status <> 'pending' or d.attempts > 0)
                         else d.status = 'dead' and d.discarded_at is null
+                            and (d.series is null or not is_outdated(d.endpoint_id, d.journal_day, d.receipt_id))
                             and ($4::timestamptz is null or d.dead_at < $4) end
     order by d.id for no key update of d
 ), moved as (

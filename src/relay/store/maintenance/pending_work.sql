@@ -32,6 +32,7 @@ select
     -- A suspended sequencer does not poll for acks, so it keeps running while any endpoint is ordered.
     (select true from endpoints e where e.ordering <> 'none' and e.removed_at is null order by e.id limit 1)
     or (select true from order_marks m order by m.id limit 1)
+    or (select true from series_marks m order by m.id limit 1)
     as sequencer,
 
     (select true from endpoints e where 'relay.notice' = any (e.event_types) and e.removed_at is null order by e.tenant limit 1)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from uuid import UUID
 
@@ -82,3 +82,13 @@ async def apply_order_change(database: Database, endpoint: UUID) -> None:
     """Reorder the first deliveries of an endpoint's backlog."""
     async with database.connection() as connection:
         await connection.execute(statements.text("apply_order_change"), endpoint, FIRST_CHANGE_BATCH)
+
+
+async def replace_outdated(
+    connection: Connection, tenant: str, endpoint_by_delivery: Mapping[UUID, UUID]
+) -> Counter[ReceiptOutcome]:
+    """Replace this transaction's new deliveries that have a successor, and count the receipts that this closes."""
+    if not await on(connection).fetch("hold_latest_only", tenant, list(set(endpoint_by_delivery.values()))):
+        return Counter()
+    rows = await on(connection).fetch("replace_outdated", tenant, list(endpoint_by_delivery))
+    return Counter(ReceiptOutcome(row["outcome"]) for row in rows)

@@ -21,3 +21,23 @@ select e.tenant, e.id, $3::boolean from endpoints e where e.tenant = $1 and e.id
 -- parameters: endpoint, batch integer
 -- index: order_changes_pkey, deliveries_to_unscheduled, deliveries_pkey
 select apply_order_change($1, $2);
+
+-- name: hold_latest_only
+-- parameters: tenant, endpoints uuid[]
+-- index: endpoints_page or endpoints_pkey
+-- Release no delivery of these `latest_only` endpoints until the transaction ends. A new event could otherwise overtake
+-- an older one that the transaction has checked with is_outdated and is about to queue.
+select pg_advisory_xact_lock_shared(series_lock(e.id))
+from endpoints e where e.tenant = $1 and e.id = any ($2::uuid[]) and e.latest_only;
+
+-- name: replace_outdated
+-- parameters: tenant, deliveries uuid[]
+-- index: deliveries_pkey
+-- Requires hold_latest_only. Return the outcome of each receipt that this closes.
+select c.outcome::text as outcome
+from (select array_agg(d.id) as ids, array_agg(s.receipt_id) as successors
+      from unnest($2::uuid[]) as w (id)
+      cross join lateral (select * from deliveries d0 where d0.id = w.id offset 0) d
+      cross join lateral successor_of(d.endpoint_id, d.series, d.journal_day, d.receipt_id, d.order_no) s
+      where d.tenant = $1 and d.series is not null and s.id is not null) o,
+     unnest(cancel_deliveries(o.ids, o.successors)) c;

@@ -63,6 +63,7 @@ class EventSender:
         if not self._dry_run:
             await self._requeuer.fetch("lock_replayed_deliveries", self._endpoint, receipts)
             await self._requeuer.lock_receipts(receipts)
+            await self._requeuer.fetch("hold_latest_only", [self._endpoint])
         days = [ids.day_of(receipt) for receipt in receipts]
         rows = await self._requeuer.fetch("delivery_histories", self._endpoint, receipts, days, EXAMPLE_SOURCE_PREFIX)
         self._erased = {row["receipt_id"] for row in rows if row["is_erased"]}

@@ -112,7 +112,9 @@ left join lateral (
 ) d on true
 where not is_source_test(j.forwarded)
   and (d.id is not null or not (starts_with(j.source, $5) or j.source = 'relay:operations' and j.type = 'relay.notice'))
-  and ((select e.source is null from endpoints e where e.id = $2) or may_receive($2, w.receipt));
+  and ((select e.source is null from endpoints e where e.id = $2) or may_receive($2, w.receipt))
+  -- With `latest_only`, an outdated event would overwrite a later one.
+  and (d.status in ('pending', 'in_flight') or not is_outdated($2, w.day, w.receipt));
 
 -- name: expect_replayed
 -- parameters: tenant, receipts uuid[]

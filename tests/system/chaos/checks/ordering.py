@@ -63,7 +63,7 @@ def _released_at(generation):
     """Return the earliest time at which later events can go. A re-drive takes over a blocked key or an open turn."""
     later = generation.endpoint.deliveries[generation.event][generation.number + 1 :]
     by_redrive = _released_at(later[0]) if later else NEVER
-    if generation.blocks_key:
+    if generation.blocks_key and not generation.may_be_replaced:
         return min(
             generation.discarded_at, generation.excuses.get("erased", NEVER), generation.unordered_at, by_redrive
         )

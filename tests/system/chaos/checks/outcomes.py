@@ -1,6 +1,6 @@
 """Checks of the API's view of one endpoint's deliveries. Each takes the endpoint and its rows."""
 
-from tests.system.chaos.model import COMPLETED, UNFINISHED
+from tests.system.chaos.model import BLOCKING_REASONS, COMPLETED, UNFINISHED
 from tests.system.chaos.responses import PERMANENT, SUCCESS
 from tests.system.chaos.timeline import NEVER
 
@@ -45,12 +45,18 @@ def outcome_of(row):
     return _CANCELLATIONS[row["canceled_by"]] if row["canceled"] else row["reason"] or row["status"]
 
 
+def may_have_died(generation):
+    """A dead letter can be replaced before the test sees it."""
+    has_failed = any(_has_earned(generation, reason) for reason in BLOCKING_REASONS)
+    return generation.is_dead_letter or has_failed or "endpoint_disabled" in generation.excuses
+
+
 def _is_true(generation, outcome):
     """Return whether the operations and the consumer's responses explain a delivery's state."""
     if "erased" in generation.excuses and outcome not in COMPLETED:
         return outcome == "erased"
     if generation.outcome is not None:
-        return outcome == generation.outcome
+        return outcome == generation.outcome or (outcome == "replaced" and generation.is_dead_letter)
     if "canceled_by_user" in generation.excuses and outcome != "canceled_by_user":
         return False
     if outcome in generation.excuses or outcome == "replaced":  # `replacements_are_justified` checks the cause.

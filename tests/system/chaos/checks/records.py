@@ -6,7 +6,6 @@ from hashlib import sha256
 
 from tests.system.chaos.model import COMPLETED
 from tests.system.chaos.responses import RESET, SUCCESS, classify
-from tests.system.chaos.timeline import NEVER
 
 
 def endpoints_are_listed(world):
@@ -54,9 +53,7 @@ def dead_letters_are_listed(world):
             (row["event_id"], row["consumer"], row["reason"]) for row in world.rows(customer, "dead-letters")
         )
         latest = [each for event in customer.events for each in _latest(customer, event)]
-        expected = Counter(
-            (each.event.id, each.endpoint.name, each.outcome) for each in latest if _is_dead_letter(each)
-        )
+        expected = Counter((each.event.id, each.endpoint.name, each.outcome) for each in latest if each.is_dead_letter)
         if listed != expected:
             yield f"the dead letters of {customer.uid} lack {expected - listed} and add {listed - expected}"
 
@@ -95,15 +92,11 @@ def _latest(customer, event):
     return [endpoint.latest(event) for endpoint in customer.all_endpoints if event in endpoint.deliveries]
 
 
-def _is_dead_letter(generation):
-    return generation.outcome not in (*COMPLETED, "erased") and generation.discarded_at == NEVER
-
-
 def _receipt_fields(customer, event):
     latest, body = _latest(customer, event), b"" if event.is_erased else event.body
-    if any(map(_is_dead_letter, latest)):
+    if any(each.is_dead_letter for each in latest):
         outcome = None
-    elif any(each.outcome not in COMPLETED for each in latest):
+    elif any(each.outcome not in COMPLETED or each.outcome == "canceled_by_user" for each in latest):
         outcome = "closed_incomplete"
     elif any(each.number or event in each.endpoint.replayed for each in latest):
         outcome = "delivered_after_redrive"
@@ -121,7 +114,7 @@ def _true_codes(customer, event):
         statuses = [(each.endpoint, event, sent.status) for each in dead for sent in each.endpoint.arrivals_of(event)]
         codes = ["erased", *("erased_after_sending" for each in statuses if classify(*each) == SUCCESS)]
     elif dead:
-        codes = [each.outcome for each in dead if _is_dead_letter(each)] or ["discarded"]
+        codes = [each.outcome for each in dead if each.is_dead_letter] or ["discarded"]
     elif not event.is_erased and any(event in each.skipped.keys() - each.deliveries for each in customer.all_endpoints):
         codes = ["skipped_while_disabled"]
     elif latest:

@@ -3,9 +3,10 @@
 from collections import Counter
 from datetime import datetime, timedelta
 
+from tests.system.chaos.checks.outcomes import may_have_died
 from tests.system.chaos.checks.retries import CLOCK_TOLERANCE_SECONDS
 from tests.system.chaos.model import SUCCEEDED, WITHDRAWN
-from tests.system.chaos.timeline import NEVER
+from tests.system.chaos.timeline import NEVER, is_after_the_test
 
 _TOLERANCE = timedelta(seconds=CLOCK_TOLERANCE_SECONDS)
 _TIMELINE_ENTRIES = {"canceled_by_user": "canceled", "replaced": "replaced"} | dict.fromkeys(SUCCEEDED, "acked")
@@ -32,11 +33,11 @@ def _earliest_time(endpoint, event):
 
 
 def replacements_are_justified(view):
-    """Only a later, waiting event with the same key and type replaces one, so the last of them is never lost."""
+    """Only a later event with the same key and type replaces one, so the last of them is never lost."""
     endpoint, shown = view
     by_receipt = {event.receipt: event for event in shown}
     for event, row in shown.items():
-        if row["canceled_by"] == "newer_event" and (older := endpoint.latest(event)).outcome is None:
+        if row["canceled_by"] == "newer_event" and (older := endpoint.latest(event)).outcome != "replaced":
             newer = by_receipt.get(row["replaced_by"])
             objections = _objections(older, endpoint.latest(newer), row) if newer else ["it has no delivery here"]
             if objections:
@@ -46,16 +47,42 @@ def replacements_are_justified(view):
 def _objections(older, newer, row):
     endpoint, replaced_at = older.endpoint, datetime.fromisoformat(row["acked_at"])
     position, deliver_at = endpoint.customer.events.index, newer.event.deliver_at
+    is_redriven = any(each.number or each.event in endpoint.replayed for each in (older, newer))
+    if deliver_at and may_have_died(older):  # An event that is sent now replaces a dead letter at once.
+        deliver_at = min(deliver_at, endpoint.scheduled_for[newer.event])
     found = {
         "they share no key and type": not older.event.is_in_series_with(newer.event),
         "that event is not later": position(newer.event) <= position(older.event),
         "that event had been given up": newer.outcome in ("canceled_by_user", "erased"),
         "its deliver_at had not passed": deliver_at is not None and replaced_at + _TOLERANCE < deliver_at,
-        "one of them was re-driven": any(each.number or each.event in endpoint.replayed for each in (older, newer)),
+        "one of them was re-driven": is_redriven and not may_have_died(older),
         "latest_only was off": True not in endpoint.latest_only.values(newer.queued_at),
         "a request was in flight": any(each.responded_at == NEVER for each in older.arrivals),
     }
     return [objection for objection, applies in found.items() if applies]
+
+
+def outdated_dead_letters_are_replaced(view):
+    """On a settled endpoint, no dead letter holds up a later event of its series, or outlasts its delivery."""
+    endpoint, shown = view
+    for event in (each for each in shown if endpoint.latest(each).is_dead_letter):
+        for later in successors(endpoint, event):
+            awaited = (shown[later].get("waiting_for_event") or {}).get("event_id")
+            if awaited == event.id or (endpoint.latest(later).outcome and endpoint.had_latest_only_since(later)):
+                yield f"{endpoint.latest(event)} is still a dead letter, despite {shown[later]}"
+
+
+def successors(endpoint, event):
+    """Return the later events that make an event outdated at a settled endpoint."""
+
+    def counts(later):
+        latest = endpoint.latest(later)
+        is_given_up = later.is_erased or latest.outcome in WITHDRAWN or latest.discarded_at != NEVER
+        is_early = later.deliver_at and is_after_the_test(min(later.deliver_at, endpoint.scheduled_for[later]))
+        return not (is_given_up or is_early)
+
+    applies = endpoint.is_latest_only and endpoint.state.current != "removed"
+    return list(filter(counts, endpoint.later_in_series(event))) if applies else []
 
 
 def withdrawn_deliveries_stay_unsent(endpoint):

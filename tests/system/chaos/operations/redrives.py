@@ -55,7 +55,7 @@ def redrive_or_discard_dead_letters(world, endpoint, _):
     dead = [event for event in _dead_letters(settle(world, endpoint)) if event_type in (None, event.type)]
     action = world.deal("bulk", ("redrive", "discard"))
     world.note(f"{action} {filters}")
-    with _queuing(world, Selection(endpoint, dead if action == "redrive" else [])):
+    with _queuing(world, Selection(endpoint, dead if action == "redrive" else []).without_outdated(world)):
         if action == "discard":
             steps.discard(world, endpoint, dead, **filters)
         else:
@@ -179,7 +179,10 @@ def recovering(world, endpoints, *, covers_the_past=True, enables=None):
     """Yield the body of a recovery, and a list for the started jobs. Then wait for them, and check what they queued."""
     shown = {endpoint: settle(world, endpoint) for endpoint in endpoints}
     covered = [each for each in endpoints if each.state.current == "active" or each is enables]
-    selections = [selection.for_recovery(each, shown[each], covers_the_past=covers_the_past) for each in covered]
+    selections = [
+        selection.for_recovery(each, shown[each], covers_the_past=covers_the_past).without_outdated(world)
+        for each in covered
+    ]
     since, jobs, at = datetime.now(UTC) - timedelta(hours=covers_the_past), [], now()
     for each in selections:
         if each.endpoint.is_ordered:
@@ -195,7 +198,7 @@ def recovering(world, endpoints, *, covers_the_past=True, enables=None):
 def replay_since(world, endpoint, mode, first):
     since = first.received_at
     world.note(f"{mode} since {first.id}")
-    selected = selection.for_replay(endpoint, settle(world, endpoint), mode, since)
+    selected = selection.for_replay(endpoint, settle(world, endpoint), mode, since).without_outdated(world)
     at, body = now(), {"since": since.isoformat()}
     selected.queue_required(at)
     if world.deal("replay_by_svix", (True, False, False)):

@@ -3,7 +3,7 @@
 from tests.system.chaos.model import LONG_WAIT, SHORT_DELAY, SHORT_WAIT
 from tests.system.chaos.operations import redrives, steps
 from tests.system.chaos.operations.registry import endpoint_operation, operation
-from tests.system.chaos.responses import OK, RETRY, RETRY_TOO_LATE
+from tests.system.chaos.responses import OK, REJECTED, RETRY, RETRY_TOO_LATE
 from tests.system.chaos.settling import settle
 from tests.system.chaos.timeline import now
 from tests.system.chaos.violation import expect
@@ -97,6 +97,32 @@ def replace_waiting_events(world):
     steps.post(world, endpoint.customer, [update("scheduled")])
     _send_again(world, endpoint, retried)
     steps.drain(world, endpoint)
+    steps.remove(world, endpoint)
+
+
+@operation(times=2)
+def replace_dead_letters(world):
+    """Let updates follow dead letters, before and after a recovery. The consumer ends on each key's last update."""
+    options = {"on_dead_letter": world.deal("outdated_dead_letter", ("block", "skip")), "is_latest_only": True}
+    endpoint = _create(world, consumer=world.rng.choice(("push", "pull")), ordering="key", **options)
+    events, failures = [], [REJECTED] if endpoint.consumer == "push" else [RETRY] * endpoint.max_attempts
+
+    def update(keys, *statuses):
+        updates = [steps.event_for(world, endpoint, key=key, statuses=statuses) for key in keys]
+        events.extend(steps.post(world, endpoint.customer, updates))
+        return settle(world, endpoint)
+
+    update(["early", "late", "twice"], *failures)
+    update(["twice"], *failures, OK)
+    update(["early"], OK)
+    _send_again(world, endpoint, events[0])
+    shown = update(["late"], OK)
+    steps.resend(world, endpoint, events[0], shown[events[0]])
+    _send_again(world, endpoint, events[0])
+    last = {each.key: each for each in events}.values()
+    outcomes = {each.id: endpoint.latest(each).outcome for each in events}
+    expected = {each.id: "delivered" if each in last else "replaced" for each in events}
+    expect("only_the_latest_arrives", outcomes, expected, "recovering the dead letters")
     steps.remove(world, endpoint)
 
 

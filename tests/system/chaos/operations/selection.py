@@ -2,9 +2,15 @@
 
 from dataclasses import dataclass, field
 
+from tests.system.chaos.checks.scheduling import successors
 from tests.system.chaos.model import SUCCEEDED, TEST_TYPE, WITHDRAWN, Endpoint
 from tests.system.chaos.settling import observe
 from tests.system.chaos.timeline import NEVER, now
+
+_IN_A_SERIES = """
+    select 'rcp_' || replace(d.receipt_id::text, '-', '') from deliveries d join endpoints e on e.id = d.endpoint_id
+    where e.name = $1 and d.series is not null
+"""
 
 
 @dataclass
@@ -23,6 +29,18 @@ class Selection:
                 latest.arrivals and row["waiting_for"] != "order" and not self.endpoint.breaker_may_have_opened()
             )
             (self.required if is_certain else self.optional).append(event)
+
+    def without_outdated(self, world):
+        """Skip the events that have a successor. Relay may not know of one from before `latest_only` was turned on."""
+        endpoint = self.endpoint
+        known = {row[0] for row in world.fetch(_IN_A_SERIES, endpoint.name)} if endpoint.is_latest_only else ()
+
+        def is_outdated(event):
+            is_pending = event in endpoint.deliveries and endpoint.latest(event).outcome is None
+            later = () if is_pending else successors(endpoint, event)
+            return any(endpoint.had_latest_only_since(each) or each.receipt in known for each in later)
+
+        return Selection(endpoint, [each for each in self.required if not is_outdated(each)], self.optional)
 
     def queue_required(self, at):
         """Update the model for a job that starts at `at`."""

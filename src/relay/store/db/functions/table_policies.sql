@@ -62,6 +62,7 @@ language sql immutable as $$
         ('order_changes',         'unused', null,     'endpoint', 'stay',    null),
         ('order_marks',           'unused', 'update', 'endpoint', 'stay',    null),
         ('order_timers',          'unused', null,     'endpoint', 'stay',    null),
+        ('series_marks',          'unused', null,     'endpoint', 'stay',    null),
         -- Endpoint history, notifications and limits
         ('disabled_periods',      'latest', null,     'endpoint', 'restart', null),
         ('skipped_subscriptions', 'unused', null,     'endpoint', 'restart', null),

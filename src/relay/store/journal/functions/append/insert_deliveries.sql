@@ -45,7 +45,7 @@ begin
         left join unnest(p_options) with ordinality o on o.ordinality = d.ordinal
         left join lateral (
             select order_key_for(p.ordering, e.forwarded) as order_key,
-                   series_for(p.latest_only, e.forwarded, e.type) as series,
+                   case when p.latest_only then series_of(e.forwarded, e.source, e.type) end as series,
                    wait_ends_at(now(), p.delay_seconds, o.deliver_at) as scheduled_for
             from endpoints p
             where p.id = d.endpoint and not (is_test_event(e.source) or is_source_test(e.forwarded)) offset 0

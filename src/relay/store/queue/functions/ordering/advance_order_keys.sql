@@ -19,6 +19,7 @@ declare
     max_timers constant integer := 25 * p_batch;
     max_replaced constant integer := 2 * p_batch;
     has_more_timers boolean;
+    has_more_series boolean;
     taken order_marks[];
     keys_per_range integer;
     keys record;
@@ -33,8 +34,9 @@ begin
         has_more := true;
         return;
     end if;
+    select s.closed, s.has_more into closed, has_more_series from advance_series_marks(p_batch) s;
     has_more_timers := fire_order_timers(max_timers);
-    select t.taken, t.resume_from, t.has_more or has_more_timers,
+    select t.taken, t.resume_from, t.has_more or has_more_timers or has_more_series,
            p_batch / greatest((select count(*) from unnest(t.taken) m where m.is_range), 1)
     into taken, resume_from, has_more, keys_per_range from take_order_marks(p_batch, p_from) t;
     marks := cardinality(taken);

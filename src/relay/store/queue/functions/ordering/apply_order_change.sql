@@ -5,6 +5,8 @@
 create or replace function apply_order_change(p_endpoint uuid, p_batch integer) returns void language plpgsql as $$
 declare
     change order_changes;
+    statuses delivery_status[] := '{pending,in_flight,dead}';
+    is_latest_only boolean;
     batch uuid[];
     retries deliveries[];
     retry deliveries;
@@ -14,8 +16,15 @@ begin
     if not found then
         return;
     end if;
+    -- An event that was delivered before `latest_only` was turned on can be a dead letter's successor.
+    is_latest_only := (select e.latest_only from endpoints e where e.id = change.endpoint_id);
+    if is_latest_only and change.keeps_retries and exists (
+        select from deliveries d where d.endpoint_id = change.endpoint_id and d.status = 'dead' and d.discarded_at is null
+    ) then
+        statuses := statuses || 'delivered'::delivery_status;
+    end if;
     batch := array(
-        select d.id from unnest('{pending,in_flight,dead}'::delivery_status[]) as s (status)
+        select d.id from unnest(statuses) as s (status)
         cross join lateral (
             select d0.id from deliveries_to(change.endpoint_id, s.status) d0 where d0.id > change.reached
             order by d0.endpoint_id, d0.id limit p_batch
@@ -27,6 +36,9 @@ begin
         select d from deliveries d
         where change.keeps_retries and d.id = any (batch) and d.status::text = 'pending' and d.generation_attempts > 0);
     perform from set_order_keys(batch);
+    if is_latest_only then
+        perform set_series(batch);
+    end if;
     foreach retry in array retries loop
         update deliveries d set due_at = retry.due_at where d.id = retry.id and (d.order_key = retry.order_key) is true;
     end loop;

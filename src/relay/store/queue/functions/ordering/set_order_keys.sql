@@ -11,7 +11,7 @@ declare
 begin
     for target in
         select d.id, d.tenant, d.endpoint_id, d.order_key as old_key, j.number,
-               series_for(e.latest_only, j.forwarded, j.type) as series,
+               case when e.latest_only then series_of(j.forwarded, j.source, j.type) end as series,
                case when is_test_event(j.source) or is_source_test(j.forwarded) then null
                     when d.status <> 'dead'
                          or d.order_key is not null and blocks_key(e.on_dead_letter, d.dead_reason, d.discarded_at)

@@ -7,6 +7,32 @@ create or replace function replacement_time(p_head deliveries) returns timestamp
                                         from replacers_of(p_head, p_head.scheduled_for) r));
 end $$;
 
+-- Replace up to `p_count` dead letters in the series of a key's first delivery, which may be one of them.
+--
+-- Unless `is_clear`, release nothing: a bulk resend could still queue an older event. The key then has a new mark.
+create or replace function clear_turn(
+    p_endpoint uuid, p_key bigint, p_count integer, out is_clear boolean, out replaced integer, out closed closed_receipt[]
+) language plpgsql as $$
+declare
+    head deliveries;
+    wake_at timestamptz;
+begin
+    is_clear := pg_try_advisory_xact_lock(series_lock(p_endpoint));
+    replaced := 0;
+    closed := '{}';
+    select d.* into head from first_in_order(p_endpoint, p_key) f
+    cross join lateral (select * from deliveries d0 where d0.id = f.id offset 0) d;
+    if is_clear and head.series is not null then
+        select not r.has_more, r.replaced, r.closed, r.wake_at
+        into is_clear, replaced, closed, wake_at from replace_dead_letters(p_endpoint, head.series, p_count) r;
+    end if;
+    if not is_clear and head.id is not null then
+        insert into order_marks (tenant, endpoint_id, order_key) values (head.tenant, p_endpoint, p_key);
+    elsif head.status = 'dead' and wake_at is not null then
+        perform set_order_timer(head, wake_at);
+    end if;
+end $$;
+
 -- Replace the head of a `latest_only` endpoint's key, and each next head, until one is the newest of its series.
 --
 -- Return that head as `ready`, to be released. If `ready` is null, the key has a new mark or a timer, or else nothing
@@ -34,6 +60,14 @@ begin
     replaced := 0;
     closed := '{}';
     loop
+        select * into step from clear_turn(p_endpoint, p_key, p_count - replaced);
+        replaced := replaced + step.replaced;
+        closed := closed || step.closed;
+        if not step.is_clear then
+            return;
+        end if;
+        continue when step.replaced > 0;
+
         select d.* into head from pending_head(p_endpoint, p_key) f
         cross join lateral (select * from deliveries d0 where d0.id = f.id offset 0) d;
         if not found or not is_in_series(head, head.series) then

@@ -1,10 +1,18 @@
--- A series is the pending deliveries to a `latest_only` endpoint whose events have the same ordering key and type.
--- Resends, replays and recoveries set `redriven_at`, which takes a delivery out of its series.
+-- A series is the deliveries to a `latest_only` endpoint whose events have the same ordering key, type and vendor source.
+-- Resends, replays and recoveries set `redriven_at`. Such a delivery is not replaced while it is pending, and replaces
+-- only dead letters (see successors.sql).
 
--- Return a delivery's `series`, or null if it can neither replace nor be replaced.
-create or replace function series_for(p_latest_only boolean, p_forwarded jsonb, p_type text) returns bigint
+-- Return an event's type, followed by its source if a vendor sent it. A type has no spaces.
+create or replace function type_in_series(p_forwarded jsonb, p_source text, p_type text) returns text
 language sql immutable as $$
-    select case when p_latest_only then hashtextextended(ordering_key_of(p_forwarded), hashtextextended(p_type, 0)) end
+    select case when p_forwarded @> '[["relay-vendor"]]' then p_type || ' ' || p_source else p_type end
+$$;
+
+-- Return the `series` of an event's deliveries, or null if it can neither replace nor be replaced.
+create or replace function series_of(p_forwarded jsonb, p_source text, p_type text) returns bigint
+language sql immutable as $$
+    select case when not (is_test_event(p_source) or is_source_test(p_forwarded)) then hashtextextended(
+        ordering_key_of(p_forwarded), hashtextextended(type_in_series(p_forwarded, p_source, p_type), 0)) end
 $$;
 
 -- Return the oldest `p_count` deliveries with a `series`, from each run of order_number_runs.
@@ -44,7 +52,8 @@ $$;
 -- A retried rejection is an old event with a new journal number. See relay.domain.vendors.rejections.
 create or replace function event_in_series(p_day date, p_receipt uuid)
 returns table (number bigint, key text, type text, is_retried_rejection boolean) language sql stable as $$
-    select j.number, ordering_key_of(j.forwarded), j.type, j.forwarded @> '[["relay-retried"]]'
+    select j.number, ordering_key_of(j.forwarded), type_in_series(j.forwarded, j.source, j.type),
+           j.forwarded @> '[["relay-retried"]]'
     from journal j where j.day = p_day and j.receipt_id = p_receipt offset 0
 $$;
 
@@ -63,7 +72,7 @@ returns table (id uuid, number bigint, deliver_at timestamptz, scheduled_for tim
     where e.number > head.number and e.key = head.key and e.type = head.type and not e.is_retried_rejection
 $$;
 
--- Return whether a delivery is still in a series. This is never an index condition.
+-- Return whether a delivery still waits in a series. This is never an index condition.
 create or replace function is_in_series(d deliveries, p_series bigint) returns boolean language sql immutable as $$
     select (d.series = p_series and d.status = 'pending' and d.redriven_at is null and d.order_key is not null) is true
 $$;

@@ -1,0 +1,72 @@
+-- Replace up to `p_count` dead letters of a series with their successors. Locked deliveries and receipts are skipped.
+--
+-- Call this again if `has_more` is true, or at `wake_at`. `closed` has the receipts that this closes.
+create or replace function replace_dead_letters(
+    p_endpoint uuid, p_series bigint, p_count integer,
+    out replaced integer, out closed closed_receipt[], out has_more boolean, out wake_at timestamptz
+) language plpgsql as $$
+declare
+    dead record;
+    successor record;
+begin
+    replaced := 0;
+    closed := '{}';
+    has_more := false;
+    for dead in select * from dead_in_series(p_endpoint, p_series, p_count + 1) loop
+        successor := successor_of(p_endpoint, p_series, dead.journal_day, dead.receipt_id, dead.order_no);
+        wake_at := least(wake_at, successor.wake_at);
+        continue when successor.id is null;
+        -- The successor's lock keeps it from being voided, erased or canceled until it is known to have replaced others.
+        perform
+        from (select from deliveries d where d.id = dead.id and d.status::text = 'dead' and d.discarded_at is null
+              for no key update skip locked) older,
+             (select from deliveries d
+              where d.id = successor.id and d.status::text <> 'void' and (d.series = p_series) is true
+                and num_nonnulls(d.canceled_at, d.discarded_at) = 0
+              for no key update skip locked) newer,
+             (select from receipts r where r.id = dead.receipt_id for no key update skip locked) receipt
+        where replaced < p_count;
+        if not found then
+            has_more := true;
+            return;
+        end if;
+        replaced := replaced + 1;
+        closed := closed || cancel_deliveries(array[dead.id], array[successor.receipt_id]);
+        update deliveries d set turns_lost = 0 where d.id = successor.id and d.turns_lost is null;
+    end loop;
+end $$;
+
+-- Consume the oldest `p_batch` series marks, and replace the dead letters of their series.
+create or replace function advance_series_marks(p_batch integer, out closed closed_receipt[], out has_more boolean)
+language plpgsql as $$
+declare
+    taken series_marks[];
+    mark record;
+    step record;
+begin
+    closed := '{}';
+    with deleted as (
+        delete from series_marks m where m.id = any (array(
+            select m0.id from series_marks m0 order by m0.id limit p_batch for update skip locked))
+        returning m as row
+    )
+    select array(select d.row from deleted d) into taken;
+    has_more := cardinality(taken) = p_batch;
+    for mark in
+        select m.tenant, m.endpoint_id, m.series, count(*) over ()::integer as total from unnest(taken) m
+        where (select e.latest_only and e.removed_at is null from endpoints e where e.id = m.endpoint_id)
+        group by m.tenant, m.endpoint_id, m.series
+    loop
+        step := replace_dead_letters(mark.endpoint_id, mark.series, p_batch / mark.total);
+        closed := closed || step.closed;
+        has_more := has_more or step.replaced > 0;
+        if step.has_more then
+            perform mark_series(mark.tenant, mark.endpoint_id, mark.series);
+        elsif step.wake_at is not null then
+            -- A blocked key needs a timer, which its turn sets.
+            insert into order_marks (tenant, endpoint_id, order_key)
+            select mark.tenant, mark.endpoint_id, d.order_key from dead_in_series(mark.endpoint_id, mark.series, 1) d
+            where d.order_key is not null;
+        end if;
+    end loop;
+end $$;

@@ -1,0 +1,71 @@
+-- An event's successor is a delivery of a later event of its series that was not canceled, discarded or erased.
+-- It may be waiting, resent, in flight, delivered or dead. It replaces dead letters, and bulk resends skip the older event.
+
+-- Return the newest `p_count` possible successors in each status, and the waiting ones that are due first.
+--
+-- `is true` matches deliveries_of_series alone.
+create or replace function members_of_series(p_endpoint uuid, p_series bigint, p_count integer)
+returns table (id uuid, receipt_id uuid, journal_day date, scheduled_for timestamptz, status delivery_status, order_no bigint)
+language sql stable as $$
+    select d.* from unnest('{delivered,in_flight,pending,dead}'::delivery_status[]) as s (status)
+    cross join order_number_runs() run
+    cross join lateral (
+        select d0.id, d0.receipt_id, d0.journal_day, d0.scheduled_for, d0.status, d0.order_no from deliveries d0
+        where d0.endpoint_id = p_endpoint and d0.series = p_series and d0.status = s.status
+          and d0.order_no between run.low and run.high and (d0.canceled_at is null and d0.discarded_at is null) is true
+        order by d0.order_no desc limit p_count
+    ) d
+    union all
+    select c.*, 'pending', null from candidates_in_series(p_endpoint, p_series, p_count) c
+$$;
+
+-- Return an event's successor. If the later events still wait for their `deliver_at`, return only the first such time.
+--
+-- If the event is missing from the journal, the hash and `p_order_no` decide. A provisional number cannot be compared, so
+-- then only a pending delivery counts as later. The limit of 50 bounds the cost.
+create or replace function successor_of(
+    p_endpoint uuid, p_series bigint, p_day date, p_receipt uuid, p_order_no bigint,
+    out id uuid, out receipt_id uuid, out wake_at timestamptz
+) language plpgsql stable as $$
+declare
+    own record;
+    later record;
+begin
+    select * into own from event_in_series(p_day, p_receipt);
+    own.number := coalesce(own.number, p_order_no);
+    for later in
+        select m.id, m.receipt_id,
+               -- Sending a delivery now ends its wait, but does not change its event's `deliver_at`.
+               (select r.deliver_at from receipts r where r.id = m.receipt_id and m.scheduled_for > now()) as deliver_at
+        from (select * from members_of_series(p_endpoint, p_series, 50) m0
+              where (m0.order_no between 0 and own.number) is not true and (own.number >= 0 or m0.status = 'pending')
+              offset 0) m
+        cross join lateral event_in_series(m.journal_day, m.receipt_id) e
+        where e.number > own.number and (own.type is null or e.key = own.key and e.type = own.type)
+          and not e.is_retried_rejection
+    loop
+        if (later.deliver_at > now()) is not true then
+            select later.id, later.receipt_id, null into id, receipt_id, wake_at;
+            return;
+        end if;
+        wake_at := least(wake_at, later.deliver_at);
+    end loop;
+end $$;
+
+-- Return whether an event has a successor at an endpoint. The event needs no delivery there.
+create or replace function is_outdated(p_endpoint uuid, p_day date, p_receipt uuid) returns boolean
+language plpgsql stable as $$
+declare
+    series bigint;
+begin
+    if (select e.latest_only from endpoints e where e.id = p_endpoint) then
+        select series_of(j.forwarded, j.source, j.type) into series
+        from journal j where j.day = p_day and j.receipt_id = p_receipt;
+    end if;
+    return series is not null and (successor_of(p_endpoint, series, p_day, p_receipt, null)).id is not null;
+end $$;
+
+-- Return the advisory lock that keeps the sequencer away from an endpoint's keys. See hold_latest_only.
+create or replace function series_lock(p_endpoint uuid) returns bigint language sql immutable as $$
+    select hashtextextended('series ' || p_endpoint::text, 0)
+$$;

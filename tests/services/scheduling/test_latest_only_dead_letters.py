@@ -1,0 +1,237 @@
+"""With `latest_only`, a dead letter neither stalls a later event of its series nor overwrites it."""
+
+import json
+import os
+from importlib.resources import files
+
+import pytest
+
+from relay.domain import ids
+from relay.store.db.calls import on
+from relay.store.replays.steps import ReplaySteps
+from tests.gateway.api.harness import ENDPOINTS
+from tests.services.resending.test_recoveries import SINCE, SKIPPING, recover
+from tests.services.scheduling.test_latest_only import PROVISIONAL, VOID, names
+from tests.services.sources.test_rejections import send
+from tests.services.sources.test_source_changes import authenticate, create_source
+from tests.support.consistency import assert_consistent
+from tests.support.failing import exhaust, gone
+from tests.support.latest_only import LatestOnly
+from tests.support.pull import Consumer
+from tests.support.vendor_requests import source_fields
+
+KILL = "update deliveries set status = 'dead', dead_at = now(), dead_reason = $1 where status = 'pending'"
+AS_IN_0_5_0 = """
+    update deliveries d
+    set order_no = case when d.order_key is not null then d.order_no end,
+        series = case when d.order_key is not null
+                      then hashtextextended(ordering_key_of(j.forwarded), hashtextextended(j.type, 0)) end
+    from journal j where j.receipt_id = d.receipt_id
+"""
+
+
+@pytest.fixture(params=["block", "skip"])
+async def latest(harness, request):
+    return await LatestOnly.create(harness, delay=0, on_dead_letter=request.param)
+
+
+async def die(latest, name):
+    await exhaust(latest.harness, (await latest.claim())[name])
+    await latest.sequence()
+
+
+async def post_dead(latest, name):
+    await latest.post(name)
+    await die(latest, name)
+
+
+async def resend_in_bulk(latest, way):
+    harness = latest.harness
+    if way == "recovery":
+        await recover(harness)
+    elif way == "dead letters":
+        assert (await harness.send("POST", "/v1/dead-letters/redrive", SINCE)).status < 300
+    else:
+        reply = await harness.send("POST", f"{ENDPOINTS}/{latest.endpoint['id']}/replays", SINCE | {"mode": way})
+        assert reply.status == 202
+        while await ReplaySteps(harness.database, entropy=os.urandom).take_step():
+            pass
+
+
+async def upgrade(harness):
+    await harness.sql(AS_IN_0_5_0)
+    await harness.sql("delete from series_marks")
+    (backfill,) = (each for each in (files("relay.store") / "migrations").iterdir() if "set_series" in each.name)
+    cursor = None
+    while cursor := (await harness.sql(backfill.read_text(), cursor))[0][0]:
+        pass
+
+
+@pytest.mark.parametrize("is_early", [True, False])
+async def test_later_event_replaces_a_dead_letter(harness, latest, is_early):
+    await latest.post("a1")
+    claimed = await latest.claim()
+    steps = [latest.post("a2"), exhaust(harness, claimed["a1"])]
+    for step in steps if is_early else reversed(steps):
+        await step
+        await latest.sequence()
+    assert await harness.sql(VOID, "a2") == [("unknown",)]
+    assert (await latest.drain(), await latest.replaced(), latest.closed.total()) == (["a2"], {"a1": "a2"}, 1)
+    assert (await recover(harness))["count"] == 0
+    await assert_consistent(harness.dsn)
+
+    await latest.resend("a1")
+    assert await latest.drain() == ["a1"]
+
+
+async def test_every_reason_is_replaced(harness, latest):
+    reasons = ("permanent_failure", "transformation_failed", "too_old", "endpoint_disabled", "endpoint_removed")
+    for reason in (*reasons, "event_missing"):
+        await latest.post(f"a-{reason}")
+        await harness.sql(KILL, reason)
+        await harness.sql("delete from journal where event_id = 'a-event_missing'")
+        await latest.sequence()
+        await latest.post(f"a-after-{reason}")
+        assert await latest.drain() == [f"a-after-{reason}"]
+        assert (await latest.replaced())[f"a-{reason}"] == f"a-after-{reason}"
+
+
+async def test_recovered_dead_letter_that_dies_again_is_replaced(harness, latest):
+    await post_dead(latest, "a1")
+    await recover(harness)
+    await latest.post("a2")
+    await die(latest, "a1")
+    assert (await latest.drain(), await latest.replaced()) == (["a2"], {"a1": "a2"})
+
+
+@pytest.mark.parametrize("way", ["recovery", "dead letters", "failed"])
+async def test_failed_resend_of_an_old_event_is_not_sent_again(harness, latest, way):
+    await latest.post("a1", "a2")
+    await latest.drain()
+    await latest.resend("a1")
+    await exhaust(harness, (await latest.claim())["a1"])
+    await resend_in_bulk(latest, way)
+    await latest.post("b1")
+    assert (await latest.drain(), await latest.replaced()) == (["b1"], {"a1": "a2"})
+
+
+async def test_only_the_newest_of_several_dead_letters_remains(harness, latest):
+    await latest.post(*names("a", 9))
+    await harness.sql(PROVISIONAL, ["a1", "a8"])
+    await harness.sql(KILL, "exhausted")
+    await latest.sequence(batch=2)
+    assert await latest.replaced() == dict.fromkeys(names("a", 8), "a8")
+    await resend_in_bulk(latest, "dead letters")
+    assert await latest.drain() == ["a8"]
+
+
+async def test_other_series_and_withdrawn_events_replace_nothing(latest):
+    await post_dead(latest, "a1")
+    await latest.post("a2", "a3", "b1")
+    await latest.post("a4", key="other")
+    await latest.cancel("a2")
+    await latest.erase("a3")
+    assert await latest.drain() == (["a4"] if latest.endpoint["on_dead_letter"] == "block" else ["a4", "b1"])
+    assert await latest.replaced() == {}
+
+
+@pytest.mark.parametrize("is_sent_now", [True, False])
+async def test_scheduled_event_replaces_a_dead_letter_at_its_time(harness, latest, is_sent_now):
+    await post_dead(latest, "a1")
+    await latest.post("a2", deliver_in=600)
+    assert (await latest.drain(), await latest.replaced()) == ([], {})
+    path = f"/v1/deliveries/{await latest.delivery('a2')}/send-now"
+    await (harness.send("POST", path) if is_sent_now else latest.wait(600))
+    assert (await latest.drain(), await latest.replaced()) == (["a2"], {"a1": "a2"})
+
+
+async def test_new_event_does_not_overtake_a_bulk_resend_in_progress(harness, latest):
+    await post_dead(latest, "a1")
+    await latest.post("a2")
+    async with harness.database.transaction() as connection:
+        await connection.execute("select from deliveries where status = 'dead' for update")
+        assert await latest.drain() == []
+    async with harness.database.transaction() as connection:
+        endpoint = ids.parse(ids.ENDPOINT, latest.endpoint["id"])
+        await on(connection).execute("hold_latest_only", latest.endpoint["tenant"], [endpoint])
+        assert await latest.drain() == []
+    assert await latest.drain() == ["a2"]
+
+
+async def test_pull_consumer_gets_the_later_event_at_once(harness):
+    consumer = await Consumer.create(harness, ordering="key", latest_only=True, retry={"max_attempts": 1})
+    for name in ("a1", "a2"):
+        assert await consumer.receive(wait_seconds=0) == []
+        await harness.post_event(idempotency_key=name, relay_ordering_key="k")
+        (received,) = await consumer.receive(wait_seconds=0)
+        await consumer.settle("nack", received)
+        assert [each["event_id"] for each in (await harness.get("/v1/dead-letters")).json()["data"]] == [name]
+
+
+@pytest.mark.parametrize("way", ["recovery", "dead letters", "missing", "all"])
+async def test_missed_event_does_not_overwrite_a_later_one(harness, way):
+    latest = await LatestOnly.create(harness, delay=0, **SKIPPING)
+    await latest.post("a1")
+    await gone(harness, (await latest.claim())["a1"])
+    await latest.post("a2", "b1")
+    await harness.send("POST", f"{ENDPOINTS}/{latest.endpoint['id']}/resume")
+    await latest.post("a3")
+    assert await latest.drain() == ["a3"]
+    await resend_in_bulk(latest, way)
+    assert await latest.drain() == (["b1", "a3"] if way == "all" else ["b1"])
+    await assert_consistent(harness.dsn)
+
+
+@pytest.mark.parametrize("is_upgrade", [True, False])
+async def test_stored_dead_letter_is_replaced_after_an_upgrade_or_a_change(harness, latest, is_upgrade):
+    await latest.turn(on=False)
+    await post_dead(latest, "a1")
+    await latest.post("a2")
+    sent = await latest.drain()
+    if is_upgrade:
+        await harness.sql("update endpoints set latest_only = true")
+        await upgrade(harness)
+    else:
+        await latest.turn(on=True)
+    assert (sent + await latest.drain(), await latest.replaced()) == (["a2"], {"a1": "a2"})
+
+
+async def shops(harness):
+    await authenticate(harness)
+    fields = source_fields("github") | {"ordering_key_from": "body:id"}
+    return [await create_source(harness, name, **fields) for name in ("east", "west")]
+
+
+async def update_order(harness, shop, name):
+    assert await send(harness, shop, json.dumps({"id": 1042, "name": name}).encode(), event_id=name) == 200
+
+
+async def test_vendor_sources_have_their_own_series_across_an_upgrade(harness, latest):
+    east, west = await shops(harness)
+    for shop, name in ((east, "east1"), (west, "west1"), (east, "east2")):
+        await update_order(harness, shop, name)
+    await upgrade(harness)
+    await update_order(harness, west, "west2")
+    await die(latest, "east2")
+    assert await latest.replaced() == {"east1": "east2", "west1": "west2"}
+    await update_order(harness, east, "east3")
+    assert await latest.drain() == ["west2", "east3"]
+
+
+@pytest.mark.parametrize("is_dead", [True, False])
+async def test_sources_test_replaces_no_real_event(harness, is_dead):
+    east, _ = await shops(harness)
+    latest = await LatestOnly.create(harness, delay=0, source="east")
+    await update_order(harness, east, "real")
+    if is_dead:
+        await die(latest, "real")
+    ((event_type,),) = await harness.sql("select type from journal")
+    reply = await harness.send(
+        "POST", f"/v1/sources/{east['id']}/test", {"type": event_type, "payload": '{"id": 1042}'}
+    )
+    assert reply.status < 300, reply
+    await harness.sql("""update journal set forwarded = forwarded || '[["relay-ordering-key", "1042"]]'""")
+    await upgrade(harness)
+    sent = await latest.drain()
+    await recover(harness)
+    assert ("real" in sent + await latest.drain(), await latest.replaced()) == (True, {})
