@@ -83,19 +83,26 @@ async def plan_event_types(plan: Plan, catalog: Catalog, given: dict[str, Fields
 
 async def plan_schemas(ctx: Context, plan: Plan, catalog: Catalog, given: Fields, *, prune: bool) -> None:
     added: dict[SchemaName, bytes] = {}
+    checked = {}
     for key, schema in given.items():
         async with plan.checking("schemas", key):
             name, text = schemas.read_name(key), msgspec.json.encode(schema)
             if stored := await ctx.schemas.read_own(ctx.tenant, name):
                 schemas.require_same(name, stored, text)
             else:
-                await schemas.check_schema(ctx, text)
+                checked[name] = await schemas.check_schema(ctx, text)
                 added[name] = text
     if added and await ctx.schemas.count(ctx.tenant) + len(added) > MAX_SCHEMAS:
         plan.reject(("schemas",), f"A tenant can have at most {MAX_SCHEMAS:,} schemas, including withdrawn ones.")
     # Add the newest first and withdraw the oldest first, so that no other version is briefly the default.
     for name in sorted(added, key=lambda name: (name.type, -name.number)):
-        put = partial(schemas.put_schema, event_type=name.type, version=format_version(name.number), text=added[name])
+        put = partial(
+            schemas.put_schema,
+            event_type=name.type,
+            version=format_version(name.number),
+            text=added[name],
+            checked=checked[name],
+        )
         plan.add("create", ("schemas", str(name)), put)
     for name in [name for name in catalog.schemas if prune and str(name) not in given]:
         del catalog.schemas[name]
