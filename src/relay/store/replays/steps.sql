@@ -91,8 +91,7 @@ select w.receipt as receipt_id, d.id, j.erased_at is not null as is_erased, d.le
             when d.status = 'delivered' then 'delivered'
             when d.status = 'dead' or d.status = 'pending' and d.generation_attempts > 0 then 'failed'
             else 'in_progress' end as history,
-       case d.status when 'dead' then d.discarded_at is null when 'delivered' then false
-                     else d.last_error is not null and d.received_at is null end as is_listed_as_failed
+       (d.state in ('retrying', 'dead')) is true as is_listed_as_failed
 from unnest($3::uuid[], $4::date[]) as w (receipt, day)
 cross join lateral (
     select from receipts r where r.id = w.receipt and r.tenant is not distinct from $1 and r.void_at is null offset 0
@@ -102,8 +101,7 @@ cross join lateral (
     where j.day = w.day and j.receipt_id = w.receipt offset 0
 ) j
 left join lateral (
-    select d0.id, d0.status, d0.generation_attempts, d0.discarded_at, d0.last_error, d0.received_at, d0.lease_token,
-           d0.canceled_at
+    select d0.id, d0.status, d0.generation_attempts, d0.lease_token, d0.canceled_at, delivery_state(d0) as state
     from deliveries d0
     where d0.id between overlay(w.receipt::text placing '00000000' from 29)::uuid
                     and overlay(w.receipt::text placing 'ffffffff' from 29)::uuid

@@ -199,7 +199,7 @@ def _endpoint_entry(reader: Reader, item: Item, endpoint: WatchedEndpoint, affec
         elif kind is Kind.ENDPOINT_FAILING:
             advice = _UNSENT_ADVICE.get(endpoint.last_error, "")
     elif kind is Kind.DEAD_LETTERS:
-        command = f"events resend --status failed --endpoint {reference}"
+        command = f"events resend --state dead --endpoint {reference}"
         url = reader.link("dead-letters", endpoint.tenant, consumer=endpoint.name)
     elif kind is Kind.EVENT_FAILING and endpoint.failing_event is not None:
         receipt = ids.write(ids.RECEIPT, endpoint.failing_event.receipt_id)

@@ -39,7 +39,7 @@ def write_unrouted(reader: Reader, item: Item, events: int) -> Notice:
         "Events have no subscriber",
         f"The dead-letter queue has {count(events, 'event')} that matched no endpoint, since {minute(problem.since)}.",
         "The link shows their types. Subscribe an endpoint to those, then resend them:\n"
-        + reader.command("events resend --status failed --reason no_route"),
+        + reader.command("events resend --state dead --reason no_route"),
         "If nothing needs these events, discard them, and have an operator set the tenant's `unrouted` to `close`.",
         url=url,
     )
