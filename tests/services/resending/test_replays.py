@@ -139,14 +139,14 @@ async def test_catalog_example_is_not_replayed_to_another_endpoint(harness):
     assert await replay(harness, tested, "all") == 1
 
 
-async def test_sources_test_is_replayed_only_to_the_endpoints_that_got_it(harness, organization):
+async def test_sources_test_is_never_replayed(harness, organization):
     source = (await harness.send("POST", "/v1/sources", {"name": "shop", "provider": "token"})).json()
     tested = await harness.create(source="shop")
     assert (await harness.send("POST", f"/v1/sources/{source['id']}/test")).status == 202
     await harness.attempt(DeliveryTransition.ACK, OutcomeClass.SUCCESS)
 
     endpoints = [await harness.create(), await harness.create(source="shop"), tested]
-    assert [await replay(harness, each, "all") for each in endpoints] == [0, 0, 1]
+    assert [await replay(harness, each, "all") for each in endpoints] == [0, 0, 0]
 
 
 async def test_operational_events_are_not_replayed_to_a_wildcard(harness):
