@@ -388,9 +388,11 @@ async def test_deleted_sources_secret_restores_its_events_for_a_month(harness, d
     assert await harness.count("sources where removed_at is not null and secret_id is not null") == 0
 
 
-async def test_endpoint_with_relays_signature_keeps_a_shared_secret_when_it_is_unlinked(harness, code):
-    endpoint = await harness.create(source="code", secret=SECRET, event_types=["deploy.*"])  # As 0.5.0 converted it.
-    assert endpoint["warnings"]
+async def test_unlinked_endpoint_shares_a_vendors_secret_only_on_request(harness, code):
+    endpoint = code["endpoint"]
     await harness.post_event("deploy.done")
-    await change(harness, endpoint, source=None)
+    for edit in ({"signature": "relay"}, {"source": None, "sign_as_vendor": False}):
+        assert (await change(harness, endpoint, **edit)).status == 200
+    assert SECRET not in await link(harness, endpoint)
+    await harness.send("POST", f"{ENDPOINTS}/{endpoint['id']}/rotate-secret", {"secret": SECRET})
     assert (await link(harness, endpoint), await replay(harness, endpoint)) == ((None, False, SECRET), 1)

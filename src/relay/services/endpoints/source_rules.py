@@ -10,7 +10,7 @@ from dataclasses import dataclass, replace
 
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.secret import Secret
-from relay.domain.endpoints.config import Endpoint, EndpointConfig, SignatureProfile
+from relay.domain.endpoints.config import Endpoint, EndpointConfig
 from relay.domain.endpoints.implied_links import (
     IGNORED_METADATA,
     SECRET_SOURCE,
@@ -193,8 +193,6 @@ def _secret_after(ctx: Context, old: EndpointConfig, new: EndpointConfig, secret
         return after.secret if has_moved or not followed else None
     if followed and (has_moved or not new.sign_as_vendor):
         return generate_secret(ctx, ed25519=False, hmac=new.hmac)
-    if new.source is None and old.signature is new.signature is SignatureProfile.RELAY and not (old.hmac or new.hmac):
-        return None  # Relay's own signature passes for no vendor's, so the endpoint can keep sharing a secret.
     if has_moved and secrets.origins and all(each.source != new.source for each in secrets.origins):
         return generate_secret(ctx, ed25519=False, hmac=new.hmac) if secrets.current.origins else secrets.current.value
     return None
