@@ -2,10 +2,14 @@
 
 import pytest
 
+from relay.services.sources.forwarding import FORMER_HANDLER
 from tests.gateway.api.harness import ENDPOINTS, JSON, URL
+from tests.services.customers.test_customer_keys import restrict, use_own_key
+from tests.services.portal.test_portal_endpoints import destination
 from tests.services.resending.test_replays import pending, replay
 from tests.services.sources.test_endpoint_sources import SECRET, link, post
-from tests.services.sources.test_source_changes import EVENTS, SOURCES, authenticate, create_source
+from tests.services.sources.test_source_changes import EVENTS, SOURCES, authenticate, create_source, patch
+from tests.services.sources.test_vendor_sources import rotate
 from tests.support.asgi import call
 from tests.support.credentials import bearer
 
@@ -61,3 +65,44 @@ async def test_application_that_takes_the_name_pauses_the_handler(harness, field
     _, signs, secret = await link(harness, handler)
     assert (signs, secret == SECRET) == (False, False)
     assert [each["state"] for each in await harness.pages(ENDPOINTS)] == ["paused"]
+
+
+async def test_apply_and_its_dry_run_report_the_pause(harness):
+    await authenticate(harness)
+    vendor = await create_source(harness, **VENDOR)
+    await harness.send("DELETE", f"{SOURCES}/{vendor['id']}")
+    config = {"sources": {"billing": {"auth": ["bearer"]}}}
+    for dry_run, state in ((True, "active"), (False, "paused")):
+        applied = await harness.send("POST", "/v1/config/apply", {"config": config, "dry_run": dry_run})
+        assert applied.json()["warnings"].count(f"billing: {FORMER_HANDLER}") == 1
+        assert [each["state"] for each in await harness.pages(ENDPOINTS)] == [state]
+
+
+@pytest.mark.parametrize("takeover", [patch, rotate, {"auth": ["bearer"]}, {"provider": "token"}])
+async def test_restricted_key_that_takes_the_source_gets_no_copy_of_the_secret_to_sign(harness, organization, takeover):
+    await restrict(harness, organization.id)
+    organization.act_in("ada")
+    secret = f"whsec_{'A' * 32}"
+    vendor = await create_source(harness, provider="stripe", secret=secret)
+    kinds = ({"signature": "stripe"}, {"signature": "standard"}, {"sign_as_vendor": True}, {})
+    endpoints = [await harness.create(source="billing", secret=secret, **each) for each in kinds]
+    rotated = (await harness.send("POST", f"{ENDPOINTS}/{endpoints[-1]['id']}/rotate-secret", {})).json()
+    await use_own_key(harness, organization)
+    if callable(takeover):
+        await takeover(harness, vendor, secret="whsec_own")
+    else:
+        await harness.send("DELETE", f"{SOURCES}/{vendor['id']}")
+        await create_source(harness, **takeover)
+    for endpoint in endpoints:
+        found = await destination(harness, endpoint)
+        assert (found.secret.expose() == secret, found.previous_secret) == (False, None)
+    assert rotated["secret"] in await link(harness, endpoints[-1])
+
+
+async def test_restricted_key_keeps_the_copy_of_its_own_secret(harness, organization):
+    await restrict(harness, organization.id)
+    await use_own_key(harness, organization)
+    vendor = await create_source(harness, provider="github", secret=SECRET)
+    endpoint = await harness.create(source="billing", signature="github", secret=SECRET)
+    await rotate(harness, vendor, secret="next")
+    assert SECRET in await link(harness, endpoint)

@@ -21,8 +21,10 @@ from relay.domain.endpoints.source_link import follows_secret, forwarding_fields
 from relay.domain.endpoints.vendor_conflicts import added_conflicts, describe_conflict, find_conflicts
 from relay.services.config.models import Fields
 from relay.services.config.plan import Plan
+from relay.services.context import Context
 from relay.services.endpoints.source_rules import NEEDS_NEW_SECRET
 from relay.services.parsing import invalid_field
+from relay.services.sources.forwarding import FORMER_HANDLER
 from relay.transports.registry import WEBHOOKS
 
 LINK_FIELDS = frozenset({"source", "sign_as_vendor"})
@@ -142,11 +144,18 @@ def check_secret(plan: Plan, fields: Fields, config: EndpointConfig, secret: Sec
     plan.warnings.append(f"{config.name} has another `secret` than {vendor.name}, so it stops signing as the vendor.")
 
 
-def warn_of_adoptions(plan: Plan, old_sources: Container[str], existing: dict[str, Endpoint]) -> None:
+async def warn_of_adoptions(
+    ctx: Context, plan: Plan, old_sources: Container[str], existing: dict[str, Endpoint]
+) -> None:
     """Name the handlers whose deleted source the file creates again. Only the write compares the two sources."""
     for name, each in existing.items():
         source = each.config.source or ""
-        if each.config.sign_as_vendor and source in plan.sources and source not in old_sources:
+        if source not in plan.sources or source in old_sources:
+            continue
+        if source not in plan.vendors:
+            if each.config.transport in WEBHOOKS and await ctx.sources.was_vendor_source(ctx.tenant, source):
+                plan.warnings.append(f"{name}: {FORMER_HANDLER}")
+        elif each.config.sign_as_vendor:
             plan.warnings.append(
                 f"{name}: Its source is created again. With another secret, it no longer gets the earlier events. "
                 "With another provider, Relay may turn off `sign_as_vendor`."

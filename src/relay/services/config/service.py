@@ -92,7 +92,7 @@ async def _plan_flow(
     after = replace(before, sources=plan.sources, endpoints=plan.subscribers)
     plan.warnings += (*after.warnings(), *after.disconnected_since(before), *after.unchecked(after.sources))
     if request.dry_run:
-        warn_of_adoptions(plan, sources.keys(), existing)
+        await warn_of_adoptions(ctx, plan, sources.keys(), existing)
 
 
 async def _load_tenant(ctx: Context) -> TenantRow:

@@ -20,7 +20,6 @@ from relay.domain.endpoints.source_link import (
     describe_link_change,
     follows_secret,
     forwarding_fields,
-    has_vendor_profile,
     with_prefix,
 )
 from relay.domain.endpoints.vendor_conflicts import describe_conflict, find_conflicts
@@ -32,14 +31,15 @@ from relay.services.endpoints.source_rules import NEEDS_NEW_SECRET, controls_sec
 from relay.services.parsing import invalid_field, parse_body
 from relay.services.sources.vendor_models import SourceEndpoint
 from relay.store.endpoints.config import EndpointStore, Rotation
+from relay.store.endpoints.secret_copies import SigningSecret
 from relay.store.sources.source_rows import SourceRow, VendorRow
 from relay.transports.registry import WEBHOOKS
 from relay.web.problems import ErrorCode, ProblemError
 
 T = TypeVar("T")
 
-_FORMER_HANDLER = (
-    "Relay paused it, because it was the handler of a vendor source with this name. "
+FORMER_HANDLER = (
+    "It was the handler of a vendor source with this name, so Relay pauses it and takes away the vendor's secret. "
     "Delete it, or resume it if it should get this application's events."
 )
 _APPLICATIONS_EVENTS = (
@@ -178,15 +178,31 @@ async def _separate_from_namesake(ctx: Context, source: SourceRow) -> list[str]:
         config = endpoint.config
         if was_vendor and config.transport in WEBHOOKS:
             await _store(ctx).set_state(source.tenant, endpoint.id, EndpointState.PAUSED)
-            warnings.append(f"{config.name}: {_FORMER_HANDLER}")
-            current, _ = await ctx.endpoints.copies.read(endpoint, {})
-            if current.origins and has_vendor_profile(config, None) and not config.sign_as_vendor:
-                rotation = Rotation(ctx.new_id(), generate_secret(ctx, ed25519=False, hmac=config.hmac), 0.0)
-                await _store(ctx).update(source.tenant, endpoint.id, lambda same: same, rotation=rotation)
-                warnings.append(f"{config.name}: {NEEDS_NEW_SECRET}")
+            warnings.append(f"{config.name}: {FORMER_HANDLER}")
         elif not was_vendor and not config.sign_as_vendor:
             warnings.append(f"{config.name}: {_APPLICATIONS_EVENTS}")
+        if was_vendor and not follows_secret(config, None):
+            warnings += await _withdraw_copy(ctx, endpoint, None)
     return warnings
+
+
+async def _withdraw_copy(ctx: Context, endpoint: Endpoint, vendor: VendorSecret | None) -> list[str]:
+    """Stop an endpoint's own copy of a vendor's secret from signing another sender's events, and return warnings.
+
+    The sender is an application, or a restricted customer who has set the secret of `vendor`.
+    """
+
+    def is_foreign(copy: SigningSecret) -> bool:
+        if vendor is None:
+            return bool(copy.origins)
+        return copy.value != vendor.secret and not all(each.is_customers for each in copy.origins)
+
+    current, previous = await ctx.endpoints.copies.read(endpoint, {})
+    secret = generate_secret(ctx, ed25519=False, hmac=endpoint.config.hmac) if is_foreign(current) else current.value
+    if secret is not None and (is_foreign(current) or is_foreign(previous)):
+        rotation = Rotation(ctx.new_id(), secret, 0.0)
+        await _store(ctx).update(endpoint.tenant, endpoint.id, lambda same: same, rotation=rotation)
+    return [f"{endpoint.config.name}: {NEEDS_NEW_SECRET}"] if is_foreign(current) else []
 
 
 async def read_cutoffs(ctx: Context, source: SourceRow) -> dict[str, datetime]:
@@ -201,15 +217,16 @@ async def share_secret(
     ctx: Context, source: SourceRow, overlap_seconds: float, old_cutoffs: Mapping[str, datetime]
 ) -> list[str]:
     """Copy the vendor's secret to the endpoints that follow it, and return warnings. Repeating this changes nothing."""
-    vendor, warnings = await _load_vendor(ctx, source), []
+    vendor = await _load_vendor(ctx, source)
     if vendor is None:
         return []
-    if vendor.has_inherited_scheme:
-        warnings.append(INHERITED_SCHEME)
+    warnings = [INHERITED_SCHEME] if vendor.has_inherited_scheme else []
     if ctx.is_restricted and not vendor.is_customers:
         overlap_seconds = 0.0  # The organization's secret must not sign the events that the customer's now accepts.
     async for endpoint in _related(ctx, source):
         config = endpoint.config
+        if ctx.is_restricted and config.source == source.name and not follows_secret(config, vendor):
+            warnings += await _withdraw_copy(ctx, endpoint, vendor)
         current, _ = await ctx.endpoints.copies.read(endpoint, {})
         if not _signs_for(config, source):
             if vendor.secret is not None and current.value == vendor.secret and not config.sign_as_vendor:
