@@ -79,6 +79,7 @@ class RoutingTable:
         self._rules: RuleSet = snapshot.rules
         self._partitions = snapshot.partitions
         self._cache: dict[tuple[str, str, str], EventRoute] = {}
+        self._linked_sources: dict[str, set[str | None]] = {}
 
     def partition(self, tenant: str) -> int:
         stored = self._partitions.get(tenant)
@@ -98,7 +99,12 @@ class RoutingTable:
         return cached
 
     def has_endpoint_for(self, tenant: str, source: str) -> bool:
-        return any(rule.source == source for rule in self._rules.for_tenant(tenant))
+        linked = self._linked_sources.get(tenant)
+        if linked is None:
+            if len(self._linked_sources) >= _MAX_CACHED_ROUTES:
+                self._linked_sources.clear()
+            linked = self._linked_sources[tenant] = {rule.source for rule in self._rules.for_tenant(tenant)}
+        return source in linked
 
     def route_test(self, tenant: str, event_type: str, source: str) -> EventRoute:
         """Return the route of a source's test, which has only that source's own endpoints."""
