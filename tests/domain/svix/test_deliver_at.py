@@ -45,3 +45,8 @@ def test_placeholder_passes(value):
 )
 def test_value_that_may_be_ahead_does_not_pass(value):
     assert not asks_for_no_wait(value, NOW)
+
+
+@pytest.mark.parametrize("value", [60, "86400", 86_400_000, "260701", "202607011200"])
+def test_delay_or_compact_date_is_not_read_as_a_unix_time(value):
+    assert not asks_for_no_wait(value, NOW)

@@ -14,10 +14,9 @@ _MAX_LENGTH = 100
 _LAST_ZONE = timezone(timedelta(hours=-12))
 _MONTHS = ("jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec")
 
-_EMPTY = re.compile(r"null|none|nil|undefined|[-0:.tz ]*")
-# Four digits are a year, and eight a date.
-_UNIX_TIME = re.compile(r"(?!\d{4}$|\d{8}$)-?\d+(\.\d+)?")
-_MAX_UNIX_SECONDS = 1e11
+_EMPTY = re.compile(r"null|none|nil|undefined|-\d+|[-0:.tz ]*")
+# Seconds since 1979, or a smaller unit. Any other number may be a delay, or a date without separators.
+_UNIX_TIME = re.compile(r"([3-9]\d{8}|\d{10})(\d{3})*(\.\d+)?")
 _TIME_OF_DAY = re.compile(r"t?\d\d?:\d\d(:\d\d([.,]\d+)?)? ?((gmt|utc)?[+-]\d\d(:?\d\d)?)?")
 
 
@@ -28,11 +27,8 @@ def asks_for_no_wait(value: object, now: datetime) -> bool:
         return False
     if _EMPTY.fullmatch(text):
         return True
-    if _UNIX_TIME.fullmatch(text):
-        seconds = float(text)
-        while seconds > _MAX_UNIX_SECONDS:  # The unit is milliseconds or smaller.
-            seconds /= 1000
-        return seconds <= now.timestamp()
+    if unix_time := _UNIX_TIME.fullmatch(text):
+        return int(unix_time[1]) <= now.timestamp()
     try:
         time = datetime.fromisoformat(text.upper())
     except ValueError:
