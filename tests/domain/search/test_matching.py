@@ -52,3 +52,9 @@ def test_a_form_is_decoded():
 def test_an_occurrence_that_stands_alone_is_preferred(payload, after, whole):
     found = SearchText("42").find("payload", payload)
     assert (found.after, found.whole) == (after, whole)
+
+
+def test_escaped_whitespace_alone_does_not_match_every_event():
+    text = SearchText(r"\r\n")
+    assert text.find("payload", rb'{"a":"b\r\nc"}').text == r"\r\n"
+    assert text.find("payload", b'{"a":"b c"}') is None

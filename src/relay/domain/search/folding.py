@@ -47,7 +47,9 @@ def decodings(data: bytes, *, in_form: bool) -> list[str]:
 def needles(text: str) -> list[bytes]:
     """Return the folded strings to look for: a search's text as typed, and without the escapes that Relay prints."""
     visible = _PRINTED_CODE_POINT.sub(lambda it: chr(int(it[it.lastindex], 16)) if it.lastindex else it[0], text)
-    return list(dict.fromkeys(map(fold, (text, visible, _unescape(visible)))))
+    # Whitespace alone would match the spaces that `fold` adds.
+    decoded = [each for each in (visible, _unescape(visible)) if each.strip(WHITESPACE)]
+    return list(dict.fromkeys(map(fold, (text, *decoded))))
 
 
 def _unescape(text: str) -> str:
