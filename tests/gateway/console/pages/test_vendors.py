@@ -6,6 +6,8 @@ from uuid import uuid4
 import pytest
 
 from relay.domain.vendors.providers import PROVIDERS
+from relay.services.sources.forwarding import FORMER_HANDLER
+from tests.gateway.api.harness import URL
 from tests.support.asgi import call
 from tests.support.vendor_requests import signed_request
 
@@ -70,6 +72,29 @@ async def test_a_stale_form_does_not_replace_the_secret(browser, provider, first
     current = (await browser.get(path)).seen
     assert (await browser.post(f"{path}/secret", {"seen": seen, **second})).status == 412
     assert (await browser.get(path)).seen == current
+
+
+@pytest.fixture
+async def handled(browser):
+    """The page of a GitLab source that has a handler."""
+    path = await create(browser, "gitlab")
+    await browser.post(f"{path}/secret", {"secret": "test"})
+    assert (await browser.post(f"{path}/setup", {"url": URL, "past": "on"})).status == 200
+    return path
+
+
+async def test_each_form_for_a_new_secret_counts_the_waiting_events(harness, browser, handled):
+    ((token,),) = await harness.relay.sql("select url_token from sources where provider = 'gitlab'")
+    sent = await call(harness.relay.app, "POST", f"/in/{token}", headers=[("x-gitlab-token", "test")], body=b"{}")
+    assert sent.status == 200
+    for form, fields in (("secret", {}), ("secret", {"revoke": "on"}), ("setup", {"step": "secret"})):
+        assert "1 waiting" in (await browser.post(f"{handled}/{form}", {"secret": uuid4().hex, **fields})).text
+
+
+@pytest.mark.parametrize("fields", [{"auth": "bearer"}, {"auth": "mtls", "certificate_subject": "CN=shop"}])
+async def test_application_that_takes_a_vendors_name_reports_the_paused_handler(browser, handled, fields):
+    await browser.post(f"{handled}/remove")
+    assert FORMER_HANDLER in (await browser.post(SOURCES, {"name": "gitlab", **fields})).text
 
 
 async def test_rotating_a_token_source_shows_a_new_url(browser):

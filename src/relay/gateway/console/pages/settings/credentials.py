@@ -5,6 +5,8 @@ A secret appears only in the response that created it. Every destructive action 
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from starlette.responses import Response
 from starlette.routing import Route
 
@@ -84,9 +86,14 @@ async def create_source(visit: PageVisit) -> Response:
         return await show_new_application(
             visit, form_errors(rejection, ("name", "auth", "certificate_subject", "type_from"))
         )
-    if created.secret is None:
-        return visit.redirect_with_notice(SOURCES, "source_made")
-    return _secret_page(visit, f"Source “{created.name}” created", SOURCES, created.secret)
+    source = await sources.get_source(visit.client, ids.parse(ids.SOURCE, created.id), base_url(visit.request.scope))
+    warnings = [each for each in created.warnings if each not in source.warnings]  # Its page shows the others.
+    title = f"Source “{created.name}” created"
+    if created.secret is not None:
+        return _secret_page(visit, title, SOURCES, created.secret, warnings=warnings)
+    if warnings:
+        return visit.page("saved.html", title=title, warnings=warnings, back=SOURCES)
+    return visit.redirect_with_notice(SOURCES, "source_made")
 
 
 async def change_source(visit: PageVisit) -> Response:
@@ -130,7 +137,14 @@ async def remove_source(visit: PageVisit) -> Response:
 
 
 def _secret_page(
-    visit: PageVisit, title: str, back: str, secret: str, *, until: str | None = None, ends_anonymity: bool = False
+    visit: PageVisit,
+    title: str,
+    back: str,
+    secret: str,
+    *,
+    until: str | None = None,
+    ends_anonymity: bool = False,
+    warnings: Sequence[str] = (),
 ) -> Response:
     # Creating the first key ends anonymous access, so the user is signed out.
     actor = None if ends_anonymity else visit.caller.user_name or visit.caller.actor
@@ -141,6 +155,7 @@ def _secret_page(
         back=back,
         secret=secret,
         until=until,
+        warnings=warnings,
         ends_anonymity=ends_anonymity,
     )
 
