@@ -146,3 +146,19 @@ def test_unmarked_event_is_the_vendors_only_within_the_period():
     ):
         assert [each for each in times if is_from_namesake(period, each, is_marked=False)] == namesakes
         assert not any(is_from_namesake(period, each, is_marked=True) for each in times)
+
+
+@pytest.mark.parametrize(
+    ("provider", "profile", "types", "source"),
+    [
+        ("clerk", "svix", "*", "users"),
+        ("standard", "standard", "standard.*", "users"),
+        ("clerk", "svix", "deploy.*", None),
+        ("clerk", "relay", "*", None),
+        ("stripe", "standard", "*", None),
+    ],
+)
+def test_stored_handler_of_a_standard_webhooks_vendor_is_linked(provider, profile, types, source):
+    secret = Secret("whsec_c2VjcmV0")
+    old = replace(PLAIN, signature=SignatureProfile(profile), event_types=(types,))
+    assert with_stored_link(old, secret, {"users": VendorSecret("users", provider, secret)}, ["http"]).source == source

@@ -13,8 +13,11 @@ from typing import Any
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import EndpointConfig
 from relay.domain.endpoints.own_format import has_format
+from relay.domain.endpoints.signing import STANDARD_PROFILES
 from relay.domain.endpoints.source_link import VendorSecret, has_vendor_profile
 from relay.domain.filters.warnings import can_match_source
+from relay.domain.vendors.providers import PROVIDERS
+from relay.domain.vendors.schemes import StandardWebhooks
 
 SECRET_SOURCE = "relay.secret_from"  # noqa: S105 - a name, not a secret
 IGNORED_METADATA = f"{SECRET_SOURCE} has no effect. Set `source` and `sign_as_vendor`."
@@ -51,7 +54,7 @@ def handled_sources(config: EndpointConfig, secret: Secret, vendors: Vendors) ->
     return [
         name
         for name in held_sources(config.url, secret, vendors)
-        if has_vendor_profile(config, vendors[name]) and (names_vendor or _gets_events_of(config, vendors[name]))
+        if _signs_like(config, vendors[name]) and (names_vendor or _gets_events_of(config, vendors[name]))
     ]
 
 
@@ -97,6 +100,12 @@ def without_implied_link(config: EndpointConfig, source: str) -> EndpointConfig:
     metadata = {name: value for name, value in config.metadata.items() if (name, value) != (SECRET_SOURCE, source)}
     kept = {key: each for key, each in (config.filter or {}).items() if (key, each) != ("metadata", {"source": source})}
     return replace(config, filter=kept or None, metadata=metadata)
+
+
+def _signs_like(config: EndpointConfig, vendor: VendorSecret) -> bool:
+    provider = PROVIDERS.get(vendor.provider)
+    is_standard = provider is not None and any(isinstance(each, StandardWebhooks) for each in provider.schemes)
+    return has_vendor_profile(config, vendor) or (is_standard and config.signature in STANDARD_PROFILES)
 
 
 def _gets_events_of(config: EndpointConfig, vendor: VendorSecret) -> bool:
