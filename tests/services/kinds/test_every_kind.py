@@ -3,6 +3,7 @@
 A row names the kinds that it must include, and must leave out all others. Commands and clients call these routes.
 """
 
+import json
 import os
 import re
 from datetime import timedelta
@@ -226,6 +227,13 @@ async def test_lists(site):
         if difference := expected ^ {kind for kind, each in deliveries.items() if each.is_in(reply)}:
             wrong[row] = difference
     assert wrong == {}
+
+
+async def test_export_marks_tests(site):
+    deliveries = {kind: await site.handler.add(kind) for kind in ("delivered", "passed_test", "failed_test")}
+    rows = map(json.loads, (await site.call("GET", "/v1/attempts/export?format=jsonl")).body.splitlines())
+    marks = {row["receipt_id"]: row["test"] for row in rows}
+    assert marks == {each.receipt: kind in TESTS for kind, each in deliveries.items()}
 
 
 @pytest.mark.parametrize("kind", STATES)

@@ -3,6 +3,8 @@
 import pytest
 
 from relay.domain.delivery.lifecycle import DeliveryState
+from relay.domain.telemetry.events import ReceiptsClosed
+from relay.store.db.paging import WINDOWS
 from tests.gateway.api.harness import ENDPOINTS
 from tests.services.receipts.test_diagnosis import Case
 from tests.services.scheduling.test_cancel import SCHEDULE, act, path, replace
@@ -47,6 +49,29 @@ async def test_each_state_is_shown_and_selects_its_delivery(harness, case):
     assert await listed("status=failed") == ["retrying", "dead"]
     assert await listed("status=failed&state=dead") == ["dead"]
     assert await listed("status=failed&state=pending") == await listed("status=dead&state=pending") == []
+
+
+async def test_page_is_incomplete_if_the_scan_ends_before_a_match(harness, case):
+    event = await case.start()
+    await act(harness, event, "cancel")
+    await harness.sql(
+        "insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at, status, acked_at)"
+        " select ('7' || lpad(to_hex(n), 31, '0'))::uuid, receipt_id, endpoint_id, tenant, journal_day, due_at, status,"
+        " acked_at from deliveries, generate_series(1, $1) n",
+        sum(WINDOWS),
+    )
+    listing = f"{ENDPOINTS}/{case.endpoint['id']}/deliveries?state=canceled"
+    first = (await harness.get(listing)).json()
+    last = (await harness.get(f"{listing}&cursor={first['next_cursor']}")).json()
+    assert [(len(each["data"]), each["incomplete"]) for each in (first, last)] == [(0, True), (1, False)]
+
+
+async def test_cancellation_is_counted_as_incomplete_and_a_resend_is_pending(harness, case):
+    event = await case.start()
+    await act(harness, event, "cancel")
+    closed = harness.recorder.of_type(ReceiptsClosed)
+    assert [(each.outcome, each.count) for each in closed] == [("closed_incomplete", 1)]
+    assert (await act(harness, event, "redrive"))["state"] == "pending"
 
 
 @pytest.mark.parametrize("last", ["attempt", "ack", "replacement"])

@@ -90,6 +90,8 @@ async def test_a_customer_from_sign_up_to_deletion(client, receiver):
     listed = await done(client.receipts.list(since=datetime(2020, 1, 1, tzinfo=UTC), tenant=uid))
     listed += [await done(client.receipts.get(receipt, tenant=uid))]
     assert [each["receipt_id"] for each in listed] == [receipt] * 2
+    assert [each["receipt_id"] for each in await done(endpoints.deliveries(endpoint, tenant=uid))] == [receipt]
+    assert await done(endpoints.deliveries(endpoint, state="canceled", tenant=uid)) == []
 
     session = await done(client.portal_sessions.create(uid))
     assert "/portal/acct_acme#" in session["url"]

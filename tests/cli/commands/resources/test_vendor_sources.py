@@ -75,6 +75,13 @@ def test_source_test_stops_waiting_at_its_timeout(shell):
     assert (result["consumer"], result["result"]) == ("idle", "pending")
 
 
+def test_lists_mark_a_test(shell):
+    sources(shell, f"create marked --provider token --forward-to {URL}")
+    sources(shell, "test marked --timeout 0")
+    for noun in ("events", "deliveries"):
+        assert "(test)" in run_on_terminal(shell, noun, "list", "--endpoint", "marked", columns=80)
+
+
 def test_trying_a_handlers_filter_warns_like_saving_it(shell):
     sources(shell, f"create narrow --provider stripe --forward-to {URL} --secret-file -", b"whsec_hunter")
     paid = {"data": {"object": {"paid": True}}}

@@ -39,6 +39,8 @@ assert.equal((await relay.receipts.get(receipt_id, options)).type, "orders/creat
 assert.equal((await all(relay.receipts.list({ type: "orders/create" }, options))).length, 1);
 assert.equal((await relay.receipts.get(receipt_id, { tenant: "*" })).tenant, customer.id);
 assert.equal((await all(relay.receipts.list({ type: "orders/create" }, { tenant: "*" }))).length, 1);
+assert.deepEqual((await all(relay.endpoints.deliveries(id, {}, options))).map((each) => each.receipt_id), [receipt_id]);
+assert.deepEqual(await all(relay.endpoints.deliveries(id, { state: "canceled" }, options)), []);
 
 await relay.endpoints.delete(id, options);
 assert.deepEqual(await all(relay.endpoints.list({}, options)), []);
