@@ -1,7 +1,7 @@
 -- Dead letters stay in their series, and each vendor source has its own. See docs/decisions/ordering.md.
 -- The functions that write `series` change here, so that the backfill misses no delivery of a running process.
 --
--- functions: blocks_key, dead_in_series, insert_parked_deliveries, is_source_test, is_test_event, keep_order, mark_series, order_deliveries, order_key_for, order_number_runs, ordering_key_of, parked_at, series_of, set_order_keys, set_series, type_in_series, wait_ends_at
+-- functions: blocks_key, dead_in_series, insert_parked_deliveries, is_canceled, is_source_test, is_test_event, keep_order, mark_series, order_deliveries, order_key_for, order_number_runs, ordering_key_of, parked_at, series_of, set_order_keys, set_series, type_in_series, wait_ends_at
 select lock_alone(array['deliveries'::regclass]);
 
 -- The series whose dead letters the sequencer must check.

@@ -77,7 +77,7 @@ def successors(endpoint, event):
 
     def counts(later):
         latest = endpoint.latest(later)
-        is_given_up = later.is_erased or latest.outcome in WITHDRAWN or latest.discarded_at != NEVER
+        is_given_up = later.is_erased or latest.outcome in (*WITHDRAWN, "canceled") or latest.discarded_at != NEVER
         is_early = later.deliver_at and is_after_the_test(min(later.deliver_at, endpoint.scheduled_for[later]))
         return not (is_given_up or is_early)
 

@@ -1,7 +1,7 @@
 -- Park a finished delivery that becomes pending again, or mark the key of an ordered delivery that has finished.
 --
 -- Also mark the key when a delivery of a series is pending again after a claim, because it can then be replaced.
--- A dead letter stays in its series, even if it does not block its key.
+-- A dead letter stays in its series, even if it does not block its key. A delivery that a script cancels leaves it.
 create or replace function keep_order() returns trigger language plpgsql as $$ begin
     if new.status = 'pending' and old.status <> 'in_flight' then
         if new.order_key is not null
@@ -15,6 +15,8 @@ create or replace function keep_order() returns trigger language plpgsql as $$ b
         where d.id = new.id
           and not (select blocks_key(e.on_dead_letter, new.dead_reason, new.discarded_at)
                    from endpoints e where e.id = new.endpoint_id);
+    elsif new.series is not null and new.status = 'delivered' and is_canceled(new.script_runs, new.generation) then
+        update deliveries d set series = null where d.id = new.id;
     end if;
     if new.series is not null and new.status <> 'pending' and new.canceled_at is null then
         perform mark_series(new.tenant, new.endpoint_id, new.series);

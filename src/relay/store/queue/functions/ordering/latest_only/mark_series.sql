@@ -25,7 +25,8 @@ declare
 begin
     for target in
         select d.id, d.tenant, d.endpoint_id, d.status, d.series as old_series, j.number,
-               case when j.number is null then d.series else series_of(j.forwarded, j.source, j.type) end as series
+               case when d.status = 'delivered' and is_canceled(d.script_runs, d.generation) then null
+                    when j.number is null then d.series else series_of(j.forwarded, j.source, j.type) end as series
         from unnest(p_deliveries) as w (id)
         cross join lateral (select * from deliveries d0 where d0.id = w.id offset 0) d
         cross join lateral (select e0.latest_only from endpoints e0 where e0.id = d.endpoint_id offset 0) e
