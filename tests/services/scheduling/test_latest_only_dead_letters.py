@@ -8,6 +8,7 @@ import pytest
 
 from relay.domain import ids
 from relay.store.db.calls import on
+from relay.store.replays.sender import EventSender, endpoint_rule
 from relay.store.replays.steps import ReplaySteps
 from tests.gateway.api.harness import ENDPOINTS
 from tests.services.resending.test_recoveries import SINCE, SKIPPING, recover
@@ -15,7 +16,7 @@ from tests.services.scheduling.test_latest_only import PROVISIONAL, VOID, names
 from tests.services.sources.test_rejections import send
 from tests.services.sources.test_source_changes import authenticate, create_source
 from tests.support.consistency import assert_consistent
-from tests.support.failing import exhaust, gone
+from tests.support.failing import exhaust, gone, succeed
 from tests.support.latest_only import LatestOnly
 from tests.support.pull import Consumer
 from tests.support.vendor_requests import source_fields
@@ -43,6 +44,14 @@ async def die(latest, name):
 async def post_dead(latest, name):
     await latest.post(name)
     await die(latest, name)
+
+
+async def post_canceled_by_script(latest, name):
+    await latest.post(name)
+    claimed = (await latest.claim())[name]
+    runs = json.dumps([{"generation": 0, "attempt": 1, "revision": 1, "result": "canceled"}])
+    await latest.harness.sql("update deliveries set script_runs = $2::text::jsonb where id = $1", claimed.id, runs)
+    await succeed(latest.harness, claimed)
 
 
 async def resend_in_bulk(latest, way):
@@ -158,6 +167,48 @@ async def test_new_event_does_not_overtake_a_bulk_resend_in_progress(harness, la
     assert await latest.drain() == ["a2"]
 
 
+@pytest.mark.parametrize("is_queued", [True, False])
+async def test_replay_holds_live_events_only_while_it_queues(harness, is_queued):
+    latest = await LatestOnly.create(harness, delay=0)
+    await latest.post("a1")
+    await latest.drain()
+    (endpoint,) = await harness.sql("select id as endpoint_id, * from endpoints")
+    async with harness.database.transaction() as connection:
+        sender = EventSender(connection, endpoint_rule(endpoint), os.urandom, dry_run=False)
+        (row,) = await sender.lock([ids.parse(ids.RECEIPT, latest.accepted["a1"]["receipt_id"])])
+        if is_queued:
+            await sender.queue([row])
+        await latest.post("a2")
+        assert (await latest.store.release()).released == (not is_queued)
+        if not is_queued:
+            assert await sender.queue([row]) == (0, 0, 0)
+    assert await latest.drain() == (["a1", "a2"] if is_queued else ["a2"])
+
+
+async def test_replay_sends_the_latest_event_that_the_script_did_not_cancel(harness):
+    latest = await LatestOnly.create(harness, delay=0)
+    for name in ("a1", "a2"):
+        await latest.post(name)
+        await latest.drain()
+    await post_canceled_by_script(latest, "a3")
+    await resend_in_bulk(latest, "all")
+    assert await latest.drain() == ["a2", "a3"]
+
+
+@pytest.mark.parametrize("is_upgrade", [True, False])
+async def test_event_that_a_script_has_canceled_replaces_no_stored_dead_letter(harness, is_upgrade):
+    latest = await LatestOnly.create(harness, delay=0, on_dead_letter="skip")
+    await latest.turn(on=False)
+    await post_dead(latest, "a1")
+    await post_canceled_by_script(latest, "a2")
+    await latest.turn(on=True)
+    if is_upgrade:
+        await upgrade(harness)
+    await latest.sequence()
+    await recover(harness)
+    assert await latest.drain() == ["a1"]
+
+
 async def test_pull_consumer_gets_the_later_event_at_once(harness):
     consumer = await Consumer.create(harness, ordering="key", latest_only=True, retry={"max_attempts": 1})
     for name in ("a1", "a2"):
@@ -177,8 +228,10 @@ async def test_missed_event_does_not_overwrite_a_later_one(harness, way):
     await harness.send("POST", f"{ENDPOINTS}/{latest.endpoint['id']}/resume")
     await latest.post("a3")
     assert await latest.drain() == ["a3"]
+    assert (await recover(harness, dry_run=True))["count"] == 1
     await resend_in_bulk(latest, way)
     assert await latest.drain() == (["b1", "a3"] if way == "all" else ["b1"])
+    assert (await latest.replaced(), await harness.pages("/v1/dead-letters")) == ({"a1": "a3", "a2": "a3"}, [])
     await assert_consistent(harness.dsn)
 
 

@@ -69,11 +69,12 @@ class RecoveryTaskSteps(JobSteps):
 
     async def step(self, connection: Connection, job: asyncpg.Record) -> StepResult:
         (task,) = await on(connection).fetch("read_recovery_task", job["id"])
-        counts = await TaskStep(connection, task, self._entropy, self._limits).take(job["failures"])
+        step = TaskStep(connection, task, self._entropy, self._limits)
+        counts = await step.take(job["failures"])
         await _add_counts(connection, task["recovery_id"], counts)
         if not counts.queued or task["dry_run"]:
-            return StepResult(0)
-        return StepResult(counts.queued, (ReceiptsRedriven(counts.queued),), has_new_deliveries=True)
+            return StepResult(0, step.closed)
+        return StepResult(counts.queued, (ReceiptsRedriven(counts.queued), *step.closed), has_new_deliveries=True)
 
 
 async def _add_counts(connection: Connection, recovery_id: UUID, counts: RecoveryCounts) -> None:

@@ -19,6 +19,7 @@ from relay.domain.auth.audit import AuditActor
 from relay.domain.delivery.recovery import RecoveryCounts, may_enable
 from relay.domain.endpoints.config import EndpointState
 from relay.domain.events.routing import TEST_EVENT_TYPE
+from relay.domain.telemetry.events import ReceiptsClosed
 from relay.store.db.calls import Connection, on
 from relay.store.endpoints.config import change_state
 from relay.store.jobs.steps import Entropy
@@ -64,6 +65,7 @@ class TaskStep:
         self._entropy = entropy
         self._limits = limits
         self._counts = RecoveryCounts()
+        self.closed: tuple[ReceiptsClosed, ...] = ()
 
     async def take(self, failures: int) -> RecoveryCounts:
         task, phase = self._task, Phase(self._task["phase"])
@@ -153,6 +155,7 @@ class TaskStep:
             task["created_at"],
         )
         counts.redriven, counts.replayed, counts.expired = await sender.queue(selected)
+        self.closed = sender.closed
         if not task["dry_run"]:
             await request_probes(connection, task["tenant"], {task["endpoint_id"]: None})
         if await self._drop_listed(counts.examined):

@@ -14,12 +14,14 @@ import asyncpg
 from relay.domain import ids
 from relay.domain.events.operational import RESERVED_PREFIX
 from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX, Rule, RuleSet
+from relay.domain.telemetry.events import ReceiptsClosed
 from relay.store.db.calls import Connection
 from relay.store.dead_letters.requeue import Requeuer
 from relay.store.jobs.steps import Entropy
 from relay.store.journal.filtering import accepts
 from relay.store.journal.matching import read_events
 from relay.store.journal.routing_rules import read_rule
+from relay.store.queue.ordering import replace_outdated
 
 
 def endpoint_rule(row: asyncpg.Record) -> Rule:
@@ -40,6 +42,8 @@ class EventSender:
         self._requeuer = Requeuer(connection, rule.tenant, entropy)
         self._dry_run = dry_run
         self._erased: set[UUID] = set()
+        self._outdated: set[UUID] = set()
+        self.closed: tuple[ReceiptsClosed, ...] = ()
 
     async def match(self, page: Sequence[asyncpg.Record], includes: Callable[[str], bool]) -> tuple[list[UUID], int]:
         """Return the receipts of included types that the endpoint subscribes to, and the number examined.
@@ -63,14 +67,30 @@ class EventSender:
         if not self._dry_run:
             await self._requeuer.fetch("lock_replayed_deliveries", self._endpoint, receipts)
             await self._requeuer.lock_receipts(receipts)
-            await self._requeuer.fetch("hold_latest_only", [self._endpoint])
+        return await self._read(receipts)
+
+    async def _read(self, receipts: list[UUID]) -> Sequence[asyncpg.Record]:
         days = [ids.day_of(receipt) for receipt in receipts]
         rows = await self._requeuer.fetch("delivery_histories", self._endpoint, receipts, days, EXAMPLE_SOURCE_PREFIX)
         self._erased = {row["receipt_id"] for row in rows if row["is_erased"]}
+        self._outdated = {row["receipt_id"] for row in rows if row["is_outdated"]}
         return rows
+
+    async def _drop_outdated(self, selected: Sequence[asyncpg.Record]) -> list[asyncpg.Record]:
+        """Return the events that have no successor. Replace the unrouted others, which would stay dead letters.
+
+        The hold delays live events, so only a page with work takes it. That page is then checked again.
+        """
+        if selected and not self._dry_run and await self._requeuer.fetch("hold_latest_only", [self._endpoint]):
+            selected = await self._read([row["receipt_id"] for row in selected])
+            if created := await self._requeuer.add_deliveries(sorted(self._outdated), self._endpoint):
+                closed = await replace_outdated(self._connection, self._tenant, dict.fromkeys(created, self._endpoint))
+                self.closed = tuple(ReceiptsClosed(outcome, count) for outcome, count in closed.items())
+        return [row for row in selected if row["receipt_id"] not in self._outdated]
 
     async def queue(self, selected: Sequence[asyncpg.Record]) -> tuple[int, int, int]:
         """Queue events that `lock` returned. Return the numbers of re-driven, new and expired ones."""
+        selected = await self._drop_outdated(selected)
         sendable = [row for row in selected if row["receipt_id"] not in self._erased]
         expired = len(selected) - len(sendable)
         existing = [row["id"] for row in sendable if row["id"]]

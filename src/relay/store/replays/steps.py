@@ -19,8 +19,7 @@ import asyncpg
 
 from relay.domain.delivery.replay import DeliveryHistory, Replay, ReplayMode, ReplayStatus
 from relay.domain.endpoints.config import EndpointState
-from relay.domain.events.routing import Rule
-from relay.domain.telemetry.events import ReceiptsRedriven
+from relay.domain.telemetry.events import ReceiptsClosed, ReceiptsRedriven
 from relay.store.db.calls import Connection, on
 from relay.store.db.database import Database
 from relay.store.jobs.kinds import REPLAYS
@@ -80,6 +79,7 @@ class ReplaySteps(JobSteps):
     async def step(self, connection: Connection, job: asyncpg.Record) -> StepResult:
         (row,) = await on(connection).fetch("read_replay_step", self._page_size, job["id"])
         replay, state = read_replay(row), EndpointState(row["endpoint_status"])
+        closed: tuple[ReceiptsClosed, ...] = ()
         if replay.status is not ReplayStatus.RUNNING:
             await self._drop_listed(connection, replay, LISTED_PAGES * self._page_size)
             step = _Progress(replay.status, replay.reached)
@@ -89,34 +89,36 @@ class ReplaySteps(JobSteps):
             wait = BACKLOG_WAIT_SECONDS if state is EndpointState.ACTIVE else INACTIVE_WAIT_SECONDS
             step = _Progress(ReplayStatus.RUNNING, replay.reached, wait_seconds=wait)
         else:
-            step = await self._examine_page(connection, replay, endpoint_rule(row), row["page_size"])
+            sender = EventSender(connection, endpoint_rule(row), self._entropy, dry_run=replay.spec.dry_run)
+            step = await self._examine_page(connection, replay, sender, row["page_size"])
+            closed = sender.closed
         progress = (step.status, step.reached, step.examined, step.counted, step.wait_seconds, step.expired)
         await on(connection).execute("advance_replay", replay.id, *progress)
         if not step.counted or replay.spec.dry_run:
-            return StepResult(step.examined)
-        return StepResult(step.examined, (ReceiptsRedriven(step.counted),), has_new_deliveries=True)
+            return StepResult(step.examined, closed)
+        return StepResult(step.examined, (ReceiptsRedriven(step.counted), *closed), has_new_deliveries=True)
 
-    async def _examine_page(self, connection: Connection, replay: Replay, rule: Rule, size: int) -> _Progress:
+    async def _examine_page(self, connection: Connection, replay: Replay, sender: EventSender, size: int) -> _Progress:
         if replay.first_receipt is None:
             return _Progress(ReplayStatus.DONE, None)
         after = replay.listed or replay.reached or UUID(int=replay.first_receipt.int - 1)
         if replay.spec.dry_run:
-            return await self._count_page(connection, replay, rule, after)
+            return await self._count_page(connection, replay, sender, after)
         key = (replay.tenant, replay.id)
         if after != replay.last_receipt and not await on(connection).fetch_value(
             "list_replay_events", replay=replay.id, limit=LISTED_PAGES * self._page_size, **_candidates(replay, after)
         ):
             return _Progress(ReplayStatus.RUNNING, replay.reached)
         page = await on(connection).fetch("next_replay_events", *key, size, replay.reached)
-        examined = await self._examine(connection, replay, rule, page)
+        examined = await self._examine(replay, sender, page)
         is_done = await self._drop_listed(connection, replay, examined.count, keep=examined.postponed)
         status = ReplayStatus.DONE if is_done else ReplayStatus.RUNNING
         wait = BACKLOG_WAIT_SECONDS if examined.postponed and not examined.count else 0.0
         return _Progress(status, replay.reached, examined.count, examined.sent, examined.expired, wait)
 
-    async def _count_page(self, connection: Connection, replay: Replay, rule: Rule, after: UUID) -> _Progress:
+    async def _count_page(self, connection: Connection, replay: Replay, sender: EventSender, after: UUID) -> _Progress:
         page = await on(connection).fetch("receipts_to_replay", limit=self._page_size, **_candidates(replay, after))
-        examined = await self._examine(connection, replay, rule, page)
+        examined = await self._examine(replay, sender, page)
         reached = page[examined.count - 1]["id"] if examined.count else replay.last_receipt
         status = ReplayStatus.DONE if reached == replay.last_receipt else ReplayStatus.RUNNING
         return _Progress(status, reached, examined.count, examined.sent, examined.expired)
@@ -124,11 +126,8 @@ class ReplaySteps(JobSteps):
     async def _drop_listed(self, connection: Connection, replay: Replay, count: int, keep: Sequence[UUID] = ()) -> bool:
         return bool(await on(connection).fetch_value("drop_replay_events", replay.tenant, replay.id, count, keep))
 
-    async def _examine(
-        self, connection: Connection, replay: Replay, rule: Rule, page: Sequence[asyncpg.Record]
-    ) -> _Examined:
+    async def _examine(self, replay: Replay, sender: EventSender, page: Sequence[asyncpg.Record]) -> _Examined:
         """Send a page's events, or the first if payloads are large."""
-        sender = EventSender(connection, rule, self._entropy, dry_run=replay.spec.dry_run)
         postponed: list[UUID] = []
         if replay.spec.as_listed:
             wanted, examined = [receipt for receipt, kind in page if kind and replay.spec.includes(kind)], len(page)

@@ -85,16 +85,19 @@ order by d.id for no key update;
 -- index: receipts_pkey, journal_pkey, deliveries_pkey
 -- Return the state of each event's delivery to the endpoint. Void and pruned events are omitted, and so are sources'
 -- tests, other tests and notices that were not sent to this endpoint, and events from outside the endpoint's source.
+--
+-- With `latest_only`, an outdated event would overwrite a later one. It is omitted, unless it is an unrouted dead letter.
 select w.receipt as receipt_id, d.id, j.erased_at is not null as is_erased, d.lease_token is not null as is_leased,
        case when d.id is null then 'missing'
             when d.canceled_at is not null then 'canceled'
             when d.status = 'delivered' then 'delivered'
             when d.status = 'dead' or d.status = 'pending' and d.generation_attempts > 0 then 'failed'
             else 'in_progress' end as history,
-       (d.state in ('retrying', 'dead')) is true as is_listed_as_failed
+       (d.state in ('retrying', 'dead')) is true as is_listed_as_failed, o.is_outdated
 from unnest($3::uuid[], $4::date[]) as w (receipt, day)
 cross join lateral (
-    select from receipts r where r.id = w.receipt and r.tenant is not distinct from $1 and r.void_at is null offset 0
+    select r.unrouted_at from receipts r
+    where r.id = w.receipt and r.tenant is not distinct from $1 and r.void_at is null offset 0
 ) r
 cross join lateral (
     select j.source, j.type, j.forwarded, j.erased_at from journal j
@@ -108,11 +111,13 @@ left join lateral (
       and d0.receipt_id = w.receipt and d0.endpoint_id is not distinct from $2::uuid
     limit 1
 ) d on true
+cross join lateral (
+    select (d.status in ('pending', 'in_flight')) is not true and is_outdated($2, w.day, w.receipt) as is_outdated offset 0
+) o
 where not is_source_test(j.forwarded)
   and (d.id is not null or not (starts_with(j.source, $5) or j.source = 'relay:operations' and j.type = 'relay.notice'))
   and ((select e.source is null from endpoints e where e.id = $2) or may_receive($2, w.receipt))
-  -- With `latest_only`, an outdated event would overwrite a later one.
-  and (d.status in ('pending', 'in_flight') or not is_outdated($2, w.day, w.receipt));
+  and (not o.is_outdated or r.unrouted_at is not null);
 
 -- name: expect_replayed
 -- parameters: tenant, receipts uuid[]
