@@ -27,6 +27,12 @@ def test_previous_url_and_secret_expire():
     assert (SOURCE.secrets(9), SOURCE.secrets(10)) == ([Secret("new"), Secret("old")], [Secret("new")])
 
 
+def test_vendor_source_holds_its_name_in_its_tenant_until_it_is_deleted():
+    assert CREDENTIALS.has_source("acct_a", "code")
+    assert not CREDENTIALS.has_source("acct_b", "code")
+    assert not CREDENTIALS.with_changes(2, CredentialChanges(sources={SOURCE.id: None})).has_source("acct_a", "code")
+
+
 def test_broken_source_has_no_options_or_secrets():
     broken = replace(SOURCE, provider="future", decrypt={}.get)
     assert (broken.options, broken.secrets(0), SOURCE.options.type_prefix) == (None, [], "github")
