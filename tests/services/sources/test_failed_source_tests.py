@@ -15,7 +15,7 @@ from tests.services.resending.test_recoveries import recover
 from tests.services.sources.test_source_tests import create, send_real, send_test
 from tests.support.claiming import claim_due
 from tests.support.consistency import assert_consistent
-from tests.support.failing import age_deliveries, exhaust, fail_script, succeed
+from tests.support.failing import age_deliveries, exhaust, fail_script, script_failure, succeed
 from tests.support.pull import Consumer
 
 __all__ = ["team"]
@@ -94,6 +94,14 @@ async def test_only_a_real_event_becomes_a_dead_letter(harness, source, failure,
     (receipt,) = await harness.pages("/v1/receipts")
     assert receipt["outcome"] == (None if lost else "closed_incomplete")
     await assert_consistent(harness.dsn)
+
+
+@BOTH
+async def test_attempt_reports_the_receipt_that_a_failed_test_closes(harness, source, send, lost):
+    await harness.create(source="shop")
+    await send(harness, source)
+    recorded = await harness.queue.record([script_failure(await harness.claim())])
+    assert list(recorded.closed.values()) == ([] if lost else ["closed_incomplete"])
 
 
 @BOTH

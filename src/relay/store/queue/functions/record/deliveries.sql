@@ -40,6 +40,15 @@ begin
     return acked_receipts;
 end $$;
 
+-- Return the receipts that transition_deliveries has closed by discarding sources' tests. Call this before counting acks.
+create or replace function closed_by_failed_tests(p_leased finished_attempt[]) returns closed_receipt[]
+language plpgsql stable as $$ begin
+    return array(
+        select distinct (r.id, r.outcome)::closed_receipt from unnest(p_leased) a
+        cross join lateral (select r0.id, r0.outcome from receipts r0 where r0.id = a.receipt_id offset 0) r
+        where a.transition = 'bury' and r.outcome is not null);
+end $$;
+
 -- Return an attempt's `at`, which identifies it within its delivery. The planner inlines this function.
 create or replace function attempt_started_at(p_claimed_at timestamptz, p_wait_ms real) returns timestamptz
 language sql stable as $$

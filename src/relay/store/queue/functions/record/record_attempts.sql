@@ -37,7 +37,8 @@ begin
     -- deliveries.sql
     acked_receipts := transition_deliveries(checked.leased);
     perform store_attempts(checked.leased, checked.preacked, checked.stale);
-    closed := add_acks_to_receipts(acked_receipts);
+    closed := closed_by_failed_tests(checked.leased);
+    closed := closed || add_acks_to_receipts(acked_receipts);
 
     -- leases.sql
     if cardinality(checked.leased) < cardinality(attempts) then
