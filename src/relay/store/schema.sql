@@ -1037,7 +1037,8 @@ CREATE TABLE public.order_changes (
     next_step_at timestamp with time zone DEFAULT now() NOT NULL,
     failures integer DEFAULT 0 NOT NULL,
     last_error text,
-    keeps_retries boolean
+    keeps_retries boolean,
+    reads_history boolean DEFAULT false NOT NULL
 );
 
 ALTER TABLE public.order_changes ALTER COLUMN id ADD GENERATED ALWAYS AS IDENTITY (

@@ -8,6 +8,7 @@ import pytest
 
 from relay.domain import ids
 from relay.store.db.calls import on
+from relay.store.queue.ordering import OrderChangeSteps
 from relay.store.replays.sender import EventSender, endpoint_rule
 from relay.store.replays.steps import ReplaySteps
 from tests.gateway.api.harness import ENDPOINTS
@@ -247,6 +248,24 @@ async def test_stored_dead_letter_is_replaced_after_an_upgrade_or_a_change(harne
     else:
         await latest.turn(on=True)
     assert (sent + await latest.drain(), await latest.replaced()) == (["a2"], {"a1": "a2"})
+
+
+async def test_live_events_do_not_wait_while_a_change_reads_the_history(harness):
+    latest = await LatestOnly.create(harness, delay=0, on_dead_letter="skip")
+    await latest.turn(on=False)
+    await post_dead(latest, "a1")
+    await latest.post(*names("b", 4))
+    await latest.post("a2")
+    await latest.drain()
+    await harness.sql("update endpoints set latest_only = true")
+    await harness.sql("insert into order_changes (endpoint_id, keeps_retries) select id, true from endpoints")
+    steps = OrderChangeSteps(harness.database, batch=2)
+    await steps.take_step()
+    await latest.post("c1")
+    assert (await latest.drain(), await latest.replaced()) == (["c1"], {})
+    while await steps.take_step():
+        await latest.sequence()
+    assert await latest.replaced() == {"a1": "a2"}
 
 
 async def shops(harness):

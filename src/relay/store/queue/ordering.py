@@ -20,8 +20,8 @@ from relay.store.jobs.steps import JobSteps, StepResult
 RELEASE_BATCH = 200
 """The number of marks that one release consumes. Each ordered delivery waits for one or two releases."""
 
-FIRST_CHANGE_BATCH, CHANGE_BATCH = 5_000, 1_000
-"""The number of deliveries that are reordered by the request that changes an endpoint, and by each later step."""
+FIRST_CHANGE_BATCH, CHANGE_BATCH = 2_500, 1_000
+"""The number of deliveries in each of the two steps of the request that changes an endpoint, and in each later step."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,9 +79,10 @@ class OrderChangeSteps(JobSteps):
 
 
 async def apply_order_change(database: Database, endpoint: UUID) -> None:
-    """Reorder the first deliveries of an endpoint's backlog."""
+    """Reorder the first deliveries of an endpoint's backlog, and then add the first delivered ones to their series."""
     async with database.connection() as connection:
-        await connection.execute(statements.text("apply_order_change"), endpoint, FIRST_CHANGE_BATCH)
+        for _ in range(2):  # Each step locks its own deliveries, so it needs its own transaction.
+            await connection.execute(statements.text("apply_order_change"), endpoint, FIRST_CHANGE_BATCH)
 
 
 async def replace_outdated(

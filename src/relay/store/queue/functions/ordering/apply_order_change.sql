@@ -5,26 +5,23 @@
 create or replace function apply_order_change(p_endpoint uuid, p_batch integer) returns void language plpgsql as $$
 declare
     change order_changes;
-    statuses delivery_status[] := '{pending,in_flight,dead}';
     is_latest_only boolean;
     batch uuid[];
     retries deliveries[];
     retry deliveries;
 begin
     select * into change from order_changes c where p_endpoint is null or c.endpoint_id = p_endpoint
-    order by c.id limit 1 for update;
+    order by c.reads_history, c.id limit 1 for update;
     if not found then
         return;
     end if;
-    -- An event that was delivered before `latest_only` was turned on can be a dead letter's successor.
-    is_latest_only := (select e.latest_only from endpoints e where e.id = change.endpoint_id);
-    if is_latest_only and change.keeps_retries and exists (
-        select from deliveries d where d.endpoint_id = change.endpoint_id and d.status = 'dead' and d.discarded_at is null
-    ) then
-        statuses := statuses || 'delivered'::delivery_status;
+    if change.reads_history then
+        perform add_history_to_series(change.id, change.endpoint_id, change.reached, p_batch);
+        return;
     end if;
+    is_latest_only := (select e.latest_only from endpoints e where e.id = change.endpoint_id);
     batch := array(
-        select d.id from unnest(statuses) as s (status)
+        select d.id from unnest('{pending,in_flight,dead}'::delivery_status[]) as s (status)
         cross join lateral (
             select d0.id from deliveries_to(change.endpoint_id, s.status) d0 where d0.id > change.reached
             order by d0.endpoint_id, d0.id limit p_batch
@@ -48,5 +45,36 @@ begin
     end if;
 
     perform mark_order_keys(change.endpoint_id);
-    delete from order_changes c where c.id = change.id;
+    if is_latest_only and change.keeps_retries and has_dead_letters(change.endpoint_id) then
+        update order_changes c set reads_history = true, reached = default where c.id = change.id;
+    else
+        delete from order_changes c where c.id = change.id;
+    end if;
 end $$;
+
+-- Give the next `p_batch` delivered events their series, and end the change after the last. No key waits for this.
+--
+-- An event that was delivered before `latest_only` was turned on can be a dead letter's successor.
+create or replace function add_history_to_series(p_change bigint, p_endpoint uuid, p_after uuid, p_batch integer)
+returns void language plpgsql as $$
+declare
+    batch uuid[];
+begin
+    if has_dead_letters(p_endpoint) then
+        batch := array(
+            select d.id from deliveries_to(p_endpoint, 'delivered') d where d.id > p_after
+            order by d.endpoint_id, d.id limit p_batch);
+        perform from deliveries d where d.id = any (batch) order by d.id for no key update;
+        perform set_series(batch);
+    end if;
+    if cardinality(batch) = p_batch then
+        update order_changes c set reads_history = true, reached = batch[p_batch] where c.id = p_change;
+    else
+        delete from order_changes c where c.id = p_change;
+    end if;
+end $$;
+
+-- Return whether an endpoint has a delivery in the dead-letter queue.
+create or replace function has_dead_letters(p_endpoint uuid) returns boolean language sql stable as $$
+    select exists (select from deliveries d where d.endpoint_id = p_endpoint and d.status = 'dead' and d.discarded_at is null)
+$$;

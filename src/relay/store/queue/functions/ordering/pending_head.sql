@@ -7,6 +7,6 @@ returns table (id uuid, tenant text, due_at timestamptz) language sql stable as 
     where f.status = 'pending'
       and not exists (select from order_marks h
                       where h.endpoint_id = p_endpoint and h.order_key = p_key and h.held_until > now() offset 0)
-      and not exists (select from order_changes c where c.endpoint_id = p_endpoint offset 0)
+      and not exists (select from order_changes c where c.endpoint_id = p_endpoint and not c.reads_history offset 0)
       and not exists (select from recovery_tasks t where t.endpoint_id = p_endpoint and t.holds_order offset 0)
 $$;
