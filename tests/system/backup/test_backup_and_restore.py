@@ -238,16 +238,12 @@ def test_documented_commands_work_on_a_stopped_embedded_database(make, empty_dsn
     embedded = make(None)
     del embedded.environment["RELAY_DATA_DIR"]
     run(embedded, "keys", "create", "--local")
-    for script in (
-        BACK_UP,
-        RESTORE,
-        MARK,
-        MOVE.replace("postgresql://relay@db.example.com/relay", shlex.quote(empty_dsn)),
-    ):
-        run_documented(embedded, script)
+    move = MOVE.replace("postgresql://relay@db.example.com/relay", shlex.quote(empty_dsn))
+    # In one shell, the later commands act on the restored directory, so the last database has all three restores.
+    run_documented(embedded, "\n".join((BACK_UP, RESTORE, MARK, move)))
     assert embedded.processes() == []
     external = make(empty_dsn, {"RELAY_SECRET_KEYS_FILE": str(embedded.directory / ".relay" / "secret-keys")})
-    assert len(run(external, "verify")["restores"]) == 2
+    assert len(run(external, "verify")["restores"]) == 3
 
 
 @pytest.mark.slow
