@@ -40,6 +40,7 @@ def list_all(relay: ApiClient, streams: Streams, limit: int | None, event_type: 
     """List schemas by event type and version.
 
     An event is validated against the highest schema version for its type, unless the sender specifies another.
+    Events from vendor sources are not validated.
     """
     schemas = fetch_list(relay, PATH, {"type": event_type}, limit, streams)
     upload = suggest("schemas", "create", "TYPE/vN", "FILE")
@@ -55,7 +56,7 @@ def create(relay: ApiClient, streams: Streams, name: str, file: str) -> None:
     """Upload a JSON Schema (2020-12, 2019-09 or draft-07) as version N of the schema for TYPE.
 
     Versions are immutable: uploading the same schema again has no effect, and different content is rejected. New events
-    of this type are validated against the highest version.
+    of this type are validated against the highest version. Events from vendor sources are not validated.
     """
     path = _path(name)
     try:
