@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+import unicodedata
 from urllib.parse import unquote_to_bytes
 
 WHITESPACE = " \t\n\r\v\f"
@@ -45,11 +46,11 @@ def decodings(data: bytes, *, in_form: bool) -> list[str]:
 
 
 def needles(text: str) -> list[bytes]:
-    """Return the folded strings to look for: a search's text as typed, and without the escapes that Relay prints."""
+    """Return the folded strings to look for: the text as typed, with composed accents, and without printed escapes."""
     visible = _PRINTED_CODE_POINT.sub(lambda it: chr(int(it[it.lastindex], 16)) if it.lastindex else it[0], text)
     # Whitespace alone would match the spaces that `fold` adds.
     decoded = [each for each in (visible, _unescape(visible)) if each.strip(WHITESPACE)]
-    return list(dict.fromkeys(map(fold, (text, *decoded))))
+    return list(dict.fromkeys(map(fold, (text, unicodedata.normalize("NFC", text), *decoded))))
 
 
 def _unescape(text: str) -> str:

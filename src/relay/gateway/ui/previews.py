@@ -1,6 +1,7 @@
 """Summarize the payloads in a list, each on one line, by the fields that tell the events apart.
 
 Only the start of a payload is read, so JSON may end anywhere. Numbers are shown as they were written.
+A field keeps the punctuation of JSON or of a form, so that a search finds it.
 """
 
 from __future__ import annotations
@@ -28,7 +29,7 @@ _TOKEN = re.compile(r'"(?:[^"\\]|\\.)*"?|[\[\]{},:]|[^\s\[\]{},:"]+')
 _FORM = re.compile(r"[\w.%\[\]-]+=[^\s=]\S*")
 _IDENTIFYING = re.compile(r"(?:^|_)(?:id|number|email|name|title|ref|reference|amount|total)$|[a-z]Id$")
 _BOOKKEEPING = re.compile(r"(?:^|_)(?:type|object|version|timestamp|created|updated|at|url|node_id)$")
-_EMPTY = ("", "null", "true", "false")
+_EMPTY = ('""', "null", "true", "false")
 
 _Path = tuple[str, ...]
 
@@ -42,14 +43,15 @@ def previews(starts: Mapping[K, bytes]) -> dict[K, str]:
         for path, value in each.items():
             seen[path].append(value)
     shared = {path for path, values in seen.items() if len(values) > 1 and len(set(values)) == 1}
-    return {key: one_line(_cut(_summary(fields[key], shared) or text, MAX_CHARACTERS)) for key, text in texts.items()}
+    lines = {key: _summary(fields[key], shared, is_json=_is_json(text)) or text for key, text in texts.items()}
+    return {key: one_line(_cut(line, MAX_CHARACTERS)) for key, line in lines.items()}
 
 
 def one_line(text: str) -> str:
     return escape_controls(re.sub(r"\s+", " ", text))
 
 
-def _summary(fields: Mapping[_Path, str], shared: set[_Path]) -> str:
+def _summary(fields: Mapping[_Path, str], shared: set[_Path], *, is_json: bool) -> str:
     # The fields beside `data` are an envelope's, as in Stripe's events and CloudEvents.
     data = {path: value for path, value in fields.items() if path[0] == "data"} or fields
 
@@ -58,21 +60,25 @@ def _summary(fields: Mapping[_Path, str], shared: set[_Path]) -> str:
         return is_minor, path in shared, _IDENTIFYING.search(path[-1]) is None
 
     return " · ".join(
-        f"{_label(path)}: {_cut(data[path], _MAX_VALUE)}" for path in sorted(data, key=rank)[:_MAX_FIELDS]
+        _label(path, is_json=is_json) + _cut(data[path], _MAX_VALUE) for path in sorted(data, key=rank)[:_MAX_FIELDS]
     )
 
 
-def _label(path: _Path) -> str:
+def _label(path: _Path, *, is_json: bool) -> str:
     parents = [each for each in path[-2:-1] if each not in ("data", "object")]
-    return ".".join([*parents, path[-1]])
+    return " → ".join([*parents, f'"{path[-1]}": ' if is_json else f"{path[-1]}="])
 
 
 def _cut(text: str, length: int) -> str:
     return text if len(text) <= length else f"{text[: length - 1]}…"
 
 
+def _is_json(text: str) -> bool:
+    return text.startswith(("{", "["))
+
+
 def _fields(text: str) -> dict[_Path, str]:
-    if text.startswith(("{", "[")):
+    if _is_json(text):
         return _json_fields(text)
     return {(name,): value for name, value in parse_qsl(text)} if _FORM.fullmatch(text) else {}
 
@@ -91,7 +97,7 @@ def _json_fields(text: str) -> dict[_Path, str]:
         elif following == ":":
             names[-1] = _unquote(token)
         elif token not in (",", ":") and any(names):
-            fields.setdefault(tuple(filter(None, names)), _unquote(token))
+            fields.setdefault(tuple(filter(None, names)), f'"{_unquote(token)}"' if token[0] == '"' else token)
     return fields
 
 
@@ -101,4 +107,4 @@ def _unquote(token: str) -> str:
     try:
         return str(json.loads(token))
     except ValueError:  # An invalid escape is shown as it was written.
-        return token
+        return token[1:-1]

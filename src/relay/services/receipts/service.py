@@ -166,7 +166,7 @@ async def _search_page(
     cursors = ctx.deps.search_cursors
     listing = paging.Paginator("receipts", paging.CursorCodec(cursors.write, cursors.read), bound_to)
     start = Position() if params.cursor is None else listing.read_cursor(params.cursor)
-    named = uuid_in(params.search)
+    named = uuid_in(params.search.strip())
     within = tenant if isinstance(tenant, str) else tenant.organization
     located = None if named is None else await ctx.deps.history.lookup.by_id(within, named)
     wanted = Query(tenant, params.search, matching, None if located is None else located.id)
