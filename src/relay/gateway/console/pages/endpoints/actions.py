@@ -278,7 +278,7 @@ def backlog_warning(backlog: int) -> str:
         return "This endpoint has no pending deliveries."
     if backlog == 1:
         return "Its 1 pending delivery becomes a dead letter, unless it completes first."
-    return f"Its {format_capped(backlog)} pending deliveries become dead letters, unless they complete first."
+    return f"Its {format_capped(backlog)} waiting deliveries become dead letters, unless they complete first."
 
 
 async def remove(visit: PageVisit) -> Response:

@@ -306,7 +306,7 @@ def _backlog(signals: SignalsShown) -> list[Statistic]:
     depth, throughput = signals.depth, signals.throughput
     sending = f"and {_capped(depth.in_flight, signals)} being sent" if depth.in_flight else ""
     return [
-        Statistic("Pending", _capped(depth.pending, signals), sending),
+        Statistic("Waiting", _capped(depth.pending, signals), sending),
         *([Statistic("Scheduled", _capped(depth.scheduled, signals), "not due yet")] if depth.scheduled else []),
         Statistic("Dead letters", _capped(depth.dead, signals), url=DEAD_LETTERS if depth.dead else ""),
         Statistic("Lag", format_seconds(round(signals.late_seconds, 1)), "behind schedule"),
