@@ -130,5 +130,13 @@ def _watch(relay: ApiClient, replay: dict[str, Any], streams: Streams) -> None:
 def _show(replay: dict[str, Any], streams: Streams) -> None:
     if expired := replay.get("expired"):
         streams.note(f"Not sent because their payloads had expired or were erased: {expired:,}")
-    shown = {"types": ", ".join(replay["types"] or ["all"]), "progress": f"{replay['progress']:.0%}"}
-    show_fields(streams, replay, replay | shown)
+    queued = "would be queued (dry run)" if replay["dry_run"] else "queued"
+    progress = "" if replay["status"] == "done" else f" at {replay['progress']:.0%}"
+    shown = {
+        "deliveries": f"{replay['count']:,} {queued}",
+        "status": replay["status"] + progress,
+        "mode": "listed" if replay.get("as_listed") else replay["mode"],
+        "types": ", ".join(replay["types"] or ["all"]),
+    }
+    details = {name: replay[name] for name in ("since", "until", "endpoint_id", "id", "last_error") if replay.get(name)}
+    show_fields(streams, replay, shown | details)

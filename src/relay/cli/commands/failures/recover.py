@@ -85,7 +85,7 @@ def _show(recovery: dict[str, Any], streams: Streams) -> None:
         return
     endpoints = recovery["endpoints"]
     queued = "would be queued" if recovery["dry_run"] else "queued"
-    causes = "{redriven:,} were dead letters or scheduled retries, {replayed:,} had been skipped".format_map(recovery)
+    causes = "{redriven:,} dead or retrying, {replayed:,} previously skipped".format_map(recovery)
     shown = {
         "status": recovery["status"] + (" (dry run: nothing was changed)" if recovery["dry_run"] else ""),
         "deliveries": f"{recovery['count']:,} {queued}: {causes}",
