@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Any
 
 from rich.text import Text
@@ -45,6 +45,12 @@ def event_status(receipt: Receipt) -> Text:
     states = set(map(state_of, receipt["deliveries"]))
     worst = next((each for each in reversed(OPEN_STATES) if each in states), "pending")
     return escaped_text(worst.capitalize(), _STYLES.get(worst, ""))
+
+
+def deliveries_status(deliveries: Iterable[Mapping[str, Any]]) -> Text:
+    """Return the deliveries' distinct states, in the style of `event_status`."""
+    states = dict.fromkeys(map(state_of, deliveries))
+    return Text(", ").join(escaped_text(each.capitalize(), _STYLES.get(each, "")) for each in states)
 
 
 def match_text(receipt: Receipt) -> Text:

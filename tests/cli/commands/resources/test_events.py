@@ -300,3 +300,26 @@ def test_whole_matches_are_listed_before_newer_partial_ones(organization):
 def test_a_resend_without_an_endpoint_names_the_commands_that_cover_all(offline):
     refused = offline.run("events", "resend", "--status", "listed")
     assert (refused.returncode, b"relay recover" in refused.stderr) == (2, True)
+
+
+def test_list_for_an_endpoint_shows_that_endpoints_state(relay, organization):
+    for name in ("kept", "dropped"):
+        organization.run_json("endpoints", "create", f"{relay.started['receiver']}/ok", "--name", name, "--delay", "1h")
+    organization.run_json("send", "invoice.paid", stdin=PAYLOAD)
+    (delivery,) = organization.run_json("deliveries", "list", "--endpoint", "dropped")
+    organization.run_json("deliveries", "cancel", delivery["id"])
+    for name, state in (("kept", b"Scheduled"), ("dropped", b"Canceled")):
+        assert state in organization.run("events", "list", "--endpoint", name, "--text").stdout
+
+
+def test_search_takes_pasted_text_and_points_to_the_type_filter(organization):
+    receipt = organization.run_json("send", "invoice.paid", stdin='{"name": "Jürgen"}'.encode())["receipt_id"]
+    for text in (f"{receipt} ", "Ju\u0308rgen"):
+        assert [each["receipt_id"] for each in organization.run_json("events", "list", "--search", text)] == [receipt]
+    assert b"--type" in organization.run("events", "list", "--search", "invoice.paid", "--text").stderr
+
+
+def test_resend_of_a_period_leads_with_its_count(organization, send):
+    _, endpoint = send("ada", "/ok")
+    done = organization.run("events", "resend", "--status", "all", "--endpoint", endpoint, "--since", "1h", "--text")
+    assert b"1" in done.stdout.splitlines()[0].split()

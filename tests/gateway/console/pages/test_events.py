@@ -326,3 +326,13 @@ async def test_partial_matches_are_labeled(harness: ConsoleHarness, browser: Bro
     assert "data-partial" in (await get_page(browser, q="ada@example.com")).markup
     whole = (await get_page(browser, q="nada@example.com")).markup
     assert ("data-matched" in whole, "data-partial" in whole) == (True, False)
+
+
+async def test_list_for_an_endpoint_shows_that_endpoints_state(harness: ConsoleHarness, browser: Browser) -> None:
+    await harness.relay.create(name="ledger")
+    paused = await harness.relay.create(name="archive")
+    await harness.relay.send("POST", f"/v1/endpoints/{paused['id']}/pause")
+    await harness.relay.post_event("invoice.paid")
+    await harness.relay.attempt(DeliveryTransition.ACK, OutcomeClass.SUCCESS)
+    assert labels(await get_page(browser, consumer="ledger")) == ["Delivered"]
+    assert labels(await get_page(browser, consumer="archive")) == ["Pending Endpoint paused"]

@@ -10,6 +10,7 @@ from itertools import chain
 from typing import Any
 
 import click
+from rich.text import Text
 
 from relay.api_client import ApiClient, ApiError
 from relay.cli.api import exact_json
@@ -24,7 +25,7 @@ from relay.cli.input.listing import DELIVERY_STATE, TIME_FORMATS, TIMESTAMP, fet
 from relay.cli.input.options import endpoint_option, example, yes_option
 from relay.cli.input.stdin import confirm_unless, is_interactive
 from relay.cli.output.escaping import printable
-from relay.cli.output.receipts import event_status, mark_test, match_text
+from relay.cli.output.receipts import deliveries_status, event_status, mark_test, match_text
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import Columns, show_list
@@ -88,7 +89,7 @@ def command() -> None:
     type=click.Choice(_STATUSES),
     help="Filter by the event's status. 'failed' is retrying or dead. 'open' is pending or failed.",
 )
-@endpoint_option("Filter by endpoint.")
+@endpoint_option("Filter by endpoint, and show the state of its deliveries.")
 @click.option("--source", metavar="NAME", help="Filter by source.")
 @click.option("--subject", metavar="TEXT", help="Filter by exact subject.")
 @receipt.filter_options
@@ -108,6 +109,8 @@ def list_all(
     if not first:
         _require_endpoint(relay, filters["consumer"])
         _note_unknown_source(relay, streams, filters["source"])
+        if filters["search"] and not (filters["type"] or streams.json):
+            streams.note("--search covers IDs, subjects and payloads. To find events by type, use --type.")
     if streams.json or not first:
         _show_events(relay, streams, first, filters)
         return
@@ -154,7 +157,7 @@ def _show_events(
     relay: ApiClient, streams: Streams, events: list[dict[str, Any]], filters: Mapping[str, str | None]
 ) -> None:
     columns = {**tenant_columns(relay), **_COLUMNS}
-    columns["state"] = lambda event: mark_test(event_status(_with_all_deliveries(relay, event)), event)
+    columns["state"] = lambda event: mark_test(_state(relay, event, filters["consumer"]), event)
     if filters["search"]:
         del columns["event id"]
         columns["match"] = match_text
@@ -170,10 +173,23 @@ def _show_events(
     )
 
 
+def _state(relay: ApiClient, event: Mapping[str, Any], endpoint: str | None) -> Text:
+    """Return the state of the event's delivery to an endpoint, or of the whole event if no endpoint is named."""
+    if endpoint is None:
+        return event_status(_with_all_deliveries(relay, event))
+    if all(each["consumer"] != endpoint for each in event["deliveries"]):
+        event = _read_again(relay, event)
+    return deliveries_status(each for each in event["deliveries"] if each["consumer"] == endpoint)
+
+
 def _with_all_deliveries(relay: ApiClient, event: Mapping[str, Any]) -> Mapping[str, Any]:
     """Read an open event again if the list left out some deliveries, because any of them can decide its status."""
     if event["outcome"] or len(event["deliveries"]) >= event["delivery_count"]:
         return event
+    return _read_again(relay, event)
+
+
+def _read_again(relay: ApiClient, event: Mapping[str, Any]) -> Mapping[str, Any]:
     return relay.find(relay.scoped(f"{receipt.PATH}/{event['receipt_id']}")) or event
 
 

@@ -13,7 +13,7 @@ from relay.domain.egress.masking import mask_endpoint_url
 from relay.domain.endpoints.config import WhenDisabled
 from relay.domain.vendors.providers import PROVIDERS
 from relay.gateway.console.pages.events.routes import receipt_url
-from relay.gateway.console.pages.events.rows import LIMITS, EventRow
+from relay.gateway.console.pages.events.rows import EventRow, delivery_badge
 from relay.gateway.ui import wording
 from relay.services.endpoints.health import EndpointHealthShown, FailuresShown
 from relay.services.endpoints.models import EndpointShown
@@ -21,7 +21,7 @@ from relay.services.receipts.models import EndpointDelivery
 from relay.services.sources.models import SourceShown
 from relay.transports.registry import DRIVERS
 from relay.web import timestamps
-from relay.wording.limits import describe_limit, wait_reason
+from relay.wording.limits import describe_limit
 
 PATH = "/console/endpoints"
 
@@ -112,8 +112,6 @@ def receipt_key(delivery: EndpointDelivery) -> UUID:
 
 def delivery_row(delivery: EndpointDelivery, preview: str | None) -> EventRow:
     """Build an event's row with the status of its delivery to this endpoint. An erased payload has no preview."""
-    status = wording.delivery_status(delivery)
-    note = wording.failure_cause(delivery) or LIMITS.get(wait_reason(dict(delivery)) or "", "")
     received_at = ids.EPOCH + timedelta(milliseconds=ids.unix_ms(receipt_key(delivery)))
     return EventRow(
         receipt_id=delivery.receipt_id,
@@ -122,7 +120,7 @@ def delivery_row(delivery: EndpointDelivery, preview: str | None) -> EventRow:
         source="",
         customer=None,
         received_at=timestamps.write(received_at),
-        status=status._replace(explanation=note or (wording.error_label(delivery.reason) if delivery.reason else "")),
+        status=delivery_badge(delivery),
         progress=f"{delivery.attempts} attempt{'' if delivery.attempts == 1 else 's'}",
         preview=preview,
         is_test=delivery.test,

@@ -14,6 +14,7 @@ from relay.services.parsing import bad_filter
 from relay.services.receipts.models import ReceiptPage
 from relay.services.receipts.service import ReceiptQuery, list_receipts
 from relay.services.search import find_customer
+from relay.store.history.listing import MAX_DELIVERIES
 from relay.web.problems import ProblemError
 
 PATH = "/console/events"
@@ -75,7 +76,8 @@ async def list_events(visit: PageVisit, listing: ListRequest, limit: int = PAGE_
 async def event_query(visit: PageVisit, listing: ListRequest, limit: int = PAGE_SIZE) -> EventQuery:
     """Convert the form to the API's filter, whose `search` is the form's `q`."""
     fields = {"search" if name == "q" else name: listing.fields[name] for name in FILTERS}
-    params = replace(listing, fields=fields).params(EventQuery, limit=limit, deliveries=0)
+    deliveries = MAX_DELIVERIES if fields["consumer"] else 0
+    params = replace(listing, fields=fields).params(EventQuery, limit=limit, deliveries=deliveries)
     params.tenant = ALL_TENANTS if visit.spans_customers else visit.caller.tenant
     if params.customer is not None:
         params.tenant = await find_customer(visit.organization_client, params.customer)

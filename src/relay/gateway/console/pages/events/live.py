@@ -60,4 +60,5 @@ class LivePoller:
         if needs_quorum and (barrier.missing is not None or not await barrier.confirmed(timeline)):
             return None
         # The rows omit events that were voided before the confirmation. None can be voided after it.
-        return Results.of(self._visit, self._listing, page, await event_rows(self._visit, page.data))
+        rows = await event_rows(self._visit, page.data, self._listing.fields["consumer"])
+        return Results.of(self._visit, self._listing, page, rows)

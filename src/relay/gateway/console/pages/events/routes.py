@@ -49,7 +49,7 @@ async def show_events(visit: PageVisit) -> Response:
         return visit.with_cookie(RedirectResponse(found, 303))
     if is_new_search and text.startswith(ids.RECEIPT) and not (result.data or result.incomplete or errors):
         errors = {"q": f"No event in this list has the receipt {text}. It may be past the retention period."}
-    rows = await event_rows(visit, result.data)
+    rows = await event_rows(visit, result.data, listing.fields["consumer"])
     selected = visit.query(SELECTED)
     return visit.page(
         "events/list.html",

@@ -11,13 +11,13 @@ from relay.gateway.console.requests import PageVisit
 from relay.gateway.ui import wording
 from relay.gateway.ui.previews import PREVIEW_BYTES, previews
 from relay.gateway.ui.wording import Status
-from relay.services.receipts.models import ReceiptShown, SearchMatch
+from relay.services.receipts.models import DeliveryShown, ReceiptShown, SearchMatch
 from relay.services.receipts.service import get_payload_starts
 from relay.services.receipts.views import WAITS_FOR_SCHEDULE
 from relay.services.search import label_tenants
 from relay.store.history.lookup import TenantLabel
 from relay.store.history.statuses import EventStatus
-from relay.wording.limits import DISABLED, PAUSED
+from relay.wording.limits import DISABLED, PAUSED, wait_reason
 
 _OUTCOMES: Mapping[str, Status] = {
     "delivered": Status("Delivered", "good"),
@@ -57,8 +57,11 @@ class EventRow:
     match: SearchMatch | None = None
 
 
-async def event_rows(visit: PageVisit, receipts: Sequence[ReceiptShown]) -> list[EventRow]:
-    """Return the rows for a page of `list_receipts`, which needs no deliveries. This takes at most four queries."""
+async def event_rows(visit: PageVisit, receipts: Sequence[ReceiptShown], endpoint: str = "") -> list[EventRow]:
+    """Return the rows for a page of `list_receipts`. This takes at most four queries.
+
+    With an endpoint's name, each row has that endpoint's status. Only then do the receipts need their deliveries.
+    """
     if not receipts:
         return []
     listed = {ids.parse(ids.RECEIPT, each.receipt_id): each for each in receipts}
@@ -77,7 +80,7 @@ async def event_rows(visit: PageVisit, receipts: Sequence[ReceiptShown]) -> list
             source=each.source,
             customer=labels.get(each.tenant),
             received_at=each.received_at,
-            status=_status(statuses[key], limits.get(key, ()), is_erased=each.erased_at is not None),
+            status=_row_status(each, statuses[key], limits.get(key, ()), endpoint),
             progress=_progress(statuses[key]),
             preview=lines.get(key),
             is_test=each.test,
@@ -86,6 +89,22 @@ async def event_rows(visit: PageVisit, receipts: Sequence[ReceiptShown]) -> list
         for key, each in listed.items()
         if key in statuses
     ]
+
+
+def delivery_badge(delivery: DeliveryShown) -> Status:
+    """Return a delivery's status, with the reason that it failed or waits."""
+    note = wording.failure_cause(delivery) or LIMITS.get(wait_reason(dict(delivery)) or "", "")
+    reason = wording.error_label(delivery.reason) if delivery.reason else ""
+    return wording.delivery_status(delivery)._replace(explanation=note or reason)
+
+
+def _row_status(receipt: ReceiptShown, status: EventStatus, limits: Collection[str], endpoint: str) -> Status:
+    overall = _status(status, limits, is_erased=receipt.erased_at is not None)
+    if not endpoint or status.expected == 1:
+        return overall
+    # A list has only the first deliveries of a large fan-out.
+    own = [each for each in receipt.deliveries if each.consumer == endpoint]
+    return delivery_badge(own[-1]) if own else overall._replace(explanation="Across all endpoints")
 
 
 def _status(status: EventStatus, limits: Collection[str], *, is_erased: bool) -> Status:
