@@ -57,7 +57,7 @@ async def test_every_route_rejects_unknown_parameters(
         ("/console/receipts/some/redrive?consumr=e-dead", "consumr consumer"),
         ("/console/receipts/some?show=dead&show=acked", "show"),
         ("/console/endpoints?status=active", "status state"),
-        ("/console/endpoints/some?state=active", "state status"),
+        ("/console/endpoints/some?stat=dead", "stat state status"),
         ("/console/settings/audit?actr=me", "actr"),
         ("/console/?type=a.b", "type"),
         ("/console/events?<b>=1", "<b>"),

@@ -246,7 +246,8 @@ BAD_FILTERS = {
     f"{ENDPOINTS}?state=open": "active paused disabled",
     f"{ENDPOINTS}/ID/deliveries?status=void": "pending in_flight delivered dead",
     f"{ENDPOINTS}/ID/deliveries?status=lost": "pending in_flight delivered dead",
-    f"{ENDPOINTS}/ID/deliveries?state=dead": "state status limit cursor",
+    f"{ENDPOINTS}/ID/deliveries?stat=dead": "stat state status limit cursor",
+    f"{ENDPOINTS}/ID/deliveries?state=lost": "state scheduled retrying canceled replaced",
 }
 """Each request, with the parameters, values and limits that its error must name."""
 
