@@ -35,7 +35,9 @@ STANDARD_LIBRARY = {
     "_fields",
     "_getframe",
     "_make",
+    "_name_",
     "_replace",
+    "_value_",
 }
 
 MAY_USE_PRIVATE_NAME = re.compile(r"\._(?<!self\._)[a-zA-Z]|import (?:\([^)]*|.*)\b_[a-zA-Z]|from _[a-z]")
