@@ -12,12 +12,13 @@ from relay.store.queue.ordering import OrderChangeSteps
 from relay.store.replays.sender import EventSender, endpoint_rule
 from relay.store.replays.steps import ReplaySteps
 from tests.gateway.api.harness import ENDPOINTS
-from tests.services.resending.test_recoveries import SINCE, SKIPPING, recover
+from tests.services.resending.test_recoveries import SINCE, SKIPPING, finish, recover, start
+from tests.services.resending.test_recoveries import step as step_recovery
 from tests.services.scheduling.test_latest_only import PROVISIONAL, VOID, names
 from tests.services.sources.test_rejections import send
 from tests.services.sources.test_source_changes import authenticate, create_source
 from tests.support.consistency import assert_consistent
-from tests.support.failing import exhaust, gone, succeed
+from tests.support.failing import exhaust, fail, gone, succeed
 from tests.support.latest_only import LatestOnly
 from tests.support.pull import Consumer
 from tests.support.vendor_requests import source_fields
@@ -112,6 +113,56 @@ async def test_recovered_dead_letter_that_dies_again_is_replaced(harness, latest
     await latest.post("a2")
     await die(latest, "a1")
     assert (await latest.drain(), await latest.replaced()) == (["a2"], {"a1": "a2"})
+
+
+async def fail_until_tomorrow(latest, claimed):
+    await fail(latest.harness, claimed)
+    await latest.harness.sql("update deliveries set due_at = now() + interval '1 day' where id = $1", claimed.id)
+
+
+@pytest.mark.parametrize("is_early", [True, False])
+@pytest.mark.parametrize("way", ["recovery", "dead letters", "failed", "missing"])
+async def test_later_event_replaces_a_bulk_resend_that_fails_again(harness, way, is_early):
+    if way == "missing":
+        await LatestOnly(harness, None, 0).post("a1")
+    latest = await LatestOnly.create(harness, delay=0)
+    if way != "missing":
+        await post_dead(latest, "a1")
+    await resend_in_bulk(latest, way)
+    steps = [latest.post("a2"), fail_until_tomorrow(latest, (await latest.claim())["a1"])]
+    for step in steps if is_early else reversed(steps):
+        assert (await latest.claim(), await latest.replaced()) == ({}, {})
+        await step
+    assert (await latest.drain(), await latest.replaced(), latest.closed.total()) == (["a2"], {"a1": "a2"}, 1)
+    await assert_consistent(harness.dsn)
+
+
+async def test_scheduled_event_replaces_a_recovered_retry_at_its_time(harness, latest):
+    await latest.post("a1")
+    await fail_until_tomorrow(latest, (await latest.claim())["a1"])
+    assert (await recover(harness))["count"] == 1
+    await fail_until_tomorrow(latest, (await latest.claim())["a1"])
+    await latest.post("b1")
+    await latest.post("a2", deliver_in=600)
+    assert (await latest.drain(), await latest.replaced()) == ([], {})
+    await latest.wait(600)
+    assert (await latest.drain(), await latest.replaced()) == (["b1", "a2"], {"a1": "a2"})
+
+
+@pytest.mark.parametrize("when", ["alone", "after bulk", "after bulk, by 0.5.0"])
+async def test_resend_by_id_keeps_its_retries(harness, when):
+    latest = await LatestOnly.create(harness, delay=0)
+    await post_dead(latest, "a1")
+    if when != "alone":
+        await recover(harness)
+        await fail(harness, (await latest.claim())["a1"])
+    ((before,),) = await harness.sql("select bulk_generation from deliveries")
+    await latest.resend("a1")
+    if "0.5.0" in when:
+        await harness.sql("update deliveries set bulk_generation = $1", before)
+    await latest.post("a2")
+    await fail(harness, (await latest.claim())["a1"])
+    assert (await latest.drain(), await latest.replaced()) == (["a1", "a2"], {})
 
 
 @pytest.mark.parametrize("way", ["recovery", "dead letters", "failed"])
@@ -266,6 +317,32 @@ async def test_live_events_do_not_wait_while_a_change_reads_the_history(harness)
     while await steps.take_step():
         await latest.sequence()
     assert await latest.replaced() == {"a1": "a2"}
+
+
+async def test_replay_and_recovery_wait_while_a_change_reads_the_history(harness):
+    latest = await LatestOnly.create(harness, delay=0, on_dead_letter="skip")
+    await latest.turn(on=False)
+    await post_dead(latest, "a1")
+    await latest.post("a2")
+    await latest.drain()
+    await harness.sql("update endpoints set latest_only = true")
+    await harness.sql("insert into order_changes (endpoint_id, keeps_retries) select id, true from endpoints")
+    changes = OrderChangeSteps(harness.database, batch=2)
+    await changes.take_step()
+    await resend_in_bulk(latest, "failed")
+    recovery = await start(harness)
+    for _ in range(5):
+        await step_recovery(harness)
+    await latest.post("b1")
+    assert (await latest.drain(), await harness.count("recovery_tasks where started_at is null")) == (["b1"], 1)
+
+    while await changes.take_step():
+        pass
+    await harness.sql("update replays set next_step_at = now()")
+    assert await ReplaySteps(harness.database, entropy=os.urandom).take_step()
+    await finish(harness, recovery)
+    assert (await latest.drain(), await latest.replaced()) == ([], {"a1": "a2"})
+    assert await harness.count("replays where status = 'running'") == 0
 
 
 async def shops(harness):

@@ -5,7 +5,8 @@ from dataclasses import dataclass
 
 import pytest
 
-from tests.support.failing import fail, succeed
+from tests.services.resending.test_recoveries import SINCE
+from tests.support.failing import exhaust, fail, succeed
 from tests.support.latest_only import LatestOnly
 
 TICK = 1000
@@ -20,16 +21,19 @@ class Event:
     deliver_at: int
     state: str = "waiting"
     is_resent: bool = False
+    is_bulk: bool = False
     has_failed: bool = False
 
+    @property
+    def is_bulk_retry(self):
+        return self.is_bulk and self.has_failed
+
+    def follows(self, other, now):
+        is_same_series = self.key is not None and (self.key, self.name[0]) == (other.key, other.name[0])
+        return is_same_series and self.number > other.number and self.deliver_at <= now
+
     def may_replace(self, other, now):
-        return (
-            self.number > other.number
-            and self.key is not None
-            and (self.key, self.name[0]) == (other.key, other.name[0])
-            and self.deliver_at <= now
-            and not (self.is_resent or other.is_resent)
-        )
+        return self.follows(other, now) and (other.is_bulk_retry or not (self.is_resent or other.is_resent))
 
 
 class Model:
@@ -88,7 +92,7 @@ class Model:
 
     async def finish(self, *, may_fail=True):
         for name in list(self.in_flight):
-            is_failed = may_fail and self.chance.random() < 0.3
+            is_failed = may_fail and self.chance.random() < (0.8 if self.events[name].is_bulk else 0.3)
             await (fail if is_failed else succeed)(self.latest.harness, self.in_flight.pop(name))
             self.events[name].state = "waiting" if is_failed else "sent"
             self.events[name].has_failed = is_failed
@@ -97,7 +101,16 @@ class Model:
         if sent := self.having("sent"):
             event = self.chance.choice(sent)
             await self.latest.resend(event.name)
-            event.state, event.is_resent = "waiting", True
+            event.state, event.is_resent, event.is_bulk = "waiting", True, False
+
+    async def resend_in_bulk(self):
+        """Make dead letters of the requests in flight that have no successor, and resend them."""
+        for event in self.having("in_flight"):
+            if not any(each.follows(event, self.now) for each in self.events.values()):
+                await exhaust(self.latest.harness, self.in_flight.pop(event.name))
+                reply = await self.latest.harness.send("POST", "/v1/dead-letters/redrive", SINCE)
+                assert reply.json()["count"] == 1
+                event.state, event.is_resent, event.is_bulk, event.has_failed = "waiting", True, True, False
 
     async def erase(self):
         if waiting := self.having("waiting"):
@@ -128,6 +141,7 @@ async def test_every_event_is_sent_in_order_or_rightly_replaced(harness, seed):
         model.claim: 4,
         model.finish: 4,
         model.resend: 1,
+        model.resend_in_bulk: 3,
         model.erase: 1,
         model.cancel: 1,
         model.toggle: 1,

@@ -127,6 +127,8 @@ class Generation:
     """The dead-letter reasons and cancellations that operations have made possible, and since when."""
     outcome: str | None = None
     """The dead-letter reason or kind of success that Relay last showed, once a check has accepted it."""
+    is_bulk: bool = False
+    """Whether a bulk resend, a replay or a recovery started it."""
     blocks_key: bool = False
     is_given_up_by_user: bool = False
 

@@ -69,11 +69,11 @@ class BulkActions:
         )
         if dry_run:
             return BulkResult(picked.count, picked.next is not None, picked.next)
-        rows = await requeuer.restart(picked.deliveries, "dead", filters.until)
+        rows = await requeuer.restart(picked.deliveries, "dead", filters.until, is_bulk=True)
         locked = await requeuer.lock_receipts({*(row["receipt_id"] for row in rows), *picked.unrouted})
         await requeuer.reopen(rows)
         unrouted = [row for row in locked if row["unrouted"]]
-        routed, has_more = await route_again(requeuer, unrouted, rules, self.limits.fan_out)
+        routed, has_more = await route_again(requeuer, unrouted, rules, self.limits.fan_out, is_bulk=True)
         created = {each.id: each.endpoint_id for each in routed}
         requeuer.closed += await replace_outdated(requeuer.connection, requeuer.tenant, created)
         await requeuer.queue_behind_live({row["id"]: row["endpoint_id"] for row in rows} | created)

@@ -193,7 +193,7 @@ class RedriveTransaction:
         elif is_notice(event["type"], event["source"]):
             raise NotRedrivable(_NOTICE)
         else:
-            (delivery,) = await self._requeuer.add_deliveries([receipt], endpoint)
+            (delivery,) = await self._requeuer.add_deliveries([receipt], endpoint, is_bulk=False)
         await request_probes(connection, tenant, {endpoint: delivery})
         await self._audit(AuditAction.DELIVERY_REDRIVE, str(delivery), {})
         return True
@@ -216,7 +216,7 @@ class RedriveTransaction:
     async def _redrive(
         self, deliveries: Sequence[UUID], which: Literal["any", "unacked"]
     ) -> tuple[RedrivenDelivery, ...]:
-        rows = await self._requeuer.restart(deliveries, which)
+        rows = await self._requeuer.restart(deliveries, which, is_bulk=False)
         await self._requeuer.lock_receipts({row["receipt_id"] for row in rows})
         await self._requeuer.reopen(rows)
         return tuple(read_rows(rows, RedrivenDelivery))
@@ -233,7 +233,7 @@ class RedriveTransaction:
             row for row in await self._requeuer.lock_receipts({receipt}) if row["unrouted"] or row["closed_unrouted"]
         ]
         await self._find(receipt)  # An erasure may have held the lock.
-        created, _ = await route_again(self._requeuer, locked, rules)
+        created, _ = await route_again(self._requeuer, locked, rules, is_bulk=False)
         if endpoints is not None and locked and not created:
             raise NotRedrivable(
                 f"the endpoint does not subscribe to {locked[0]['type']}, or its source or filter rejects the event; "

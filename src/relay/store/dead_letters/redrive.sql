@@ -45,7 +45,7 @@ where d.tenant = $1 and d.id = $2 and d.status <> 'void' and (j.has_event or d.d
 order by d.id for no key update of d;
 
 -- name: redrive_deliveries
--- parameters: tenant, deliveries uuid[], which text, dead before timestamptz or null
+-- parameters: tenant, deliveries uuid[], which text, dead before timestamptz or null, is bulk boolean
 -- index: deliveries_pkey, endpoints_pkey, journal_pkey
 -- Start a new generation of each delivery, due now and with the same id. `which` is `any`, `unacked` (except those
 -- still waiting for their first attempt) or `dead` (not discarded or outdated, and dead before the given time, which skips a
@@ -78,6 +78,7 @@ with held as materialized (
         generation_started_at = null, redriven_at = now(), received_at = null, acked_at = null, dead_reason = null,
         dead_at = null, discarded_at = null, internal_failures = null, cut_short_tries = null,
         canceled_at = null, replaced_by = null,
+        bulk_generation = case when $5::boolean then d.generation + 1 end,
         last_error = case when d.status <> 'delivered' then d.last_error end
     from held h where d.id = h.id
     returning d.id, d.receipt_id, d.endpoint_id, d.generation, h.acked_at, h.dead_at, h.canceled_at, h.replaced_by,
@@ -191,10 +192,10 @@ select v.rules,
 from versions v;
 
 -- name: insert_routed_deliveries
--- parameters: tenant, deliveries uuid[], receipts uuid[], endpoints uuid[], journal days date[]
+-- parameters: tenant, deliveries uuid[], receipts uuid[], endpoints uuid[], journal days date[], is bulk boolean
 -- index: deliveries_pkey
-insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at, redriven_at, owed_by)
-select d.id, d.receipt, d.endpoint, $1, d.day, now(), now(), pg_current_xact_id()
+insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at, redriven_at, owed_by, bulk_generation)
+select d.id, d.receipt, d.endpoint, $1, d.day, now(), now(), pg_current_xact_id(), case when $6::boolean then 0 end
 from unnest($2::uuid[], $3::uuid[], $4::uuid[], $5::date[]) as d (id, receipt, endpoint, day)
 order by d.id;
 

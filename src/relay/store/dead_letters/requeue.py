@@ -64,10 +64,15 @@ class Requeuer:
         return await self.fetch("lock_receipts", list(receipts))
 
     async def restart(
-        self, deliveries: Iterable[UUID], which: Literal["any", "unacked", "dead"], until: datetime | None = None
+        self,
+        deliveries: Iterable[UUID],
+        which: Literal["any", "unacked", "dead"],
+        until: datetime | None = None,
+        *,
+        is_bulk: bool,
     ) -> list[asyncpg.Record]:
         """Start a new generation of the deliveries that qualify. Lock their receipts next, and then call `reopen`."""
-        return await self.fetch("redrive_deliveries", list(deliveries), which, until)
+        return await self.fetch("redrive_deliveries", list(deliveries), which, until, is_bulk)
 
     async def reopen(self, restarted: Sequence[asyncpg.Record]) -> None:
         """Reopen the receipts of restarted deliveries, and correct their acknowledged and discarded counts."""
@@ -80,7 +85,7 @@ class Requeuer:
         self.redriven.update(acks)
         self.has_new_deliveries |= bool(restarted)
 
-    async def insert(self, new: Sequence[NewDelivery]) -> None:
+    async def insert(self, new: Sequence[NewDelivery], *, is_bulk: bool) -> None:
         """Insert deliveries, and park those of ordered endpoints. The caller updates their receipts."""
         deliveries = [each.id for each in new]
         await self.fetch(
@@ -89,17 +94,18 @@ class Requeuer:
             [each.receipt_id for each in new],
             [each.endpoint_id for each in new],
             [each.day for each in new],
+            is_bulk,
         )
         await self.fetch("order_routed_deliveries", deliveries)
         self.has_new_deliveries |= bool(new)
 
-    async def add_deliveries(self, receipts: Sequence[UUID], endpoint: UUID) -> list[UUID]:
+    async def add_deliveries(self, receipts: Sequence[UUID], endpoint: UUID, *, is_bulk: bool) -> list[UUID]:
         """Give each locked receipt a delivery to the endpoint, and return their IDs."""
         new = [
             NewDelivery(ids.delivery_id(each, self.entropy(ids.SIBLING_BYTES)), each, endpoint, ids.day_of(each))
             for each in receipts
         ]
-        await self.insert(new)
+        await self.insert(new, is_bulk=is_bulk)
         await self.fetch("expect_replayed", receipts)
         return [each.id for each in new]
 

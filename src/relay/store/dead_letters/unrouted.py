@@ -40,7 +40,12 @@ async def current_rules(requeuer: Requeuer) -> RuleSet:
 
 
 async def route_again(
-    requeuer: Requeuer, locked: Sequence[asyncpg.Record], rules: RuleSet, max_fan_out: int = MAX_FAN_OUT
+    requeuer: Requeuer,
+    locked: Sequence[asyncpg.Record],
+    rules: RuleSet,
+    max_fan_out: int = MAX_FAN_OUT,
+    *,
+    is_bulk: bool,
 ) -> tuple[list[NewDelivery], bool]:
     """Create the deliveries of locked receipts, and close the receipts that only filters reject.
 
@@ -66,7 +71,7 @@ async def route_again(
     if filtered_out:
         await requeuer.fetch("close_filtered_out", filtered_out)
         requeuer.closed[ReceiptOutcome.NO_SUBSCRIBERS] += len(filtered_out)
-    await requeuer.insert(created)
+    await requeuer.insert(created, is_bulk=is_bulk)
     await requeuer.fetch("route_receipts", list(fan_outs), list(fan_outs.values()), rules.version)
     requeuer.redriven.update(fan_outs)
     return created, has_more

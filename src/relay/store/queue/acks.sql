@@ -39,6 +39,7 @@ with late as materialized (
         dead_at = case when o.is_last then now() end,
         last_error = $4,
         generation = case when o.is_last then d.generation else d.generation + 1 end,
+        bulk_generation = case when o.is_last then d.bulk_generation else d.bulk_generation + 1 end,
         generation_attempts = case when o.is_last then d.generation_attempts else 0 end,
         generation_started_at = case when o.is_last then d.generation_started_at end,
         due_at = case when o.is_last then d.due_at else now() end,

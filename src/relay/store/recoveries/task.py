@@ -89,6 +89,9 @@ class TaskStep:
     async def _start(self) -> None:
         task = self._task
         if task["is_ordered"] and not task["dry_run"]:
+            if task["is_assigning_series"]:  # Wait before the hold, which would stop live events too.
+                await self._continue(Phase.START, self._limits.poll_seconds)
+                return
             await self._hold_order()
         if task["is_active"]:
             self._counts.probed = int(task["is_blocked"])

@@ -7,7 +7,7 @@
 select t.*, c.since, c.dry_run, c.actor, c.actor_tenant, c.created_at, c.status = 'canceled' as is_canceled,
        c.endpoint_id is not null as is_named, c.user_name, now(),
        e.name, e.event_types, e.filter::text, e.channels, e.source, e.status = 'active' as is_active,
-       e.ordering <> 'none' as is_ordered,
+       e.ordering <> 'none' as is_ordered, e.latest_only and is_assigning_series(e.id) as is_assigning_series,
        e.removed_at is null and is_in_scope(t.tenant, c.tenant, c.scope) as is_in_scope,
        (select s.breaker <> 'closed' from state_of(e.id) s) as is_blocked,
        (select case when p.is_confirmed then 'manual' else p.cause end from disabled_periods p
@@ -119,7 +119,8 @@ where not (r.expected = 0 and r.discarded > 0);
 -- parameters: id, phase, seconds until the next step
 -- index: recovery_tasks_pkey
 update recovery_tasks t
-set phase = $2, started_at = coalesce(t.started_at, now()), next_step_at = clock_timestamp() + $3 * interval '1 second'
+set phase = $2, started_at = coalesce(t.started_at, case when $2 <> 'start' then now() end),
+    next_step_at = clock_timestamp() + $3 * interval '1 second'
 where t.id = $1;
 
 -- name: delete_recovery_task

@@ -83,7 +83,7 @@ class EventSender:
         """
         if selected and not self._dry_run and await self._requeuer.fetch("hold_latest_only", [self._endpoint]):
             selected = await self._read([row["receipt_id"] for row in selected])
-            if created := await self._requeuer.add_deliveries(sorted(self._outdated), self._endpoint):
+            if created := await self._requeuer.add_deliveries(sorted(self._outdated), self._endpoint, is_bulk=True):
                 closed = await replace_outdated(self._connection, self._tenant, dict.fromkeys(created, self._endpoint))
                 self.closed = tuple(ReceiptsClosed(outcome, count) for outcome, count in closed.items())
         return [row for row in selected if row["receipt_id"] not in self._outdated]
@@ -97,9 +97,9 @@ class EventSender:
         missing = [row["receipt_id"] for row in sendable if not row["id"]]
         if self._dry_run or not sendable:
             return len(existing), len(missing), expired
-        redriven = await self._requeuer.restart(existing, "any")
+        redriven = await self._requeuer.restart(existing, "any", is_bulk=True)
         await self._requeuer.reopen(redriven)
-        created = await self._requeuer.add_deliveries(missing, self._endpoint)
+        created = await self._requeuer.add_deliveries(missing, self._endpoint, is_bulk=True)
         queued = [row["id"] for row in redriven] + created
         await self._requeuer.fetch("mark_replayed", queued)
         await self._requeuer.queue_behind_live(dict.fromkeys(queued, self._endpoint))

@@ -7,7 +7,8 @@
 -- Up to two pages are pending at once, and the rate limit must let them through in half of the maximum age.
 select p.*, e.name, e.event_types, e.filter::text, e.channels, e.source, e.status::text as endpoint_status,
        e.removed_at is not null as is_removed,
-       e.status = 'disabled' or e.status = 'paused' and e.max_age_seconds is not null as is_held,
+       e.status = 'disabled' or e.status = 'paused' and e.max_age_seconds is not null
+           or e.latest_only and is_assigning_series(e.id) as is_held,
        greatest(1, least($1::integer, case when e.ordering = 'none' and not p.dry_run
                                            then floor(e.rate_per_second * e.max_age_seconds / 4) end))::integer as page_size,
        (select count(*) from (

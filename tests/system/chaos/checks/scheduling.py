@@ -48,14 +48,15 @@ def _objections(older, newer, row):
     endpoint, replaced_at = older.endpoint, datetime.fromisoformat(row["acked_at"])
     position, deliver_at = endpoint.customer.events.index, newer.event.deliver_at
     is_redriven = any(each.number or each.event in endpoint.replayed for each in (older, newer))
-    if deliver_at and may_have_died(older):  # An event that is sent now replaces a dead letter at once.
+    is_like_dead = older.is_bulk or may_have_died(older)
+    if deliver_at and is_like_dead:  # An event that is sent now replaces a dead letter at once.
         deliver_at = min(deliver_at, endpoint.scheduled_for[newer.event])
     found = {
         "they share no key and type": not older.event.is_in_series_with(newer.event),
         "that event is not later": position(newer.event) <= position(older.event),
         "that event had been given up": newer.outcome in ("canceled_by_user", "erased"),
         "its deliver_at had not passed": deliver_at is not None and replaced_at + _TOLERANCE < deliver_at,
-        "one of them was re-driven": is_redriven and not may_have_died(older),
+        "one of them was re-driven": is_redriven and not is_like_dead,
         "latest_only was off": True not in endpoint.latest_only.values(newer.queued_at),
         "a request was in flight": any(each.responded_at == NEVER for each in older.arrivals),
     }

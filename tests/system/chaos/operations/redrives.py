@@ -35,7 +35,7 @@ def resend(world, endpoint, event):
         expect("only_operations_redrive", response.status_code, 409, f"resending {row}")
         return
     is_unacknowledged = row["status"] == "dead" or (row["status"] == "pending" and row["attempts"] > 0)
-    with _queuing(world, Selection(endpoint, [event] if way != "receipt" or is_unacknowledged else [])):
+    with _queuing(world, Selection(endpoint, [event] if way != "receipt" or is_unacknowledged else [], is_bulk=False)):
         for _ in range(2):  # The idempotency key makes the repeat do nothing.
             if way == "delivery":
                 world.call(named, "POST", f"deliveries/{row['id']}/redrive", headers=headers)

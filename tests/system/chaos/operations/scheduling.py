@@ -115,8 +115,10 @@ def replace_dead_letters(world):
     update(["early", "late", "twice"], *failures)
     update(["twice"], *failures, OK)
     update(["early"], OK)
+    if endpoint.consumer == "push":
+        update(["retrying"], *failures, RETRY_TOO_LATE)
     _send_again(world, endpoint, events[0])
-    shown = update(["late"], OK)
+    shown = update(["late", "retrying"], OK)
     steps.resend(world, endpoint, events[0], shown[events[0]])
     _send_again(world, endpoint, events[0])
     last = {each.key: each for each in events}.values()

@@ -20,6 +20,7 @@ class Selection:
     endpoint: Endpoint
     required: list = field(default_factory=list)
     optional: list = field(default_factory=list)
+    is_bulk: bool = True
 
     def add_if_waiting_for_retry(self, event, row):
         """A requested probe does not count. A lost attempt counts, but may not have arrived."""
@@ -47,14 +48,14 @@ class Selection:
         self.endpoint.requested_probes += 1
         self.endpoint.replayed |= set(self.required) - self.endpoint.deliveries.keys()
         for event in self.required:
-            self.endpoint.queue(event, at)
+            self.endpoint.queue(event, at).is_bulk = self.is_bulk
 
     def confirm(self, world, at):
         """Check the finished job's work, and return the number of deliveries that it queued."""
         endpoint, rows = self.endpoint, world.deliveries(self.endpoint)
         taken = [each for each in self.optional if rows[each.id]["generation"] > endpoint.latest(each).number]
         for event in taken:
-            endpoint.queue(event, at)
+            endpoint.queue(event, at).is_bulk = self.is_bulk
         observe(world, endpoint, rows)
         for event in self.required + taken:
             endpoint.latest(event).confirmed_at = now()

@@ -8,6 +8,7 @@ create or replace function replacement_time(p_head deliveries) returns timestamp
 end $$;
 
 -- Replace up to `p_count` dead letters in the series of a key's first delivery, which may be one of them.
+-- Also replace that delivery if it was resent in bulk and has failed again.
 --
 -- Unless `is_clear`, release nothing: a bulk resend could still queue an older event. The key then has a new mark.
 create or replace function clear_turn(
@@ -24,11 +25,11 @@ begin
     cross join lateral (select * from deliveries d0 where d0.id = f.id offset 0) d;
     if is_clear and head.series is not null then
         select not r.has_more, r.replaced, r.closed, r.wake_at
-        into is_clear, replaced, closed, wake_at from replace_dead_letters(p_endpoint, head.series, p_count) r;
+        into is_clear, replaced, closed, wake_at from replace_dead_letters(p_endpoint, head.series, head, p_count) r;
     end if;
     if not is_clear and head.id is not null then
         insert into order_marks (tenant, endpoint_id, order_key) values (head.tenant, p_endpoint, p_key);
-    elsif head.status = 'dead' and wake_at is not null then
+    elsif (head.status = 'dead' or is_bulk_retry(head)) and wake_at is not null then
         perform set_order_timer(head, wake_at);
     end if;
 end $$;

@@ -1,8 +1,16 @@
+-- Return whether a delivery from a bulk resend, replay or recovery waits for a retry. This is never an index condition.
+--
+-- `generation_attempts` would miss the failures that cost no attempt.
+create or replace function is_bulk_retry(d deliveries) returns boolean language sql immutable as $$
+    select (d.status = 'pending' and d.bulk_generation = d.generation and d.claimed_at >= d.redriven_at) is true
+$$;
+
 -- Replace up to `p_count` dead letters of a series with their successors. Locked deliveries and receipts are skipped.
 --
+-- `p_head` is the key's first delivery, or null. It counts as a dead letter if is_bulk_retry is true for it.
 -- Call this again if `has_more` is true, or at `wake_at`. `closed` has the receipts that this closes.
 create or replace function replace_dead_letters(
-    p_endpoint uuid, p_series bigint, p_count integer,
+    p_endpoint uuid, p_series bigint, p_head deliveries, p_count integer,
     out replaced integer, out closed closed_receipt[], out has_more boolean, out wake_at timestamptz
 ) language plpgsql as $$
 declare
@@ -12,13 +20,18 @@ begin
     replaced := 0;
     closed := '{}';
     has_more := false;
-    for dead in select * from dead_in_series(p_endpoint, p_series, p_count + 1) loop
+    for dead in
+        select d.id, d.receipt_id, d.journal_day, d.order_no from dead_in_series(p_endpoint, p_series, p_count + 1) d
+        union all
+        select p_head.id, p_head.receipt_id, p_head.journal_day, p_head.order_no where is_bulk_retry(p_head)
+    loop
         successor := successor_of(p_endpoint, p_series, dead.journal_day, dead.receipt_id, dead.order_no);
         wake_at := least(wake_at, successor.wake_at);
         continue when successor.id is null;
         -- The successor's lock keeps it from being voided, erased or canceled until it is known to have replaced others.
         perform
-        from (select from deliveries d where d.id = dead.id and d.status::text = 'dead' and d.discarded_at is null
+        from (select from deliveries d
+              where d.id = dead.id and (d.status::text = 'dead' and d.discarded_at is null or is_bulk_retry(d))
               for no key update skip locked) older,
              (select from deliveries d
               where d.id = successor.id and d.status::text <> 'void' and (d.series = p_series) is true
@@ -57,7 +70,7 @@ begin
         where (select e.latest_only and e.removed_at is null from endpoints e where e.id = m.endpoint_id)
         group by m.tenant, m.endpoint_id, m.series
     loop
-        step := replace_dead_letters(mark.endpoint_id, mark.series, p_batch / mark.total);
+        step := replace_dead_letters(mark.endpoint_id, mark.series, null, p_batch / mark.total);
         closed := closed || step.closed;
         has_more := has_more or step.replaced > 0;
         if step.has_more then

@@ -1,5 +1,6 @@
 -- An event's successor is a delivery of a later event of its series that was not canceled, discarded or erased.
--- It may be waiting, resent, in flight, delivered or dead. It replaces dead letters, and bulk resends skip the older event.
+-- It may be waiting, resent, in flight, delivered or dead. It replaces dead letters and failing bulk resends.
+-- New bulk resends skip the older event.
 
 -- Return the newest `p_count` possible successors in each status, and the waiting ones that are due first.
 --
@@ -68,4 +69,9 @@ end $$;
 -- Return the advisory lock that keeps the sequencer away from an endpoint's keys. See hold_latest_only.
 create or replace function series_lock(p_endpoint uuid) returns bigint language sql immutable as $$
     select hashtextextended('series ' || p_endpoint::text, 0)
+$$;
+
+-- Return whether `latest_only` is still being applied to an endpoint's deliveries, so that successor_of can miss one.
+create or replace function is_assigning_series(p_endpoint uuid) returns boolean language sql stable as $$
+    select exists (select from order_changes c where c.endpoint_id = p_endpoint and c.keeps_retries)
 $$;
