@@ -158,7 +158,10 @@ select (select s.at from seen s order by s.at desc, s.id desc offset $window::bi
 select d.tenant, d.receipt_id, d.id as delivery_id, d.endpoint_id, e.name as consumer, r.type,
        event_id_of(r.id, r.event_id) as event_id,
        shown_reason(d.dead_reason::text, d.endpoint_id) as reason, d.last_error, d.attempts, a.display_url, d.dead_at,
-       d.received_at is not null as was_received, is_test_receipt(r.id) as is_test
+       d.received_at is not null as was_received,
+       -- A source's test is never a dead letter.
+       (select is_test_event(j.source) from journal j
+        where j.day = d.journal_day and j.receipt_id = d.receipt_id) is true as is_test
 from unnest($2::uuid[]) as w (id)
 cross join lateral (select * from deliveries d0 where d0.id = w.id offset 0) d
 cross join lateral (select * from receipts r0 where r0.id = d.receipt_id offset 0) r

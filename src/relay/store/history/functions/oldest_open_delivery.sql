@@ -15,10 +15,10 @@ create or replace function oldest_open_delivery(
     p_endpoint uuid, p_status delivery_status, p_retry jsonb, p_window_seconds double precision,
     p_preset_seconds double precision, p_ack_seconds double precision
 ) returns table (receipt_id uuid, committed_at timestamptz) language sql stable as $$
-    select oldest.receipt_id, coalesce(oldest.scheduled_for, j.committed_at) as since
+    select oldest.receipt_id, coalesce(oldest.scheduled_for, oldest.committed_at) as since
     from unnest('{false, true}'::boolean[]) as k (had_wait)
     cross join lateral (
-        select d.journal_day, d.receipt_id, d.scheduled_for
+        select d.receipt_id, d.scheduled_for, j.committed_at
         from (
             (select * from unscheduled_deliveries(p_endpoint) d0 where p_status = 'pending' and not k.had_wait
              order by d0.endpoint_id, d0.id limit 1000)
@@ -38,6 +38,10 @@ create or replace function oldest_open_delivery(
                 order by d0.endpoint_id, d0.id limit 1000
              ) l where l.scheduled_for is not null order by l.scheduled_for)
         ) d
+        cross join lateral (
+            select j0.committed_at from journal j0
+            where j0.day = d.journal_day and j0.receipt_id = d.receipt_id and not is_source_test(j0.forwarded) offset 0
+        ) j
         where case when d.is_replayed then false
                    when d.due_at = parked_at() then case
                        when (select true from scheduled_deliveries(p_endpoint, now(), 'infinity') w
@@ -45,18 +49,12 @@ create or replace function oldest_open_delivery(
                        then (select h.scheduled_for > now() from first_in_order(p_endpoint, d.order_key) f
                              cross join lateral (select * from deliveries h0 where h0.id = f.id offset 0) h) end
                    when not is_overdue(d.received_at, d.generation_started_at, p_retry, p_window_seconds,
-                                       p_preset_seconds, p_ack_seconds)
-                   then not carries_source_test(d.journal_day, d.receipt_id)
+                                       p_preset_seconds, p_ack_seconds) then true
                    -- The presets' window also covers the three days for which a vendor's event is retried.
                    when d.received_at is null and d.generation_started_at + p_preset_seconds * interval '1 second' > now()
                         and (select may_retry_for_vendors(p_endpoint))
-                   then is_vendor_event(d.journal_day, d.receipt_id)
-                        and not carries_source_test(d.journal_day, d.receipt_id) end
+                   then is_vendor_event(d.journal_day, d.receipt_id) end
         limit 1
     ) oldest
-    cross join lateral (
-        select j0.committed_at from journal j0
-        where j0.day = oldest.journal_day and j0.receipt_id = oldest.receipt_id offset 0
-    ) j
     order by since limit 1
 $$;
