@@ -240,7 +240,7 @@ def test_documented_commands_work_on_a_stopped_embedded_database(make, empty_dsn
     run(embedded, "keys", "create", "--local")
     move = MOVE.replace("postgresql://relay@db.example.com/relay", shlex.quote(empty_dsn))
     # In one shell, the later commands act on the restored directory, so the last database has all three restores.
-    run_documented(embedded, "\n".join((BACK_UP, RESTORE, MARK, move)))
+    run_documented(embedded, f"{BACK_UP}\n{RESTORE}\n{MARK}\n{move}")
     assert embedded.processes() == []
     external = make(empty_dsn, {"RELAY_SECRET_KEYS_FILE": str(embedded.directory / ".relay" / "secret-keys")})
     assert len(run(external, "verify")["restores"]) == 3
