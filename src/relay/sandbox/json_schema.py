@@ -35,7 +35,7 @@ else:
     jsonschema_rs = LazyModule("jsonschema_rs")
 
 MAX_PATTERN_BYTES = 1024 * 1024
-MAX_COMPLEX_PATTERN_BYTES = 16 * 1024 * 1024
+MAX_COMPLEX_PATTERN_BYTES = 8 * 1024 * 1024
 
 _MAX_DETAIL_LENGTH = 300
 
@@ -109,17 +109,16 @@ def compile_with_complex_patterns(schema: object) -> CompiledSchema:
 def _compile(schema: object, patterns: _PatternOptions) -> CompiledSchema:
     try:
         return _validator(schema, patterns, mask="the value")
-    except jsonschema_rs.ValidationError:
-        pass
+    except jsonschema_rs.ValidationError as error:
+        # A second try at a large pattern could use up the CPU limit, whose error has no location.
+        if isinstance(error.kind, jsonschema_rs.ValidationErrorKind.Format) and error.kind.format == "regex":
+            raise SchemaCompileError(FieldError(pointer(*error.instance_path), _UNSUPPORTED_PATTERN)) from error
     try:
         # Compile again with values shown in the error message. Quoting a schema is safe, unlike quoting a payload.
         return _validator(schema, patterns, mask=None)
     except jsonschema_rs.ValidationError as error:
         location = pointer(*error.instance_path)
-        is_pattern = isinstance(error.kind, jsonschema_rs.ValidationErrorKind.Format) and error.kind.format == "regex"
-        raise SchemaCompileError(
-            FieldError(location, _UNSUPPORTED_PATTERN if is_pattern else _truncate(error.message))
-        ) from None
+        raise SchemaCompileError(FieldError(location, _truncate(error.message))) from None
 
 
 def check_draft_7(schema: dict[str, object]) -> None:
