@@ -141,7 +141,15 @@ EVENT_TYPE = {
     "example": {"note": UNUSUAL_TEXT},
     "versions": ["v3"],
 }
-REPLAY = {"id": REPLAY_ID, "status": "done", "dry_run": False, "types": [UNUSUAL_TEXT], "progress": 1.0}
+REPLAY = {
+    "id": REPLAY_ID,
+    "status": "done",
+    "dry_run": False,
+    "types": [UNUSUAL_TEXT],
+    "progress": 1.0,
+    "mode": "missing",
+    "count": 0,
+}
 RECOVERY = {
     "id": "rcv_" + "5" * 32,
     "status": "done",
