@@ -1,0 +1,66 @@
+"""The result of a preview."""
+
+from __future__ import annotations
+
+from typing import Literal
+
+from pydantic import Field
+
+from relay.services.fields import Timestamp
+from relay.services.response_model import ResponseModel
+
+EffectKind = Literal["rejected", "removed", "added", "failed"]
+
+
+class ImpactExample(ResponseModel):
+    """A recent event that the change would treat differently."""
+
+    kind: EffectKind
+    receipt_id: str = Field(examples=["rcp_01928f6e3c7a7b1e9d4f5a6b7c8d9e0f"])
+    event_id: str = Field(examples=["inv_1042-paid"])
+    type: str = Field(examples=["invoice.paid"])
+    tenant: str = Field(description="The customer or other tenant that has the event.", examples=["acct_default"])
+    endpoint: str | None = Field(description="The endpoint's name. Null for a rejection.", examples=["ledger"])
+    reason: str = Field(examples=["It does not match the filter."])
+
+
+class ImpactCounts(ResponseModel):
+    """Numbers of events. Each counts an event once."""
+
+    checked: int = Field(description="The events that were tried. Zero does not show that the change is safe.")
+    rejected: int = Field(description="The events that a schema would newly reject.")
+    removed: int = Field(description="The events that an endpoint would no longer get.")
+    added: int = Field(description="The events that an endpoint would newly get.")
+    failed: int = Field(description="The events on which a script would newly fail.")
+
+
+class ImpactPart(ImpactCounts):
+    """The impact on one endpoint, or on the validation of one event type."""
+
+    endpoint: str | None = Field(description="The endpoint's name. Null for a schema.", examples=["ledger"])
+    type: str | None = Field(description="The schema's event type. Null for an endpoint.", examples=[None])
+    current: int = Field(description="The checked events that the present configuration delivers or accepts.")
+
+
+class ImpactCoverage(ResponseModel):
+    """The extent of the sample."""
+
+    tenants: int = Field(description="The number of customers or other tenants whose events were checked.")
+    since: Timestamp | None = Field(description="When the oldest checked event arrived.")
+    complete: bool = Field(description="False if nothing was checked, or if there are `gaps`.")
+    gaps: list[str] = Field(description="What was left out, and why.", examples=[[]])
+
+
+class Impact(ImpactCounts):
+    """How a change would treat a sample of recent events, compared with the present configuration."""
+
+    examples: list[ImpactExample] = Field(description="A few events of each kind, for each part of `breakdown`.")
+    breakdown: list[ImpactPart]
+    coverage: ImpactCoverage
+    assumptions: list[str] = Field(description="What Relay assumed where stored events do not show it.", examples=[[]])
+
+
+class Previewed(ResponseModel):
+    """The preview of a change."""
+
+    impact: Impact

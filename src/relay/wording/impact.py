@@ -1,0 +1,74 @@
+"""Describe a preview's `impact`, which the functions take in its JSON form."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Any
+
+HARMFUL = ("rejected", "removed", "failed")
+
+_SENTENCES = {
+    "rejected": "Relay would reject {count:,} of the last {current} of type {type}",
+    "removed": "{endpoint} would no longer get {count:,} of its last {current}",
+    "failed": "The script of {endpoint} would fail on {count:,} of the last {checked}",
+    "added": "{endpoint} would also get {count:,} of the last {checked}",
+}
+
+
+@dataclass(frozen=True, slots=True)
+class Finding:
+    """One kind of effect on one endpoint or event type. `text` has no final punctuation."""
+
+    kind: str
+    text: str
+    examples: list[Mapping[str, Any]]
+
+    @property
+    def is_harmful(self) -> bool:
+        return self.kind in HARMFUL
+
+    @property
+    def sentence(self) -> str:
+        return self.text + (", such as:" if self.examples else ".")
+
+
+def is_harmful(impact: Mapping[str, Any]) -> bool:
+    return any(impact[kind] for kind in HARMFUL)
+
+
+def findings(impact: Mapping[str, Any]) -> list[Finding]:
+    """Return the effects, with the harmful ones first."""
+    return [_finding(impact, part, kind) for kind in _SENTENCES for part in impact["breakdown"] if part[kind]]
+
+
+def describe_example(example: Mapping[str, Any]) -> str:
+    return f"{example['event_id']} ({example['type']}): {example['reason']}"
+
+
+def describe_coverage(impact: Mapping[str, Any]) -> str:
+    """Say how much was checked, and whether the change made no difference to it."""
+    if not impact["checked"]:
+        return "No events were checked, so the effect of this change is unknown."
+    tenants = impact["coverage"]["tenants"]
+    checked = f"Checked {count_events(impact['checked'], 'recent ')}"
+    checked += f" of {tenants:,} customers." if tenants > 1 else "."
+    return checked if any(impact[kind] for kind in _SENTENCES) else f"{checked} The change affects none."
+
+
+def caveats(impact: Mapping[str, Any]) -> list[str]:
+    return [*impact["coverage"]["gaps"], *impact["assumptions"]]
+
+
+def count_events(count: int, adjective: str = "") -> str:
+    return f"{count:,} {adjective}event{'' if count == 1 else 's'}"
+
+
+def _finding(impact: Mapping[str, Any], part: Mapping[str, Any], kind: str) -> Finding:
+    totals = {name: count_events(part[name]) for name in ("current", "checked")}
+    examples = [
+        each
+        for each in impact["examples"]
+        if (each["kind"], each["endpoint"]) == (kind, part["endpoint"]) and part["type"] in (None, each["type"])
+    ]
+    return Finding(kind, _SENTENCES[kind].format_map({**part, **totals, "count": part[kind]}), examples)
