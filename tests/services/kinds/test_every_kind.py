@@ -77,6 +77,7 @@ LISTS = {
     SVIX + "/attempt/endpoint/{endpoint}?status=2": REFUSED,
     "/console/events": ALL,
     "/console/events?state=failed": FAILED,
+    **by_state("/console/events?delivery_state="),
     "/console/dead-letters?consumer=shop": DEAD,
     "/console/customers/dead-letters": DEAD,
     "/console/export?format=csv": ATTEMPTED,

@@ -9,7 +9,7 @@ from urllib.parse import quote, urlencode
 
 import pytest
 
-from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryState, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.gateway.console.pages.events.rows import LIMITS
 from relay.gateway.ui.previews import MAX_CHARACTERS
@@ -94,6 +94,14 @@ async def test_each_filter_selects_matching_events(harness: ConsoleHarness, brow
     assert listed(await get_page(browser, since="2020-01-01")) == other + one
     assert listed(await get_page(browser, until="2020-01-01 00:00")) == []
     assert (await get_page(browser, until="2020-01-01")).is_empty
+
+
+async def test_status_menu_offers_every_state_and_a_search_keeps_it(browser):
+    links = (await get_page(browser, state="open")).values("href")
+    assert {f"{PATH}?delivery_state={state}" for state in DeliveryState} <= set(links)
+    page = await get_page(browser, delivery_state="canceled")
+    assert (page.form("consumer")["delivery_state"], f"{PATH}?state=open" in page.values("href")) == ("canceled", True)
+    assert "delivery_state-error" in (await get_page(browser, delivery_state="typo")).values("id")
 
 
 async def test_pagination_is_stable_in_both_directions(harness: ConsoleHarness, browser: Browser) -> None:

@@ -47,7 +47,7 @@ async def filter_menus(visit: PageVisit, listing: ListRequest, rows: Sequence[Ev
     now = visit.deps.runtime.now()
     periods = [(listing.url(since=f"{now - ago:%Y-%m-%dT%H:%M}:00Z", until=""), text) for text, ago in _PERIODS.items()]
     return [
-        menu("state", "Status", _STATES),
+        _status_menu(listing),
         menu(
             "type", "Type", {each: each for each in sorted({row.type for row in rows})}, await event_type_names(visit)
         ),
@@ -57,6 +57,19 @@ async def filter_menus(visit: PageVisit, listing: ListRequest, rows: Sequence[Ev
         *([menu("event_id", "Event ID", {})] if listing.fields["event_id"] else []),
         FilterMenu("time", "Time", "", listing.url(since="", until=""), periods),
     ]
+
+
+def _status_menu(listing: ListRequest) -> FilterMenu:
+    """Offer the event's states, and then those of a delivery. Choosing one replaces the other."""
+    labels = {"state": _STATES, "delivery_state": dict(wording.STATE_CHOICES)}
+    cleared = dict.fromkeys(labels, "")
+    choices = [
+        (listing.url((), path=None, **cleared | {name: value}), text)
+        for name, states in labels.items()
+        for value, text in states.items()
+    ]
+    chosen = [labels[name].get(value, value) for name, value in listing.given.items() if name in labels]
+    return FilterMenu("state", "Status", " · ".join(chosen), listing.url((), path=None, **cleared), choices)
 
 
 def _customer_menu(listing: ListRequest, rows: Sequence[EventRow]) -> FilterMenu:

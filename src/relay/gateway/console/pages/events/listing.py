@@ -22,7 +22,7 @@ TAIL = "/console/tail"
 """The same page with live updates on."""
 
 LIVE = "live"
-FILTERS = ("q", "state", "type", "event_id", "customer", "source", "consumer", "since", "until")
+FILTERS = ("q", "state", "delivery_state", "type", "event_id", "customer", "source", "consumer", "since", "until")
 FIELDS = (*FILTERS, SCOPE, LIVE)
 
 PAGE_SIZE = 50
