@@ -77,7 +77,7 @@ class SchemaQuery(PageQuery):
 
 @dataclass(frozen=True, slots=True)
 class SchemaSaved:
-    """A stored schema. `is_new` is false if the same schema was already stored."""
+    """A stored schema. `is_new` is false if the same schema was already in use."""
 
     schema: SchemaShown
     is_new: bool
@@ -93,17 +93,19 @@ _EXACT = msgspec.json.Decoder(float_hook=msgspec.Raw)
 async def put_schema(
     ctx: Context, event_type: str, version: str, text: bytes, checked: AcceptedSchema | None = None
 ) -> SchemaSaved:
-    """Store a schema version, and compile it first unless it is already `checked`. A stored version never changes."""
+    """Store or restore a schema version, and compile it first unless it is `checked`. Its content never changes."""
     name = read_name(f"{event_type}/{version}")
     checked = checked or await check_schema(ctx, text)
     try:
         put = await ctx.schemas.put(ctx.tenant, name, text, has_complex_patterns=checked.has_complex_patterns)
     except SchemaLimitReached as error:
         raise invalid_field(None, str(error)) from None
-    stored = put.stored
+    stored, is_new = put.stored, put.is_new
     require_same(name, stored, text)
+    if stored.withdrawn_at is not None:
+        is_new = await ctx.schemas.restore(ctx.tenant, name, has_complex_patterns=checked.has_complex_patterns)
     listed = ListedSchema(name, len(stored.text), hashlib.sha256(stored.text).digest(), stored.created_at)
-    return SchemaSaved(SchemaShown.of(listed), put.is_new)
+    return SchemaSaved(SchemaShown.of(listed), is_new)
 
 
 @command()
@@ -138,12 +140,10 @@ async def check_schema(ctx: Context, text: bytes) -> AcceptedSchema:
 
 
 def require_same(name: SchemaName, stored: StoredSchema, text: bytes) -> None:
-    """Raise `ProblemError` unless the version is in use and differs from `text` only in layout and key order."""
-    if stored.withdrawn_at is not None:
-        detail = f"{name} was withdrawn, and its number cannot be reused. Create a new version."
-        raise reject(ErrorCode.SCHEMA_EXISTS, detail)
+    """Raise `ProblemError` unless the stored version differs from `text` only in layout and key order."""
     if stored.text != text and _canonical(stored.text) != _canonical(text):
-        raise reject(ErrorCode.SCHEMA_EXISTS, f"{name} already exists with different content. Create a new version.")
+        state = "already exists with" if stored.withdrawn_at is None else "was withdrawn, and had"
+        raise reject(ErrorCode.SCHEMA_EXISTS, f"{name} {state} different content. Create a new version.")
 
 
 def _canonical(text: bytes) -> bytes:

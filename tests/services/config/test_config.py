@@ -317,7 +317,38 @@ async def test_withdrawal_restores_the_previous_version(harness):
     assert (await harness.send("POST", "/v1/events", {"type": "a"})).status == 202
     assert (await harness.get("/v1/schemas/a/v2")).status == 404
     assert [each["name"] for each in await harness.pages("/v1/schemas")] == ["a/v1"]
-    assert (await harness.send("PUT", "/v1/schemas/a/v2", False)).code == "schema_exists"
+    assert (await harness.send("PUT", "/v1/schemas/a/v2", True)).code == "schema_exists"
+    assert await apply(harness, {"schemas": {"a/v2": True}}) == ["/config/schemas/a~1v2"]
+    assert (await harness.get("/v1/schemas/a/v2")).status == 404
+
+
+async def test_identical_content_restores_a_withdrawn_version(harness):
+    first = (await harness.send("PUT", "/v1/schemas/a/v1", {"title": "a", "required": ["total"]})).json()
+    await harness.send("DELETE", "/v1/schemas/a/v1")
+    assert (await harness.send("POST", "/v1/events", {"type": "a"})).status == 202
+    again = [await harness.send("PUT", "/v1/schemas/a/v1", {"required": ["total"], "title": "a"}) for _ in range(2)]
+    assert [(each.status, each.json()) for each in again] == [(201, first), (200, first)]
+    assert (await harness.send("POST", "/v1/events", {"type": "a"})).code == "schema_violation"
+    actions = [each["action"] for each in await harness.pages("/v1/audit")]
+    assert actions == ["schema.put", "schema.withdraw", "schema.put"]
+
+
+async def test_schema_change_can_be_undone_and_redone(harness):
+    old, new = {"a/v1": {}}, {"a/v1": {}, "a/v2": False}
+    for schemas, status in [(new, 422), (old, 202)] * 2:
+        assert await apply(harness, {"schemas": schemas}, prune=True)
+        assert (await harness.send("POST", "/v1/events", {"type": "a"})).status == status
+
+
+async def test_unlisted_default_version_gets_a_warning(harness):
+    async def named(config, **options):
+        response = await harness.send("POST", "/v1/config/apply", {"config": config, **options})
+        return [each.split()[0] for each in response.json()["warnings"]]
+
+    await apply(harness, {"schemas": {"a/v1": {}, "a/v2": False}})
+    assert await named({"schemas": {"a/v1": {}}}) == await named({"schemas": {}}, dry_run=True) == ["a/v2"]
+    assert await named({"schemas": {"a/v2": False}}) == await named({"event_types": {}}) == []
+    assert await named({"schemas": {"a/v1": {}}}, prune=True) == []
 
 
 async def test_withdrawal_waits_for_older_gateways(harness):

@@ -19,6 +19,7 @@ from relay.store.catalog.schemas import MAX_SCHEMAS
 from relay.web.problems import ErrorCode, reject
 
 _PAGE_SIZE = 100
+_MAX_NAMED = 20
 _MAX_LOADED_BYTES = 4 * MAX_CONFIG_BYTES  # Stored schemas can be indented.
 
 
@@ -28,6 +29,10 @@ class Catalog:
 
     entries: dict[str, Fields]
     schemas: dict[SchemaName, bytes]
+
+    def newest(self) -> dict[str, SchemaName]:
+        """Return each event type's default version."""
+        return {name.type: name for name in sorted(self.schemas, key=lambda name: (name.type, name.number))}
 
 
 async def load_catalog(ctx: Context) -> Catalog:
@@ -83,16 +88,17 @@ async def plan_event_types(plan: Plan, catalog: Catalog, given: dict[str, Fields
 
 async def plan_schemas(ctx: Context, plan: Plan, catalog: Catalog, given: Fields, *, prune: bool) -> None:
     added: dict[SchemaName, bytes] = {}
-    checked = {}
+    checked, restored = {}, 0
     for key, schema in given.items():
         async with plan.checking("schemas", key):
             name, text = schemas.read_name(key), msgspec.json.encode(schema)
             if stored := await ctx.schemas.read_own(ctx.tenant, name):
                 schemas.require_same(name, stored, text)
-            else:
+            if stored is None or stored.withdrawn_at is not None:
                 checked[name] = await schemas.check_schema(ctx, text)
                 added[name] = text
-    if added and await ctx.schemas.count(ctx.tenant) + len(added) > MAX_SCHEMAS:
+                restored += stored is not None
+    if (new := len(added) - restored) and await ctx.schemas.count(ctx.tenant) + new > MAX_SCHEMAS:
         plan.reject(("schemas",), f"A tenant can have at most {MAX_SCHEMAS:,} schemas, including withdrawn ones.")
     # Add the newest first and withdraw the oldest first, so that no other version is briefly the default.
     for name in sorted(added, key=lambda name: (name.type, -name.number)):
@@ -111,8 +117,20 @@ async def plan_schemas(ctx: Context, plan: Plan, catalog: Catalog, given: Fields
     catalog.schemas.update(added)
 
 
+def warn_of_unlisted_schemas(plan: Plan, catalog: Catalog, given: Fields) -> None:
+    """Name the default versions that the file does not list. An older one applies only if a producer selects it."""
+    names = [str(name) for name in catalog.newest().values() if str(name) not in given]
+    plan.warnings += (
+        f"{name} is not in the file, but stays in force: Relay still validates events against it. "
+        f"To withdraw it, use --prune or `relay schemas delete {name}`."
+        for name in names[:_MAX_NAMED]
+    )
+    if len(names) > _MAX_NAMED:
+        plan.warnings.append(f"In all, {len(names):,} schemas that are not in the file stay in force.")
+
+
 async def check_examples(ctx: Context, plan: Plan, catalog: Catalog) -> None:
-    newest = {name.type: name for name in sorted(catalog.schemas, key=lambda name: name.number)}
+    newest = catalog.newest()
     for event_type, entry in catalog.entries.items():
         if entry["example"] is not None and (name := newest.get(event_type)):
             example = msgspec.json.encode(entry["example"])

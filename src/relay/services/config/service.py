@@ -7,7 +7,14 @@ from dataclasses import replace
 import msgspec
 
 from relay.domain.auth.tenants import TenantConfig
-from relay.services.config.catalog import check_examples, load_catalog, load_type_names, plan_event_types, plan_schemas
+from relay.services.config.catalog import (
+    check_examples,
+    load_catalog,
+    load_type_names,
+    plan_event_types,
+    plan_schemas,
+    warn_of_unlisted_schemas,
+)
 from relay.services.config.endpoints import export_endpoints, load_endpoints, plan_endpoints
 from relay.services.config.links import expand_forwarding, fold_forwarding, warn_of_adoptions
 from relay.services.config.models import ConfigApplied, ConfigToApply, Fields
@@ -62,6 +69,8 @@ async def _plan(ctx: Context, request: ConfigToApply, base_url: str) -> Plan:
         catalog = await load_catalog(ctx)
         await plan_event_types(plan, catalog, config.event_types, prune=request.prune and "event_types" in sections)
         await plan_schemas(ctx, plan, catalog, config.schemas, prune=request.prune and "schemas" in sections)
+        if "schemas" in sections:
+            warn_of_unlisted_schemas(plan, catalog, config.schemas)
         await check_examples(ctx, plan, catalog)
         types = {*catalog.entries, *(name.type for name in catalog.schemas)}
     else:

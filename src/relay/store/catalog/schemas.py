@@ -18,7 +18,7 @@ from relay.domain.schemas.name import SchemaName
 from relay.domain.shared_map import SharedMap
 from relay.store.auth import audit
 from relay.store.auth.tenants import hold_tenant
-from relay.store.db.calls import on, read_row
+from relay.store.db.calls import Connection, on, read_row
 from relay.store.db.database import Database
 from relay.store.db.errors import SchemaLimitReached
 from relay.store.db.filters import type_match
@@ -91,18 +91,33 @@ class SchemaStore:
                 "insert_schema", tenant, name.type, name.number, text, MAX_SCHEMAS
             )
             if created_at is not None:
-                if has_complex_patterns:
-                    await on(connection).execute("require_feature", "complex patterns in a schema")
-                await bump_version(lambda: on(connection).execute("bump_schemas"))
-                details = {"size_bytes": len(text), "sha256": hashlib.sha256(text).hexdigest()}
-                await audit.append(
-                    connection, self._author, tenant, AuditAction.SCHEMA_PUT, str(name), name=name.type, details=details
-                )
+                await self._activate(connection, tenant, name, text, has_complex_patterns)
                 return PutResult(StoredSchema(text, created_at), is_new=True)
             stored = await on(connection).fetch_one("read_schema", tenant, name.type, name.number, into=StoredSchema)
         if stored is None:
             raise SchemaLimitReached(f"the tenant has reached the limit of {MAX_SCHEMAS:,} schemas")
         return PutResult(stored, is_new=False)
+
+    async def restore(self, tenant: str, name: SchemaName, *, has_complex_patterns: bool = False) -> bool:
+        """Restore a withdrawn version with its original bytes. Return False if it is not withdrawn."""
+        async with self._database.transaction() as connection:
+            await hold_tenant(connection, tenant)
+            text = await on(connection).fetch_value("restore_schema", tenant, name.type, name.number)
+            if text is not None:
+                await self._activate(connection, tenant, name, text, has_complex_patterns)
+        return text is not None
+
+    async def _activate(
+        self, connection: Connection, tenant: str, name: SchemaName, text: bytes, has_complex_patterns: bool
+    ) -> None:
+        """Make every gateway load a new or restored version, and audit the change."""
+        if has_complex_patterns:
+            await on(connection).execute("require_feature", "complex patterns in a schema")
+        await bump_version(lambda: on(connection).execute("bump_schemas"))
+        details = {"size_bytes": len(text), "sha256": hashlib.sha256(text).hexdigest()}
+        await audit.append(
+            connection, self._author, tenant, AuditAction.SCHEMA_PUT, str(name), name=name.type, details=details
+        )
 
     async def withdraw(self, tenant: str, name: SchemaName) -> bool:
         """Withdraw one of the tenant's own versions. Return False if there is none to withdraw."""

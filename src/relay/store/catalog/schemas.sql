@@ -34,6 +34,13 @@ update schemas s set withdrawn_at = now()
 where s.tenant = $1 and s.type = $2 and s.version = $3 and s.withdrawn_at is null
 returning s.version;
 
+-- name: restore_schema
+-- parameters: tenant, type, version
+-- index: schemas_pkey
+update schemas s set withdrawn_at = null
+where s.tenant = $1 and s.type = $2 and s.version = $3 and s.withdrawn_at is not null
+returning s.schema;
+
 -- name: count_schemas
 -- parameters: tenant
 -- index: schemas_pkey

@@ -110,9 +110,9 @@ def show_one(relay: ApiClient, streams: Streams, name: str) -> None:
 @click.argument("name", metavar="TYPE/vN")
 @yes_option
 def delete(relay: ApiClient, streams: Streams, name: str, yes: bool) -> None:
-    """Stop using a schema version. Its number cannot be reused."""
+    """Stop using a schema version. To restore it, create it again with the same content."""
     path = _path(name)
-    confirm_unless(yes, f"Withdraw {name} permanently?", "Canceled. The schema was not withdrawn.")
+    confirm_unless(yes, f"Withdraw {name}?", "Canceled. The schema was not withdrawn.")
     remove(relay, streams, path, "the schema was withdrawn", name=name)
 
 

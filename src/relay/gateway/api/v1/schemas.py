@@ -53,7 +53,8 @@ async def put_schema(
     response: Response,
 ) -> SchemaStored:
     """Create a schema version. Versions are immutable. If the version already exists, the response is 200 for identical
-    content in any layout, and a `schema_exists` error for other content or a withdrawn version.
+    content in any layout, and a `schema_exists` error for other content. Identical content restores a withdrawn
+    version, with 201.
 
     Schemas use JSON Schema 2020-12, unless `$schema` declares 2019-09 or draft-07. Events are validated against the
     newest version for their event type, unless the sender selects another version with `Relay-Schema`.
@@ -88,7 +89,7 @@ async def get_schema(client: ApiClient, event_type: TypeInPath, version: Version
 )
 async def withdraw_schema(client: ApiClient, event_type: TypeInPath, version: VersionInPath) -> None:
     """Withdraw a schema version. The newest remaining version becomes the default, and events that select the
-    withdrawn one are rejected. Its number cannot be reused.
+    withdrawn one are rejected. To restore it, create it again with identical content.
     """
     await schemas.withdraw_schema(client, event_type, version)
 
