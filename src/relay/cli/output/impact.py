@@ -1,0 +1,84 @@
+"""Show how a change would treat recent events.
+
+A dry run prints the whole preview. A real change prints only harmful effects, as warnings, and goes ahead even if its
+preview fails.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
+from typing import Any
+
+import httpx
+
+from relay.api_client import ApiClient, ApiError
+from relay.cli.output.escaping import printable
+from relay.cli.output.streams import Streams
+from relay.command_errors import CommandFailed
+from relay.wording.impact import caveats, describe_coverage, describe_example, findings, is_harmful
+
+TOO_OLD = "This Relay server cannot preview changes. Upgrade it."
+
+_NO_ROUTE = (httpx.codes.NOT_FOUND, httpx.codes.METHOD_NOT_ALLOWED)
+
+
+def show_dry_run(relay: ApiClient, streams: Streams, path: str, body: object) -> None:
+    """Print the preview of sending `body` to `path`. Raise `CommandFailed` if there is none."""
+    impact = _fetch(relay, path, body)
+    lines = [*impact_lines(impact), "Nothing was changed."]
+    streams.result({"dry_run": True, "impact": impact}, "\n".join(map(printable, lines)))
+    if streams.json:
+        warn_of_impact(streams, impact)
+
+
+@contextmanager
+def previewing(relay: ApiClient, streams: Streams, path: str, body: object) -> Iterator[None]:
+    """Preview the change that the `with` block makes, and warn if it is harmful.
+
+    A failed preview is reported only if the change succeeds, because an invalid change fails both in the same way.
+    """
+    failure = None
+    try:
+        warn_of_impact(streams, _fetch(relay, path, body))
+    except CommandFailed as error:
+        failure = str(error)
+    yield
+    if failure is not None:
+        note_no_preview(streams, failure)
+
+
+def impact_lines(impact: Mapping[str, Any]) -> Iterator[str]:
+    """Describe every effect, and then the sample. The caller must escape the lines."""
+    for finding in findings(impact):
+        yield finding.sentence
+        yield from (f"  {describe_example(each)}" for each in finding.examples)
+    yield describe_coverage(impact)
+    yield from caveats(impact)
+
+
+def warn_of_impact(streams: Streams, impact: Mapping[str, Any]) -> None:
+    """Print the harmful effects on stderr."""
+    for finding in findings(impact):
+        if finding.is_harmful:
+            streams.warn(finding.sentence)
+            for each in finding.examples:
+                streams.note(f"  {describe_example(each)}")
+    for each in caveats(impact) if is_harmful(impact) else ():
+        streams.note(each)
+
+
+def note_no_preview(streams: Streams, reason: str) -> None:
+    streams.note(f"The change was not tried on recent events. {reason}")
+
+
+def _fetch(relay: ApiClient, path: str, body: object) -> dict[str, Any]:
+    try:
+        impact = relay.call("POST", f"{path}/preview", body=body).get("impact")
+    except ApiError as error:
+        if error.status in _NO_ROUTE and error.problem is not None:
+            raise error.with_message(f"{error}. Previews need a server newer than 0.5.0.") from None
+        raise
+    if impact is None:
+        raise CommandFailed(TOO_OLD)
+    return dict(impact)
