@@ -5,6 +5,8 @@ Threads would not work: the JSON Schema library holds the GIL, and even a small 
 There are two workers, each handling one request at a time. Tenants that recently had a slow request use the slow
 worker, where they delay only each other. All other tenants use the main worker, which has a spare process ready to
 replace it. Every request finishes, and none affects another's result.
+
+Previews have a third worker, so that a draft can neither delay real events nor move its tenant to the slow worker.
 """
 
 from __future__ import annotations
@@ -74,10 +76,11 @@ class ValidatorPool:
         self._waiting_payloads = BodyBudget()
         self._main_worker = Worker(program, limits, has_spare=True)
         self._slow_worker = Worker(program, limits, niceness=SLOW_WORKER_NICENESS)
+        self._preview_worker = Worker(program, limits)
         self._probation = Probation(limits.probation_requests)
 
     async def check_schema(
-        self, tenant: str, schema: bytes, *, is_stored: bool = False
+        self, tenant: str, schema: bytes, *, is_stored: bool = False, is_preview: bool = False
     ) -> AcceptedSchema | Sequence[FieldError]:
         """Check a schema, and return its weight (estimated complexity) or its errors.
 
@@ -86,7 +89,7 @@ class ValidatorPool:
 
         Raises `ValidationLimitExceeded`, or `ProblemError` (`overloaded`).
         """
-        result = await self._submit(tenant, tenant, CheckSchema(schema, is_stored))
+        result = await self._submit(tenant, tenant, CheckSchema(schema, is_stored), is_preview=is_preview)
         if isinstance(result, SchemaAccepted):
             return AcceptedSchema(result.weight, result.has_complex_patterns)
         return _field_errors(result)
@@ -110,13 +113,23 @@ class ValidatorPool:
         finally:
             self._waiting_payloads.release(len(payload), tenant)
 
+    async def preview(self, tenant: str, schema: bytes, payload: bytes) -> Sequence[FieldError]:
+        """Validate a payload of up to 1 MiB as `validate` does, on the worker for previews."""
+        return _field_errors(await self._submit(tenant, tenant, ValidatePayload(schema, payload), is_preview=True))
+
     async def close(self) -> None:
         """Stop the workers. A later request starts them again."""
         await self._main_worker.close()
         await self._slow_worker.close()
+        await self._preview_worker.close()
 
-    async def _submit(self, tenant: str, owner: str, request: WorkerRequest) -> WorkerResult:
+    async def _submit(
+        self, tenant: str, owner: str, request: WorkerRequest, *, is_preview: bool = False
+    ) -> WorkerResult:
         try:
+            if is_preview:
+                async with self._preview_worker.acquire(tenant):
+                    return (await self._preview_worker.call(request)).result
             if owner not in self._probation:
                 async with self._main_worker.acquire(tenant):
                     # The tenant may have had a slow request while this one was waiting.

@@ -17,6 +17,7 @@ from relay.domain.telemetry.events import Listener
 from relay.sandbox.pool import ValidatorPool
 from relay.sandbox.scripts import ScriptPool
 from relay.services.export.slots import ExportSlots
+from relay.services.preview.turns import PreviewTurns
 from relay.services.publisher import Publisher, Retrier, SourceTester
 from relay.services.readiness import CHECK_SECONDS, Readiness
 from relay.services.receipts.batcher import AckBatcher
@@ -186,6 +187,10 @@ class ServiceDeps:
     @cached_property
     def export_slots(self) -> ExportSlots:
         return ExportSlots()
+
+    @cached_property
+    def preview_turns(self) -> PreviewTurns:
+        return PreviewTurns(self.runtime)
 
     @cached_property
     def signals_cache(self) -> SignalsCache:

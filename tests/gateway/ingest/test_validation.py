@@ -13,10 +13,11 @@ import pytest
 import pytest_asyncio
 
 from relay.domain.telemetry.events import RejectReason, RequestRefused
-from relay.gateway.ingest.validation import BEYOND_BOUNDS, UNUSABLE
+from relay.gateway.ingest.validation import UNUSABLE
 from relay.sandbox.pool import AcceptedSchema, ValidatorPool, validator_pool
 from relay.sandbox.worker import INVALID_JSON
 from relay.services.publisher import NewEvent
+from relay.services.schema_selection import BEYOND_BOUNDS
 from relay.web.auth.caller import ANONYMOUS
 from relay.web.problems import FieldError
 from tests.gateway.ingest.harness import JSON, POOL_OPTIONS, TENANT, VALIDATOR_LIMITS, Harness, element, event

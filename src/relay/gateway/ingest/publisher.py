@@ -20,7 +20,7 @@ from relay.gateway.ingest.parsing.envelope import PostedEvent, RequestInfo, buil
 from relay.gateway.ingest.parsing.headers import CONTENT_TYPE, HOPS, read_any_content_type, read_hops
 from relay.gateway.ingest.routes.responses import receipt_of
 from relay.gateway.ingest.routes.senders import IngestAuth
-from relay.gateway.ingest.validation import PayloadValidator, ValidationRequest
+from relay.gateway.ingest.validation import PayloadValidator, validation_request
 from relay.services.fields import Idempotent
 from relay.services.publisher import EventAccepted, NewEvent, NewMessage, Published
 from relay.web.auth.caller import Caller
@@ -86,7 +86,7 @@ class JournalPublisher:
             raise reject(ErrorCode.PAYLOAD_TOO_LARGE, detail, limit_bytes=self.max_payload_bytes)
 
     async def _validate(self, caller: Caller, posted: PostedEvent) -> Validated:
-        validated = await self.validator.validate(ValidationRequest.of(caller, posted))
+        validated = await self.validator.validate(validation_request(caller, posted))
         if isinstance(validated, Problem):
             await self.senders.recheck(caller)
             raise ProblemError(validated)

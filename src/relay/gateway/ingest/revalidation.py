@@ -13,7 +13,8 @@ from itertools import groupby
 
 from relay.domain.runtime import Runtime
 from relay.gateway.ingest.append.submission import DRAINING, Submission, Validated, resolve_all
-from relay.gateway.ingest.validation import PayloadValidator, ValidationRequest
+from relay.gateway.ingest.validation import PayloadValidator
+from relay.services.schema_selection import ValidationRequest
 from relay.web.problems import INTERNAL_ERROR, ErrorCode, Problem
 
 RETRY_WINDOW_SECONDS = 5.0

@@ -1,4 +1,4 @@
-"""Choose the schema for an event and validate its payload, without modifying it.
+"""Validate an event's payload against its schema, without modifying it.
 
 Cheap validations run on the event loop. The rest run in the sandbox process under a time limit. The cost is estimated
 as the schema's complexity score (its weight) times the payload's size.
@@ -10,21 +10,28 @@ import asyncio
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from msgspec import Struct
-
 from relay.domain.events.operational import RESERVED_PREFIX
 from relay.domain.runtime import Runtime
-from relay.domain.schemas.name import SchemaName, format_version
+from relay.domain.schemas.name import SchemaName
 from relay.gateway.ingest.append.submission import Validated
 from relay.gateway.ingest.parsing.envelope import PostedEvent
 from relay.gateway.ingest.route_cache import RouteCache
 from relay.sandbox.json_schema import CompiledSchema, compile_schema, parse_json
 from relay.sandbox.pool import AcceptedSchema, ValidationLimitExceeded, ValidatorPool
+from relay.services.schema_selection import (
+    BEYOND_BOUNDS,
+    ValidationRequest,
+    describe_mismatch,
+    is_exempt,
+    schema_owner,
+    select_schema,
+    violation,
+)
 from relay.store.catalog.schemas import SchemaCatalog, SchemaStore
 from relay.store.db.errors import StoreUnavailable
 from relay.web.auth.caller import Caller
 from relay.web.outages import outage_problem
-from relay.web.problems import MAX_FIELD_ERRORS, ErrorCode, FieldError, Problem, ProblemError
+from relay.web.problems import ErrorCode, FieldError, Problem, ProblemError
 
 MAX_INLINE_WORK = 1_000_000
 """Validation runs on the event loop if schema complexity times payload bytes is at most this (a few milliseconds)."""
@@ -46,32 +53,13 @@ RESERVED_TYPE = Problem(
     f"Event types that start with '{RESERVED_PREFIX}' are reserved for operational events. Use another type.",
 )
 
-BEYOND_BOUNDS = FieldError("", "validation exceeded its time or memory limit")
 UNUSABLE = "the schema is unusable"
 
 
-class ValidationRequest(Struct, frozen=True):
-    """A payload to validate, with the event's type and its idempotency `key`. A customer has an `organization`."""
-
-    tenant: str
-    source: str
-    key: str | None
-    type: str
-    requested_schema: SchemaName | None
-    payload: bytes
-    organization: str | None = None
-
-    @classmethod
-    def of(cls, caller: Caller, event: PostedEvent) -> ValidationRequest:
-        return cls(
-            caller.tenant,
-            caller.source,
-            event.key,
-            event.type,
-            event.requested_schema,
-            event.payload,
-            caller.organization,
-        )
+def validation_request(caller: Caller, event: PostedEvent) -> ValidationRequest:
+    return ValidationRequest(
+        caller.tenant, caller.source, event.key, event.type, event.requested_schema, event.payload, caller.organization
+    )
 
 
 @dataclass(frozen=True, slots=True)
@@ -106,7 +94,7 @@ class PayloadValidator:
             if request.type.startswith(RESERVED_PREFIX) and await self._schemas.reserves_relay_types(request.tenant):
                 return RESERVED_TYPE
             routes = self.route_cache.loaded
-            if routes is not None and _is_exempt(routes.catalog, request):
+            if routes is not None and is_exempt(routes.catalog, request):
                 return Validated(None, routes.catalog.version)
             return await self._validate(request)
         except StoreUnavailable as error:
@@ -136,24 +124,11 @@ class PayloadValidator:
 
     async def _validate_with(self, catalog: SchemaCatalog, request: ValidationRequest) -> str | Problem | None:
         """Return the name of the matching schema, None if no schema applies, or the violation."""
-        if _is_exempt(catalog, request):
-            return None
-        owner = _schema_owner(catalog, request)
-        versions = catalog.numbers.get((owner, request.type)) or ()
-        requested_schema = request.requested_schema
-        if requested_schema is None:
-            if not versions:
-                return violation(
-                    f"Event type {request.type} has no schema, and this tenant requires one for every type."
-                )
-            requested_schema = SchemaName(request.type, versions[-1])
-        elif requested_schema.type != request.type:
-            return violation(f"The requested schema is {requested_schema}, but the event type is {request.type}.")
-        elif requested_schema.number not in versions:
-            available = ", ".join(map(format_version, versions[-MAX_FIELD_ERRORS:])) or "none"
-            return violation(f"Schema {requested_schema} does not exist. Available versions: {available}.")
-        errors = await self._payload_errors(request.tenant, owner, requested_schema, request.payload)
-        return violation(_summary(requested_schema, errors), errors) if errors else str(requested_schema)
+        name = select_schema(catalog, request)
+        if not isinstance(name, SchemaName):
+            return name
+        errors = await self._payload_errors(request.tenant, schema_owner(catalog, request), name, request.payload)
+        return violation(describe_mismatch(name, errors), errors) if errors else str(name)
 
     async def _payload_errors(self, tenant: str, owner: str, name: SchemaName, payload: bytes) -> Sequence[FieldError]:
         loaded = self._cache.get((owner, name)) or await self._load_shared(owner, name)
@@ -219,35 +194,3 @@ class PayloadValidator:
         if analysis.weight is None or analysis.weight > MAX_INLINE_WEIGHT:
             return _LoadedSchema(text, 0, None)
         return _LoadedSchema(text, analysis.weight, compile_schema(parse_json(text)))
-
-
-def _schema_owner(catalog: SchemaCatalog, request: ValidationRequest) -> str:
-    """Return the tenant whose schema applies. A customer inherits its organization's, unless it has its own."""
-    if request.organization is None or (request.tenant, request.type) in catalog.numbers:
-        return request.tenant
-    return request.organization
-
-
-def _is_exempt(catalog: SchemaCatalog, request: ValidationRequest) -> bool:
-    """Return whether the event has no schema and needs none."""
-    owner = _schema_owner(catalog, request)
-    return (
-        request.requested_schema is None
-        and not catalog.numbers.get((owner, request.type))
-        and request.tenant not in catalog.strict
-        and owner not in catalog.strict
-    )
-
-
-def violation(detail: str, field_errors: Sequence[FieldError] = ()) -> Problem:
-    """Return a `schema_violation` problem. Without `field_errors`, `detail` applies to the whole payload."""
-    listed = field_errors or (FieldError("", detail),)
-    errors = [{"pointer": error.pointer, "detail": error.detail} for error in listed]
-    return Problem(ErrorCode.SCHEMA_VIOLATION, detail, {"errors": errors})
-
-
-def _summary(name: SchemaName, errors: Sequence[FieldError]) -> str:
-    first = errors[0]
-    where = f" at {first.pointer}" if first.pointer else ""
-    more = f" (and {len(errors) - 1} more)" if len(errors) > 1 else ""
-    return f"The payload does not match schema {name}{where}: {first.detail}{more}."

@@ -2,25 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from dataclasses import replace
 from uuid import UUID
 
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
 from relay.domain.endpoints.flow import Subscriber, link_warnings
-from relay.domain.events.routing import Rule, RuleSet
 from relay.domain.filters.event import MAX_STEPS
 from relay.domain.filters.pattern import check_filter
 from relay.domain.filters.warnings import filter_warnings
 from relay.services.context import Context, query
 from relay.services.endpoints.filter_models import FilterSample, FilterTested, FilterToTest
 from relay.services.endpoints.service import load_endpoint
+from relay.services.preview.sampling import Sampler, rule_of
 from relay.store.journal.filtering import accepts
 from relay.web import timestamps
-
-MAX_SCANNED = 10_000
-"""Number of the tenant's newest events that are searched for the endpoint's types."""
 
 MAX_EXAMINED = 1000
 MAX_SAMPLES = 10
@@ -32,16 +28,9 @@ MAX_WORK = 16 * MAX_STEPS
 @query(Scope.ADMIN, portal=True)
 async def try_filter(ctx: Context, endpoint_id: UUID, given: FilterToTest) -> FilterTested:
     config = (await load_endpoint(ctx, endpoint_id)).config
-    unfiltered = Rule(
-        endpoint_id,
-        config.name,
-        ctx.tenant,
-        config.event_types,
-        channels=frozenset(config.channels) or None,
-        source=config.source,
-    )
+    unfiltered = rule_of(ctx.tenant, endpoint_id, replace(config, filter=None))
     rule = replace(unfiltered, filter=check_filter(given.filter or {}))
-    unread = await recent_subscribed(ctx, unfiltered)
+    unread = await Sampler(ctx).newest(rule, MAX_EXAMINED)
     examined = work = 0
     matches: list[FilterSample] = []
     while unread and work < MAX_WORK:
@@ -64,10 +53,3 @@ async def try_filter(ctx: Context, endpoint_id: UUID, given: FilterToTest) -> Fi
         sources = await ctx.deps.endpoints.flows.find_sources({link})
         warnings += link_warnings(replace(Subscriber.of(config), filter=given.filter), sources.get(link))
     return FilterTested(examined=examined, matched=len(matches), samples=matches[:MAX_SAMPLES], warnings=warnings)
-
-
-async def recent_subscribed(ctx: Context, rule: Rule) -> Sequence[UUID]:
-    """Return the receipts of the newest events that have one of the rule's types."""
-    recent, rules = await ctx.deps.stored_events.recent_types(ctx.tenant, MAX_SCANNED), RuleSet(0, [rule])
-    subscribed = {event_type for event_type in set(recent.values()) if rules.route(ctx.tenant, event_type)}
-    return [receipt for receipt in recent if recent[receipt] in subscribed][:MAX_EXAMINED]

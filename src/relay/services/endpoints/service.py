@@ -57,7 +57,7 @@ from relay.store.db.errors import (
     StoreUnavailable,
 )
 from relay.store.db.pool import borrowing_for
-from relay.store.endpoints.config import NEWEST
+from relay.store.endpoints.config import NEWEST, ConfigChange, Rotation
 from relay.transports.registry import DRIVERS
 from relay.web import paging
 from relay.web.problems import ErrorCode, FieldError, Problem, ProblemError, invalid, pointer, reject
@@ -92,6 +92,15 @@ class Versioned(Generic[T]):
 
     value: T
     revision: int
+
+
+@dataclass(frozen=True, slots=True)
+class PlannedChange:
+    """A validated change. If `needs_same_revision`, it is valid only for the revision that it was planned on."""
+
+    update: ConfigChange
+    rotation: Rotation | None
+    needs_same_revision: bool
 
 
 class EndpointQuery(PageQuery):
@@ -245,38 +254,48 @@ async def _change(
     endpoint = await load_revision(ctx, endpoint_id, None if change.model_fields_set else revisions)
     if not change.model_fields_set:
         return endpoint
-    if (completed := await handlers.complete_change(ctx, endpoint.config, change)) is not change:
-        change, revisions = completed, frozenset({endpoint.revision}) if revisions is None else revisions
-    validation.check_change(ctx.deps, change)
-    update = await portal.read_change(ctx, endpoint, change)
-    if await vendor_conflicts.reasons_to_stop(ctx, endpoint, update, change):
-        return await _change(ctx, endpoint_id, change.model_copy(update={"sign_as_vendor": False}), revisions, secret)
-    update, relinking = await source_rules.read_change(ctx, endpoint, change, update)
-    if "source" not in change.model_fields_set and change.model_fields_set & {"filter", "metadata", "signature"}:
-        update = await handlers.complete_older_change(ctx, endpoint.config, update)
+    planned = await plan_change(ctx, endpoint, change, secret)
     if any(validation.given_credentials(change).values()):
-        await verify_credentials(ctx, endpoint.config, update(endpoint.config))
-    rotation = None
-    if change.model_fields_set & {"signature", "hmac"} and DRIVERS[endpoint.config.transport].signs:
-        destination = (await ctx.deps.destinations.read([endpoint_id]))[endpoint_id]
-        if not isinstance(destination, Destination):
-            raise destination
-        if relinking is not None:
-            destination = replace(destination, secret=relinking.secret, previous_secret=None)
-        rotation = rotation_for_change(ctx, destination, update(endpoint.config), secret)
-        # A concurrent rotation could add a secret that does not fit the profile.
-        revisions = frozenset({endpoint.revision}) if revisions is None else revisions
+        await verify_credentials(ctx, endpoint.config, planned.update(endpoint.config))
+    if planned.needs_same_revision and revisions is None:
+        revisions = frozenset({endpoint.revision})
     changed = await ctx.endpoints.update(
         ctx.tenant,
         endpoint_id,
-        update,
+        planned.update,
         revisions=revisions,
-        rotation=rotation or relinking,
+        rotation=planned.rotation,
         by_customer=ctx.customer_access is not None,
     )
     # Wake the dispatchers, because a higher rate or concurrency limit may unblock waiting deliveries.
     ctx.deps.wake()
     return changed
+
+
+async def plan_change(
+    ctx: Context, endpoint: Endpoint, requested: EndpointChange, secret: Secret | None = None
+) -> PlannedChange:
+    """Validate a change and add what it implies, without saving it or sending any request."""
+    change = await handlers.complete_change(ctx, endpoint.config, requested)
+    is_completed = change is not requested
+    validation.check_change(ctx.deps, change)
+    update = await portal.read_change(ctx, endpoint, change)
+    if await vendor_conflicts.reasons_to_stop(ctx, endpoint, update, change):
+        planned = await plan_change(ctx, endpoint, change.model_copy(update={"sign_as_vendor": False}), secret)
+        return replace(planned, needs_same_revision=planned.needs_same_revision or is_completed)
+    update, relinking = await source_rules.read_change(ctx, endpoint, change, update)
+    if "source" not in change.model_fields_set and change.model_fields_set & {"filter", "metadata", "signature"}:
+        update = await handlers.complete_older_change(ctx, endpoint.config, update)
+    if not (change.model_fields_set & {"signature", "hmac"} and DRIVERS[endpoint.config.transport].signs):
+        return PlannedChange(update, relinking, is_completed)
+    destination = (await ctx.deps.destinations.read([endpoint.id]))[endpoint.id]
+    if not isinstance(destination, Destination):
+        raise destination
+    if relinking is not None:
+        destination = replace(destination, secret=relinking.secret, previous_secret=None)
+    rotation = rotation_for_change(ctx, destination, update(endpoint.config), secret)
+    # A concurrent rotation could add a secret that does not fit the profile.
+    return PlannedChange(update, rotation or relinking, needs_same_revision=True)
 
 
 @command(portal=True, on_full_disk=True)

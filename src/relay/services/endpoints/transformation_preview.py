@@ -1,9 +1,10 @@
-"""Build the delivery that a script is tried on, and show the request that a dispatcher would send for its output."""
+"""Try a script on a made-up delivery, and show the request that a dispatcher would send for its output."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import replace
+from functools import partial
 from hashlib import sha256
 from uuid import UUID
 
@@ -16,11 +17,15 @@ from relay.domain.egress.masking import MASK, mask_tokens, url_credentials
 from relay.domain.endpoints.config import EndpointConfig
 from relay.domain.endpoints.destination import Destination
 from relay.domain.events.envelope import JournalPosition
+from relay.domain.events.size_limit import size_limit
 from relay.domain.filters.event import FilterInput
-from relay.domain.transformations.script import Script, ScriptInput, Transformed
+from relay.domain.transformations.output import chooses_url, restrict_to_public
+from relay.domain.transformations.script import Script, ScriptInput, ScriptResult, Transformed
 from relay.domain.transformations.secrets import code_has_secret, has_secrets
+from relay.portability.resources import max_json_values
 from relay.services.context import Context
 from relay.services.endpoints.transformation_models import RequestPreview
+from relay.services.endpoints.transformation_rules import worker_errors
 from relay.services.parsing import not_found
 from relay.services.receipts.models import PUBLISH
 from relay.services.receipts.requests import mask_destination, shown_headers
@@ -29,7 +34,7 @@ from relay.transports.http.redaction import private_headers
 from relay.transports.message import Message
 from relay.transports.redaction import Redactor, find_credentials, with_encodings
 from relay.transports.registry import prepare
-from relay.transports.transformed import TransformedDestination, message_redactor
+from relay.transports.transformed import TransformedDestination, message_redactor, script_input, with_chat_message
 
 _NO_ID = UUID(int=0)
 
@@ -71,6 +76,27 @@ async def stored_attempt(ctx: Context, endpoint_id: UUID, receipt: UUID) -> Clai
     claimed = first_attempt(endpoint_id, events[receipt], receipt)
     delivery_id = next((each.id for each in view.deliveries if each.endpoint_id == endpoint_id), claimed.id)
     return claimed._replace(id=delivery_id, position=stored.position, hops=stored.hops)
+
+
+async def run_script(
+    ctx: Context,
+    config: EndpointConfig,
+    script: Script,
+    claimed: ClaimedDelivery,
+    *,
+    has_restricted_author: bool,
+    with_warnings: bool = False,
+) -> tuple[ScriptInput, ScriptResult]:
+    """Run a script with a dispatcher's limits and checks. The result is not masked."""
+    given = script_input(config, claimed, max_json_values())
+    limit = size_limit(claimed.forwarded, ctx.deps.limits.max_payload_bytes)
+    run = partial(ctx.deps.scripts.run, ctx.tenant, script, max_body_bytes=limit)
+    with worker_errors():
+        result = await run(given, is_preview=with_warnings)
+        outcome = await with_chat_message(config.transport, script, given, result.outcome, run)
+    if has_restricted_author and chooses_url(outcome, given):
+        outcome = restrict_to_public(outcome, ctx.deps.egress)
+    return given, replace(result, outcome=outcome)
 
 
 async def preview_request(

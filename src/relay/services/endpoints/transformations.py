@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 from dataclasses import dataclass, field, replace
-from functools import partial
 from uuid import UUID
 
 from relay.domain import ids
@@ -15,17 +14,12 @@ from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.endpoints import portal
 from relay.domain.endpoints.config import EndpointConfig
 from relay.domain.endpoints.vendor_conflicts import CHANGED_BODY
-from relay.domain.events.routing import Rule
-from relay.domain.events.size_limit import size_limit
 from relay.domain.filters.event import FilterInput
-from relay.domain.filters.pattern import check_filter
 from relay.domain.transformations.mistakes import code_warnings
-from relay.domain.transformations.output import chooses_url, restrict_to_public
 from relay.domain.transformations.script import Canceled, Script, ScriptFailure, Transformed
-from relay.portability.resources import max_json_values
 from relay.services.context import Context, query
 from relay.services.endpoints import transformation_rules as rules
-from relay.services.endpoints.filters import recent_subscribed
+from relay.services.endpoints.filters import MAX_EXAMINED
 from relay.services.endpoints.service import load_endpoint
 from relay.services.endpoints.source_rules import has_control, require_control
 from relay.services.endpoints.transformation_models import (
@@ -34,13 +28,14 @@ from relay.services.endpoints.transformation_models import (
     TransformationTested,
     TransformationToTest,
 )
-from relay.services.endpoints.transformation_preview import first_attempt, preview_request, stored_attempt
+from relay.services.endpoints.transformation_preview import first_attempt, preview_request, run_script, stored_attempt
 from relay.services.endpoints.vendor_conflicts import needs_same_body
 from relay.services.parsing import invalid_field, parse_id
+from relay.services.preview.sampling import Sampler, rule_of
 from relay.services.receipts.service import get_payload
 from relay.store.journal.filtering import accepts
 from relay.transports.registry import DRIVERS, PULL_HAS_NO_SCRIPT
-from relay.transports.transformed import message_redactor, output_warnings, script_input, with_chat_message
+from relay.transports.transformed import message_redactor, output_warnings
 from relay.web.auth.caller import require_permission
 
 MAX_RECENT = 100
@@ -122,11 +117,8 @@ async def try_on_recent_events(
     """Run a script on the last `MAX_RECENT` events that match the endpoint. No run starts after `seconds`."""
     require_permission(ctx.caller, get_payload.permission)
     draft = await _prepare(ctx, endpoint_id, given, PortalQuota.BULK_SCRIPT_TESTS)
-    config = draft.config
-    channels = frozenset(config.channels) or None
-    rule = Rule(endpoint_id, config.name, ctx.tenant, config.event_types, channels=channels, source=config.source)
-    unread = await recent_subscribed(ctx, rule)
-    rule = replace(rule, filter=check_filter(config.filter or {}))
+    rule = rule_of(ctx.tenant, endpoint_id, draft.config)
+    unread = await Sampler(ctx).newest(rule, MAX_EXAMINED)
     results, deadline = RecentResults(), ctx.deps.runtime.monotonic() + seconds
     while unread:
         events, unread = await ctx.deps.stored_events.read(ctx.tenant, unread)
@@ -184,14 +176,10 @@ def _sample(ctx: Context, given: TransformationToTest) -> FilterInput:
 
 async def _run(ctx: Context, draft: _Draft, claimed: ClaimedDelivery, *, with_request: bool) -> TransformationTested:
     config, script = draft.config, draft.script
-    given = script_input(config, claimed, max_json_values())
-    limit = size_limit(claimed.forwarded, ctx.deps.limits.max_payload_bytes)
-    run_script = partial(ctx.deps.scripts.run, ctx.tenant, script, max_body_bytes=limit)
-    with rules.worker_errors():
-        result = await run_script(given, is_preview=True)
-        outcome = await with_chat_message(config.transport, script, given, result.outcome, run_script)
-    if draft.has_restricted_author and chooses_url(outcome, given):
-        outcome = restrict_to_public(outcome, ctx.deps.egress)
+    given, result = await run_script(
+        ctx, config, script, claimed, has_restricted_author=draft.has_restricted_author, with_warnings=True
+    )
+    outcome = result.outcome
     output = outcome if isinstance(outcome, Transformed) else None
     failure = outcome if isinstance(outcome, ScriptFailure) else None
     redactor = message_redactor(script, given)

@@ -2,14 +2,11 @@
 
 from __future__ import annotations
 
-from typing import Literal
-
 from pydantic import Field
 
+from relay.domain.preview import EffectKind
 from relay.services.fields import Timestamp
 from relay.services.response_model import ResponseModel
-
-EffectKind = Literal["rejected", "removed", "added", "failed"]
 
 
 class ImpactExample(ResponseModel):

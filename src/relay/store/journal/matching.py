@@ -12,6 +12,7 @@ from relay.domain.filters.event import FilterInput
 from relay.store.db.calls import Queryable, on
 from relay.store.db.database import Database
 from relay.store.journal import payload_memory
+from relay.store.journal.samples import Samples
 
 MAX_BYTES = 2 * 1024 * 1024
 """Payload bytes after which one read stops. It always returns at least one event."""
@@ -48,11 +49,7 @@ class StoredEvents:
 
     def __init__(self, database: Database) -> None:
         self._database = database
-
-    async def recent_types(self, tenant: str, limit: int) -> dict[UUID, str]:
-        """Return the types of the tenant's latest events by receipt ID, newest first."""
-        rows = await self._database.fetch("recent_receipts", tenant, limit)
-        return {row["id"]: row["type"] for row in rows}
+        self.samples = Samples(database)
 
     async def read(self, tenant: str, receipts: Sequence[UUID]) -> tuple[dict[UUID, FilterInput], Sequence[UUID]]:
         """See `read_events`."""

@@ -21,10 +21,3 @@ from (
 ) e
 where e.bytes_before < $4::bigint
 order by e.ordinal;
-
--- name: recent_receipts
--- parameters: tenant, limit
--- index: receipts_page
-select r.id, r.type from receipts r
-where r.tenant <= $1 and r.tenant >= $1 and r.void_at is null
-order by r.tenant desc, r.id desc limit $2;

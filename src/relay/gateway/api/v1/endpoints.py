@@ -29,6 +29,8 @@ from relay.services.endpoints.models import (
 from relay.services.endpoints.secret import SecretShown
 from relay.services.endpoints.service import EndpointListQuery, EndpointQuery, Versioned
 from relay.services.endpoints.transformation_models import TransformationTested, TransformationToTest
+from relay.services.preview import service as preview
+from relay.services.preview.models import Previewed
 from relay.services.receipts.models import DeliveryPage
 from relay.web.problems import ErrorCode
 
@@ -139,6 +141,25 @@ async def change_endpoint(
 ) -> EndpointShown:
     """Update an endpoint. Omitted fields keep their values."""
     return _with_etag(response, await service.change_endpoint(client, endpoint_id, body, revisions))
+
+
+@router.operation(
+    "preview_endpoint",
+    "POST /endpoints/{id}/preview",
+    preview.preview_endpoint.permission,
+    ErrorCode.TRANSFORMATION_FORBIDDEN,
+    ErrorCode.NOT_FOUND,
+    *BODY_ERRORS,
+    ErrorCode.INVALID,
+    ErrorCode.URL_REFUSED,
+    ErrorCode.RATE_LIMITED,
+)
+async def preview_endpoint(client: ApiClient, endpoint_id: EndpointId, body: EndpointChange) -> Previewed:
+    """Try an update on recent events. The body is that of the update. Nothing is saved or sent.
+
+    Only the update itself verifies credentials with their provider, and checks that a name or uid is free.
+    """
+    return Previewed(impact=await preview.preview_endpoint(client, endpoint_id, body))
 
 
 @router.operation(

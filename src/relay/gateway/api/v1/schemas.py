@@ -13,6 +13,8 @@ from relay.gateway.api.routing import BODY_ERRORS, LIST_ERRORS, ApiClient, PageP
 from relay.services import event_types, schemas
 from relay.services.event_types import EventTypeGiven, EventTypePage, EventTypeShown, EventTypeStored
 from relay.services.fields import JsonDict
+from relay.services.preview import service as preview
+from relay.services.preview.models import Previewed
 from relay.services.schemas import SchemaPage, SchemaQuery, SchemaStored
 from relay.web.problems import ErrorCode
 
@@ -62,6 +64,27 @@ async def put_schema(
     saved = await schemas.put_schema(client, event_type, version, await request.body())
     response.status_code = 201 if saved.is_new else 200
     return SchemaStored(**dict(saved.schema), warnings=await event_types.check_example(client, event_type))
+
+
+@router.operation(
+    "preview_schema",
+    "POST /schemas/{type:path}/{version}/preview",
+    preview.preview_schema.permission,
+    *BODY_ERRORS,
+    ErrorCode.NOT_FOUND,
+    ErrorCode.SCHEMA_EXISTS,
+    ErrorCode.INVALID,
+    ErrorCode.RATE_LIMITED,
+)
+async def preview_schema(
+    client: ApiClient,
+    event_type: TypeInPath,
+    version: VersionInPath,
+    body: SchemaBody,  # noqa: ARG001 - it declares the body, but the service takes the original bytes
+    request: Request,
+) -> Previewed:
+    """Try a schema version on recent events. An organization's is also tried on its customers'. Nothing is saved."""
+    return Previewed(impact=await preview.preview_schema(client, event_type, version, await request.body()))
 
 
 @router.operation(

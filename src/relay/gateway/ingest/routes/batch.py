@@ -39,7 +39,7 @@ from relay.gateway.ingest.parsing.headers import (
 from relay.gateway.ingest.routes.handler import IngestHandler
 from relay.gateway.ingest.routes.senders import effective_key
 from relay.gateway.ingest.routes.tracing import RequestTracer
-from relay.gateway.ingest.validation import ValidationRequest
+from relay.gateway.ingest.validation import validation_request
 from relay.sandbox.pool import OVERLOADED
 from relay.web.auth.authenticator import TENANT, Authenticated
 from relay.web.auth.caller import Caller
@@ -156,7 +156,7 @@ class BatchHandler(IngestHandler):
             elif self._runtime.monotonic() > deadline:
                 validated.append(OVERLOADED)
             else:
-                validated.append(await self._validator.validate(ValidationRequest.of(caller, each)))
+                validated.append(await self._validator.validate(validation_request(caller, each)))
         return validated
 
     async def _build_submissions(

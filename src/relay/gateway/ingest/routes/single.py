@@ -32,7 +32,7 @@ from relay.gateway.ingest.parsing.payload import read_event_type
 from relay.gateway.ingest.routes.handler import IngestDeps, IngestHandler
 from relay.gateway.ingest.routes.senders import effective_key
 from relay.gateway.ingest.routes.tracing import RequestTracer
-from relay.gateway.ingest.validation import ValidationRequest
+from relay.gateway.ingest.validation import validation_request
 from relay.web.auth.authenticator import Authenticated
 from relay.web.auth.caller import CUSTOMER_CHANGED, TYPE_FROM_CHANGED
 from relay.web.auth.certificates import get_peer
@@ -133,7 +133,7 @@ class EventHandler(IngestHandler):
     async def _publish(self, request: _Request, authenticated: Authenticated) -> HttpResponse:
         caller, arrived, trace = authenticated.caller, request.arrived, request.trace
         posted, hops = await self._parse(request, authenticated)
-        validated = await self._validator.validate(ValidationRequest.of(caller, posted))
+        validated = await self._validator.validate(validation_request(caller, posted))
         if isinstance(validated, Problem):
             await self._senders.recheck(caller)
             raise ProblemError(validated)

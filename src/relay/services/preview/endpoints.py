@@ -1,0 +1,177 @@
+"""Run recent events through an endpoint's present and proposed rule and script."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from typing import NamedTuple
+from uuid import UUID
+
+from relay.domain.endpoints import portal
+from relay.domain.endpoints.config import Endpoint, EndpointConfig, EndpointState, WhenDisabled
+from relay.domain.events.routing import Rule, subscribes
+from relay.domain.filters.event import MAX_STEPS, FilterInput
+from relay.domain.preview import Treatment, effects
+from relay.domain.transformations.script import PLACEHOLDER_CODE, Canceled, Script, ScriptFailure
+from relay.services.context import Context
+from relay.services.endpoints.source_rules import has_control
+from relay.services.endpoints.transformation_preview import first_attempt, run_script
+from relay.services.preview.proposal import ProposedEndpoint
+from relay.services.preview.sampling import rule_of
+from relay.services.preview.tally import Skipped
+from relay.services.preview.trial import Trial
+from relay.store.journal.samples import SampledEvent
+from relay.transports.transformed import message_redactor, script_input
+
+_NO_ID = UUID(int=0)
+
+
+class _Result(NamedTuple):
+    """A treatment, and why the event is not sent. `if_lifted` is the reason to show when that no longer applies."""
+
+    treatment: Treatment
+    reason: str = ""
+    if_lifted: str = ""
+
+
+_SENT = _Result(Treatment.SENT)
+_ABSENT = _Result(Treatment.NOT_ROUTED, "The endpoint would be deleted.", "The endpoint is new.")
+_SKIPPING = _Result(Treatment.NOT_ROUTED, "The disabled endpoint would skip it.", "The endpoint would hold it.")
+_TYPE = _Result(Treatment.NOT_ROUTED, "Its type is not among the event types.", "Its type would match.")
+_SOURCE = _Result(Treatment.NOT_ROUTED, "It comes from another source.", "Its source would match.")
+_CHANNELS = _Result(Treatment.NOT_ROUTED, "It is in none of the channels.", "Its channels would match.")
+_FILTER = _Result(Treatment.NOT_ROUTED, "It does not match the filter.", "The filter would no longer exclude it.")
+_CANCELED = _Result(Treatment.CANCELED, "The script cancels it.", "The script would no longer cancel it.")
+
+
+@dataclass(frozen=True, slots=True)
+class _Version:
+    """An endpoint before or after the change."""
+
+    config: EndpointConfig
+    rule: Rule
+    is_skipping: bool
+    script: Script | None
+    has_restricted_author: bool
+    hides_errors: bool
+
+
+def active_script(config: EndpointConfig) -> Script | None:
+    stored = config.transformation
+    return stored.script if stored and stored.enabled and stored.script.code != PLACEHOLDER_CODE else None
+
+
+def is_risky(change: ProposedEndpoint) -> bool:
+    """Return whether an existing endpoint's rule or script changes."""
+    if change.before is None or change.after is None:
+        return change.after is None
+    names = ("event_types", "filter", "channels", "source", "transformation")
+    return any(getattr(change.before.config, name) != getattr(change.after, name) for name in names)
+
+
+async def try_endpoint(trial: Trial, change: ProposedEndpoint) -> None:
+    ctx, tally, endpoint = trial.ctx, trial.tally, change.before
+    old = await _load_version(ctx, endpoint, endpoint.config) if endpoint else None
+    new = await _load_version(ctx, endpoint, change.after) if change.after else None
+    versions = [each for each in (old, new) if each]
+    rules = [each.rule for each in versions]
+    tally.start(endpoint=rules[0].consumer)
+    if all(each.is_skipping for each in versions):
+        tally.gaps.append(f"{rules[0].consumer} is disabled and skips events. The change may matter once it resumes.")
+    if new and new.script and "Math.random" in new.script.code:
+        tally.assumptions.append("Math.random may return other numbers for real deliveries.")
+    events = [
+        event
+        for event in await trial.describe([ctx.tenant], await trial.sampler.for_change(rules, trial.max_events))
+        if any(rule.admits(event.source) and subscribes(rule.patterns, event.type, event.source) for rule in rules)
+    ]
+    with_payloads = any(each.rule.filter or each.script for each in versions)
+    async for event, content in trial.read(events, with_payloads=with_payloads):
+        results = await _compare(ctx, old, new, event, content)
+        if results is None:
+            tally.skip(event, Skipped.without_payload(event))
+            continue
+        before, after = results
+        kinds = effects(before.treatment, after.treatment)
+        reasons = {kind: before.if_lifted if kind == "added" else after.reason for kind in kinds}
+        tally.record(event, reasons, is_current=before.treatment.is_wanted)
+
+
+async def _load_version(ctx: Context, endpoint: Endpoint | None, config: EndpointConfig) -> _Version:
+    script, is_restricted, hides_errors = active_script(config), False, False
+    if endpoint and script:
+        hides_errors = portal.hides_script(ctx.customer_access, config) or not await has_control(ctx, endpoint)
+        stored = endpoint.config.transformation
+        if script.by_customer and stored and stored.script == script:
+            is_restricted = await ctx.deps.destinations.has_restricted_author(endpoint.id, stored.revision)
+        else:
+            is_restricted = ctx.is_restricted
+        is_restricted = script.by_customer and (is_restricted or config.public_only)
+    is_disabled = endpoint is not None and endpoint.state is EndpointState.DISABLED
+    is_skipping = is_disabled and config.when_disabled is WhenDisabled.SKIP
+    rule = rule_of(ctx.tenant, endpoint.id if endpoint else _NO_ID, config)
+    return _Version(config, rule, is_skipping, script, is_restricted, hides_errors)
+
+
+async def _compare(
+    ctx: Context, old: _Version | None, new: _Version | None, event: SampledEvent, content: FilterInput | None
+) -> tuple[_Result, _Result] | None:
+    """Return both results, or None if they depend on missing content."""
+    before, after = _route(old, event, content), _route(new, event, content)
+    if before is None or after is None:
+        return None
+    if content is None:
+        needs_script = after is _SENT and any(each and each.script for each in (old, new))
+        return None if needs_script else (before, after)
+    if old and new and before is after and _runs_alike(old, new, content):
+        return before, after
+    if old and before is _SENT:
+        before = await _transform(ctx, old, event.receipt, content)
+    if new and after is _SENT:
+        after = await _transform(ctx, new, event.receipt, content)
+    return before, after
+
+
+def _route(version: _Version | None, event: SampledEvent, content: FilterInput | None) -> _Result | None:
+    """Apply the rule one condition at a time, to find the one that excludes the event."""
+    if version is None or version.is_skipping:
+        return _SKIPPING if version else _ABSENT
+    rule = version.rule
+    if not subscribes(rule.patterns, event.type, event.source):
+        return _TYPE
+    if not rule.admits(event.source):
+        return _SOURCE
+    if (rule.channels and event.is_erased) or (rule.filter and content is None):
+        return None
+    given = content or FilterInput(
+        event.event_id, event.type, event.source, event.received_at, b"", channels=event.channels
+    )
+    given.steps_left = MAX_STEPS
+    if rule.accepts(given):
+        return _SENT
+    return _FILTER if replace(rule, filter=None).accepts(given) else _CHANNELS
+
+
+def _runs_alike(old: _Version, new: _Version, content: FilterInput) -> bool:
+    """Return whether both versions would give the same script the same input."""
+    if (old.script, old.has_restricted_author) != (new.script, new.has_restricted_author):
+        return False
+    if old.script is None:
+        return True
+    claimed = first_attempt(_NO_ID, content)
+    return script_input(old.config, claimed) == script_input(new.config, claimed)
+
+
+async def _transform(ctx: Context, version: _Version, receipt: UUID, content: FilterInput) -> _Result:
+    if version.script is None:
+        return _SENT
+    claimed = first_attempt(version.rule.endpoint_id, content, receipt)
+    given, result = await run_script(
+        ctx, version.config, version.script, claimed, has_restricted_author=version.has_restricted_author
+    )
+    outcome = result.outcome
+    if not isinstance(outcome, ScriptFailure):
+        return _CANCELED if isinstance(outcome, Canceled) else _SENT
+    if version.hides_errors:
+        return _Result(Treatment.FAILED, f"The provider's script failed ({outcome.kind}).")
+    message = message_redactor(version.script, given).redact(outcome.message)
+    return _Result(Treatment.FAILED, replace(outcome, message=message).description)

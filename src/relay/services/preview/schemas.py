@@ -1,0 +1,149 @@
+"""Validate recent events against the present and the proposed schemas.
+
+A stored event names the version that validated it, but not whether its producer pinned that version. It counts as
+pinned only if a newer version was already in force when it arrived.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from relay.domain.events.operational import OPERATIONAL_SOURCE, RESERVED_PREFIX
+from relay.domain.preview import interleave
+from relay.domain.schemas.name import SchemaName, parse_schema_name
+from relay.sandbox.pool import ValidationLimitExceeded
+from relay.services.preview.proposal import Proposal
+from relay.services.preview.sampling import MAX_PROBES, MAX_SCANNED
+from relay.services.preview.tally import Skipped
+from relay.services.preview.trial import Trial
+from relay.services.schema_selection import (
+    BEYOND_BOUNDS,
+    ValidationRequest,
+    describe_mismatch,
+    schema_owner,
+    select_schema,
+)
+from relay.store.catalog.schemas import SchemaCatalog, StoredSchema
+from relay.store.db.errors import StoreUnavailable
+from relay.store.journal.samples import SampledEvent
+from relay.web.problems import Problem
+
+_NOT_PINNED = "Assumes that producers do not pin a version with Relay-Schema, unless an event bypassed a newer one."
+_FULL_SHARES = 5
+"""More tenants than this share the candidates of this many."""
+
+
+class SchemaTrial:
+    """The part of a preview that compares two catalogs."""
+
+    def __init__(self, trial: Trial, proposal: Proposal, catalog: SchemaCatalog) -> None:
+        self._trial = trial
+        self._ctx = trial.ctx
+        self._samples = trial.ctx.deps.stored_events.samples
+        self._proposal = proposal
+        self._before = catalog
+        self._after = _with_proposal(catalog, trial.ctx.tenant, proposal)
+        self._stored: dict[tuple[str, SchemaName], StoredSchema] = {}
+
+    async def affected_types(self) -> list[str]:
+        """Return the types whose versions change, and those that would newly need a schema."""
+        tenant, types = self._ctx.tenant, {name.type for name in self._proposal.schemas}
+        if tenant in self._before.strict or tenant not in self._after.strict:
+            return sorted(types)
+        sent, is_complete = await self._samples.types(tenant, MAX_PROBES, with_customers=True)
+        if not is_complete:
+            self._trial.sampler.may_miss_types = True
+            sent += (await self._trial.sampler.recent()).values()
+            sent += (each for _, each in await self._samples.active_customers(tenant, MAX_SCANNED))
+        others = {each for each in sent if not each.startswith(RESERVED_PREFIX)} - types
+        return sorted(types) + sorted(others, key=lambda each: ((tenant, each) in self._after.numbers, each))
+
+    async def try_type(self, event_type: str) -> None:
+        tally = self._trial.tally
+        tally.start(event_type=event_type)
+        async for event, content in self._trial.read(await self._sample(event_type), with_payloads=True):
+            if content is None:
+                tally.skip(event, Skipped.without_payload(event))
+                continue
+            request = await self._request(event, content.payload)
+            is_current = await self._violation(self._before, request) is None
+            reason = await self._violation(self._after, request) if is_current else None
+            tally.record(event, {"rejected": reason} if reason else {}, is_current=is_current)
+            tally.assumptions.append(_NOT_PINNED)
+            if not is_current:
+                tally.assumptions.append(f"Older {event_type} events that Relay would already reject do not count.")
+
+    async def _sample(self, event_type: str) -> Sequence[SampledEvent]:
+        trial = self._trial
+        tenants = [self._ctx.tenant, *await self._customers(event_type)]
+        share = 1 + trial.max_events * _FULL_SHARES // max(len(tenants), _FULL_SHARES)
+        found = await self._samples.of_types([(tenant, event_type) for tenant in tenants], share)
+        events = await trial.describe(tenants, interleave(found.values()))
+        if any(each.is_from_vendor for each in events):
+            trial.tally.assumptions.append("Schemas do not apply to vendors' events, so those are left out.")
+        return [each for each in events if not each.is_from_vendor and each.source != OPERATIONAL_SOURCE]
+
+    async def _customers(self, event_type: str) -> list[str]:
+        """Return the customers that have events of the type, and no schema of their own for it."""
+        if not self._ctx.is_organization:
+            return []
+        found, is_complete = await self._samples.customers_with(self._ctx.tenant, event_type, MAX_PROBES)
+        if not is_complete:
+            active = await self._samples.active_customers(self._ctx.tenant, MAX_SCANNED)
+            found = interleave([[customer for customer, each in active if each == event_type], found])
+        found = [each for each in found if (each, event_type) not in self._before.numbers]
+        chosen = found[: self._trial.limits.customers]
+        if chosen != found or not is_complete:
+            self._trial.tally.gaps.append(f"The sample of {event_type} covers only {len(chosen)} of the customers.")
+        return chosen
+
+    async def _request(self, event: SampledEvent, payload: bytes) -> ValidationRequest:
+        """Reconstruct the producer's request."""
+        ctx, pinned = self._ctx, None
+        organization = ctx.caller.organization if event.tenant == ctx.tenant else ctx.tenant
+        request = ValidationRequest(event.tenant, event.source, None, event.type, None, payload, organization)
+        newest = select_schema(self._before, request)
+        if event.schema and isinstance(newest, SchemaName):
+            used = parse_schema_name(event.schema)
+            stored = await self._load(schema_owner(self._before, request), newest)
+            if used.number < newest.number and stored.created_at < event.received_at:
+                pinned = used
+        return ValidationRequest(event.tenant, event.source, None, event.type, pinned, payload, organization)
+
+    async def _violation(self, catalog: SchemaCatalog, request: ValidationRequest) -> str | None:
+        name = select_schema(catalog, request)
+        if name is None or isinstance(name, Problem):
+            return name.detail if name else None
+        owner = schema_owner(catalog, request)
+        proposed = self._proposal.schemas.get(name) if owner == self._ctx.tenant else None
+        text = proposed or (await self._load(owner, name)).text
+        try:
+            errors = await self._ctx.deps.validators.preview(self._ctx.tenant, text, request.payload)
+        except ValidationLimitExceeded:
+            errors = (BEYOND_BOUNDS,)
+        return describe_mismatch(name, errors) if errors else None
+
+    async def _load(self, owner: str, name: SchemaName) -> StoredSchema:
+        if (owner, name) not in self._stored:
+            stored = await self._ctx.deps.schemas.read_own(owner, name)
+            if stored is None:
+                raise StoreUnavailable(f"schema {name} is in the catalog but was not found in the database")
+            self._stored[owner, name] = stored
+        return self._stored[owner, name]
+
+
+def _with_proposal(catalog: SchemaCatalog, tenant: str, proposal: Proposal) -> SchemaCatalog:
+    changed: dict[tuple[str, str], set[int]] = {}
+    for name, text in proposal.schemas.items():
+        numbers = changed.setdefault((tenant, name.type), set(catalog.numbers.get((tenant, name.type)) or ()))
+        if text is None:
+            numbers.discard(name.number)
+        else:
+            numbers.add(name.number)
+    strict = {} if proposal.strict_schemas is None else {tenant: proposal.strict_schemas or None}
+    return replace(
+        catalog,
+        numbers=catalog.numbers.with_changes({key: tuple(sorted(each)) or None for key, each in changed.items()}),
+        strict=catalog.strict.with_changes(strict),
+    )

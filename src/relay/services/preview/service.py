@@ -1,0 +1,72 @@
+"""Preview changes. Each use case needs the permission of its change, and validates it as the change does."""
+
+from __future__ import annotations
+
+from functools import partial
+from uuid import UUID
+
+from relay.domain.auth.credentials import Scope
+from relay.domain.auth.portal import PortalQuota
+from relay.domain.preview import interleave
+from relay.services.context import Context, query
+from relay.services.endpoints.models import EndpointChange
+from relay.services.endpoints.service import load_endpoint, plan_change
+from relay.services.preview.endpoints import active_script, is_risky, try_endpoint
+from relay.services.preview.models import Impact
+from relay.services.preview.proposal import Proposal, ProposedEndpoint
+from relay.services.preview.sampling import MAX_SCANNED
+from relay.services.preview.schemas import SchemaTrial
+from relay.services.preview.trial import DEFAULT_LIMITS, PreviewLimits, Trial
+from relay.services.receipts.service import get_payload
+from relay.services.schemas import check_schema, read_name, require_same
+from relay.web.auth.caller import require_permission
+
+
+@query(Scope.ADMIN)
+async def preview_changes(ctx: Context, proposal: Proposal, limits: PreviewLimits = DEFAULT_LIMITS) -> Impact:
+    """Preview changes that the caller has already validated."""
+    return await _preview(ctx, proposal, limits)
+
+
+@query(Scope.ADMIN, portal=True)
+async def preview_endpoint(ctx: Context, endpoint_id: UUID, change: EndpointChange) -> Impact:
+    endpoint = await load_endpoint(ctx, endpoint_id)
+    config = (await plan_change(ctx, endpoint, change)).update(endpoint.config)
+    if active_script(config) or active_script(endpoint.config):
+        await ctx.use_portal_quota(PortalQuota.BULK_SCRIPT_TESTS)
+    return await _preview(ctx, Proposal([ProposedEndpoint(endpoint, config)]))
+
+
+@query(Scope.ADMIN, portal=True)
+async def preview_removal(ctx: Context, endpoint_id: UUID) -> Impact:
+    return await _preview(ctx, Proposal([ProposedEndpoint(await load_endpoint(ctx, endpoint_id), None)]))
+
+
+@query(Scope.ADMIN)
+async def preview_schema(ctx: Context, event_type: str, version: str, text: bytes) -> Impact:
+    name = read_name(f"{event_type}/{version}")
+    await check_schema(ctx, text)
+    if stored := await ctx.deps.schemas.read_own(ctx.tenant, name):
+        require_same(name, stored, text)
+    return await _preview(ctx, Proposal(schemas={name: text}))
+
+
+async def _preview(ctx: Context, proposal: Proposal, limits: PreviewLimits = DEFAULT_LIMITS) -> Impact:
+    require_permission(ctx.caller, get_payload.permission)
+    turns = ctx.deps.preview_turns
+    async with turns.hold(ctx.caller.actors_tenant):
+        trial = Trial(ctx, limits)
+        parts = [partial(try_endpoint, trial, each) for each in proposal.endpoints if is_risky(each)]
+        if proposal.schemas or proposal.strict_schemas:
+            turns.catalog = await ctx.deps.schemas.catalog(turns.catalog)
+            schemas = SchemaTrial(trial, proposal, turns.catalog)
+            parts = interleave([parts, [partial(schemas.try_type, each) for each in await schemas.affected_types()]])
+        parts += (partial(try_endpoint, trial, each) for each in proposal.endpoints if not is_risky(each))
+        for number, part in enumerate(parts):
+            if not trial.start_part(number, len(parts)):
+                trial.tally.gaps.append(f"Only {number} of {len(parts):,} endpoints and event types were tried.")
+                break
+            await part()
+    if trial.sampler.may_miss_types:
+        trial.tally.gaps.append(f"The sample may lack types that are not among the newest {MAX_SCANNED:,} events.")
+    return trial.tally.impact()

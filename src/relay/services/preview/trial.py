@@ -1,0 +1,112 @@
+"""One preview's budget, and the reading of its events within that budget."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator, Sequence
+from dataclasses import dataclass
+from uuid import UUID
+
+from relay.domain.filters.event import FilterInput
+from relay.services.context import Context
+from relay.services.preview.sampling import Sampler
+from relay.services.preview.tally import Skipped, Tally
+from relay.store.journal.payload_memory import LARGE_BYTES
+from relay.store.journal.samples import SampledEvent
+
+MAX_EVENTS = 500
+MAX_PARTS = 50
+MAX_CUSTOMERS = 100
+MAX_SECONDS = 5.0
+MAX_BYTES = 32 * 1024 * 1024
+
+_FULL_PARTS = 10
+"""More parts than this share the events of this many."""
+
+_BATCH_BYTES = 1024 * 1024
+_YIELD_SECONDS = 0.001
+
+
+@dataclass(frozen=True, slots=True)
+class PreviewLimits:
+    """A preview's bounds. A part is an endpoint or an event type. `events` and `customers` apply to each part."""
+
+    events: int = MAX_EVENTS
+    parts: int = MAX_PARTS
+    customers: int = MAX_CUSTOMERS
+    seconds: float = MAX_SECONDS
+    payload_bytes: int = MAX_BYTES
+
+
+DEFAULT_LIMITS = PreviewLimits()
+
+
+class Trial:
+    """A running preview. `max_events` is the sample size of each part."""
+
+    def __init__(self, ctx: Context, limits: PreviewLimits) -> None:
+        self.ctx = ctx
+        self.limits = limits
+        self.tally = Tally()
+        self.sampler = Sampler(ctx)
+        self.max_events = limits.events
+        self._clock = ctx.deps.runtime.monotonic
+        self._deadline = self._part_deadline = self._clock() + limits.seconds
+        self._bytes_left = limits.payload_bytes
+        self._bytes_kept = 0
+
+    def start_part(self, number: int, total: int) -> bool:
+        """Return whether a part, counted from 0, can start. It must leave half of the budget to any later ones."""
+        now, total = self._clock(), min(total, self.limits.parts)
+        kept = 0.5 if number + 1 < total else 0
+        self._part_deadline = self._deadline - kept * (self._deadline - now)
+        self._bytes_kept = int(kept * self._bytes_left)
+        self.max_events = self.limits.events * _FULL_PARTS // max(total, _FULL_PARTS)
+        return number < total and now < self._deadline
+
+    async def describe(self, tenants: Sequence[str], receipts: Sequence[UUID]) -> Sequence[SampledEvent]:
+        """Return the first events. There are up to twice `max_events`, because the caller leaves some out."""
+        return await self.ctx.deps.stored_events.samples.describe(tenants, receipts[: 2 * self.max_events])
+
+    async def read(
+        self, events: Sequence[SampledEvent], *, with_payloads: bool
+    ) -> AsyncIterator[tuple[SampledEvent, FilterInput | None]]:
+        """Yield the first events with their content until the budget ends. An erased or large event has no content.
+
+        Reading a large payload would take the memory that ingest waits for.
+        """
+        if len(events) > self.max_events and len({(each.tenant, each.type) for each in events}) > 1:
+            self.tally.assumptions.append("The sample favors rare types and quiet customers over busy ones.")
+        events, yielded_at = events[: self.max_events], self._clock()
+        contents: dict[UUID, FilterInput | None] = {}
+        for number, event in enumerate(events):
+            must_read = with_payloads and _is_readable(event) and event.receipt not in contents
+            if self._clock() >= self._part_deadline or (must_read and self._bytes_left <= self._bytes_kept):
+                self.tally.skip(event, Skipped.BUDGET)
+                continue
+            if must_read:
+                contents = await self._read_batch(events[number:])
+            yield event, contents.pop(event.receipt, None)
+            if self._clock() - yielded_at > _YIELD_SECONDS:
+                await self.ctx.deps.runtime.sleep(0)
+                yielded_at = self._clock()
+
+    async def _read_batch(self, events: Sequence[SampledEvent]) -> dict[UUID, FilterInput | None]:
+        by_tenant: dict[str, list[UUID]] = {}
+        floor = max(self._bytes_left - _BATCH_BYTES, self._bytes_kept)
+        for event in filter(_is_readable, events):
+            by_tenant.setdefault(event.tenant, []).append(event.receipt)
+            self._bytes_left -= event.size
+            if self._bytes_left <= floor:
+                break
+        contents: dict[UUID, FilterInput | None] = {}
+        unread: Sequence[UUID]
+        for tenant, receipts in by_tenant.items():
+            contents |= dict.fromkeys(unread := receipts)
+            while unread:
+                found, unread = await self.ctx.deps.stored_events.read(tenant, unread)
+                contents |= found
+        return contents
+
+
+def _is_readable(event: SampledEvent) -> bool:
+    return not event.is_erased and event.size <= LARGE_BYTES

@@ -1,0 +1,47 @@
+"""Limit the share of a process that previews can take.
+
+Previews run one at a time, so they hold at most one database connection and one sandbox. The process rests between two.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+
+from relay.domain.runtime import Runtime
+from relay.store.catalog.schemas import SchemaCatalog
+from relay.store.db.fair_lock import FairLock
+from relay.web.problems import ErrorCode, Problem, ProblemError
+
+WAIT_SECONDS = 10.0
+MAX_REST_SECONDS = 1.0
+
+_BUSY = Problem(
+    ErrorCode.RATE_LIMITED, "Too many previews are running. Try again shortly.", headers=((b"retry-after", b"5"),)
+)
+
+
+class PreviewTurns:
+    """One process's queue of previews. `catalog` is the last one loaded, so that the next loads only the changes."""
+
+    def __init__(self, runtime: Runtime, wait_seconds: float = WAIT_SECONDS) -> None:
+        self.catalog: SchemaCatalog | None = None
+        self._runtime = runtime
+        self._wait_seconds = wait_seconds
+        self._lock = FairLock()
+
+    @asynccontextmanager
+    async def hold(self, tenant: str) -> AsyncIterator[None]:
+        """Wait for the tenant's turn. Raise `ProblemError` (`rate_limited`) if it does not come in time."""
+        try:
+            async with asyncio.timeout(self._wait_seconds):
+                await self._lock.acquire(tenant)
+        except TimeoutError:
+            raise ProblemError(_BUSY) from None
+        started = self._runtime.monotonic()
+        try:
+            yield
+        finally:
+            rest = min(self._runtime.monotonic() - started, MAX_REST_SECONDS)
+            asyncio.get_running_loop().call_later(rest, self._lock.release)

@@ -1,0 +1,72 @@
+"""Find recent events to try a change on. Receipts are returned newest first."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from datetime import datetime
+from uuid import UUID
+
+from relay.store.db.database import Database
+
+
+@dataclass(frozen=True, slots=True)
+class SampledEvent:
+    """A stored event without its payload of `size` bytes. `schema` names the version that validated it."""
+
+    receipt: UUID
+    tenant: str
+    event_id: str
+    type: str
+    source: str
+    received_at: datetime
+    schema: str | None
+    size: int
+    channels: list[str]
+    is_erased: bool
+    is_from_vendor: bool
+
+
+class Samples:
+    """Bounded searches for recent events, one for each index."""
+
+    def __init__(self, database: Database) -> None:
+        self._database = database
+
+    async def of_tenant(self, tenant: str, limit: int) -> dict[UUID, str]:
+        """Return event types by receipt."""
+        return {row["id"]: row["type"] for row in await self._database.fetch("recent_receipts", tenant, limit)}
+
+    async def of_source(self, tenant: str, source: str, limit: int) -> dict[UUID, str]:
+        """Return event types by receipt."""
+        return {row["id"]: row["type"] for row in await self._database.fetch("sample_of_source", tenant, source, limit)}
+
+    async def of_types(self, pairs: Sequence[tuple[str, str]], limit: int) -> dict[tuple[str, str], list[UUID]]:
+        """Return up to `limit` receipts for each pair of a tenant and a type."""
+        tenants, types = [tenant for tenant, _ in pairs], [event_type for _, event_type in pairs]
+        found: dict[tuple[str, str], list[UUID]] = {}
+        for row in await self._database.fetch("sample_of_types", tenants, types, limit):
+            found.setdefault((row["tenant"], row["type"]), []).append(row["id"])
+        return found
+
+    async def of_endpoint(self, endpoint: UUID, limit: int) -> list[UUID]:
+        return [row["receipt_id"] for row in await self._database.fetch("sample_of_endpoint", endpoint, limit)]
+
+    async def types(self, tenant: str, limit: int, *, with_customers: bool = False) -> tuple[list[str], bool]:
+        """Return the types of stored events, and whether the search was complete."""
+        (row,) = await self._database.fetch("stored_types", tenant, with_customers, limit)
+        return row["types"], row["is_complete"]
+
+    async def customers_with(self, organization: str, event_type: str, limit: int) -> tuple[list[str], bool]:
+        """Return the customers that have events of a type, and whether the search was complete."""
+        (row,) = await self._database.fetch("customers_with_type", organization, event_type, limit)
+        return row["customers"], row["is_complete"]
+
+    async def active_customers(self, organization: str, limit: int) -> list[tuple[str, str]]:
+        """Return the pairs of a customer and a type among the installation's newest events."""
+        rows = await self._database.fetch("recent_customer_types", organization, limit)
+        return [(row["tenant"], row["type"]) for row in rows]
+
+    async def describe(self, tenants: Sequence[str], receipts: Sequence[UUID]) -> Sequence[SampledEvent]:
+        """Return these tenants' events in the given order, except tests and void events."""
+        return await self._database.fetch("describe_sample", tenants, receipts, into=SampledEvent)

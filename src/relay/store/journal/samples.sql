@@ -1,0 +1,103 @@
+-- Find recent events to try a change on. No statement's cost grows with the number of stored events.
+
+-- name: recent_receipts
+-- parameters: tenant, limit
+-- index: receipts_page
+select r.id, r.type from receipts r
+where r.tenant <= $1 and r.tenant >= $1 and r.void_at is null
+order by r.tenant desc, r.id desc limit $2;
+
+-- name: sample_of_types
+-- parameters: tenants text[], types text[], limit for each pair
+-- index: receipts_type
+select r.id, r.tenant, r.type from unnest($1::text[], $2::text[]) as w (tenant, type)
+cross join lateral (
+    select r0.id, r0.tenant, r0.type, r0.void_at from receipts r0
+    where type_key(r0.tenant, r0.type) = type_key(w.tenant, w.type) order by time_slot(r0.id) desc limit $3
+) r
+where r.tenant = w.tenant and r.type = w.type and r.void_at is null
+order by r.id desc;
+
+-- name: sample_of_source
+-- parameters: tenant, source, limit
+-- index: journal_source
+-- Other tenants' sources can have the same name, and their events count toward the limit.
+select j.receipt_id as id, j.type from (
+    select j0.receipt_id, j0.tenant, j0.type from journal j0
+    where source_key(j0.source, j0.receipt_id) between source_key($2, '00000000-0000-0000-0000-000000000000')
+                                                   and source_key($2, 'ffffffff-ffff-ffff-ffff-ffffffffffff')
+    order by source_key(j0.source, j0.receipt_id) desc limit $3
+) j
+where j.tenant = $1
+order by j.receipt_id desc;
+
+-- name: sample_of_endpoint
+-- parameters: endpoint, limit
+-- index: deliveries_to_unscheduled, deliveries_leased, deliveries_to_delivered, deliveries_to_dead
+select d.receipt_id from unnest(array['pending', 'in_flight', 'delivered', 'dead']::delivery_status[]) as s (status)
+cross join lateral (
+    select d0.receipt_id from deliveries_to($1::uuid, s.status) d0 order by d0.endpoint_id desc, d0.id desc limit $2
+) d
+order by d.receipt_id desc limit $2;
+
+-- name: stored_types
+-- parameters: tenant, includes customers, max keys
+-- index: receipts_type, tenants_pkey
+-- Skip from key to key. The index mixes all tenants' types, so in a large installation the skipping ends early.
+with recursive kind as (
+    (select type_key(r.tenant, r.type) as key, r.tenant, r.type, 1 as steps from receipts r
+     order by type_key(r.tenant, r.type) limit 1)
+    union all
+    select n.key, n.tenant, n.type, k.steps + 1 from kind k
+    cross join lateral (
+        select type_key(r.tenant, r.type) as key, r.tenant, r.type from receipts r
+        where type_key(r.tenant, r.type) > k.key order by type_key(r.tenant, r.type) limit 1
+    ) n
+    where k.steps <= $3::integer
+)
+select array(select distinct k.type from kind k
+             where k.tenant = $1 or $2 and (select t.parent from tenants t where t.id = k.tenant) = $1) as types,
+       (select count(*) from kind) <= $3 as is_complete;
+
+-- name: customers_with_type
+-- parameters: organization, type, max customers
+-- index: tenants_of_parent, receipts_type
+-- Return the customers that have events of the type, starting with the most recently active.
+with customer as materialized (
+    select t.id from tenants t
+    where t.parent = any (array[$1::text]) and t.parent <> '' and t.removed_at is null
+    order by t.parent, t.id limit $3::integer + 1
+)
+select array(select c.id from customer c
+             cross join lateral (
+                 select r0.id from receipts r0 where type_key(r0.tenant, r0.type) = type_key(c.id, $2)
+                 order by time_slot(r0.id) desc limit 1
+             ) r
+             order by r.id desc) as customers,
+       (select count(*) from customer) <= $3 as is_complete;
+
+-- name: recent_customer_types
+-- parameters: organization, limit
+-- index: receipts_pkey, tenants_pkey
+-- Return the organization's customers and their types among the installation's newest events.
+select k.tenant, k.type
+from (select distinct r.tenant, r.type from (select r0.tenant, r0.type from receipts r0 order by r0.id desc limit $2) r
+      offset 0) k
+where (select t.parent = $1 and t.removed_at is null from tenants t where t.id = k.tenant);
+
+-- name: describe_sample
+-- parameters: tenants text[], receipts uuid[]
+-- index: receipts_pkey, journal_pkey
+-- Keep the given order. Tests bypass the usual rules, and void events were never accepted, so both are left out.
+select w.id as receipt, j.tenant, j.event_id, j.type, j.source, j.received_at, j.schema, j.size,
+       coalesce(j.channels, '{}') as channels, j.erased_at is not null as is_erased,
+       coalesce(j.forwarded @> '[["relay-vendor"]]', false) as is_from_vendor
+from unnest($2::uuid[]) with ordinality as w (id, n)
+cross join lateral (select r0.journal_day, r0.void_at from receipts r0 where r0.id = w.id offset 0) r
+cross join lateral (
+    select j0.tenant, j0.event_id, j0.type, j0.source, j0.received_at, j0.schema, octet_length(j0.payload) as size,
+           j0.channels, j0.erased_at, j0.forwarded
+    from journal j0 where j0.day = r.journal_day and j0.receipt_id = w.id offset 0
+) j
+where j.tenant = any ($1::text[]) and r.void_at is null and not (is_test_event(j.source) or is_source_test(j.forwarded))
+order by w.n;
