@@ -28,6 +28,7 @@ RESOURCES = {
         "resume": "resume_endpoint",
         "disable": "disable_endpoint",
         "test": "send_test_event",
+        "preview": "preview_endpoint",
         "test_transformation": "test_transformation",
         "deliveries": "list_deliveries",
         "secret": "get_secret",

@@ -18,6 +18,7 @@ const FIELDS = {
   dry_run: "Boolean",
   event_types: "Object",
   external_id: "String",
+  impact: "Object",
   matched: "Number",
   sha256: "String",
   token: "String",

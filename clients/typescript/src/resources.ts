@@ -58,6 +58,11 @@ export class Endpoints extends Resource {
     return this.relay.request("PATCH", "/v1/endpoints/{id}", { ...options, path: { id }, body });
   }
 
+  /** Try an update on recent events. Nothing is saved or sent. */
+  preview(id: string, body: Body<"preview_endpoint">, options?: CallOptions): Returns<"preview_endpoint"> {
+    return this.relay.request("POST", "/v1/endpoints/{id}/preview", { ...options, path: { id }, body });
+  }
+
   delete(id: string, options?: CallOptions): Returns<"remove_endpoint"> {
     return this.relay.request("DELETE", "/v1/endpoints/{id}", { ...options, path: { id } });
   }

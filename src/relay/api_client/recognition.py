@@ -22,6 +22,7 @@ FIELDS: Mapping[str, type] = {
     "dry_run": bool,
     "event_types": dict,
     "external_id": str,
+    "impact": dict,
     "matched": int,
     "sha256": str,
     "token": str,

@@ -29,6 +29,7 @@ BY_ID: dict[str, tuple[str, object]] = {
     "resume_endpoint": ("endpoint", None),
     "send_test_event": ("endpoint", None),
     "rotate_secret": ("endpoint", {}),
+    "preview_endpoint": ("endpoint", {"burst": 7}),
     "test_filter": ("endpoint", {"filter": {}}),
     "test_transformation": (
         "endpoint",
@@ -114,6 +115,7 @@ OPERATOR_ONLY: dict[str, object] = {
 OWN_TENANT_ONLY = {
     "list_tenants",
     "get_tenant",
+    "preview_schema",
     "read_signals",
     "listen",
     "sign_listened_event",

@@ -83,6 +83,7 @@ async def test_a_customer_from_sign_up_to_deletion(client, receiver):
     assert (await done(endpoints.secret(endpoint, tenant=uid)))["secret"] == rotated["secret"] != created["secret"]
 
     trial = {"transformation": {"code": "function handler(w) { return w }"}, "type": "a", "payload": 1}
+    assert (await done(endpoints.preview(endpoint, tenant=uid, burst=7)))["impact"]["removed"] == 0
     assert (await done(endpoints.test_transformation(endpoint, tenant=uid, **trial)))["body"] == "1"
     receipt = (await done(endpoints.test(endpoint, tenant=uid)))["receipt_id"]
     assert (await done(client.receipts.get(receipt, tenant="*")))["tenant"] == customer["id"]

@@ -93,6 +93,15 @@ class Endpoints(Resource):
             self._client.request("POST", f"/v1/endpoints/{segment(endpoint_id)}/test", json=fields, tenant=tenant),
         )
 
+    def preview(
+        self, endpoint_id: str, /, *, tenant: str | None = None, **fields: Unpack[types.EndpointChange]
+    ) -> types.Previewed:
+        """Try an update on recent events."""
+        return cast(
+            "types.Previewed",
+            self._client.request("POST", f"/v1/endpoints/{segment(endpoint_id)}/preview", json=fields, tenant=tenant),
+        )
+
     def test_transformation(
         self, endpoint_id: str, /, *, tenant: str | None = None, **fields: Unpack[types.TransformationToTest]
     ) -> types.TransformationTested:
@@ -322,6 +331,17 @@ class AsyncEndpoints(AsyncResource):
             "types.EventAccepted",
             await self._client.request(
                 "POST", f"/v1/endpoints/{segment(endpoint_id)}/test", json=fields, tenant=tenant
+            ),
+        )
+
+    async def preview(
+        self, endpoint_id: str, /, *, tenant: str | None = None, **fields: Unpack[types.EndpointChange]
+    ) -> types.Previewed:
+        """Try an update on recent events."""
+        return cast(
+            "types.Previewed",
+            await self._client.request(
+                "POST", f"/v1/endpoints/{segment(endpoint_id)}/preview", json=fields, tenant=tenant
             ),
         )
 

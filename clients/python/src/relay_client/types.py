@@ -453,6 +453,50 @@ class EventAccepted(TypedDict):
     deliveries: list[EventAcceptedDeliveriesItem]
 
 
+class ImpactExample(TypedDict):
+    kind: Literal["rejected", "removed", "added", "failed"]
+    receipt_id: str
+    event_id: str
+    type: str
+    tenant: str
+    endpoint: str | None
+    reason: str
+
+
+class ImpactPart(TypedDict):
+    checked: int
+    rejected: int
+    removed: int
+    added: int
+    failed: int
+    endpoint: str | None
+    type: str | None
+    current: int
+
+
+class ImpactCoverage(TypedDict):
+    tenants: int
+    since: str | None
+    complete: bool
+    gaps: list[str]
+
+
+class Impact(TypedDict):
+    checked: int
+    rejected: int
+    removed: int
+    added: int
+    failed: int
+    examples: list[ImpactExample]
+    breakdown: list[ImpactPart]
+    coverage: ImpactCoverage
+    assumptions: list[str]
+
+
+class Previewed(TypedDict):
+    impact: Impact
+
+
 class TransformationToTest(TypedDict):
     transformation: NotRequired[TransformationGiven]
     receipt_id: NotRequired[str]

@@ -8,14 +8,15 @@ from uuid import UUID
 
 from relay.domain.endpoints import portal
 from relay.domain.endpoints.config import Endpoint, EndpointConfig, EndpointState, WhenDisabled
+from relay.domain.events.operational import is_notice
 from relay.domain.events.routing import Rule, subscribes
 from relay.domain.filters.event import MAX_STEPS, FilterInput
-from relay.domain.preview import Treatment, effects
+from relay.domain.preview import Treatment, effects, interleave
 from relay.domain.transformations.script import PLACEHOLDER_CODE, Canceled, Script, ScriptFailure
 from relay.services.context import Context
 from relay.services.endpoints.source_rules import has_control
 from relay.services.endpoints.transformation_preview import first_attempt, run_script
-from relay.services.preview.proposal import ProposedEndpoint
+from relay.services.preview.proposal import Proposal, ProposedEndpoint
 from relay.services.preview.sampling import rule_of
 from relay.services.preview.tally import Skipped
 from relay.services.preview.trial import Trial
@@ -23,6 +24,7 @@ from relay.store.journal.samples import SampledEvent
 from relay.transports.transformed import message_redactor, script_input
 
 _NO_ID = UUID(int=0)
+_MAX_SOURCES = 5
 
 
 class _Result(NamedTuple):
@@ -35,6 +37,7 @@ class _Result(NamedTuple):
 
 _SENT = _Result(Treatment.SENT)
 _ABSENT = _Result(Treatment.NOT_ROUTED, "The endpoint would be deleted.", "The endpoint is new.")
+_NO_SOURCE = _Result(Treatment.NOT_ROUTED, "Its source would be deleted.")
 _SKIPPING = _Result(Treatment.NOT_ROUTED, "The disabled endpoint would skip it.", "The endpoint would hold it.")
 _TYPE = _Result(Treatment.NOT_ROUTED, "Its type is not among the event types.", "Its type would match.")
 _SOURCE = _Result(Treatment.NOT_ROUTED, "It comes from another source.", "Its source would match.")
@@ -53,6 +56,19 @@ class _Version:
     script: Script | None
     has_restricted_author: bool
     hides_errors: bool
+    proposal: Proposal
+
+    def type_of(self, event: SampledEvent | FilterInput) -> str:
+        old, new = self.proposal.type_prefixes.get(event.source, ("", ""))
+        return new + event.type.removeprefix(old) if event.type.startswith(old) else event.type
+
+    def sees(self, content: FilterInput) -> FilterInput:
+        """Return the event as it would arrive. An unchanged one keeps its parsed payload."""
+        event_type = self.type_of(content)
+        return content if event_type == content.type else replace(content, type=event_type)
+
+    def subscribes_to(self, event: SampledEvent) -> bool:
+        return subscribes(self.rule.patterns, self.type_of(event), event.source)
 
 
 def active_script(config: EndpointConfig) -> Script | None:
@@ -68,22 +84,18 @@ def is_risky(change: ProposedEndpoint) -> bool:
     return any(getattr(change.before.config, name) != getattr(change.after, name) for name in names)
 
 
-async def try_endpoint(trial: Trial, change: ProposedEndpoint) -> None:
+async def try_endpoint(trial: Trial, proposal: Proposal, change: ProposedEndpoint) -> None:
     ctx, tally, endpoint = trial.ctx, trial.tally, change.before
-    old = await _load_version(ctx, endpoint, endpoint.config) if endpoint else None
-    new = await _load_version(ctx, endpoint, change.after) if change.after else None
+    old = await _load_version(ctx, endpoint, endpoint.config, Proposal()) if endpoint else None
+    new = await _load_version(ctx, endpoint, change.after, proposal) if change.after else None
     versions = [each for each in (old, new) if each]
-    rules = [each.rule for each in versions]
-    tally.start(endpoint=rules[0].consumer)
+    name = versions[0].config.name
+    tally.start(endpoint=name)
     if all(each.is_skipping for each in versions):
-        tally.gaps.append(f"{rules[0].consumer} is disabled and skips events. The change may matter once it resumes.")
+        tally.gaps.append(f"{name} is disabled and skips events. The change may matter once it resumes.")
     if new and new.script and "Math.random" in new.script.code:
         tally.assumptions.append("Math.random may return other numbers for real deliveries.")
-    events = [
-        event
-        for event in await trial.describe([ctx.tenant], await trial.sampler.for_change(rules, trial.max_events))
-        if any(rule.admits(event.source) and subscribes(rule.patterns, event.type, event.source) for rule in rules)
-    ]
+    events = await _sample(trial, proposal, versions)
     with_payloads = any(each.rule.filter or each.script for each in versions)
     async for event, content in trial.read(events, with_payloads=with_payloads):
         results = await _compare(ctx, old, new, event, content)
@@ -96,7 +108,29 @@ async def try_endpoint(trial: Trial, change: ProposedEndpoint) -> None:
         tally.record(event, reasons, is_current=before.treatment.is_wanted)
 
 
-async def _load_version(ctx: Context, endpoint: Endpoint | None, config: EndpointConfig) -> _Version:
+async def _sample(trial: Trial, proposal: Proposal, versions: list[_Version]) -> list[SampledEvent]:
+    """Return events whose type and source either version subscribes to."""
+    ctx, limit, rules = trial.ctx, trial.max_events, [each.rule for each in versions]
+    groups = [await trial.sampler.for_change(rules, limit)]
+    sources = sorted(filter(rules[0].admits, {*proposal.type_prefixes, *proposal.removed_sources}))
+    if len(sources) > _MAX_SOURCES:
+        trial.tally.gaps.append(f"The sample may lack quiet sources, because over {_MAX_SOURCES} sources change.")
+    samples = ctx.deps.stored_events.samples
+    groups += [list(await samples.of_source(ctx.tenant, each, limit)) for each in sources[:_MAX_SOURCES]]
+    events = [
+        event
+        for event in await trial.describe([ctx.tenant], interleave(groups))
+        if any(each.rule.admits(event.source) and each.subscribes_to(event) for each in versions)
+    ]
+    # A notice is addressed to one endpoint, whichever others subscribe to its type.
+    if foreign := {each.receipt for each in events if is_notice(each.type, each.source)}:
+        foreign -= set(await samples.of_endpoint(rules[0].endpoint_id, limit))
+    return [each for each in events if each.receipt not in foreign]
+
+
+async def _load_version(
+    ctx: Context, endpoint: Endpoint | None, config: EndpointConfig, proposal: Proposal
+) -> _Version:
     script, is_restricted, hides_errors = active_script(config), False, False
     if endpoint and script:
         hides_errors = portal.hides_script(ctx.customer_access, config) or not await has_control(ctx, endpoint)
@@ -109,7 +143,7 @@ async def _load_version(ctx: Context, endpoint: Endpoint | None, config: Endpoin
     is_disabled = endpoint is not None and endpoint.state is EndpointState.DISABLED
     is_skipping = is_disabled and config.when_disabled is WhenDisabled.SKIP
     rule = rule_of(ctx.tenant, endpoint.id if endpoint else _NO_ID, config)
-    return _Version(config, rule, is_skipping, script, is_restricted, hides_errors)
+    return _Version(config, rule, is_skipping, script, is_restricted, hides_errors, proposal)
 
 
 async def _compare(
@@ -136,15 +170,16 @@ def _route(version: _Version | None, event: SampledEvent, content: FilterInput |
     if version is None or version.is_skipping:
         return _SKIPPING if version else _ABSENT
     rule = version.rule
-    if not subscribes(rule.patterns, event.type, event.source):
+    if event.source in version.proposal.removed_sources:
+        return _NO_SOURCE
+    if not version.subscribes_to(event):
         return _TYPE
     if not rule.admits(event.source):
         return _SOURCE
     if (rule.channels and event.is_erased) or (rule.filter and content is None):
         return None
-    given = content or FilterInput(
-        event.event_id, event.type, event.source, event.received_at, b"", channels=event.channels
-    )
+    empty = FilterInput(event.event_id, event.type, event.source, event.received_at, b"", channels=event.channels)
+    given = version.sees(content or empty)
     given.steps_left = MAX_STEPS
     if rule.accepts(given):
         return _SENT
@@ -157,14 +192,14 @@ def _runs_alike(old: _Version, new: _Version, content: FilterInput) -> bool:
         return False
     if old.script is None:
         return True
-    claimed = first_attempt(_NO_ID, content)
-    return script_input(old.config, claimed) == script_input(new.config, claimed)
+    before, after = (script_input(each.config, first_attempt(_NO_ID, each.sees(content))) for each in (old, new))
+    return before == after
 
 
 async def _transform(ctx: Context, version: _Version, receipt: UUID, content: FilterInput) -> _Result:
     if version.script is None:
         return _SENT
-    claimed = first_attempt(version.rule.endpoint_id, content, receipt)
+    claimed = first_attempt(version.rule.endpoint_id, version.sees(content), receipt)
     given, result = await run_script(
         ctx, version.config, version.script, claimed, has_restricted_author=version.has_restricted_author
     )

@@ -18,8 +18,14 @@ class ProposedEndpoint:
 
 @dataclass(slots=True)
 class Proposal:
-    """Changes to the caller's tenant. A schema of None is withdrawn. A `strict_schemas` of None is unchanged."""
+    """Changes to the caller's tenant. A schema of None is withdrawn. A `strict_schemas` of None is unchanged.
+
+    `type_prefixes` has the old and the new start of a source's event types. A change to a source is tried only on the
+    listed endpoints, so list the unchanged ones that it can reach too.
+    """
 
     endpoints: list[ProposedEndpoint] = field(default_factory=list)
     schemas: dict[SchemaName, bytes | None] = field(default_factory=dict)
     strict_schemas: bool | None = None
+    type_prefixes: dict[str, tuple[str, str]] = field(default_factory=dict)
+    removed_sources: set[str] = field(default_factory=set)

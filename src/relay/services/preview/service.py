@@ -56,12 +56,12 @@ async def _preview(ctx: Context, proposal: Proposal, limits: PreviewLimits = DEF
     turns = ctx.deps.preview_turns
     async with turns.hold(ctx.caller.actors_tenant):
         trial = Trial(ctx, limits)
-        parts = [partial(try_endpoint, trial, each) for each in proposal.endpoints if is_risky(each)]
+        parts = [partial(try_endpoint, trial, proposal, each) for each in proposal.endpoints if is_risky(each)]
         if proposal.schemas or proposal.strict_schemas:
             turns.catalog = await ctx.deps.schemas.catalog(turns.catalog)
             schemas = SchemaTrial(trial, proposal, turns.catalog)
             parts = interleave([parts, [partial(schemas.try_type, each) for each in await schemas.affected_types()]])
-        parts += (partial(try_endpoint, trial, each) for each in proposal.endpoints if not is_risky(each))
+        parts += (partial(try_endpoint, trial, proposal, each) for each in proposal.endpoints if not is_risky(each))
         for number, part in enumerate(parts):
             if not trial.start_part(number, len(parts)):
                 trial.tally.gaps.append(f"Only {number} of {len(parts):,} endpoints and event types were tried.")

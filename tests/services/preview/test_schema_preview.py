@@ -1,0 +1,76 @@
+"""Preview changes to schemas."""
+
+from relay.domain.schemas.name import SchemaName
+from relay.services.preview.proposal import Proposal
+from tests.services.preview.support import add_noise, counts, post, propose, succeed
+
+PATH = "/v1/schemas/invoice.paid"
+
+
+def at_least(amount):
+    return {"required": ["amount"], "properties": {"amount": {"minimum": amount}}}
+
+
+async def preview(harness, version, schema):
+    return (await succeed(harness, "POST", f"{PATH}/{version}/preview", schema))["impact"]
+
+
+async def test_only_new_rejections_count_and_have_the_reason_of_ingest(harness):
+    await post(harness, 1, 2, 3)
+    await add_noise(harness)
+    await succeed(harness, "PUT", f"{PATH}/v2", at_least(2))
+
+    impact = await preview(harness, "v3", at_least(3))
+
+    assert counts(impact) == {"checked": 3, "rejected": 1}
+    assert impact["assumptions"]
+    assert counts(await preview(harness, "v1", at_least(9))) == {"checked": 3}
+    assert (await harness.send("POST", f"{PATH}/v2/preview", at_least(9))).code == "schema_exists"
+    assert await harness.count("schemas") == 1
+    await succeed(harness, "PUT", f"{PATH}/v3", at_least(3))
+    rejected = await harness.send("POST", "/v1/events", {"type": "invoice.paid", "amount": 2})
+    assert impact["examples"][0]["reason"] == rejected.json()["detail"]
+
+
+async def test_organizations_schema_is_tried_on_the_customers_that_inherit_it(harness, organization):
+    for customer in ("ada", "bob", "cyd"):
+        organization.act_in(customer)
+        await post(harness, 1)
+    await succeed(harness, "PUT", f"{PATH}/v1", {})
+    assert counts(await preview(harness, "v2", at_least(2))) == {"checked": 1, "rejected": 1}
+    organization.act_in()
+
+    impact = await preview(harness, "v2", at_least(2))
+
+    assert (counts(impact), impact["coverage"]["tenants"]) == ({"checked": 2, "rejected": 2}, 2)
+    assert counts(await propose(harness, Proposal(schemas={SchemaName("invoice.paid", 1): b"false"}))) == {}
+
+
+async def test_active_customer_is_found_among_thousands_of_idle_ones(harness, organization):
+    await harness.sql(
+        """insert into tenants (id, name, kind, parent, partition)
+           select 'acct_000' || n, 'Idle', 'customer', 'acct_org', 0 from generate_series(1, 2100) n"""
+    )
+    organization.act_in("ada")
+    await post(harness, 1)
+    organization.act_in()
+    impact = await preview(harness, "v1", at_least(2))
+    assert (impact["rejected"], impact["coverage"]["complete"]) == (1, False)
+
+
+async def test_pinned_event_depends_only_on_its_own_version(harness):
+    for version in ("v1", "v2"):
+        await succeed(harness, "PUT", f"{PATH}/{version}", {})
+    await harness.post_event(relay_schema="invoice.paid/v1")
+
+    assert counts(await preview(harness, "v3", at_least(1))) == {"checked": 1}
+    assert (await propose(harness, Proposal(schemas={SchemaName("invoice.paid", 1): None})))["rejected"] == 1
+
+
+async def test_strict_schemas_rejects_types_without_one_except_from_vendors(harness):
+    await post(harness, 1, event_type="stripe.paid")
+    await harness.sql("""update journal set forwarded = '[["relay-vendor", "stripe"]]'""")
+    await post(harness, 1)
+    await post(harness, 1, event_type="other")
+    impact = await propose(harness, Proposal(schemas={SchemaName("other", 1): b"{}"}, strict_schemas=True))
+    assert counts(impact) == {"checked": 2, "rejected": 1}
