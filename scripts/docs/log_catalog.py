@@ -185,6 +185,7 @@ DIRECT_EVENTS: dict[str, tuple[str, str]] = {
     "void_failed": ("warning", "`count` events, starting with `receipt_id`, could not be marked void (not accepted)."),
     "wakeup_not_sent": ("warning", "Dispatchers were not notified of new work. Their next poll will find it."),
     "check_met_bug": ("error", "Revalidating an event against a schema raised an unexpected exception."),
+    "preview_met_bug": ("error", "A preview raised an unexpected exception. This does not block the change."),
     "event_met_bug": ("error", "An ingest request returned 500."),
     "request_met_bug": ("error", "A request other than an ingest request returned 500."),
     "console_feed_met_bug": ("error", "A live console feed crashed. Open pages will reconnect."),

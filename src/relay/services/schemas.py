@@ -103,7 +103,8 @@ async def put_schema(
     stored, is_new = put.stored, put.is_new
     require_same(name, stored, text)
     if stored.withdrawn_at is not None:
-        is_new = await ctx.schemas.restore(ctx.tenant, name, has_complex_patterns=checked.has_complex_patterns)
+        restored = await ctx.schemas.restore(ctx.tenant, name, has_complex_patterns=checked.has_complex_patterns)
+        stored, is_new = restored or stored, restored is not None
     listed = ListedSchema(name, len(stored.text), hashlib.sha256(stored.text).digest(), stored.created_at)
     return SchemaSaved(SchemaShown.of(listed), is_new)
 
@@ -125,13 +126,13 @@ def read_name(text: str) -> SchemaName:
         raise invalid_field(None, str(error)) from None
 
 
-async def check_schema(ctx: Context, text: bytes) -> AcceptedSchema:
+async def check_schema(ctx: Context, text: bytes, *, is_preview: bool = False) -> AcceptedSchema:
     """Raise `ProblemError` unless the schema compiles within the limits."""
     if len(text) > MAX_SCHEMA_BYTES:
         detail = f"A schema can be at most {MAX_SCHEMA_BYTES} bytes."
         raise reject(ErrorCode.PAYLOAD_TOO_LARGE, detail, limit_bytes=MAX_SCHEMA_BYTES)
     try:
-        compiled = await ctx.deps.validators.check_schema(ctx.tenant, text)
+        compiled = await ctx.deps.validators.check_schema(ctx.tenant, text, is_preview=is_preview)
     except ValidationLimitExceeded:
         raise invalid_field(None, "The schema takes too much time or memory to compile. Simplify it.") from None
     if not isinstance(compiled, AcceptedSchema):

@@ -226,6 +226,9 @@ RESPONSES = {
     f"DELETE /v1/tenants/{TENANT_ID}/portal-sessions": None,
     "GET /v1/schemas": {"data": [SCHEMA], "next_cursor": None},
     "PUT /v1/schemas/invoice.paid/v3": {**SCHEMA, "sha256": "0" * 64},
+    "POST /v1/schemas/invoice.paid/v3/preview": {
+        "impact": {"checked": 1, "rejected": 0, "removed": 0, "added": 0, "failed": 0, "breakdown": []}
+    },
     "DELETE /v1/schemas/invoice.paid/v3": None,
     "POST /v1/config/apply": {"tenant": "acct_default", "dry_run": False, "changes": [], "warnings": []},
     f"GET /v1/receipts/{RECEIPT_ID}": RECEIPT,

@@ -327,7 +327,7 @@ async def test_identical_content_restores_a_withdrawn_version(harness):
     await harness.send("DELETE", "/v1/schemas/a/v1")
     assert (await harness.send("POST", "/v1/events", {"type": "a"})).status == 202
     again = [await harness.send("PUT", "/v1/schemas/a/v1", {"required": ["total"], "title": "a"}) for _ in range(2)]
-    assert [(each.status, each.json()) for each in again] == [(201, first), (200, first)]
+    assert [(each.status, each.json()["sha256"]) for each in again] == [(201, first["sha256"]), (200, first["sha256"])]
     assert (await harness.send("POST", "/v1/events", {"type": "a"})).code == "schema_violation"
     actions = [each["action"] for each in await harness.pages("/v1/audit")]
     assert actions == ["schema.put", "schema.withdraw", "schema.put"]

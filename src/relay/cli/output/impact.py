@@ -29,7 +29,7 @@ def show_dry_run(relay: ApiClient, streams: Streams, path: str, body: object) ->
     lines = [*impact_lines(impact), "Nothing was changed."]
     streams.result({"dry_run": True, "impact": impact}, "\n".join(map(printable, lines)))
     if streams.json:
-        warn_of_impact(streams, impact)
+        warn_of_impact(streams, impact, is_dry_run=True)
 
 
 @contextmanager
@@ -57,14 +57,17 @@ def impact_lines(impact: Mapping[str, Any]) -> Iterator[str]:
     yield from caveats(impact)
 
 
-def warn_of_impact(streams: Streams, impact: Mapping[str, Any]) -> None:
-    """Print the harmful effects on stderr."""
+def warn_of_impact(streams: Streams, impact: Mapping[str, Any], *, is_dry_run: bool = False) -> None:
+    """Print the harmful effects on stderr. A real change says nothing if there were simply no events to check."""
     for finding in findings(impact):
         if finding.is_harmful:
             streams.warn(finding.sentence)
             for each in finding.examples:
                 streams.note(f"  {describe_example(each)}")
-    for each in caveats(impact) if is_harmful(impact) else ():
+    is_unchecked = not impact["checked"] and (is_dry_run or impact["coverage"]["gaps"])
+    if is_unchecked:
+        streams.note(describe_coverage(impact))
+    for each in caveats(impact) if is_unchecked or is_harmful(impact) else ():
         streams.note(each)
 
 

@@ -112,9 +112,11 @@ async def plan_schemas(ctx: Context, plan: Plan, catalog: Catalog, given: Fields
         plan.add("create", ("schemas", str(name)), put)
     for name in [name for name in catalog.schemas if prune and str(name) not in given]:
         del catalog.schemas[name]
+        plan.proposal.schemas[name] = None
         withdraw = partial(schemas.withdraw_schema, event_type=name.type, version=format_version(name.number))
         plan.add("remove", ("schemas", str(name)), withdraw)
     catalog.schemas.update(added)
+    plan.proposal.schemas.update(added)
 
 
 def warn_of_unlisted_schemas(plan: Plan, catalog: Catalog, given: Fields) -> None:

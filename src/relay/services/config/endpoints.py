@@ -57,6 +57,7 @@ from relay.services.endpoints.rotation import generate_secret, is_rotation, plan
 from relay.services.endpoints.verification import verify_credentials
 from relay.services.endpoints.warnings import endpoint_warnings, operational_warnings, unsigned_warnings
 from relay.services.parsing import invalid_field, parse_body
+from relay.services.preview.proposal import ProposedEndpoint
 from relay.store.endpoints.config import Rotation
 from relay.transports.registry import CREDENTIALS, DRIVERS, option_errors
 from relay.web.problems import ErrorCode, reject
@@ -150,6 +151,7 @@ async def plan_endpoints(
             await verify_credentials(ctx, existing[name].config if name in existing else None, config)
             if config.uid is not None and uids.setdefault(config.uid, name) != name:
                 raise service.UidTaken
+            plan.proposal.endpoints.append(ProposedEndpoint(existing.get(name), config))
             plan.subscribers[name] = Subscriber.of(
                 config, existing[name].state if name in existing else EndpointState.ACTIVE
             )
@@ -185,6 +187,7 @@ def _plan_unlisted(plan: Plan, endpoint: Endpoint) -> None:
         write = partial(service.change_endpoint, endpoint_id=endpoint.id, change=change)
         plan.add("change", ("endpoints", config.name), write, diff(old, fields, names))
         config = replace(config, **validation.given_fields(change))
+    plan.proposal.endpoints.append(ProposedEndpoint(endpoint, config))
     plan.subscribers[config.name] = Subscriber.of(config, endpoint.state)
 
 

@@ -7,6 +7,7 @@ from typing import Any, Literal
 from pydantic import BaseModel, Field
 
 from relay.services.fields import request_config
+from relay.services.preview.models import Impact
 from relay.services.request_model import RequestModel
 from relay.services.response_model import ResponseModel
 
@@ -33,6 +34,12 @@ class ConfigQuery(BaseModel):
     """How to export a configuration."""
 
     brief: bool = Field(False, description="Omit default values, and write a source's plain handler as `forward_to`.")
+
+
+class ApplyQuery(BaseModel):
+    """Options that earlier releases ignore. They would reject an unknown field in the body."""
+
+    preview: bool = Field(False, description="Try the changes on recent events first. A dry run always does.")
 
 
 class ConfigToApply(RequestModel):
@@ -84,3 +91,7 @@ class ConfigApplied(ResponseModel):
     changes: list[ConfigDiff]
     omitted: list[ConfigOmission] = Field(description="Empty with `reset_omitted`.")
     warnings: list[str] = Field(examples=[[]])
+    impact: Impact | None = Field(
+        description="The effect on recent events, in a dry run or with `preview`. Null if there is nothing to try, "
+        "or if the preview failed, which adds a warning."
+    )

@@ -20,6 +20,7 @@ from relay.domain.vendors.options import VendorOptions
 from relay.services.config.models import Action, ConfigDiff, ConfigOmission, FieldDiff, Fields
 from relay.services.context import Client
 from relay.services.parsing import invalid_field
+from relay.services.preview.proposal import Proposal
 from relay.web.problems import MAX_FIELD_ERRORS, FieldError, ProblemError, invalid, pointer
 
 Write = Callable[[Client], Awaitable[object]]
@@ -41,6 +42,7 @@ class Plan:
     steps: list[tuple[ConfigDiff, Write]] = field(default_factory=list)
     warnings: list[str] = field(default_factory=list)
     errors: list[FieldError] = field(default_factory=list)
+    proposal: Proposal = field(default_factory=Proposal)  # It also lists the unchanged endpoints.
     # The tenant's sources and endpoints after the apply.
     sources: dict[str, Producer] = field(default_factory=dict)
     vendors: dict[str, VendorSecret] = field(default_factory=dict)

@@ -20,6 +20,7 @@ from relay.services.dead_letters.models import DeadLetterQuery
 from relay.services.dead_letters.service import list_dead_letters
 from relay.services.endpoints.service import remove_endpoint
 from relay.services.parsing import invalid_field, parse_filter
+from relay.services.preview.proposal import ProposedEndpoint
 from relay.store.endpoints.config import NEWEST
 from relay.web import timestamps
 
@@ -38,6 +39,7 @@ async def plan_removals(client: Client, plan: Plan, endpoints: Sequence[Endpoint
         async with plan.checking(*path):
             await _require_drained(client, endpoint, before, deadline)
             plan.add("remove", path, partial(remove_endpoint, endpoint_id=endpoint.id))
+            plan.proposal.endpoints.append(ProposedEndpoint(endpoint, None))
             plan.final_checks.append(partial(_report_late_events, plan=plan, endpoint=endpoint))
 
 

@@ -16,6 +16,7 @@ from relay.services.config.catalog import (
     warn_of_unlisted_schemas,
 )
 from relay.services.config.endpoints import export_endpoints, load_endpoints, plan_endpoints
+from relay.services.config.impact import preview_plan
 from relay.services.config.links import expand_forwarding, fold_forwarding, warn_of_adoptions
 from relay.services.config.models import ConfigApplied, ConfigToApply, Fields
 from relay.services.config.plan import Plan
@@ -46,10 +47,11 @@ async def export_config(ctx: Context, *, brief: bool = False) -> Fields:
 
 
 @command(confirms_itself=True)
-async def apply_config(ctx: Context, request: ConfigToApply, base_url: str) -> ConfigApplied:
+async def apply_config(ctx: Context, request: ConfigToApply, base_url: str, *, preview: bool = False) -> ConfigApplied:
     plan = await _plan(ctx, request, base_url)
     if plan.errors:
         raise invalid(plan.errors)
+    impact = await preview_plan(ctx.client, plan) if preview or request.dry_run else None
     if not request.dry_run:
         await write_plan(ctx.client, plan)
     return ConfigApplied(
@@ -58,6 +60,7 @@ async def apply_config(ctx: Context, request: ConfigToApply, base_url: str) -> C
         changes=[change for change, _ in plan.steps],
         omitted=plan.omitted,
         warnings=plan.warnings,
+        impact=impact,
     )
 
 
@@ -78,6 +81,8 @@ async def _plan(ctx: Context, request: ConfigToApply, base_url: str) -> Plan:
     if "settings" in sections:
         async with plan.checking("settings"):
             settings = plan_settings(ctx, plan, tenant, config.settings)
+    if settings.strict_schemas != tenant.config.strict_schemas:
+        plan.proposal.strict_schemas = settings.strict_schemas
     if sections & {"endpoints", "sources"}:
         await _plan_flow(ctx, plan, request, settings, types, base_url)
     return plan
@@ -93,7 +98,8 @@ async def _plan_flow(
     # A section that the file omits may have more entries than a file can.
     named = {str(each["source"]) for each in config.endpoints.values() if "source" in each}
     sources = await load_sources(ctx, None if "sources" in sections else named)
-    existing = await load_endpoints(ctx, None if "endpoints" in sections else config.sources.keys())
+    affected = {*config.sources, *(sources if "sources" in pruned else ())}
+    existing = await load_endpoints(ctx, None if "endpoints" in sections else affected)
     await plan_sources(ctx, plan, sources, config.sources, base_url, prune="sources" in pruned)
     entries = await expand_forwarding(plan, config.sources, config.endpoints, existing)
     await plan_endpoints(ctx, plan, tenant, existing, entries, types, prune="endpoints" in pruned)

@@ -116,6 +116,7 @@ async def plan_sources(
         plan.reject(("sources",), f"A tenant can have {MAX_VENDOR_SOURCES} vendor sources. Remove one first.")
     for name in sorted(existing.keys() - given.keys()) if prune else ():
         plan.add("remove", ("sources", name), partial(sources.remove_source, source_id=existing[name].id))
+        plan.proposal.removed_sources.add(name)
         del plan.sources[name]
         plan.vendors.pop(name, None)
 

@@ -98,14 +98,16 @@ class SchemaStore:
             raise SchemaLimitReached(f"the tenant has reached the limit of {MAX_SCHEMAS:,} schemas")
         return PutResult(stored, is_new=False)
 
-    async def restore(self, tenant: str, name: SchemaName, *, has_complex_patterns: bool = False) -> bool:
-        """Restore a withdrawn version with its original bytes. Return False if it is not withdrawn."""
+    async def restore(
+        self, tenant: str, name: SchemaName, *, has_complex_patterns: bool = False
+    ) -> StoredSchema | None:
+        """Restore a withdrawn version with its original bytes. Return None if it is not withdrawn."""
         async with self._database.transaction() as connection:
             await hold_tenant(connection, tenant)
-            text = await on(connection).fetch_value("restore_schema", tenant, name.type, name.number)
-            if text is not None:
-                await self._activate(connection, tenant, name, text, has_complex_patterns)
-        return text is not None
+            stored = await on(connection).fetch_one("restore_schema", tenant, name.type, name.number, into=StoredSchema)
+            if stored is not None:
+                await self._activate(connection, tenant, name, stored.text, has_complex_patterns)
+        return stored
 
     async def _activate(
         self, connection: Connection, tenant: str, name: SchemaName, text: bytes, has_complex_patterns: bool

@@ -37,9 +37,10 @@ returning s.version;
 -- name: restore_schema
 -- parameters: tenant, type, version
 -- index: schemas_pkey
-update schemas s set withdrawn_at = null
+-- A preview relies on the version having been in force ever since `created_at`.
+update schemas s set withdrawn_at = null, created_at = now()
 where s.tenant = $1 and s.type = $2 and s.version = $3 and s.withdrawn_at is not null
-returning s.schema;
+returning s.schema as text, s.created_at, s.withdrawn_at;
 
 -- name: count_schemas
 -- parameters: tenant

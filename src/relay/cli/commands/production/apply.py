@@ -20,6 +20,7 @@ from relay.cli.input.files import display_name, read_bytes
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
 from relay.cli.output.escaping import printable
+from relay.cli.output.impact import TOO_OLD, impact_lines, note_no_preview, warn_of_impact
 from relay.cli.output.progress import ProgressBar
 from relay.cli.output.streams import Streams
 from relay.command_errors import CommandFailed
@@ -33,7 +34,7 @@ _ITEMIZED_FIELDS = ("endpoint_defaults", "endpoint_defaults.hmac", "hmac")
 
 @click.command("apply", epilog=example("relay apply relay.yaml --dry-run"))
 @click.argument("file", metavar="FILE|-", type=click.Path(allow_dash=True))
-@click.option("--dry-run", is_flag=True, help="Validate the file and show the changes without making them.")
+@click.option("--dry-run", is_flag=True, help="Show the changes and their effect on recent events. Change nothing.")
 @click.option("--prune", is_flag=True, help="Remove the entries that the file's sections do not list.")
 @click.option("--reset-omitted", is_flag=True, help="Reset the fields that the file's entries omit to their defaults.")
 @click.option("--exit-code", is_flag=True, help="With --dry-run, exit with 1 if Relay differs from the file.")
@@ -60,18 +61,28 @@ def command(streams: Streams, file: str, dry_run: bool, prune: bool, reset_omitt
     activity = "Checking" if dry_run else "Applying"
     try:
         with connect(read_settings(), _TIMEOUT) as relay, ProgressBar(streams, activity, None, threshold=0):
-            result = relay.call("POST", "/v1/config/apply", body=body)
+            result = relay.call("POST", "/v1/config/apply?preview=true", body=body)
     except ApiError as error:
         located = [each.describe(display_name(file)) for each in _file_errors(error, document, variables)]
         raise CommandFailed("\n".join(located) or variables.redact(str(error))) from None
     if not dry_run:
         streams.mark_done("the configuration was applied")
     _hide_variables(result, variables)
-    streams.result(result, "\n".join(map(printable, _diff_lines(result))))
+    _show_result(streams, result)
     omitted = result.get("omitted", [])
     streams.warn(*result["warnings"], *_omitted_lines(omitted))
     if exit_code and (result["changes"] or omitted):
         raise CommandFailed(f"The configuration of {result['tenant']} differs from the file.")
+
+
+def _show_result(streams: Streams, result: dict[str, Any]) -> None:
+    impact = result.get("impact")
+    preview = ["", *impact_lines(impact)] if impact and result["dry_run"] and not streams.json else []
+    streams.result(result, "\n".join(map(printable, [*_diff_lines(result), *preview])))
+    if impact and not preview:
+        warn_of_impact(streams, impact, is_dry_run=result["dry_run"])
+    elif result["changes"] and "impact" not in result:
+        note_no_preview(streams, TOO_OLD)
 
 
 def _omitted_lines(omitted: list[dict[str, list[str]]]) -> Iterator[str]:
@@ -93,6 +104,8 @@ def _file_errors(error: ApiError, document: yaml_text.Document, variables: Varia
 
 def _hide_variables(result: dict[str, Any], variables: Variables) -> None:
     result["warnings"] = [variables.redact(each) for each in result["warnings"]]
+    for each in (result.get("impact") or {}).get("examples", ()):
+        each["reason"] = variables.redact(each["reason"])
     for change in result["changes"]:
         for field in change["fields"]:
             if variables.are_used_in((*change["path"], *field["field"].split(".", 2))):

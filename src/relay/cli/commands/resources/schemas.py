@@ -18,6 +18,7 @@ from relay.cli.input.options import example, yes_option
 from relay.cli.input.stdin import confirm_unless
 from relay.cli.output.blocked import best_effort
 from relay.cli.output.escaping import printable
+from relay.cli.output.impact import previewing, show_dry_run
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import show_list
@@ -52,7 +53,8 @@ def list_all(relay: ApiClient, streams: Streams, limit: int | None, event_type: 
 @api_command(command, "create", "relay schemas create invoice.paid/v3 invoice.schema.json")
 @click.argument("name", metavar="TYPE/vN")
 @click.argument("file", metavar="FILE|-", type=click.Path(allow_dash=True))
-def create(relay: ApiClient, streams: Streams, name: str, file: str) -> None:
+@click.option("--dry-run", is_flag=True, help="Show which recent events the schema would reject. Change nothing.")
+def create(relay: ApiClient, streams: Streams, name: str, file: str, dry_run: bool) -> None:
     """Upload a JSON Schema (2020-12, 2019-09 or draft-07) as version N of the schema for TYPE.
 
     Versions are immutable: uploading the same schema again has no effect, and different content is rejected. New events
@@ -64,8 +66,11 @@ def create(relay: ApiClient, streams: Streams, name: str, file: str) -> None:
     except InvalidFile as error:
         # Every invalid schema exits with 1, whether this command or the API finds the mistake.
         raise CommandFailed(error.describe(display_name(file))) from error
-    headers = {"content-type": "application/json"}
-    response = relay.send("PUT", path, content=text, headers=headers)
+    if dry_run:
+        show_dry_run(relay, streams, path, text)
+        return
+    with previewing(relay, streams, path, text):
+        response = relay.send("PUT", path, content=text, headers={"content-type": "application/json"})
     schema = response.json()
     is_new = response.status_code == 201
     streams.mark_done(f"the schema was saved as {schema['name']}")

@@ -11,7 +11,7 @@ from relay.gateway.api.json_route import ConfigRoute
 from relay.gateway.api.openapi.problems import problems
 from relay.gateway.api.routing import BODY_ERRORS, ApiClient, Router
 from relay.services.config import service
-from relay.services.config.models import Config, ConfigApplied, ConfigQuery, ConfigToApply
+from relay.services.config.models import ApplyQuery, Config, ConfigApplied, ConfigQuery, ConfigToApply
 from relay.web.problems import ErrorCode
 from relay.web.public_url import base_url
 
@@ -41,12 +41,15 @@ async def export_config(client: ApiClient, params: Annotated[ConfigQuery, Query(
     ErrorCode.INVALID,
     ErrorCode.LIMIT_REACHED,
     ErrorCode.UPGRADE_IN_PROGRESS,
+    responses=problems(ErrorCode.BAD_FILTER),
     route_class=ConfigRoute,
 )
-async def apply_config(client: ApiClient, body: ConfigToApply, request: Request) -> ConfigApplied:
+async def apply_config(
+    client: ApiClient, body: ConfigToApply, params: Annotated[ApplyQuery, Query()], request: Request
+) -> ConfigApplied:
     """Apply a configuration. Relay validates all of it first. Masked secrets keep their values.
 
     Omitted fields keep theirs too, unless you set `reset_omitted`.
     Up to 250 changes are made in one transaction. If the request is interrupted, repeat it.
     """
-    return await service.apply_config(client, body, base_url(request.scope))
+    return await service.apply_config(client, body, base_url(request.scope), preview=params.preview)

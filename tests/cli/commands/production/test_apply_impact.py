@@ -1,0 +1,97 @@
+"""Tests for the previews of `relay apply` and `relay schemas create`."""
+
+import json
+
+import pytest
+
+from tests.cli.commands.production.test_apply import new_organization
+from tests.cli.commands.resources.test_endpoints_and_receipts import receiver_url
+from tests.cli.conftest import Shell, only_line
+from tests.cli.scripted_api import DROP_RESPONSE, scripted
+
+SCHEMA = {"required": ["total"]}
+BROKEN = "function handler(webhook) { throw new Error('${LEDGER_TOKEN}'); }"
+MISTAKES = [
+    ("removed", {"endpoints": {"ledger": {"filter": {"data": {"amuont": 1}}}}}),
+    ("rejected", {"schemas": {"invoice.paid/v1": SCHEMA}}),
+    ("failed", {"endpoints": {"ledger": {"transformation": {"code": BROKEN}}}}),
+    ("removed", {"endpoints": {}}),
+]
+
+
+def apply(shell, config, *flags):
+    done = shell.run("apply", "-", "--prune", *flags, stdin=json.dumps(config).encode())
+    assert done.returncode == 0, done.stderr
+    return done
+
+
+@pytest.fixture
+def shop(relay):
+    """Provide an organization with one endpoint and a customer, each of which has one event."""
+    shell = new_organization(relay)
+    apply(shell, {"endpoints": {"ledger": {"url": receiver_url(relay, "/ok"), "event_types": ["invoice.*"]}}})
+    customer = shell.run_json("customers", "create", "Ada", "--uid", "ada")
+    for flags in ((), ("--tenant", customer["id"])):
+        shell.run_json("send", "invoice.paid", "--key", "inv_1042", *flags, stdin=b'{"amount": 1}')
+    return shell
+
+
+@pytest.mark.parametrize(("kind", "config"), MISTAKES)
+def test_mistake_is_caught_but_not_blocked(shop, kind, config):
+    dry = apply(shop, config, "--dry-run").stdout
+    assert json.loads(dry)["impact"][kind] == (2 if kind == "rejected" else 1)
+    assert b"inv_1042" in apply(shop, config, "--dry-run", "--text").stdout
+    real = apply(shop, config)
+    assert b"inv_1042" in real.stderr
+    assert b"hunter" not in dry + real.stdout + real.stderr
+    assert json.loads(apply(shop, config).stdout)["changes"] == []
+
+
+def test_harmless_change_raises_no_alarm(shop):
+    ledger = {"event_types": ["invoice.paid"], "filter": {"data": {"amount": 1}}}
+    config = {"endpoints": {"ledger": ledger}, "schemas": {"invoice.paid/v1": {"required": ["amount"]}}}
+    for flags in (["--dry-run"], []):
+        done = apply(shop, config, *flags)
+        assert (json.loads(done.stdout)["impact"]["checked"], done.stderr) == (2, b"")
+
+
+def test_renamed_endpoint_shows_both_sides(shop):
+    config = {"endpoints": {"books": {"transport": "pull", "event_types": ["invoice.*"]}}}
+    examples = json.loads(apply(shop, config, "--dry-run").stdout)["impact"]["examples"]
+    assert {(each["endpoint"], each["kind"]) for each in examples} == {("ledger", "removed"), ("books", "added")}
+
+
+def test_new_schema_is_previewed(shop):
+    create, text = ("schemas", "create", "invoice.paid/v1", "-"), json.dumps(SCHEMA).encode()
+    assert shop.run_json(*create, "--dry-run", stdin=text)["impact"]["rejected"] == 2
+    assert shop.run(*create, "--dry-run", stdin=b'{"type": 1}').returncode == 1
+    assert shop.run_json("schemas", "list") == []
+    for _ in range(2):
+        done = shop.run(*create, stdin=text)
+        assert (done.returncode, b"inv_1042" in done.stderr) == (0, True)
+        shop.run_json("schemas", "delete", "invoice.paid/v1", "--yes")
+    assert shop.run("schemas", "create", "invoice.paid/v2", "-", stdin=b"{}").stderr == b""
+
+
+def test_piped_dry_run_says_that_nothing_was_checked(relay):
+    shell = new_organization(relay)
+    assert only_line(apply(shell, {"schemas": {"a/v1": {}}}, "--dry-run").stderr)
+    assert only_line(shell.run("schemas", "create", "a/v1", "-", "--dry-run", stdin=b"{}").stderr)
+    assert apply(shell, {"schemas": {"a/v1": {}}}).stderr == b""
+
+
+@pytest.mark.parametrize("failure", [DROP_RESPONSE, *((status, {"code": "no"}) for status in (403, 405, 500))])
+def test_schema_is_created_without_a_preview(failure):
+    create, saved = ("schemas", "create", "a/v1", "-"), {"name": "a/v1", "sha256": "0"}
+    with scripted(lambda call: (201, saved) if call.method == "PUT" else failure) as api:
+        dry, real = (Shell(RELAY_URL=api.url).run(*create, *flags, stdin=b"{}") for flags in (["--dry-run"], []))
+    assert [each.method for each in api.calls] == ["POST", "POST", "PUT"]
+    assert (dry.returncode, real.returncode, json.loads(real.stdout)) == (1, 0, saved)
+    assert only_line(real.stderr)
+
+
+def test_apply_works_with_an_older_server():
+    changes = [{"action": "create", "path": ["schemas", "a/v1"], "fields": []}]
+    with scripted(lambda _: (200, {"tenant": "a", "dry_run": False, "changes": changes, "warnings": []})) as api:
+        assert only_line(apply(Shell(RELAY_URL=api.url), {"schemas": {"a/v1": {}}}).stderr)
+    assert [set(each.body) for each in api.calls] == [{"config", "dry_run", "prune"}]
