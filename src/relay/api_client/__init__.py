@@ -55,10 +55,13 @@ class Unreachable(NoResponse):
 class ApiError(CommandFailed):
     """An error response. `problem` is None if the response is not Relay's, whatever its status."""
 
-    def __init__(self, text: str, status: int, problem: Mapping[str, Any] | None = None) -> None:
+    def __init__(
+        self, text: str, status: int, problem: Mapping[str, Any] | None = None, retry_after_seconds: int = 0
+    ) -> None:
         super().__init__(text)
         self.status = status
         self.problem = problem
+        self.retry_after_seconds = retry_after_seconds
 
     @property
     def is_not_found(self) -> bool:
@@ -66,7 +69,7 @@ class ApiError(CommandFailed):
         return self.status == httpx.codes.NOT_FOUND and self.problem is not None
 
     def with_message(self, text: str) -> ApiError:
-        return ApiError(text, self.status, self.problem)
+        return ApiError(text, self.status, self.problem, self.retry_after_seconds)
 
 
 class ApiClient:
@@ -158,7 +161,9 @@ class ApiClient:
         elif response.is_success and is_relays_success(response):
             return response
         problem = parse_problem(response) if response.is_error else None
-        raise ApiError(_error_message(response, problem, self._server), response.status_code, problem)
+        wait = response.headers.get("retry-after", "")
+        message = _error_message(response, problem, self._server)
+        raise ApiError(message, response.status_code, problem, int(wait[:9]) if wait.isdecimal() else 0)
 
     def pages(
         self, path: str, query: Mapping[str, str | None] = NO_FILTERS, *, size: int = PAGE_SIZE

@@ -301,6 +301,7 @@ CREATE TABLE public.endpoints (
     event_type_header text,
     delay_seconds integer,
     latest_only boolean,
+    user_agent text,
     CONSTRAINT endpoints_burst_check CHECK (((burst >= 1) AND (burst <= 100000))),
     CONSTRAINT endpoints_check CHECK (((previous_secret_id IS NULL) = (previous_secret_expires_at IS NULL))),
     CONSTRAINT endpoints_disable_after_seconds_check CHECK ((disable_after_seconds >= (1)::double precision)),

@@ -103,6 +103,7 @@ OPTIONAL_FIELDS: Mapping[str, object] = {
     "hmac": None,
     "event_id_header": None,
     "event_type_header": None,
+    "user_agent": None,
 }
 """The endpoint fields that a transport may lack. It then accepts only an empty value or the one given here."""
 

@@ -46,6 +46,7 @@ NEW = EndpointConfig(
     hmac={"header": "X-Signature"},
     event_id_header="X-Id",
     event_type_header="X-Type",
+    user_agent="Acme/1.0",
     filter={"type": "a"},
     method=HttpMethod.PUT,
     description="The ledger",

@@ -206,6 +206,17 @@ def test_endpoint_inherits_and_keeps_the_default_format(api, organization, recei
     assert arrival.header("x-id") == "order-1"
 
 
+def test_default_user_agent_outlasts_replaced_headers(api, organization, receiver):
+    path = f"/tenants/{organization.native.get('/tenants/ada').json()['parent']}"
+    organization.native.patch(path, json={"endpoint_defaults": {"user_agent": "Acme/1.0"}}).raise_for_status()
+    created = create(api)
+    api.put(f"{ENDPOINTS}/{created['id']}", json={"url": receiver.url()}).raise_for_status()
+    api.put(f"{ENDPOINTS}/{created['id']}/headers", json={"headers": {"X-Team": "a"}}).raise_for_status()
+    api.post("/app/ada/msg", json={"eventType": "a.b", "payload": {}}).raise_for_status()
+    (arrival,) = receiver.wait_for(1, DEADLINE)
+    assert (arrival.header("user-agent"), arrival.header("x-team")) == ("Acme/1.0", "a")
+
+
 def test_rotation_of_a_single_signature_warns_and_can_end_early(api, organization, receiver):
     defaults = {"hmac": {"header": "X-Mac"}}
     organization.native.patch("/tenants/ada", json={"endpoint_defaults": defaults}).raise_for_status()

@@ -75,6 +75,7 @@ class TenantShown(TypedDict):
     payload_retention_seconds: int | None
     svix_payload_retention: bool
     created_at: str
+    warnings: list[str]
 
 
 class ListTenantsQuery(TypedDict):
@@ -206,6 +207,7 @@ class EndpointNew(TypedDict):
     delay_seconds: NotRequired[int | None]
     latest_only: NotRequired[bool]
     method: NotRequired[HttpMethod]
+    user_agent: NotRequired[str | None]
     event_id_header: NotRequired[str | None]
     event_type_header: NotRequired[str | None]
     description: NotRequired[str | None]
@@ -300,6 +302,7 @@ class EndpointCreated(TypedDict):
     delay_seconds: int | None
     latest_only: bool
     method: HttpMethod
+    user_agent: str | None
     event_id_header: str | None
     event_type_header: str | None
     description: str | None
@@ -362,6 +365,7 @@ class EndpointShown(TypedDict):
     delay_seconds: int | None
     latest_only: bool
     method: HttpMethod
+    user_agent: str | None
     event_id_header: str | None
     event_type_header: str | None
     description: str | None
@@ -424,6 +428,7 @@ class EndpointChange(TypedDict):
     delay_seconds: NotRequired[int | None]
     latest_only: NotRequired[bool]
     method: NotRequired[HttpMethod]
+    user_agent: NotRequired[str | None]
     event_id_header: NotRequired[str | None]
     event_type_header: NotRequired[str | None]
     description: NotRequired[str | None]

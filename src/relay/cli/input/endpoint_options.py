@@ -27,7 +27,7 @@ from relay.transports.registry import CREDENTIALS, describe_default
 
 F = TypeVar("F", bound=Callable[..., Any])
 
-_RETRY_NUMBERS: Mapping[str, Callable[[str], object]] = {
+RETRY_NUMBERS: Mapping[str, Callable[[str], object]] = {
     "max_attempts": click.INT,
     "base_seconds": SECONDS,
     "max_seconds": SECONDS,
@@ -132,7 +132,7 @@ def endpoint_options(*, defaults: bool) -> Callable[[F], F]:
             click.option(
                 option.flag,
                 option.name,
-                type=_value_type(option),
+                type=value_type(option),
                 help=describe(option.description, describe_default(option)),
             )
             for option in OPTIONS
@@ -145,7 +145,7 @@ def endpoint_options(*, defaults: bool) -> Callable[[F], F]:
     return options(*flags)
 
 
-def _value_type(option: Option) -> click.ParamType[Any] | type[Any]:
+def value_type(option: Option) -> click.ParamType[Any] | type[Any]:
     if issubclass(option.value_type, Enum):
         return click.Choice(option.choices)
     if option.name == "delay_seconds":
@@ -182,7 +182,7 @@ def _request_flags() -> list[Callable[[F], F]]:
             multiple=True,
             metavar="NUMBER=VALUE",
             help=(
-                f"Override one retry setting: {', '.join(_RETRY_NUMBERS)}. Can be repeated. The other retry "
+                f"Override one retry setting: {', '.join(RETRY_NUMBERS)}. Can be repeated. The other retry "
                 "settings come from RELAY_RETRY_*. A vendor source's handler keeps its own."
             ),
         ),
@@ -305,9 +305,9 @@ def _oauth2(given: Mapping[str, Any], streams: Streams) -> dict[str, Any]:
 def _retry(preset: str | None, numbers: Iterable[str]) -> dict[str, Any]:
     rule: dict[str, Any] = {} if preset is None else {"preset": preset}
     for name, text in parse_pairs(numbers, "=", "NUMBER=VALUE").items():
-        number = _RETRY_NUMBERS.get(name)
+        number = RETRY_NUMBERS.get(name)
         if number is None:
-            raise click.BadParameter(f"{name!r} is not one of {', '.join(_RETRY_NUMBERS)}.", param_hint="--retry")
+            raise click.BadParameter(f"{name!r} is not one of {', '.join(RETRY_NUMBERS)}.", param_hint="--retry")
         try:
             rule[name] = number(text)
         except click.BadParameter as error:

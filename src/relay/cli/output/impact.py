@@ -25,7 +25,7 @@ _NO_ROUTE = (httpx.codes.NOT_FOUND, httpx.codes.METHOD_NOT_ALLOWED)
 
 def show_dry_run(relay: ApiClient, streams: Streams, path: str, body: object) -> None:
     """Print the preview of sending `body` to `path`. Raise `CommandFailed` if there is none."""
-    impact = _fetch(relay, path, body)
+    impact = fetch_impact(relay, path, body)
     lines = [*impact_lines(impact), "Nothing was changed."]
     streams.result({"dry_run": True, "impact": impact}, "\n".join(map(printable, lines)))
     if streams.json:
@@ -40,7 +40,7 @@ def previewing(relay: ApiClient, streams: Streams, path: str, body: object) -> I
     """
     failure = None
     try:
-        warn_of_impact(streams, _fetch(relay, path, body))
+        warn_of_impact(streams, fetch_impact(relay, path, body))
     except CommandFailed as error:
         failure = str(error)
     yield
@@ -75,7 +75,7 @@ def note_no_preview(streams: Streams, reason: str) -> None:
     streams.note(f"The change was not tried on recent events. {reason}")
 
 
-def _fetch(relay: ApiClient, path: str, body: object) -> dict[str, Any]:
+def fetch_impact(relay: ApiClient, path: str, body: object) -> dict[str, Any]:
     try:
         impact = relay.call("POST", f"{path}/preview", body=body).get("impact")
     except ApiError as error:

@@ -363,6 +363,15 @@ class EndpointConfig:
     method: Annotated[
         HttpMethod, Option(flag="--method", label="Method", description="The HTTP method of each request.")
     ] = HttpMethod.POST
+    user_agent: Annotated[
+        str | None,
+        Option(
+            flag="--user-agent",
+            label="User agent",
+            description="The `User-Agent` to send instead of `Relay/<version>`. A custom header overrides it.",
+            maximum=256,
+        ),
+    ] = None
     # See `relay.domain.endpoints.own_format` for these three.
     hmac: dict[str, str] | None = None
     event_id_header: Annotated[

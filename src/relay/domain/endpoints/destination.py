@@ -76,6 +76,7 @@ class Destination:
     hmac: dict[str, str] | None = None
     event_id_header: str | None = None
     event_type_header: str | None = None
+    user_agent: str | None = None
     source: str | None = None
     # Set for a vendor's endpoint. It replaces `retry` for the endpoint's own test events.
     test_retry: RetryPolicy | None = None

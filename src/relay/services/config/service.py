@@ -80,7 +80,7 @@ async def _plan(ctx: Context, request: ConfigToApply, base_url: str) -> Plan:
         types = await load_type_names(ctx)
     if "settings" in sections:
         async with plan.checking("settings"):
-            settings = plan_settings(ctx, plan, tenant, config.settings)
+            settings = await plan_settings(ctx, plan, tenant, config.settings)
     if settings.strict_schemas != tenant.config.strict_schemas:
         plan.proposal.strict_schemas = settings.strict_schemas
     if sections & {"endpoints", "sources"}:

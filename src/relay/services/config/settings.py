@@ -12,6 +12,7 @@ from relay.services.context import Context
 from relay.services.credentials.tenant_models import TenantChange, TenantShown
 from relay.services.credentials.tenants import change_tenant, require_changeable, with_fields
 from relay.services.endpoints import defaults
+from relay.services.endpoints.old_defaults import old_default_warnings
 from relay.services.parsing import invalid_field, parse_body
 from relay.store.auth.tenants import TenantRow
 from relay.web.auth.caller import require_scope
@@ -46,7 +47,7 @@ def _settings(tenant: TenantRow) -> Fields:
     return fields
 
 
-def plan_settings(ctx: Context, plan: Plan, tenant: TenantRow, given: Fields) -> TenantConfig:
+async def plan_settings(ctx: Context, plan: Plan, tenant: TenantRow, given: Fields) -> TenantConfig:
     """Plan the change and return the resulting settings. Only the fields that differ need a permission."""
     for name in _IDENTITY:
         if name in given:
@@ -64,4 +65,5 @@ def plan_settings(ctx: Context, plan: Plan, tenant: TenantRow, given: Fields) ->
         plan.add(
             "change", ("settings",), lambda client: change_tenant(client, tenant.id, change), diff(old, new, names)
         )
+        plan.warnings += await old_default_warnings(ctx, tenant, config)
     return config

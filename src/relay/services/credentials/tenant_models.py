@@ -68,7 +68,7 @@ Address = Annotated[
 
 
 _TOP_LEVEL = [name for name in SETTINGS if name not in LIMITS]
-_ORDER = ["id", *(each.name for each in fields(TenantConfig)), "created_at"]
+_ORDER = ["id", *(each.name for each in fields(TenantConfig)), "created_at", "warnings"]
 _ORDER.insert(_ORDER.index("events_per_second"), "limits")
 _EXAMPLE_LIMITS: dict[str, Any] = {"events_per_second": 100, "max_endpoints": 20}
 
@@ -198,6 +198,10 @@ class TenantShown(ResponseModel):
     portal: PortalShown | None = Field(description="Null unless the tenant is an organization.")
     notification_emails: list[str] = Field(examples=[["ops@example.com"]])
     created_at: Timestamp
+    warnings: list[str] = Field(
+        description="After a change to `endpoint_defaults`: how many endpoints have an old value, and what to run.",
+        examples=[[]],
+    )
 
     @classmethod
     def of(cls, tenant: TenantRow) -> TenantShown:
@@ -216,6 +220,7 @@ class TenantShown(ResponseModel):
             portal=PortalShown.of(config.portal or PortalSettings()) if is_organization else None,
             notification_emails=list(config.notification_emails),
             created_at=timestamps.write(tenant.created_at),
+            warnings=[],
             **nest_limits(settings),
         )
 

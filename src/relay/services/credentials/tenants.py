@@ -27,6 +27,7 @@ from relay.services.credentials.tenant_models import (
     TenantShown,
 )
 from relay.services.endpoints.defaults import changed_customer_defaults, changed_defaults
+from relay.services.endpoints.old_defaults import old_default_warnings
 from relay.services.fields import without_duplicates
 from relay.services.parsing import invalid_field, not_found, parse_tenant_id
 from relay.store.auth.tenants import HasCustomers, TenantRow
@@ -130,7 +131,11 @@ async def change_tenant(ctx: Context, reference: str, change: TenantChange) -> T
     if change.kind is not None or ("limits" in change.model_fields_set and tenant.id == ctx.tenant):
         require_scope(ctx.caller, Scope.OPERATOR)
     inherited = await _parent_defaults(ctx, tenant.config, change)
-    return await update_tenant(ctx, tenant, lambda old: with_fields(ctx, old, change, inherited))
+    shown = await update_tenant(ctx, tenant, lambda old: with_fields(ctx, old, change, inherited))
+    if "endpoint_defaults" in change.model_fields_set and not ctx.client.is_planned:  # An apply counts while it plans.
+        changed = replace(tenant.config, kind=shown.kind, endpoint_defaults=shown.endpoint_defaults)
+        shown.warnings += await old_default_warnings(ctx, tenant, changed)
+    return shown
 
 
 async def update_tenant(ctx: Context, tenant: TenantRow, update: Callable[[TenantConfig], TenantConfig]) -> TenantShown:

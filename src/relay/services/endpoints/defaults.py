@@ -46,6 +46,8 @@ def changed_defaults(
         return {}
     if unknown := [name for name in change if name not in FIELDS]:
         detail = f"This field cannot have a default. Allowed: {', '.join(FIELDS)}."
+        if "headers" in unknown:
+            detail += " For the User-Agent header, set `user_agent`."
         raise invalid(FieldError(pointer("endpoint_defaults", name), detail) for name in unknown)
     try:
         given = parse_body(EndpointChange, {name: value for name, value in change.items() if value is not None})

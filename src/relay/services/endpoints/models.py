@@ -310,7 +310,7 @@ class EndpointNew(RequestModel):
 class EndpointChange(RequestModel):
     """Changes to an endpoint. Omitted fields keep their values, and so do masked values that you send back. Null resets
     `retry`, `timeout_seconds`, `max_age_seconds`, `disable_after_seconds`, `delay_seconds`, `description`, `filter`,
-    `uid`, `tls`, `source`, `transformation`, `hmac`, an event header or a credential object such as `oauth2`.
+    `uid`, `tls`, `source`, `transformation`, `hmac`, `user_agent`, an event header or a credential such as `oauth2`.
 
     For a vendor source's handler, `retry` changes only the numbers that it names, and null selects a handler's default.
     """

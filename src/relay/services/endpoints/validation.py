@@ -45,6 +45,7 @@ from relay.transports.registry import CREDENTIALS, DRIVERS, option_errors, trans
 from relay.web.problems import ErrorCode, FieldError, invalid, pointer, reject
 
 _USERINFO = re.compile(r"[^/]*//[^?]*@")
+_USER_AGENT = re.compile(r"[!-~]([ -~]*[!-~])?")
 
 
 def read_new(deps: ServiceDeps, body: EndpointNew) -> EndpointConfig:
@@ -277,6 +278,8 @@ def _limit_errors(deps: ServiceDeps, given: Mapping[str, Any]) -> Iterator[Field
     if timeout_seconds is not None and timeout_seconds > limits.max_timeout_seconds:
         detail = f"Must be at most {limits.max_timeout_seconds:g} seconds to fit within RELAY_LEASE_SECS."
         yield FieldError(pointer("timeout_seconds"), detail)
+    if given.get("user_agent") is not None and not _USER_AGENT.fullmatch(given["user_agent"]):
+        yield FieldError(pointer("user_agent"), "Use printable ASCII text without leading or trailing spaces.")
     if given.get("retry") and (detail := _retry_conflict(limits.retry, given["retry"])):
         yield FieldError(pointer("retry"), detail)
 

@@ -27,6 +27,8 @@ from relay.store.db.errors import NameTaken, NoSuchTenant
 from relay.store.db.shared_transaction import bump_version
 from relay.store.db.timelines import untracked
 
+_MAX_GROUPS = 1_000
+
 
 class HasCustomers(Exception):
     """The organization still has customers, so it cannot become a standard tenant."""
@@ -40,6 +42,16 @@ class TenantRow:
     config: TenantConfig
     created_at: datetime
     updated_at: datetime
+
+
+@dataclass(frozen=True, slots=True)
+class EndpointGroup:
+    """A count of endpoints with the same options. `is_own` tells an organization's from its customers'."""
+
+    is_own: bool
+    transport: str
+    options: dict[str, Any]
+    endpoints: int
 
 
 async def hold_tenant(connection: Connection, tenant: str) -> None:
@@ -140,6 +152,18 @@ class TenantStore:
         with untracked():
             row = await self._database.fetch_one("get_endpoint_defaults", organization, tenant)
         return None if row is None else (msgspec.json.decode(row[0]) or {}, msgspec.json.decode(row[1]) or {})
+
+    async def group_endpoints(
+        self, organization: str, options: list[str], limit: int
+    ) -> tuple[list[EndpointGroup], bool]:
+        """Group about `limit` endpoints at most by these options. Also return whether that covers all of them."""
+        rows = await self._database.fetch("group_endpoints_by_options", organization, options, limit + 1, _MAX_GROUPS)
+        groups = [
+            EndpointGroup(is_own, transport, msgspec.json.decode(values), count)
+            for is_own, transport, values, count in rows
+            if transport is not None
+        ]
+        return groups, len(rows) < _MAX_GROUPS and sum(row["endpoints"] for row in rows) <= limit
 
     async def external_id(self, tenant: str) -> str:
         """Return the tenant's identifier in the trust policy of a cloud role. Raises `NoSuchTenant`."""

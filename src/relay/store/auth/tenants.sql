@@ -61,6 +61,33 @@ select coalesce(o.endpoint_defaults, '{}'),
        coalesce((select t.endpoint_defaults from tenants t where t.id = $2 and t.id <> $1 and t.removed_at is null), '{}')
 from tenants o where o.id = $1 and o.kind = 'organization' and o.removed_at is null;
 
+-- name: group_endpoints_by_options
+-- parameters: organization, options text[], row limit, group limit
+-- index: tenants_of_parent, endpoints_page or endpoints_name or endpoints_every_name
+-- Count the endpoints of an organization and its customers by the values of some options, except those that get only
+-- notices. A tenant without endpoints also counts toward the row limit, and is in a group whose transport is null.
+select s.is_own, s.transport, s.options::text, count(*) as endpoints
+from (
+    select t.id = $1 as is_own, e.transport, e.options
+    from (
+        select $1::text as id, null::timestamptz as removed_at
+        union all
+        select t0.id, t0.removed_at from tenants t0 where t0.parent = $1 and t0.parent <> ''
+    ) t
+    left join lateral (
+        select case when e0.event_types <> array['relay.notice']
+                    then coalesce(e0.other_transport, e0.transport::text) end as transport,
+               (select jsonb_object_agg(o.name, r.fields -> o.name) from unnest($2::text[]) as o (name)) as options
+        from endpoints e0
+        -- `latest_only` is null in a row that an earlier release inserted.
+        cross join lateral (
+            select to_jsonb(e0) || jsonb_build_object('latest_only', e0.latest_only is true) as fields offset 0) r
+        where e0.tenant = t.id and e0.removed_at is null and t.removed_at is null offset 0
+    ) e on true
+    limit $3
+) s
+group by s.is_own, s.transport, s.options order by count(*) desc limit $4;
+
 -- name: get_tenant_for_update
 -- parameters: tenant
 -- index: tenants_pkey

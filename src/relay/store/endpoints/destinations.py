@@ -162,6 +162,7 @@ class Destinations:
             portal_fields=config.portal_fields,
             svix_id=config.svix_id,
             source=config.source,
+            user_agent=config.user_agent,
             hmac=config.hmac,
             event_id_header=config.event_id_header,
             event_type_header=config.event_type_header,

@@ -120,6 +120,7 @@ def prepare(
         overlap_signer = create_signer(
             destination.signature, (*secrets, destination.previous_secret), endpoint_id, is_imported=is_imported
         )
+    user_agent = destination.user_agent or user_agent
     headers = {"user-agent": ("User-Agent", user_agent)} | {each[0].lower(): each for each in destination.headers}
     content_type = headers.pop("content-type", None)
     is_plain = destination.method is HttpMethod.POST and destination.tls is None

@@ -6,6 +6,7 @@ stdin, because other users of the machine can see command-line arguments.
 
 from __future__ import annotations
 
+from contextlib import nullcontext
 from functools import cache, partial
 from typing import Any
 
@@ -16,14 +17,16 @@ from relay.api_client import ApiClient
 from relay.cli.api.command import api_command, remove
 from relay.cli.api.customers import note_omitted_customers, tenant_columns, with_customers
 from relay.cli.api.lookup import ENDPOINTS, endpoint_path
+from relay.cli.api.resets import reset_warnings
 from relay.cli.api.rotation import check_overlap, check_single_signature
 from relay.cli.commands.resources import format_test
+from relay.cli.commands.resources.update_all import update_all
 from relay.cli.groups import Group
 from relay.cli.input.durations import SECONDS
+from relay.cli.input.endpoint_edit import EndpointEdit, read_edit
 from relay.cli.input.endpoint_options import (
     FIELD_FLAGS,
     RESETTABLE,
-    changed_headers,
     endpoint_options,
     read_body,
     secret_option,
@@ -33,16 +36,17 @@ from relay.cli.input.filters import filter_options, read_filter
 from relay.cli.input.options import example, yes_option
 from relay.cli.input.stdin import confirm_unless, require_terminal_unless
 from relay.cli.input.transformations import read_transformation, transformation_options
+from relay.cli.input.where import read_conditions
 from relay.cli.output.blocked import best_effort, endpoint_note
 from relay.cli.output.endpoints import show_blocked_keys, show_changes, show_created, show_endpoint, state_text
 from relay.cli.output.escaping import printable
+from relay.cli.output.impact import previewing, show_dry_run
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import show, show_fields, show_list, table
 from relay.command_errors import CommandFailed
 from relay.domain.endpoints.format_secrets import keeps_oldest_secret
 from relay.domain.files.json_text import decode_json
-from relay.transports.registry import CREDENTIALS
 
 endpoint_argument = click.argument("endpoint", metavar="ID|NAME")
 
@@ -135,9 +139,19 @@ def create(
     "relay endpoints update ledger --rate 50 --event-type 'invoice.*' --event-type 'refund.*'",
     "relay endpoints update ledger --retry max_attempts=5 --header-file Authorization=token.txt",
     "relay endpoints update ledger --remove-header X-Team --reset timeout",
+    "relay endpoints update --all --where rate_per_second=10 --rate 50",
     fields=FIELD_FLAGS,
 )
-@endpoint_argument
+@click.argument("endpoint", metavar="[ID|NAME]", required=False)
+@click.option("--dry-run", is_flag=True, help="Try the change on recent events, and save nothing.")
+@click.option("--all", "every", is_flag=True, help="Update the endpoints of all of one organization's customers.")
+@click.option(
+    "--where",
+    multiple=True,
+    metavar="OPTION=VALUE",
+    help="With --all, only endpoints whose option has this value. OPTION= means unset. Can be repeated.",
+)
+@yes_option
 @click.option("--url", help="The new URL.")
 @endpoint_options(defaults=False)
 @click.option("--remove-header", "removed", multiple=True, metavar="NAME", help="A header to remove. Can be repeated.")
@@ -145,15 +159,15 @@ def create(
     "--reset",
     multiple=True,
     type=click.Choice(list(RESETTABLE)),
-    help="Reset an option to its default. Can be repeated.",
+    help="Reset an option to Relay's default, which may not be your organization's. Can be repeated.",
 )
 def update(
     relay: ApiClient,
     streams: Streams,
     /,
-    endpoint: str,
-    removed: tuple[str, ...],
-    reset: tuple[str, ...],
+    endpoint: str | None,
+    every: bool,
+    dry_run: bool,
     **given: Any,  # noqa: ANN401 - the types depend on the flags
 ) -> None:
     """Update an endpoint, and print what changed. Omitted options keep their values.
@@ -163,46 +177,41 @@ def update(
     `--oauth2-param NAME=` removes one parameter. To replace all of a queue's credentials, reset them too, as in
     `--reset aws --aws-role-arn ARN`.
 
+    --all shows the count and asks first. It keeps each endpoint's other headers and metadata, and is safe to run again.
+
     To change the secret, use `relay endpoints rotate-secret`.
     """
-    body = read_body(given, streams)
-    for choice, (field, default) in RESETTABLE.items():
-        if choice in reset:
-            if field in body and field not in ("hmac", *CREDENTIALS):
-                raise click.UsageError(f"Use either --reset {choice} or a new value, not both.")
-            body.setdefault(field, default)
-    if not body and not removed:
-        raise click.UsageError("Nothing to change. Pass at least one option, such as --rate 50.")
-    path = endpoint_path(relay, endpoint)
-    current = cache(partial(relay.call, "GET", path))
-    if removed or "headers" in body:
-        body["headers"] = _merge_headers(current(), body.get("headers", {}), removed)
-    for group in ("hmac", "tls", "oauth2", *CREDENTIALS):
-        if body.get(group) and group not in reset:
-            body[group] = _merge_group(current().get(group) or {}, body[group])
-    before = None if streams.json else current()
-    changed = relay.call("PATCH", path, body=body)
-    streams.mark_done("the endpoint was updated")
-    if before is None:
-        show_endpoint(changed, streams)
+    if every == (endpoint is not None):
+        raise click.UsageError("Give either one endpoint's ID or name, or --all.")
+    if given["where"] and not every:
+        raise click.UsageError("--where needs --all.")
+    edit = read_edit(given, streams, is_bulk=every)
+    if endpoint is None:
+        update_all(relay, streams, edit, read_conditions(given["where"]), dry_run=dry_run, yes=given["yes"])
     else:
-        show_changes(before, changed, body, streams)
+        _update_one(relay, streams, endpoint_path(relay, endpoint), edit, dry_run=dry_run)
 
 
-def _merge_group(current: dict[str, Any], given: dict[str, Any]) -> dict[str, Any]:
-    """Keep the omitted fields and parameters of an object such as `oauth2`. An empty parameter is removed."""
-    merged = current | given
-    if "params" in given:
-        params = current.get("params", {}) | given["params"]
-        merged["params"] = {name: value for name, value in params.items() if value}
-    return merged
-
-
-def _merge_headers(endpoint: dict[str, Any], given: dict[str, str], removed: tuple[str, ...]) -> dict[str, str]:
-    names = {name.lower() for name in endpoint["headers"]}
-    if missing := [name for name in removed if name.lower() not in names]:
-        raise CommandFailed(f"The endpoint has no header {missing[0]}. Run `relay endpoints show` to list its headers.")
-    return changed_headers(endpoint["headers"], given, removed)
+def _update_one(relay: ApiClient, streams: Streams, path: str, edit: EndpointEdit, *, dry_run: bool) -> None:
+    current = cache(partial(relay.call, "GET", path))
+    for name in edit.removed_headers:
+        if name.lower() not in map(str.lower, current()["headers"]):
+            raise CommandFailed(f"The endpoint has no header {name}. Run `relay endpoints show` to list its headers.")
+    body = edit.body_for(current)
+    if dry_run:
+        changed = current() | body
+        show_dry_run(relay, streams, path, body)
+    else:
+        before = None if streams.json else current()
+        with previewing(relay, streams, path, body) if edit.can_affect_events else nullcontext():
+            changed = relay.call("PATCH", path, body=body)
+        streams.mark_done("the endpoint was updated")
+        if before is None:
+            show_endpoint(changed, streams)
+        else:
+            show_changes(before, changed, body, streams)
+    with best_effort(streams):
+        streams.warn(*reset_warnings(relay, edit, changed))
 
 
 def _mask_given_secret(response: dict[str, Any], given: str | None, streams: Streams) -> dict[str, Any]:

@@ -206,7 +206,9 @@ def _update(relay: ApiClient, streams: Streams, tenant: str, options: Mapping[st
         changed = relay.call("PATCH", path, body=body)
     streams.mark_done("the tenant was changed")
     _print_tenant(streams, changed)
-    if "endpoint_defaults" in body and not streams.json:
+    if warnings := changed.get("warnings"):
+        streams.warn(*warnings)
+    elif "endpoint_defaults" in body and not streams.json:
         streams.note("The defaults apply to new endpoints. To change an existing one, use `relay endpoints update`.")
 
 
@@ -276,6 +278,7 @@ def _print_tenant(streams: Streams, tenant: dict[str, Any]) -> None:
     else:
         fields = {**tenant, **tenant["limits"], _STRICT_LABEL: _mode(tenant)}
         del fields["limits"], fields["strict_schemas"]
+        fields.pop("warnings", None)
         fields.pop("portal", None)  # `relay portal settings` shows it.
         fields["notification_emails"] = ", ".join(tenant.get("notification_emails", ())) or None
         for name in ("metadata", "endpoint_defaults"):

@@ -73,10 +73,13 @@ async def save_tenant(visit: PageVisit) -> Response:
     edited = [name for name, text in stored.items() if visit.form.has(name) and visit.form.text(name) != text]
     try:
         body = nest_limits({name: parse_field(name, visit.form.text(name)) for name in edited})
-        await tenants.change_tenant(visit.own_client, tenant.id, parse_body(TenantChange, body))
+        changed = await tenants.change_tenant(visit.own_client, tenant.id, parse_body(TenantChange, body))
     except ProblemError as rejection:
         return await show_tenant(visit, form_errors(rejection, stored, nested=("/limits/",)))
-    return visit.redirect_with_notice(f"{TENANTS}/{tenant.id}/settings", "tenant_changed")
+    back = f"{TENANTS}/{tenant.id}/settings"
+    if changed.warnings:
+        return visit.page("saved.html", title="Settings saved", warnings=changed.warnings, back=back)
+    return visit.redirect_with_notice(back, "tenant_changed")
 
 
 def _list_url(visit: PageVisit) -> str:

@@ -44,7 +44,8 @@ language plpgsql immutable as $$ begin
         ('0.5.0', 'sign_as_vendor', r ->> 'sign_as_vendor' = 'true'
             and r ->> 'signature' not in ('stripe', 'github')),
         ('0.5.0', 'delay_seconds', r ->> 'delay_seconds' is not null),
-        ('0.5.0', 'latest_only', r ->> 'latest_only' = 'true');
+        ('0.5.0', 'latest_only', r ->> 'latest_only' = 'true'),
+        ('0.6.0', 'user_agent', r ->> 'user_agent' is not null);
     end if;
     if t = 'tenants' or t is null then return query values
         ('0.2.0', 'organizations', r ->> 'kind' = 'organization'),
@@ -60,7 +61,8 @@ language plpgsql immutable as $$ begin
         ('0.5.0', 'a default for hmac or an event header',
             r -> 'endpoint_defaults' ?| array['event_id_header', 'event_type_header', 'hmac']),
         ('0.5.0', 'a default for delay_seconds or latest_only',
-            r -> 'endpoint_defaults' ?| array['delay_seconds', 'latest_only']);
+            r -> 'endpoint_defaults' ?| array['delay_seconds', 'latest_only']),
+        ('0.6.0', 'a default for user_agent', r -> 'endpoint_defaults' ? 'user_agent');
     end if;
     if t = 'keys' or t is null then return query values
         ('0.2.0', 'expires_at', r ->> 'expires_at' is not null),

@@ -1,0 +1,85 @@
+"""Preview a bulk update on a sample of its endpoints, and add up the results."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from http import HTTPStatus
+from typing import Any
+
+from relay.api_client import ApiError
+from relay.cli.api.bulk_update import BulkUpdate, Target
+from relay.cli.output.impact import fetch_impact
+from relay.command_errors import CommandFailed
+from relay.wording.impact import HARMFUL
+
+MAX_ENDPOINTS = 50
+MAX_SECONDS = 15
+
+
+@dataclass(slots=True)
+class BulkPreview:
+    """The results for a sample of `total` endpoints. `error` says why the preview stopped early."""
+
+    total: int
+    impacts: dict[Target, dict[str, Any]] = field(default_factory=dict)
+    invalid: dict[Target, str] = field(default_factory=dict)
+    error: str | None = None
+
+    @property
+    def coverage(self) -> str:
+        return f"The preview covered {len(self.impacts):,} of {self.total:,} endpoints."
+
+    def impact(self) -> dict[str, Any]:
+        """Return one `impact`, with the most harmed endpoints first. Their names include their customers."""
+        impacts = self.impacts.values()
+        is_whole = len(impacts) == self.total
+        tenants = len({each.tenant for each in self.impacts})
+        gaps = [text for each in impacts for text in each["coverage"]["gaps"]]
+        assumptions = [text for each in impacts for text in each["assumptions"]]
+        if tenants < len(impacts):
+            assumptions.append("An event counts once for each endpoint that it was tried on.")
+        return {
+            **{name: sum(each[name] for each in impacts) for name in ("checked", "added", *HARMFUL)},
+            "examples": self._labeled("examples"),
+            "breakdown": sorted(self._labeled("breakdown"), key=_severity, reverse=True),
+            "coverage": {
+                "tenants": tenants,
+                "endpoints": len(impacts),
+                "since": min(filter(None, (each["coverage"]["since"] for each in impacts)), default=None),
+                "complete": is_whole and all(each["coverage"]["complete"] for each in impacts),
+                "gaps": list(dict.fromkeys(gaps if is_whole else [self.coverage, *gaps])),
+            },
+            "assumptions": list(dict.fromkeys(assumptions)),
+        }
+
+    def _labeled(self, key: str) -> list[dict[str, Any]]:
+        return [
+            each | {"endpoint": f"{target.name} in {target.tenant}"}
+            for target, impact in self.impacts.items()
+            for each in impact[key]
+        ]
+
+
+def _severity(part: dict[str, Any]) -> tuple[int, int]:
+    return sum(part[kind] for kind in HARMFUL), part["added"]
+
+
+def preview_sample(bulk: BulkUpdate, targets: Sequence[Target], size: int = MAX_ENDPOINTS) -> BulkPreview:
+    """Preview endpoints that are spread evenly from the newest to the oldest."""
+    relay, preview = bulk.relay, BulkPreview(len(targets))
+    size, deadline = min(size, len(targets)), time.monotonic() + MAX_SECONDS
+    for target in (targets[index * len(targets) // size] for index in range(size)):
+        relay.act_in(target.tenant)
+        try:
+            if (endpoint := relay.find(target.path)) is not None:
+                preview.impacts[target] = fetch_impact(relay, target.path, bulk.edit.body_for(endpoint.copy))
+        except CommandFailed as error:
+            if isinstance(error, ApiError) and error.status == HTTPStatus.UNPROCESSABLE_ENTITY:
+                preview.invalid[target] = str(error)
+            else:
+                preview.error = str(error)
+        if preview.error or time.monotonic() > deadline:
+            break
+    return preview

@@ -1,0 +1,196 @@
+"""`relay endpoints update --all`: count the endpoints, preview the change, ask, and report the progress."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+from relay.api_client import ApiClient, ApiError
+from relay.cli.api.bulk_preview import BulkPreview, preview_sample
+from relay.cli.api.bulk_update import BulkUpdate, Target, find_organization
+from relay.cli.api.field_errors import errors_as_options
+from relay.cli.api.resets import reset_warnings
+from relay.cli.input.endpoint_edit import EndpointEdit
+from relay.cli.input.endpoint_options import FIELD_FLAGS
+from relay.cli.input.stdin import confirm_unless
+from relay.cli.output.escaping import printable
+from relay.cli.output.impact import impact_lines, note_no_preview, warn_of_impact
+from relay.cli.output.progress import StatusLine
+from relay.cli.output.streams import Streams
+from relay.command_errors import CommandFailed
+from relay.domain.endpoints.operational import wants_only_notices
+from relay.domain.endpoints.selection import Condition, matches
+from relay.wording.impact import describe_coverage, is_harmful
+
+_REPLACED = ("event_types", "channels", "filter", "transformation", "retry", "success_statuses")
+_LOG_EVERY = 500
+_DESCRIBED_ENDPOINTS = 5
+_MAX_DISTINCT_WARNINGS = 20
+
+_NEW_SIGNATURE = (
+    "Receivers that verify the old signature may reject requests. A change to or from ed25519 also rotates each secret."
+)
+
+
+@dataclass(slots=True)
+class _Run:
+    """The selected endpoints, and what has become of them."""
+
+    organization: str
+    matched: int = 0
+    targets: list[Target] = field(default_factory=list)
+    outcomes: Counter[str] = field(default_factory=Counter)
+    failures: dict[Target, str] = field(default_factory=dict)
+
+    @property
+    def counts(self) -> dict[str, int]:
+        done = {name: self.outcomes[name] for name in ("updated", "unchanged", "skipped")}
+        done["failed"] = len(self.failures)
+        return done | {"remaining": self.matched - sum(done.values())}
+
+    def document(self) -> dict[str, Any]:
+        failures = [{**target._asdict(), "error": error} for target, error in self.failures.items()]
+        return {"organization": self.organization, "matched": self.matched, **self.counts, "failures": failures}
+
+
+def update_all(
+    relay: ApiClient, streams: Streams, edit: EndpointEdit, conditions: Sequence[Condition], *, dry_run: bool, yes: bool
+) -> None:
+    bulk = BulkUpdate(relay, find_organization(relay), conditions, edit, streams.note)
+    resets = reset_warnings(relay, edit, {"tenant": bulk.organization})
+    run = _select(bulk, streams)
+    if run.targets:
+        streams.warn(*resets, *([_NEW_SIGNATURE] if edit.fields.keys() & {"signature", "hmac"} else []))
+    if dry_run:
+        _show_dry_run(run, preview_sample(bulk, run.targets), streams)
+        return
+    if run.targets:
+        if edit.can_affect_events:
+            _warn_of_preview(preview_sample(bulk, run.targets), streams)
+        confirm_unless(yes, f"Update {_endpoints(len(run.targets))}?", "Nothing was changed.")
+    try:
+        _update_each(bulk, run, streams)
+    finally:
+        _show_result(run, streams)
+    if run.failures:
+        raise CommandFailed(f"{_endpoints(len(run.failures))} failed. Fix the errors above, or narrow --where.")
+
+
+def _select(bulk: BulkUpdate, streams: Streams) -> _Run:
+    run, status, listed = _Run(bulk.organization), StatusLine(streams), 0
+    excluded, replaced = Counter[str](), Counter[str]()
+    untested = set(_REPLACED) - {path.partition(".")[0] for path, _ in bulk.conditions}
+    for listed, endpoint in enumerate(bulk.customers_endpoints(), 1):
+        if listed % _LOG_EVERY == 0:
+            status.show(f"Listed {listed:,} endpoints")
+        if not matches(endpoint, bulk.conditions):
+            continue
+        if reason := _exclusion(bulk.edit, endpoint):
+            excluded[reason] += 1
+            continue
+        run.matched += 1
+        if changed := bulk.changed_fields(endpoint):
+            run.targets.append(Target(endpoint["id"], endpoint["tenant"], endpoint["name"]))
+            replaced.update(name for name in changed if name in untested and endpoint.get(name))
+        else:
+            run.outcomes["unchanged"] += 1
+    status.show("")
+    streams.note(
+        f"Matched {run.matched:,} of {_endpoints(listed)} in the customers of {bulk.organization}: "
+        f"{len(run.targets):,} to update."
+    )
+    for reason, count in excluded.items():
+        streams.note(f"Left out {_endpoints(count)} {reason}.")
+    for name, count in replaced.items():
+        streams.warn(
+            f"This replaces the whole `{name}` of {_endpoints(count)}. To keep exceptions, test it in --where."
+        )
+    return run
+
+
+def _exclusion(edit: EndpointEdit, endpoint: Mapping[str, Any]) -> str | None:
+    if wants_only_notices(endpoint["event_types"]):
+        return "subscribed only to notices"
+    hmac = edit.fields.get("hmac")
+    return "without `hmac`" if hmac and "header" not in hmac and not endpoint.get("hmac") else None
+
+
+def _warn_of_preview(preview: BulkPreview, streams: Streams) -> None:
+    impact = preview.impact()
+    _warn_of_totals(preview, streams)
+    if preview.error and not preview.impacts:
+        note_no_preview(streams, preview.error)
+    elif is_harmful(impact):
+        warn_of_impact(streams, _shortened(impact))
+    else:
+        streams.note(f"{preview.coverage} {describe_coverage(impact)}")
+
+
+def _warn_of_totals(preview: BulkPreview, streams: Streams) -> None:
+    for target, error in preview.invalid.items():
+        streams.warn(f"Relay would reject the change to {target}: {error}")
+    if harmed := sum(map(is_harmful, preview.impacts.values())):
+        streams.warn(f"{harmed:,} of the {_endpoints(len(preview.impacts))} in the preview would miss events.")
+    if preview.error and preview.impacts:
+        streams.note(f"The preview stopped early. {preview.error}")
+
+
+def _shortened(impact: dict[str, Any]) -> dict[str, Any]:
+    coverage = impact["coverage"] | {"gaps": impact["coverage"]["gaps"][:_DESCRIBED_ENDPOINTS]}
+    return impact | {"breakdown": impact["breakdown"][:_DESCRIBED_ENDPOINTS], "coverage": coverage}
+
+
+def _show_dry_run(run: _Run, preview: BulkPreview, streams: Streams) -> None:
+    if preview.error and not preview.impacts:
+        raise CommandFailed(preview.error)
+    _warn_of_totals(preview, streams)
+    impact, run.failures = preview.impact(), preview.invalid
+    lines = [*(impact_lines(_shortened(impact)) if run.targets else ()), "Nothing was changed."]
+    streams.result({"dry_run": True, **run.document(), "impact": impact}, "\n".join(map(printable, lines)))
+    if streams.json and run.targets:
+        warn_of_impact(streams, _shortened(impact), is_dry_run=True)
+    if run.failures:
+        raise CommandFailed(f"The change is invalid for {_endpoints(len(run.failures))} in the preview.")
+
+
+def _update_each(bulk: BulkUpdate, run: _Run, streams: Streams) -> None:
+    status, warned = StatusLine(streams), Counter[str]()
+    try:
+        for done, target in enumerate(run.targets, 1):
+            try:
+                with errors_as_options(FIELD_FLAGS):
+                    outcome, warnings = bulk.update(target)
+                run.outcomes[outcome] += 1
+                notes = [f"Warning: {target}: {each}" for each in warnings if each not in warned]
+                warned.update(each for each in warnings if each in warned or len(warned) < _MAX_DISTINCT_WARNINGS)
+                if outcome == "skipped":
+                    notes.append(f"Skipped {target}: it was deleted, or no longer matches.")
+            except ApiError as error:
+                run.failures[target] = str(error)
+                notes = [f"Could not update {target}: {error}"]
+            progress = f"Processed {done:,} of {len(run.targets):,}"
+            if done % _LOG_EVERY == 0 and streams.progress_stream() is None:
+                notes.append(progress)
+            for each in notes:
+                status.show("")
+                streams.note(each)
+            status.show(progress)
+    finally:
+        status.show("")
+        streams.warn(*(f"{_endpoints(count)} in all: {text}" for text, count in warned.items() if count > 1))
+
+
+def _show_result(run: _Run, streams: Streams) -> None:
+    counts = run.counts
+    others = ", ".join(f"{count:,} {name}" for name, count in counts.items() if count and name != "updated")
+    streams.mark_done(f"the command updated {_endpoints(counts['updated'])}")
+    text = f"Updated {_endpoints(counts['updated'])}{f' ({others})' if others else ''}."
+    streams.result({"dry_run": False, **run.document()}, text)
+    if counts["remaining"]:
+        streams.note("Stopped early. To finish, run the same command again.")
+
+
+def _endpoints(count: int) -> str:
+    return f"{count:,} endpoint{'' if count == 1 else 's'}"

@@ -1,0 +1,80 @@
+"""Turn the flags of `relay endpoints update` into a request for one endpoint, keeping the parts that they omit."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from typing import Any
+
+import click
+
+from relay.cli.input.endpoint_options import FIELD_FLAGS, RESETTABLE, changed_headers, read_body
+from relay.cli.input.options import FiniteFloat
+from relay.cli.output.streams import Streams
+from relay.domain.delivery.headers import is_credential
+from relay.domain.endpoints.config import OPTIONS
+from relay.transports.registry import CREDENTIALS
+
+_OF_ONE_ENDPOINT = ("url", "name", "source", "sign_as_vendor", "tls", "oauth2", *CREDENTIALS)
+_DELIVERY_OPTIONS = {"retry", "success_statuses", *(each.name for each in OPTIONS)} - {"method", "when_disabled"}
+
+
+@dataclass(frozen=True, slots=True)
+class EndpointEdit:
+    """A requested change. `reset` names the `fields` that do not build on their current values."""
+
+    fields: dict[str, Any]
+    removed_headers: tuple[str, ...]
+    reset: tuple[str, ...]
+    is_bulk: bool
+
+    @property
+    def can_affect_events(self) -> bool:
+        """Whether the change could alter which events an endpoint gets, or what its script sees."""
+        return bool(self.removed_headers or self.fields.keys() - _DELIVERY_OPTIONS)
+
+    def body_for(self, current: Callable[[], Mapping[str, Any]]) -> dict[str, Any]:
+        """Return the body of the PATCH. `current` returns the endpoint, and is called only if a value needs it."""
+        body = dict(self.fields)
+        if self.removed_headers or "headers" in body:
+            body["headers"] = changed_headers(current()["headers"], body.get("headers", {}), self.removed_headers)
+        for group in ("hmac", "tls", "oauth2", *CREDENTIALS, *(["metadata"] if self.is_bulk else [])):
+            if body.get(group) and group not in self.reset:
+                old = current().get(group) or {}
+                body[group] = old | body[group]
+                if group == "oauth2" and "params" in self.fields[group]:
+                    params = old.get("params", {}) | self.fields[group]["params"]
+                    body[group]["params"] = {name: value for name, value in params.items() if value}
+        return body
+
+
+def read_edit(given: Mapping[str, Any], streams: Streams, *, is_bulk: bool) -> EndpointEdit:
+    """Read the flags. Raise `click.UsageError` if they change nothing, conflict, or do not suit many endpoints."""
+    fields, reset = read_body(given, streams), []
+    for choice, (field, default) in RESETTABLE.items():
+        if choice in given["reset"]:
+            if field in fields and field not in ("hmac", *CREDENTIALS):
+                raise click.UsageError(f"Use either --reset {choice} or a new value, not both.")
+            fields.setdefault(field, default)
+            reset.append(field)
+    if not fields and not given["removed"]:
+        raise click.UsageError("Nothing to change. Pass at least one option, such as --rate 50.")
+    if is_bulk:
+        _check_bulk(fields, given)
+    return EndpointEdit(fields, given["removed"], tuple(reset), is_bulk)
+
+
+def _check_bulk(fields: Mapping[str, Any], given: Mapping[str, Any]) -> None:
+    headers = dict.fromkeys(given["removed"], "") | fields.get("headers", {})
+    own = [FIELD_FLAGS.get(name, f"--{name}-*") for name in _OF_ONE_ENDPOINT if name in fields]
+    own += ["--header-file"] if given["header_files"] else []
+    own += (f"A credential such as {name}" for name, value in headers.items() if is_credential(name, value))
+    if own:
+        raise click.UsageError(f"{own[0]} belongs to one endpoint. Name the endpoint instead of using --all.")
+    # The API checks these too, but would report the same mistake for every endpoint.
+    for option in OPTIONS:
+        if option.value_type in (int, float) and fields.get(option.name) is not None:
+            try:
+                FiniteFloat(option.minimum, option.maximum)(fields[option.name])
+            except click.BadParameter as error:
+                raise click.BadParameter(error.message, param_hint=option.flag) from None

@@ -1,0 +1,101 @@
+"""Count the endpoints that a changed default leaves on the old value, and give the command that updates them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any, NamedTuple
+
+from relay.domain.auth.tenants import TenantConfig, TenantKind
+from relay.domain.endpoints.config import EndpointConfig
+from relay.domain.endpoints.handlers import FIELDS as HANDLER_FIELDS
+from relay.domain.endpoints.selection import is_same, matches
+from relay.services.context import Context
+from relay.services.deps import ServiceDeps
+from relay.services.endpoints.defaults import CUSTOMER_FIELDS, FIELDS, defaults_of
+from relay.services.endpoints.models import config_fields
+from relay.services.endpoints.validation import default_in_flight
+from relay.store.auth.tenants import EndpointGroup, TenantRow
+from relay.store.db.errors import StoreUnavailable
+from relay.transports.registry import DRIVERS, option_errors
+from relay.wording.endpoint_flags import bulk_command
+
+MAX_COUNTED = 20_000
+
+_COUPLED = (CUSTOMER_FIELDS, ("ordering", "latest_only"))
+"""Options that one command must change together. Otherwise, an endpoint could be unsigned or invalid in between."""
+
+
+class _Change(NamedTuple):
+    """The values that identify an endpoint with the old default, and the values that it would get."""
+
+    old: dict[str, Any]
+    new: dict[str, Any]
+
+
+async def old_default_warnings(ctx: Context, tenant: TenantRow, changed: TenantConfig) -> list[str]:
+    """Describe the endpoints that have a default which `changed` replaces. Call this outside any transaction."""
+    if not (tenant.config.kind is changed.kind is TenantKind.ORGANIZATION):
+        return []
+    changes = list(_changes(ctx.deps, defaults_of(ctx.deps, tenant.config), defaults_of(ctx.deps, changed)))
+    if not changes:
+        return []
+    options = ["source", *(name for each in changes for name in each.old)]
+    try:
+        groups, is_complete = await ctx.deps.tenants.group_endpoints(tenant.id, options, MAX_COUNTED)
+    except StoreUnavailable:  # The change may already be saved, so this must not report a failure.
+        return ["Existing endpoints keep the old defaults. Relay could not count them: the database is unavailable."]
+    return [text for each in changes for text in _describe(tenant.id, each, groups, is_complete=is_complete)]
+
+
+def _changes(deps: ServiceDeps, before: Mapping[str, Any], after: Mapping[str, Any]) -> Iterator[_Change]:
+    old, new = _new_endpoint(deps, before), _new_endpoint(deps, after)
+    changed = [
+        name for name in FIELDS if before.get(name) != after.get(name) and not is_same(name, old[name], new[name])
+    ]
+    for names in dict.fromkeys(next((each for each in _COUPLED if name in each), (name,)) for name in changed):
+        yield _Change(
+            {name: old[name] for name in names if name in changed or old[name]},
+            {name: new[name] for name in names if name in changed},
+        )
+
+
+def _new_endpoint(deps: ServiceDeps, defaults: Mapping[str, Any]) -> dict[str, Any]:
+    in_flight = default_in_flight(deps, adaptive=defaults.get("adaptive_concurrency", False))
+    return {**config_fields(EndpointConfig("", "", max_in_flight=in_flight), full_url=True), **defaults}
+
+
+def _describe(
+    organization: str, change: _Change, groups: Sequence[EndpointGroup], *, is_complete: bool
+) -> Iterator[str]:
+    """Leave out the endpoints that would not inherit the new value, adding a condition only where one is needed."""
+    conditions, names = dict(change.old), ", ".join(f"`{name}`" for name in change.new)
+    found = [each for each in groups if matches(each.options, conditions.items())]
+    handlers_differ = not change.new.keys().isdisjoint((*HANDLER_FIELDS, *CUSTOMER_FIELDS))
+    if handlers_differ and (not is_complete or any(each.options["source"] for each in found)):
+        conditions["source"] = None
+        found = [each for each in found if not each.options["source"]]
+    customers = [each for each in found if not each.is_own]
+    transports = {each.transport for each in customers} | (set() if is_complete else {"http"})
+    inheriting = sorted(each for each in transports if _inherits(each, change))
+    needs_transport = not is_complete or len(inheriting) < len(transports)
+    caveats = "" if is_complete else "Relay counted only some endpoints. "
+    if not change.new.keys().isdisjoint(CUSTOMER_FIELDS):
+        caveats += "That includes any customer that chose the same format as its own. "
+    for transport in inheriting if needs_transport or not inheriting else [None]:
+        count = sum(each.endpoints for each in customers if transport in (None, each.transport))
+        command = bulk_command(organization, conditions | ({"transport": transport} if transport else {}), change.new)
+        yield (
+            f"{'' if is_complete else 'At least '}{_have(count, 'of your customers')} the old default for {names}. "
+            f"{caveats}To apply the new default, run: {command}"
+        )
+    if own := sum(each.endpoints for each in found if each.is_own and _inherits(each.transport, change)):
+        yield f"{_have(own, 'of the organization itself')} the old default for {names}. Update each one by name."
+
+
+def _inherits(transport: str, change: _Change) -> bool:
+    driver = DRIVERS[transport]
+    return driver.defaults.keys().isdisjoint(change.new) and not any(option_errors(driver, change.new))
+
+
+def _have(count: int, owner: str) -> str:
+    return f"1 endpoint {owner} has" if count == 1 else f"{count:,} endpoints {owner} have"

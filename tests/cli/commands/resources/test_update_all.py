@@ -1,0 +1,233 @@
+"""Test `relay endpoints update --all`, its previews, and the command that a changed default prints."""
+
+import json
+import re
+import shlex
+from contextlib import closing, contextmanager
+from uuid import uuid4
+
+import httpx
+import pytest
+
+from relay.api_client import ApiClient
+from relay.cli.api.bulk_preview import preview_sample
+from relay.cli.api.bulk_update import BulkUpdate, Target
+from relay.cli.input.endpoint_edit import EndpointEdit
+from relay.command_errors import CommandFailed
+from tests.cli.conftest import EXAMPLE_KEY, Shell, run_on_terminal
+from tests.support.installation import Installation
+
+URL = "http://127.0.0.1:9/hook"
+ALL = "endpoints update --all"
+
+
+@pytest.fixture(scope="module")
+def operator(tmp_path_factory, shared_dsn):
+    settings = {"RELAY_SECRET_KEYS": EXAMPLE_KEY}
+    key = Shell(DATABASE_URL=shared_dsn, **settings).run_json("keys", "create", "--local", "--scope", "operator")
+    with closing(Installation(tmp_path_factory.mktemp("bulk"), shared_dsn, settings)) as installation:
+        url, headers = installation.gateway().url, {"authorization": f"Bearer {key['secret']}"}
+        with httpx.Client(base_url=url, headers=headers, trust_env=False, timeout=30) as http:
+            yield http
+
+
+class Organization:
+    """A new organization, and a shell with its admin key."""
+
+    def __init__(self, http):
+        self.http = http
+        self.id = self.call("POST", "tenants", "acct_default", name="Acme", kind="organization")["id"]
+        self.shell = self.shell_in(self.id)
+
+    def call(self, method, path, tenant, /, **body):
+        response = self.http.request(method, f"/v1/{path}", json=body or None, headers={"relay-tenant": tenant})
+        assert response.is_success, response.text
+        return response.json() if response.content else None
+
+    def shell_in(self, tenant, scope="admin"):
+        key = self.call("POST", "keys", tenant, name=uuid4().hex, scopes=[scope])
+        return Shell(RELAY_URL=str(self.http.base_url), RELAY_API_KEY=key["secret"])
+
+    def add(self, tenant=None, **options):
+        tenant = tenant or self.call("PUT", f"tenants/c{uuid4().hex}", self.id, name="Customer")["id"]
+        return self.call("POST", "endpoints", tenant, **{"url": URL, "name": "main", **options})
+
+    def on(self, endpoint, method="GET", /, **body):
+        return self.call(method, f"endpoints/{endpoint['id']}", endpoint["tenant"], **body)
+
+    def values(self, name, *endpoints):
+        return [self.on(each)[name] for each in endpoints]
+
+    def run(self, command, code=0, shell=None):
+        done = (shell or self.shell).run(*shlex.split(command))
+        assert done.returncode == code, done.stderr
+        return json.loads(done.stdout or "null"), done.stderr.decode()
+
+
+@pytest.fixture
+def acme(operator):
+    return Organization(operator)
+
+
+def test_only_matching_endpoints_of_one_organizations_customers_change(acme, operator):
+    usual, exception = acme.add(), acme.add(rate_per_second=3)
+    others = acme.add(acme.id), acme.add(event_types=["relay.notice"]), Organization(operator).add()
+    root = acme.shell_in("acct_default", "operator")
+    command = f"{ALL} --where rate_per_second=10 --rate 50"
+    acme.run(command, 2)
+    run_on_terminal(acme.shell, *command.split(), typed=b"n\n")
+    for shell in (root, acme.shell_in(usual["tenant"])):
+        acme.run(f"{command} --yes", 2, shell)
+    for tenant in ("*", usual["tenant"], "acct_default"):
+        acme.run(f"{command} --yes --tenant {tenant}", 2, root)
+    assert [acme.run(f"{command} --yes --tenant {acme.id}", shell=root)[0]["updated"] for _ in range(2)] == [1, 0]
+    assert acme.values("rate_per_second", usual, exception, *others) == [50, 3, 10, 10, 10]
+    run_on_terminal(acme.shell, *f"{ALL} --burst 7".split(), typed=b"y\n")
+    assert acme.run(f"{ALL} --burst 7 --yes")[0]["unchanged"] == 2
+    assert acme.run(f"{ALL} --burst 8 --yes", 1, acme.shell_in(acme.id, "read"))[0]["remaining"] == 2
+
+
+def test_where_reads_each_kind_of_value(acme):
+    acme.add()
+    acme.add(channels=["a", "b"], max_age_seconds=3600, adaptive_concurrency=True, retry={"base_seconds": 60})
+    for where in (
+        *("channels=", "channels=b,a", 'channels=["a","b"]', "max_age_seconds=1h", "max_age_seconds=null"),
+        *("adaptive_concurrency=true", 'retry={"base_seconds":60}', "retry.preset=patient", "retry.base_seconds=1m"),
+    ):
+        assert acme.run(f"{ALL} --where '{where}' --where burst=20 --rate 10 --yes")[0]["matched"] == 1, where
+
+
+@pytest.mark.parametrize(
+    "flags",
+    [
+        *(f"--where {each}" for each in ("rate=10", "burst", "burst=", "burst=x", "signature=svx", "retry=patient")),
+        *('--where retry={"prest":"svix"}', "--where burst=1 --where burst=2", "--where headers.Authorization=x"),
+        *(f"--url {URL}", "--name a", "--reset tls", "--oauth2-client-id a", "--source a", "main", "--rate 0"),
+        *("--header Authorization:x", "--remove-header authorization"),
+    ],
+)
+def test_mistakes_are_usage_errors(offline, flags):
+    assert offline.run(*f"{ALL} --yes --burst 5 {flags}".split()).returncode == 2
+
+
+def test_own_values_stay_and_a_failure_stops_nothing(acme):
+    own = acme.add(headers={"Authorization": "Bearer x", "X-Old": "1"}, metadata={"plan": "pro"})
+    pull, plain = acme.add(transport="pull", url=None), acme.add()
+    result, errors = acme.run(f"{ALL} --header X-New:1 --remove-header x-old --metadata a=b --yes", 1)
+    assert [each["id"] for each in result["failures"]] == [pull["id"]]
+    assert pull["id"] in errors
+    assert acme.values("headers", own, plain) == [{"Authorization": "***", "X-New": "1"}, {"X-New": "1"}]
+    assert acme.on(own)["metadata"] == {"plan": "pro", "a": "b"}
+
+
+@contextmanager
+def raising_rates(acme, **hooks):
+    with httpx.Client(
+        base_url=acme.http.base_url, headers=acme.http.headers, trust_env=False, event_hooks=hooks
+    ) as http:
+        edit = EndpointEdit({"rate_per_second": 50, "headers": {"X-New": "1"}}, (), (), is_bulk=True)
+        yield BulkUpdate(ApiClient(http), acme.id, [("rate_per_second", 10)], edit, [].append, (0, 0, 0))
+
+
+def target(endpoint):
+    return Target(*map(endpoint.get, Target._fields))
+
+
+@pytest.mark.parametrize(
+    ("edit", "outcome", "headers"),
+    [({"rate_per_second": 3}, "skipped", set()), ({"headers": {"X-Own": "1"}}, "updated", {"X-Own", "X-New"})],
+)
+def test_a_concurrent_edit_or_deletion_wins(acme, edit, outcome, headers):
+    endpoint, edits = acme.add(), [edit]
+
+    def interfere(request):
+        if request.method == "PATCH" and edits:
+            acme.on(endpoint, "PATCH", **edits.pop())
+
+    with raising_rates(acme, request=[interfere]) as bulk:
+        assert bulk.update(target(endpoint))[0] == outcome
+        assert acme.on(endpoint)["headers"].keys() == headers
+        acme.on(endpoint, "DELETE")
+        assert bulk.update(target(endpoint))[0] == "skipped"
+        acme.call("DELETE", f"tenants/{endpoint['tenant']}", acme.id)
+        assert bulk.update(target(endpoint))[0] == "skipped"
+
+
+def test_temporary_failures_are_retried_within_a_bound(acme):
+    endpoint, statuses = acme.add(), [429, 503]
+
+    def fail(response):
+        if statuses:
+            response.status_code = statuses.pop()
+        elif response.request.method == "PATCH":
+            raise httpx.ReadError("The response was lost.")
+
+    with raising_rates(acme, response=[fail]) as bulk:
+        assert bulk.update(target(endpoint))[0] == "unchanged"
+        assert acme.on(endpoint)["rate_per_second"] == 50
+        statuses += [503] * 4
+        with pytest.raises(CommandFailed):
+            bulk.update(target(endpoint))
+
+
+DEFAULTS = [
+    {"rate_per_second": 0.5, "timeout_seconds": 4, "user_agent": "Acme's hooks/1.0", "success_statuses": [409, 404]},
+    {"retry": {"max_attempts": 4, "base_seconds": 2}, "max_in_flight": 4, "adaptive_concurrency": True},
+    {"ordering": "key", "latest_only": True, "delay_seconds": 60, "breaker_holds": "all", "description": "-a $b"},
+    {"signature": "none", "hmac": {"header": "X-Mac", "prefix": "v0="}, "event_id_header": "X-Id"},
+    {"hmac": {"header": "X-Other"}},
+    None,
+]
+
+
+def test_printed_commands_give_old_endpoints_what_new_ones_get(acme):
+    old, exception = acme.add(), acme.add(rate_per_second=3)
+    acme.add(transport="pull", url=None)
+    for defaults in DEFAULTS:
+        _, warnings = acme.run(
+            f"admin tenants update {acme.id} --endpoint-defaults {shlex.quote(json.dumps(defaults))}"
+        )
+        for count, command in re.findall(r"(\d+) endpoint.* relay (endpoints update .*)", warnings):
+            assert acme.run(f"{command} --yes")[0]["updated"] == int(count), command
+        new, updated = acme.add(), acme.on(old)
+        assert {name for name in updated if updated[name] != new[name]} == {"id", "tenant", "created_at", "updated_at"}
+        acme.on(new, "DELETE")
+    assert acme.on(exception)["rate_per_second"] == 3
+
+
+def test_apply_and_its_dry_run_print_the_command(acme, tmp_path):
+    endpoint, file = acme.add(), tmp_path / "relay.yaml"
+    file.write_text("settings: {endpoint_defaults: {rate_per_second: 50}}")
+    for flags, expected in ((["--dry-run"], 1), ([], 1), ([], 0)):
+        done = acme.shell.run("apply", str(file), "--text", *flags)
+        assert (done.stdout + done.stderr).count(b"--all --where rate_per_second=10 --rate 50") == expected, done
+    assert acme.on(endpoint)["rate_per_second"] == 10
+
+
+def test_reset_names_the_organizations_default(acme):
+    endpoint = acme.add()
+    one = f"endpoints update main --tenant {endpoint['tenant']}"
+    for command in (f"{ALL} --yes", one, f"endpoints update {endpoint['id']}"):
+        assert "--preset patient" in acme.run(f"{command} --reset retry")[1]
+    assert acme.on(endpoint)["retry"] is None
+    assert acme.run(f"{one} --reset max-age")[1] == ""
+    assert "--reset" in acme.run("endpoints update main --reset retry", shell=acme.shell_in(endpoint["tenant"]))[1]
+
+
+def test_previews_warn_but_never_block(acme):
+    endpoints = [acme.add() for _ in range(3)]
+    for each in endpoints:
+        headers = {"relay-tenant": each["tenant"], "relay-event-type": "invoice.paid", "idempotency-key": "inv-1"}
+        acme.http.post("/v1/events", json={}, headers=headers).raise_for_status()
+    one = f"endpoints update {endpoints[0]['id']}"
+    assert acme.run(f"{one} --event-type invoce.* --dry-run")[0]["impact"]["removed"] == 1
+    assert acme.run(f"{ALL} --where channels= --channel v1 --dry-run")[0]["impact"]["removed"] == 3
+    assert acme.run(f"{ALL} --latest-only true --dry-run", 1)[0]["failed"] == 3
+    assert acme.values("updated_at", *endpoints) == [each["updated_at"] for each in endpoints]
+    with raising_rates(acme) as bulk:
+        coverage = preview_sample(bulk, list(map(target, endpoints)), 2).impact()["coverage"]
+    assert (coverage["endpoints"], coverage["complete"]) == (2, False)
+    assert acme.run(f"{one} --event-type invoice.*")[1] == ""
+    for command in (one, f"{ALL} --yes"):
+        assert "invoice.paid" in acme.run(f"{command} --channel v1")[1]
+    assert acme.values("channels", *endpoints) == [["v1"]] * 3

@@ -1,0 +1,13 @@
+"""Test that the console gives the command for the endpoints that a changed default leaves behind."""
+
+
+async def test_saving_a_default_shows_the_command(harness, browser):
+    relay = harness.relay
+    await relay.send("PATCH", "/v1/tenants/acct_default", {"kind": "organization"})
+    await relay.send("PUT", "/v1/tenants/ada", {})
+    relay.default_headers.append(("relay-tenant", "ada"))
+    await relay.create()
+    path = "/console/settings/tenants/acct_default/settings"
+    await browser.get(path)
+    page = await browser.post(path, {"endpoint_defaults": '{"burst": 7}'})
+    assert "relay endpoints update --all --where burst=20 --burst 7 --tenant acct_default" in page.text
