@@ -790,6 +790,7 @@ CREATE TABLE public.dead_letter_jobs (
     failures integer DEFAULT 0 NOT NULL,
     last_error text,
     user_name text,
+    maybe_outdated bigint DEFAULT 0 NOT NULL,
     CONSTRAINT dead_letter_jobs_status_check CHECK ((status = ANY (ARRAY['running'::text, 'done'::text, 'canceled'::text])))
 );
 
@@ -1227,6 +1228,7 @@ CREATE TABLE public.replays (
     last_error text,
     expired bigint DEFAULT 0 NOT NULL,
     as_listed boolean DEFAULT false NOT NULL,
+    maybe_outdated bigint DEFAULT 0 NOT NULL,
     CONSTRAINT replays_check CHECK (((status = 'running'::text) = (finished_at IS NULL))),
     CONSTRAINT replays_mode_check CHECK ((mode = ANY (ARRAY['missing'::text, 'failed'::text, 'all'::text]))),
     CONSTRAINT replays_status_check CHECK ((status = ANY (ARRAY['running'::text, 'done'::text, 'canceled'::text])))

@@ -112,7 +112,7 @@ async def test_a_retried_request_replaces_no_newer_event(harness):
     for name in ("newer", "newest"):
         assert await send(harness, source, b'{"id": "k", "n": "%s"}' % name.encode(), event_id=name) == 200
     assert await retry(harness, source) == {"accepted": 1}
-    assert await latest.drain() == ["newest", "old"]
+    assert await latest.drain() == ["newest"]
 
 
 async def test_a_wrong_header_name_can_be_fixed_too(harness):

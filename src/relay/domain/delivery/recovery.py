@@ -41,6 +41,7 @@ class RecoveryCounts:
     redriven: int = 0
     replayed: int = 0
     expired: int = 0
+    maybe_outdated: int = 0
 
     @property
     def queued(self) -> int:

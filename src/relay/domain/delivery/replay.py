@@ -92,6 +92,7 @@ class Replay:
     total: int | None = None
     last_error: str | None = None
     expired: int = 0
+    maybe_outdated: int = 0
 
     @property
     def progress(self) -> float:

@@ -125,7 +125,7 @@ def latest_only_warnings(endpoint: Subscriber, sources: Iterable[Producer], solv
     if keyed := sorted(f'"{each.name}"' for each in vendors if not each.lacks_ordering_key):
         warnings.append(
             f"Events from {_listed(keyed)} can arrive out of order, and `latest_only` keeps the last to arrive. "
-            "A rejected request arrives when you retry it. Have your handler fetch the current state from the vendor."
+            "Have your handler fetch the current state from the vendor."
         )
     return warnings
 

@@ -25,8 +25,8 @@ MAX_BYTES = 64 * 1024 * 1024
 MAX_DAYS = 7
 """The bounds for one source. A rejection expires before the idempotency key of a later redelivery does."""
 
-RETRIED_MARK = ("relay-retried", "")
-"""Stored among the headers of a retried rejection's event, so that it replaces no newer event. It is never sent."""
+RETRIED_HEADER = "relay-retried"
+"""Stores the time at which a retried rejection first arrived, for `latest_only`. It is never sent."""
 
 _MAX_TEST_BYTES = 8 * 1024
 """A larger unverified body is no handshake, so it is not parsed."""

@@ -80,6 +80,11 @@ class DeadLettersCounted(ResponseModel):
     as_of: Timestamp = Field(
         description="The time of this call. Pass it as `until` in later calls to exclude newer dead letters."
     )
+    maybe_outdated: int = Field(
+        default=0,
+        exclude_if=lambda count: not count,
+        description="Present if dead letters were held back because a `latest_only` endpoint may have a later event.",
+    )
 
 
 class DeadLetterShown(ResponseModel):

@@ -165,6 +165,7 @@ async def _run_bulk(
             dry_run=selection.dry_run,
             count=counted.count,
             more=counted.more,
+            maybe_outdated=counted.maybe_outdated,
             next_cursor=None if counted.next is None else listing.write_cursor(counted.next),
             as_of=timestamps.write(await redrive.as_of()),
         )

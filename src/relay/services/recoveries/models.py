@@ -72,6 +72,9 @@ class RecoveryShown(ResponseModel):
     redriven: int = Field(description="Dead letters, and deliveries that were waiting for a retry.")
     replayed: int = Field(description="Events that were skipped while their endpoint was disabled.")
     expired: int = Field(description="Events that were not sent because their payloads had expired or were erased.")
+    maybe_outdated: int = Field(
+        default=0, description="Events that were not sent because a `latest_only` endpoint may have a later one."
+    )
     examined: int = Field(description="The number of candidate deliveries examined so far.")
     endpoints: RecoveredEndpoints
     progress: float = Field(description="The finished share of the work found so far, from 0 to 1.")
@@ -94,6 +97,7 @@ class RecoveryShown(ResponseModel):
             redriven=counts.redriven,
             replayed=counts.replayed,
             expired=counts.expired,
+            maybe_outdated=counts.maybe_outdated,
             examined=counts.examined,
             endpoints=RecoveredEndpoints.model_validate(asdict(counts)),
             progress=1.0 if recovery.status is ReplayStatus.DONE else round(counts.progress, 4),

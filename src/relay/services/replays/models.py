@@ -65,6 +65,9 @@ class ReplayShown(ResponseModel):
     as_listed: bool = False
     count: int = Field(description="The number of deliveries queued so far. A dry run only counts them.")
     expired: int = Field(description="Events that were not sent because their payloads had expired or were erased.")
+    maybe_outdated: int = Field(
+        default=0, description="Events that were not sent because a `latest_only` endpoint may have a later one."
+    )
     examined: int = Field(description="The number of the tenant's events examined so far.")
     progress: float = Field(description="An estimate of the examined share of the period, from 0 to 1.")
     created_at: Timestamp
@@ -88,6 +91,7 @@ class ReplayShown(ResponseModel):
             as_listed=spec.as_listed,
             count=replay.count,
             expired=replay.expired,
+            maybe_outdated=replay.maybe_outdated,
             examined=replay.examined,
             progress=round(replay.progress, 4),
             created_at=timestamps.write(replay.created_at),

@@ -11,6 +11,7 @@ from relay.domain.events.receipt import ReceiptOutcome
 from relay.store.auth import audit
 from relay.store.db.filters import DeadLetterFilter
 from relay.store.dead_letters.listing import PICK_WINDOWS, DeadLetterCursor, pick
+from relay.store.dead_letters.outdated import drop_outdated
 from relay.store.dead_letters.requeue import Requeuer
 from relay.store.dead_letters.unrouted import MAX_FAN_OUT, current_rules, route_again
 from relay.store.queue.ordering import replace_outdated
@@ -26,6 +27,7 @@ class BulkResult:
     count: int
     more: bool
     next: DeadLetterCursor | None = field(default=None, compare=False)
+    maybe_outdated: int = 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,8 +69,9 @@ class BulkActions:
             redrivable=rules,
             windows=self.limits.windows,
         )
+        picked, maybe_outdated = await drop_outdated(requeuer, picked, rules)
         if dry_run:
-            return BulkResult(picked.count, picked.next is not None, picked.next)
+            return BulkResult(picked.count, picked.next is not None, picked.next, maybe_outdated)
         rows = await requeuer.restart(picked.deliveries, "dead", filters.until, is_bulk=True)
         locked = await requeuer.lock_receipts({*(row["receipt_id"] for row in rows), *picked.unrouted})
         await requeuer.reopen(rows)
@@ -79,8 +82,11 @@ class BulkActions:
         await requeuer.queue_behind_live({row["id"]: row["endpoint_id"] for row in rows} | created)
         count = len(rows) + len({each.receipt_id for each in routed}) + requeuer.closed[ReceiptOutcome.NO_SUBSCRIBERS]
         await self._audit(AuditAction.DEAD_LETTERS_REDRIVE, filters, count)
-        # Events that were left for later come before `picked.next`, so keep the old cursor.
-        return BulkResult(count, has_more or picked.next is not None, after if has_more else picked.next)
+        if has_more:
+            # Events that were left for later come before `picked.next`, so keep the old cursor. The call that
+            # moves it counts those that may be outdated.
+            return BulkResult(count, more=True, next=after)
+        return BulkResult(count, picked.next is not None, picked.next, maybe_outdated)
 
     async def discard(
         self,

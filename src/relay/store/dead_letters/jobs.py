@@ -38,6 +38,7 @@ class BulkJob:
     count: int = 0
     last_error: str | None = None
     created_at: datetime | None = None
+    maybe_outdated: int = 0
 
 
 class BulkJobStore:
@@ -111,7 +112,7 @@ class BulkSteps(JobSteps):
         except UnknownConsumer:  # The endpoint was renamed, so the filter no longer says what the user confirmed.
             await cancel_job(on(connection), BULK_JOBS, job["tenant"], bulk.id)
         else:
-            progress = (result.count, result.more, _json(result.next))
+            progress = (result.count, result.more, _json(result.next), result.maybe_outdated)
             await on(connection).execute("advance_bulk_job", bulk.id, *progress)
         effect = requeuer.effect
         return StepResult(events=effect.events, has_new_deliveries=effect.has_new_deliveries)
@@ -124,5 +125,13 @@ def _json(value: object) -> str:
 def _read(row: asyncpg.Record) -> BulkJob:
     filters, status = msgspec.json.decode(row["filters"], type=DeadLetterFilter), ReplayStatus(row["status"])
     return BulkJob(
-        row["id"], row["is_discard"], filters, row["total"], status, row["count"], row["last_error"], row["created_at"]
+        row["id"],
+        row["is_discard"],
+        filters,
+        row["total"],
+        status,
+        row["count"],
+        row["last_error"],
+        row["created_at"],
+        row["maybe_outdated"],
     )

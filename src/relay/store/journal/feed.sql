@@ -38,7 +38,8 @@ order by j.number;
 -- Void and erased events are omitted, and so are the headers that only Relay reads.
 select j.receipt_id, j.event_id, j.type, j.source, j.received_at, j.partition, j.number, j.content_type, j.payload,
        jsonb_path_query_array(j.forwarded, 'strict $[*] ? (@[0] != "relay-script-params" && @[0] != "relay-vendor"
-                                                           && @[0] != "relay-size-limit" && @[0] != "relay-tag")')
+                                                           && @[0] != "relay-size-limit" && @[0] != "relay-tag"
+                                                           && @[0] != "relay-retried")')
            as forwarded,
        jsonb_path_query_array(j.forwarded, 'strict $[*] ? (@[0] == "relay-vendor")') as from_vendor, j.hops
 from unnest($2::uuid[]) as w (id)

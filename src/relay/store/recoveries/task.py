@@ -82,6 +82,8 @@ class TaskStep:
         elif not task["is_in_scope"] or not (can_queue or can_enable):
             self._counts.left_alone = 1
             await self._end()
+        elif task["is_assigning_series"] and not task["dry_run"]:
+            await self._continue(phase, self._limits.poll_seconds)
         else:
             await {Phase.START: self._start, Phase.LIST: self._list, Phase.SEND: self._send}[phase]()
         return self._counts
@@ -89,9 +91,6 @@ class TaskStep:
     async def _start(self) -> None:
         task = self._task
         if task["is_ordered"] and not task["dry_run"]:
-            if task["is_assigning_series"]:  # Wait before the hold, which would stop live events too.
-                await self._continue(Phase.START, self._limits.poll_seconds)
-                return
             await self._hold_order()
         if task["is_active"]:
             self._counts.probed = int(task["is_blocked"])
@@ -158,7 +157,7 @@ class TaskStep:
             task["created_at"],
         )
         counts.redriven, counts.replayed, counts.expired = await sender.queue(selected)
-        self.closed = sender.closed
+        self.closed, counts.maybe_outdated = sender.closed, sender.maybe_outdated
         if not task["dry_run"]:
             await request_probes(connection, task["tenant"], {task["endpoint_id"]: None})
         if await self._drop_listed(counts.examined):

@@ -80,6 +80,7 @@ class ReplaySteps(JobSteps):
         (row,) = await on(connection).fetch("read_replay_step", self._page_size, job["id"])
         replay, state = read_replay(row), EndpointState(row["endpoint_status"])
         closed: tuple[ReceiptsClosed, ...] = ()
+        maybe_outdated = 0
         if replay.status is not ReplayStatus.RUNNING:
             await self._drop_listed(connection, replay, LISTED_PAGES * self._page_size)
             step = _Progress(replay.status, replay.reached)
@@ -91,9 +92,9 @@ class ReplaySteps(JobSteps):
         else:
             sender = EventSender(connection, endpoint_rule(row), self._entropy, dry_run=replay.spec.dry_run)
             step = await self._examine_page(connection, replay, sender, row["page_size"])
-            closed = sender.closed
+            closed, maybe_outdated = sender.closed, sender.maybe_outdated
         progress = (step.status, step.reached, step.examined, step.counted, step.wait_seconds, step.expired)
-        await on(connection).execute("advance_replay", replay.id, *progress)
+        await on(connection).execute("advance_replay", replay.id, *progress, maybe_outdated)
         if not step.counted or replay.spec.dry_run:
             return StepResult(step.examined, closed)
         return StepResult(step.examined, (ReceiptsRedriven(step.counted), *closed), has_new_deliveries=True)

@@ -94,7 +94,10 @@ select w.receipt as receipt_id, d.id, j.erased_at is not null as is_erased, d.le
             when d.status = 'delivered' then 'delivered'
             when d.status = 'dead' or d.status = 'pending' and d.generation_attempts > 0 then 'failed'
             else 'in_progress' end as history,
-       (d.state in ('retrying', 'dead')) is true as is_listed_as_failed, o.is_outdated
+       (d.state in ('retrying', 'dead')) is true as is_listed_as_failed, o.is_outdated,
+       -- No later event has passed a delivery that holds its key.
+       (d.status <> 'delivered' and d.order_key is not null) is not true
+           and precedes_erased($2, w.day, w.receipt, (d.state = 'dead') is true) as precedes_erased
 from unnest($3::uuid[], $4::date[]) as w (receipt, day)
 cross join lateral (
     select r.unrouted_at from receipts r
@@ -105,7 +108,8 @@ cross join lateral (
     where j.day = w.day and j.receipt_id = w.receipt offset 0
 ) j
 left join lateral (
-    select d0.id, d0.status, d0.generation_attempts, d0.lease_token, d0.canceled_at, delivery_state(d0) as state
+    select d0.id, d0.status, d0.generation_attempts, d0.lease_token, d0.canceled_at, d0.order_key,
+           delivery_state(d0) as state
     from deliveries d0
     where d0.id between overlay(w.receipt::text placing '00000000' from 29)::uuid
                     and overlay(w.receipt::text placing 'ffffffff' from 29)::uuid
@@ -140,13 +144,13 @@ where d.id = any (array(
 ));
 
 -- name: advance_replay
--- parameters: id, status, reached receipt, newly examined, newly counted, seconds until the next step, newly expired
+-- parameters: id, status, reached receipt, newly examined, newly counted, seconds until the next step, newly expired, newly maybe outdated
 -- index: replays_pkey
 -- A dispatcher of 0.2.0 ignores the list and continues from `reached`, so it skips nothing but can repeat events.
 -- `due_at` keeps it away from a listed replay for as long as newer dispatchers take the steps.
 update replays p
 set status = $2, finished_at = case when $2::text <> 'running' then coalesce(p.finished_at, now()) end, reached = $3,
     examined = p.examined + $4, count = p.count + $5, next_step_at = clock_timestamp() + $6 * interval '1 second',
-    expired = p.expired + $7,
+    expired = p.expired + $7, maybe_outdated = p.maybe_outdated + $8,
     due_at = clock_timestamp() + case when p.listed is null then $6 * interval '1 second' else interval '2 minutes' end
 where p.id = $1;

@@ -64,6 +64,12 @@ def test_each_batch_has_its_own_idempotency_key(offline: Shell) -> None:
     assert len({call.key for call in requests}) == 3
 
 
+def test_dead_letters_that_are_held_back_are_reported(offline: Shell) -> None:
+    with scripted(lambda _: (202, {"dry_run": True, "count": 0, "more": False, "maybe_outdated": 3})) as api:
+        offline.environment["RELAY_URL"] = api.url
+        assert offline.run_json("dlq", "redrive") == {"dry_run": False, "count": 0, "maybe_outdated": 3}
+
+
 def test_dropped_response_is_retried_with_same_key(offline: Shell) -> None:
     letters = FakeDeadLetterApi(1_500)
     letters.batches_to_drop = [1]

@@ -15,6 +15,7 @@ from relay.cli.groups import Group
 from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP, fetch_list, limit_options
 from relay.cli.input.options import example
 from relay.cli.output.blocked import best_effort, endpoint_note, find_endpoint
+from relay.cli.output.outdated import note_maybe_outdated
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import show_fields, show_list
@@ -130,6 +131,7 @@ def _watch(relay: ApiClient, replay: dict[str, Any], streams: Streams) -> None:
 def _show(replay: dict[str, Any], streams: Streams) -> None:
     if expired := replay.get("expired"):
         streams.note(f"Not sent because their payloads had expired or were erased: {expired:,}")
+    note_maybe_outdated(streams, replay.get("maybe_outdated"))
     queued = "would be queued (dry run)" if replay["dry_run"] else "queued"
     progress = "" if replay["status"] == "done" else f" at {replay['progress']:.0%}"
     shown = {

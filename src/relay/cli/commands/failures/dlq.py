@@ -22,6 +22,7 @@ from relay.cli.groups import Group
 from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP, fetch_list, limit_options, type_option
 from relay.cli.input.options import endpoint_option, example, options, yes_option
 from relay.cli.input.stdin import confirm_unless, is_interactive
+from relay.cli.output.outdated import note_maybe_outdated
 from relay.cli.output.progress import ProgressBar
 from relay.cli.output.receipts import mark_test
 from relay.cli.output.streams import Streams
@@ -69,6 +70,7 @@ class CappedCount(NamedTuple):
 
     known: int
     more: bool
+    maybe_outdated: int = 0
 
     def capped(self, limit: int | None) -> CappedCount:
         return self if limit is None or self.known < limit else CappedCount(limit, more=False)
@@ -169,12 +171,16 @@ def change(
     body = {name: value for name, value in filters.items() if value is not None}
     is_spanning, done = relay.spans_tenants, _PAST_TENSE[action]
     counts = _count_by_tenant(relay, action, body, limit)
+    maybe_outdated = sum(each.maybe_outdated for each in counts.values())
+    note_maybe_outdated(streams, maybe_outdated)
+    held_back = {"maybe_outdated": maybe_outdated} if maybe_outdated else {}
+    counts = {tenant: each for tenant, each in counts.items() if each.known}
     counted = CappedCount(sum(each.known for each in counts.values()), any(each.more for each in counts.values()))
     where = f" in {len(counts)} tenants" if len(counts) > 1 else "".join(f" in {each}" for each in counts if each)
     if dry_run:
         document = {"dry_run": True, "count": counted.known, "more": counted.more}
         by_tenant = {"tenants": {tenant: each.known for tenant, each in counts.items()}} if is_spanning else {}
-        streams.result(document | by_tenant, f"{counted} would be {done}{where}")
+        streams.result(document | by_tenant | held_back, f"{counted} would be {done}{where}")
         return
     if counted.known > 1:
         up_to = f" (at most {limit})" if counted.more and limit is not None else ""
@@ -193,13 +199,13 @@ def change(
             raise
         if changed:
             streams.mark_done(f"{changed} dead letters were {done}")
-    streams.result({"dry_run": False, "count": changed}, f"{changed} {done}{where}")
+    streams.result({"dry_run": False, "count": changed} | held_back, f"{changed} {done}{where}")
 
 
 def _count_by_tenant(
     relay: ApiClient, action: str, body: dict[str, str], limit: int | None
 ) -> dict[str | None, CappedCount]:
-    """Count in each tenant that has matches, because the API changes one at a time. None is the current tenant."""
+    """Count in each tenant that may have matches, because the API changes one at a time. None is the current tenant."""
     counts: dict[str | None, CappedCount] = {}
     for tenant in _owners(relay, body) if relay.spans_tenants else [None]:
         remaining = None if limit is None else limit - sum(each.known for each in counts.values())
@@ -207,8 +213,7 @@ def _count_by_tenant(
             break
         if tenant is not None:
             relay.act_in(tenant)
-        if (count := _count(relay, action, body, remaining)).known:
-            counts[tenant] = count
+        counts[tenant] = _count(relay, action, body, remaining)
     return counts
 
 
@@ -222,17 +227,18 @@ def _owners(relay: ApiClient, body: dict[str, str]) -> list[str]:
 def _count(relay: ApiClient, action: str, body: dict[str, str], limit: int | None = None) -> CappedCount:
     """Count the matching dead letters, up to `limit` and `MAX_COUNTED`."""
     max_count = MAX_COUNTED if limit is None else min(limit, MAX_COUNTED)
-    count, more = 0, True
+    count, more, maybe_outdated = 0, True, 0
     cursor: dict[str, str] = {}
     while more and count < max_count:
         request = {**body, **cursor, "limit": max_count - count, "dry_run": True}
         response = relay.call("POST", _ROUTES[action], body=request)
         count, next_cursor = count + int(response["count"]), response.get("next_cursor")
         more = bool(response["more"])
+        maybe_outdated += response.get("maybe_outdated", 0)
         if next_cursor is None:
             break
         cursor = {"cursor": next_cursor}
-    return CappedCount(count, more and count != limit)
+    return CappedCount(count, more and count != limit, maybe_outdated)
 
 
 def _change_in_batches(

@@ -11,6 +11,7 @@ from relay.api_client import ApiClient
 from relay.cli.api.command import api_command
 from relay.cli.api.jobs import watch_job
 from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP
+from relay.cli.output.outdated import note_maybe_outdated
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import key_values, show
@@ -98,6 +99,7 @@ def _show(recovery: dict[str, Any], streams: Streams) -> None:
     show(streams, key_values(shown.items()))
     if expired := recovery.get("expired"):
         streams.note(f"Not sent because their payloads had expired or were erased: {expired:,}")
+    note_maybe_outdated(streams, recovery.get("maybe_outdated"))
     streams.note(
         "A recovery only queues deliveries. Those that are already queued are not counted, and are sent too. "
         "That includes failed deliveries whose retry is due. "

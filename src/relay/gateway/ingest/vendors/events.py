@@ -27,7 +27,7 @@ from relay.domain.vendors.compression import ExpandsTooFar
 from relay.domain.vendors.original import original_as_headers
 from relay.domain.vendors.outcomes import Outcome, Rejection, VendorEvent
 from relay.domain.vendors.receive import read_event, receive
-from relay.domain.vendors.rejections import RETRIED_MARK
+from relay.domain.vendors.rejections import RETRIED_HEADER
 from relay.domain.vendors.request import VendorRequest
 from relay.gateway.ingest.append.groups import KEY_REUSED
 from relay.gateway.ingest.append.problems import STALE
@@ -60,7 +60,7 @@ MAX_TRIES = 4
 class Arrival(Struct):
     """A request's context, with the credentials that it was last checked against. `arrived` is monotonic time.
 
-    `retry_key` identifies a retried request, in case its event has no ID.
+    `retry_key` identifies a retried request, in case its event has no ID. `rejected_at` is its first arrival.
     """
 
     headers: Headers
@@ -68,6 +68,7 @@ class Arrival(Struct):
     trace: RequestTracer | None
     credentials: CredentialSet
     retry_key: bytes | None = None
+    rejected_at: datetime | None = None
 
 
 class VendorEvents:
@@ -191,8 +192,8 @@ class VendorEvents:
         )
         if (limit := self.size_limit(source)) > self._deps.max_payload_bytes:
             forwarded += size_limit_as_headers(limit)
-        if arrival.retry_key is not None:
-            forwarded += (RETRIED_MARK,)
+        if arrival.rejected_at is not None:
+            forwarded += ((RETRIED_HEADER, arrival.rejected_at.isoformat()),)
         subject = None if event.subject is None else subject_digest(event.subject)
         return PostedEvent(event.type, event.id, None, content_type, event.payload, forwarded, subject_digest=subject)
 

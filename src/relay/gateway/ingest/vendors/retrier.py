@@ -83,7 +83,7 @@ class RejectionRetrier:
                 return Retried.HANDSHAKE
             # Copies in several rejections share this key. The same content after another wrong secret is a new event.
             key = fingerprint(options, kept, str(source.revision.secret_id))
-            arrival = Arrival(read_headers(kept.headers), self._runtime.monotonic(), None, credentials, key)
+            arrival = Arrival(read_headers(kept.headers), self._runtime.monotonic(), None, credentials, key, at)
             if activity := await self._events.append(arrival, source, outcome):
                 return Retried.DUPLICATE if isinstance(activity, LastDuplicate) else Retried.ACCEPTED
             credentials = await self._cache.latest()

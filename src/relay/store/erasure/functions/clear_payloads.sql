@@ -28,8 +28,12 @@ begin
     from deliveries d
     where d.id = any (p_deliveries) and d.order_key is not null;
     update deliveries d
-    set last_error = null, order_key = null, order_no = null, series = null, success_snippet = null,
-        success_headers = null,
+    set last_error = null, order_key = null, success_snippet = null, success_headers = null,
+        -- See precedes_erased. A second erasure changes neither.
+        (series, order_no) = (select erased_series(j.type, d.series <> erased_series(j.type, false)), j.number
+                              from journal j
+                              where j.day = d.journal_day and j.receipt_id = d.receipt_id
+                                and d.series is not null and d.status = 'delivered' and d.canceled_at is null),
         script_runs = (select jsonb_agg(r.run - 'sha256' order by r.ordinal)
                        from jsonb_array_elements(d.script_runs) with ordinality as r (run, ordinal))
     where d.id = any (p_deliveries)

@@ -26,12 +26,14 @@ begin
     for target in
         select d.id, d.tenant, d.endpoint_id, d.status, d.series as old_series, j.number,
                case when d.status = 'delivered' and is_canceled(d.script_runs, d.generation) then null
+                    -- This is erased_series(j.type, false), which is not yet installed when an upgrade's backfill runs.
+                    when d.status = 'delivered' and j.erased_at is not null then coalesce(d.series, hashtextextended(j.type, 0))
                     when j.number is null then d.series else series_of(j.forwarded, j.source, j.type) end as series
         from unnest(p_deliveries) as w (id)
         cross join lateral (select * from deliveries d0 where d0.id = w.id offset 0) d
         cross join lateral (select e0.latest_only from endpoints e0 where e0.id = d.endpoint_id offset 0) e
         left join lateral (
-            select j0.number, j0.forwarded, j0.source, j0.type from journal j0
+            select j0.number, j0.forwarded, j0.source, j0.type, j0.erased_at from journal j0
             where j0.day = d.journal_day and j0.receipt_id = d.receipt_id offset 0
         ) j on true
         where e.latest_only and d.canceled_at is null and d.discarded_at is null

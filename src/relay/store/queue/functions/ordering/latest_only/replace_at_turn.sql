@@ -8,7 +8,7 @@ create or replace function replacement_time(p_head deliveries) returns timestamp
 end $$;
 
 -- Replace up to `p_count` dead letters in the series of a key's first delivery, which may be one of them.
--- Also replace that delivery if it was resent in bulk and has failed again.
+-- Also replace that delivery if it was resent in bulk and has failed again, or if it is a retried rejection.
 --
 -- Unless `is_clear`, release nothing: a bulk resend could still queue an older event. The key then has a new mark.
 create or replace function clear_turn(

@@ -5,9 +5,17 @@ create or replace function is_bulk_retry(d deliveries) returns boolean language 
     select (d.status = 'pending' and d.bulk_generation = d.generation and d.claimed_at >= d.redriven_at) is true
 $$;
 
+-- Return whether a pending delivery is a failing bulk resend, or a retried rejection that was not resent.
+create or replace function yields_to_successor(d deliveries) returns boolean language plpgsql stable as $$ begin
+    if is_in_series(d, d.series) then
+        return (select e.is_retried_rejection from event_in_series(d.journal_day, d.receipt_id) e) is true;
+    end if;
+    return is_bulk_retry(d);
+end $$;
+
 -- Replace up to `p_count` dead letters of a series with their successors. Locked deliveries and receipts are skipped.
 --
--- `p_head` is the key's first delivery, or null. It counts as a dead letter if is_bulk_retry is true for it.
+-- `p_head` is the key's first delivery, or null. It counts as a dead letter if yields_to_successor is true for it.
 -- Call this again if `has_more` is true, or at `wake_at`. `closed` has the receipts that this closes.
 create or replace function replace_dead_letters(
     p_endpoint uuid, p_series bigint, p_head deliveries, p_count integer,
@@ -23,7 +31,7 @@ begin
     for dead in
         select d.id, d.receipt_id, d.journal_day, d.order_no from dead_in_series(p_endpoint, p_series, p_count + 1) d
         union all
-        select p_head.id, p_head.receipt_id, p_head.journal_day, p_head.order_no where is_bulk_retry(p_head)
+        select p_head.id, p_head.receipt_id, p_head.journal_day, p_head.order_no where yields_to_successor(p_head)
     loop
         successor := successor_of(p_endpoint, p_series, dead.journal_day, dead.receipt_id, dead.order_no);
         wake_at := least(wake_at, successor.wake_at);
@@ -31,7 +39,7 @@ begin
         -- The successor's lock keeps it from being voided, erased or canceled until it is known to have replaced others.
         perform
         from (select from deliveries d
-              where d.id = dead.id and (d.status::text = 'dead' and d.discarded_at is null or is_bulk_retry(d))
+              where d.id = dead.id and (d.status::text = 'dead' and d.discarded_at is null or yields_to_successor(d))
               for no key update skip locked) older,
              (select from deliveries d
               where d.id = successor.id and d.status::text <> 'void' and (d.series = p_series) is true

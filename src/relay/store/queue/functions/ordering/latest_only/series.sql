@@ -15,6 +15,13 @@ language sql immutable as $$
         ordering_key_of(p_forwarded), hashtextextended(type_in_series(p_forwarded, p_source, p_type), 0)) end
 $$;
 
+-- Return the `series` of delivered events that were erased or have expired. It holds nothing of their ordering keys.
+--
+-- An event that was in its own series until then has already replaced that series' dead letters.
+create or replace function erased_series(p_type text, p_was_in_series boolean) returns bigint language sql immutable as $$
+    select hashtextextended(p_type, p_was_in_series::integer)
+$$;
+
 -- Return the oldest `p_count` deliveries with a `series`, from each run of order_number_runs.
 --
 -- `is true` matches deliveries_in_series alone. A plan for a small table could otherwise read the endpoint's backlog.
@@ -55,6 +62,14 @@ returns table (number bigint, key text, type text, is_retried_rejection boolean)
     select j.number, ordering_key_of(j.forwarded), type_in_series(j.forwarded, j.source, j.type),
            j.forwarded @> '[["relay-retried"]]'
     from journal j where j.day = p_day and j.receipt_id = p_receipt offset 0
+$$;
+
+-- Return when an event's request first arrived, or null for a rejection that 0.5.0 retried.
+create or replace function first_arrival(p_day date, p_receipt uuid) returns timestamptz language sql stable as $$
+    select case when m.mark is null then j.received_at else nullif(m.mark #>> '{}', '')::timestamptz end
+    from journal j
+    cross join lateral jsonb_path_query_first(j.forwarded, 'strict $[*] ? (@[0] == "relay-retried")[1]') as m (mark)
+    where j.day = p_day and j.receipt_id = p_receipt
 $$;
 
 -- Return later deliveries that may replace `p_head` once their `deliver_at` has passed, if scheduled before `p_before`.

@@ -24,6 +24,8 @@ $$;
 --
 -- If the event is missing from the journal, the hash and `p_order_no` decide. A provisional number cannot be compared, so
 -- then only a pending delivery counts as later. The limit of 50 bounds the cost.
+--
+-- A retried rejection got its journal number late, so it is compared by its first arrival.
 create or replace function successor_of(
     p_endpoint uuid, p_series bigint, p_day date, p_receipt uuid, p_order_no bigint,
     out id uuid, out receipt_id uuid, out wake_at timestamptz
@@ -39,11 +41,14 @@ begin
                -- Sending a delivery now ends its wait, but does not change its event's `deliver_at`.
                (select r.deliver_at from receipts r where r.id = m.receipt_id and m.scheduled_for > now()) as deliver_at
         from (select * from members_of_series(p_endpoint, p_series, 50) m0
-              where (m0.order_no between 0 and own.number) is not true and (own.number >= 0 or m0.status = 'pending')
+              where own.is_retried_rejection
+                 or (m0.order_no between 0 and own.number) is not true and (own.number >= 0 or m0.status = 'pending')
               offset 0) m
         cross join lateral event_in_series(m.journal_day, m.receipt_id) e
-        where e.number > own.number and (own.type is null or e.key = own.key and e.type = own.type)
-          and not e.is_retried_rejection
+        where (own.type is null or e.key = own.key and e.type = own.type)
+          and coalesce(case when own.is_retried_rejection or e.is_retried_rejection
+                            then first_arrival(m.journal_day, m.receipt_id) > first_arrival(p_day, p_receipt) end,
+                       e.number > own.number and not e.is_retried_rejection)
     loop
         if (later.deliver_at > now()) is not true then
             select later.id, later.receipt_id, null into id, receipt_id, wake_at;
@@ -64,6 +69,25 @@ begin
         from journal j where j.day = p_day and j.receipt_id = p_receipt;
     end if;
     return series is not null and (successor_of(p_endpoint, series, p_day, p_receipt, null)).id is not null;
+end $$;
+
+-- Return whether a `latest_only` endpoint has received a later event of this event's type that has lost its key since.
+--
+-- That event may have been a successor. `p_is_dead` says that this event's delivery is in the dead-letter queue.
+create or replace function precedes_erased(p_endpoint uuid, p_day date, p_receipt uuid, p_is_dead boolean) returns boolean
+language plpgsql stable as $$
+declare
+    own record;
+begin
+    if (select e.latest_only from endpoints e where e.id = p_endpoint) is not true then
+        return false;
+    end if;
+    select j.number, j.type into own from journal j
+    where j.day = p_day and j.receipt_id = p_receipt and series_of(j.forwarded, j.source, j.type) is not null;
+    return exists (
+        select from (values (false), (true)) as s (was_in_series)
+        cross join lateral members_of_series(p_endpoint, erased_series(own.type, s.was_in_series), 1) m
+        where m.order_no > own.number and not (p_is_dead and s.was_in_series));
 end $$;
 
 -- Return the advisory lock that keeps the sequencer away from an endpoint's keys. See hold_latest_only.

@@ -1,0 +1,33 @@
+-- The dead letters that a bulk re-drive must not send to a `latest_only` endpoint. See successors.sql.
+
+-- name: latest_only_among
+-- parameters: tenant, endpoints uuid[]
+-- index: endpoints_pkey
+select e.id from unnest($2::uuid[]) as w (id)
+cross join lateral (select e0.id, e0.tenant, e0.latest_only from endpoints e0 where e0.id = w.id offset 0) e
+where e.tenant = $1 and e.latest_only;
+
+-- name: types_of_receipts
+-- parameters: tenant, receipts uuid[]
+-- index: receipts_pkey
+select r.id, r.type from unnest($2::uuid[]) as w (id)
+cross join lateral (select r0.id, r0.tenant, r0.type from receipts r0 where r0.id = w.id offset 0) r
+where r.tenant = $1;
+
+-- name: outdated_dead_letters
+-- parameters: tenant, deliveries uuid[], latest_only endpoints uuid[]
+-- index: deliveries_pkey
+select d.id, o.is_certain from unnest($2::uuid[]) as w (id)
+cross join lateral (select * from deliveries d0 where d0.id = w.id offset 0) d
+cross join lateral is_outdated(d.endpoint_id, d.journal_day, d.receipt_id) as o (is_certain)
+where d.tenant = $1 and d.endpoint_id = any ($3::uuid[])
+  and (o.is_certain or is_assigning_series(d.endpoint_id)
+       or d.order_key is null and precedes_erased(d.endpoint_id, d.journal_day, d.receipt_id, true));
+
+-- name: maybe_outdated_routes
+-- parameters: tenant, receipts uuid[], latest_only endpoints uuid[]
+-- index: receipts_pkey
+select distinct r.id, false as is_certain from unnest($2::uuid[], $3::uuid[]) as w (receipt, endpoint)
+cross join lateral (select r0.id, r0.tenant, r0.journal_day from receipts r0 where r0.id = w.receipt offset 0) r
+where r.tenant = $1 and (is_assigning_series(w.endpoint) or precedes_erased(w.endpoint, r.journal_day, r.id, false))
+  and may_receive(w.endpoint, r.id) and not is_outdated(w.endpoint, r.journal_day, r.id);
