@@ -154,7 +154,7 @@ async def test_prune_touches_only_given_sections(harness):
         assert await apply(harness, {section: {}}) == []
         assert await apply(harness, {section: {}}, prune=True) == [f"remove {section} {name}"]
         assert (await export(harness))[section] == {}
-    assert await apply(harness, {"schemas": {"a/v1": {}}}) == ["/config/schemas/a~1v1"]
+    assert await apply(harness, {"schemas": {"a/v1": {}}}) == ["create schemas a/v1"]
 
 
 async def test_prune_refuses_undelivered_events(harness):

@@ -67,8 +67,8 @@ def warn_of_impact(streams: Streams, impact: Mapping[str, Any], *, is_dry_run: b
     is_unchecked = not impact["checked"] and (is_dry_run or impact["coverage"]["gaps"])
     if is_unchecked:
         streams.note(describe_coverage(impact))
-    for each in caveats(impact) if is_unchecked or is_harmful(impact) else ():
-        streams.note(each)
+    for caveat in caveats(impact) if is_unchecked or is_harmful(impact) else ():
+        streams.note(caveat)
 
 
 def note_no_preview(streams: Streams, reason: str) -> None:
