@@ -61,6 +61,15 @@ async def test_rare_type_is_found_behind_noise(harness, types, change):
     assert (await preview(harness, await harness.create(event_types=types), **change))["removed"] == 2
 
 
+async def test_cut_search_for_types_is_reported_and_still_finds_the_endpoints_events(harness):
+    endpoint = await harness.create(event_types=["invoice.*"])
+    await post(harness, 1)
+    await add_noise(harness)
+    await harness.sql("update receipts set type = id::text where type = 'noise'")
+    impact = await preview(harness, endpoint, filter=LARGE)
+    assert (impact["removed"], impact["coverage"]["complete"]) == (1, False)
+
+
 async def test_selective_endpoints_own_events_are_sampled(harness):
     endpoint = await harness.create(filter=LARGE)
     await post(harness, 100)

@@ -14,6 +14,9 @@ from relay.services.context import Context
 MAX_SCANNED = 10_000
 """Number of the newest events that are searched for a rule's types."""
 
+FIRST_SCANNED = 1_000
+"""A preview searches only this many, if the index of types can find the older ones."""
+
 MAX_TYPES = 100
 """Number of a rule's types that are also looked up among older events."""
 
@@ -21,6 +24,8 @@ MAX_PROBES = 2_000
 """Number of index lookups in one search for types or for customers."""
 
 EVENTS_OF_EACH_TYPE = 20
+
+MISSING_TYPES = f"The sample may lack types that are not among the newest {MAX_SCANNED:,} events."
 
 
 def rule_of(tenant: str, endpoint_id: UUID, config: EndpointConfig) -> Rule:
@@ -32,8 +37,9 @@ def rule_of(tenant: str, endpoint_id: UUID, config: EndpointConfig) -> Rule:
 class Sampler:
     """One request's searches in the caller's tenant. `may_miss_types` is set if a search for older types was cut."""
 
-    def __init__(self, ctx: Context) -> None:
+    def __init__(self, ctx: Context, window: int = MAX_SCANNED) -> None:
         self.may_miss_types = False
+        self._window = window
         self._tenant = ctx.tenant
         self._samples = ctx.deps.stored_events.samples
         self._recent: dict[UUID, str] | None = None
@@ -55,18 +61,25 @@ class Sampler:
             groups.append(await self._samples.of_endpoint(rules[0].endpoint_id, limit))
         return interleave(group[: limit + 1] for group in groups)
 
-    async def recent(self) -> Mapping[UUID, str]:
+    async def _scan(self) -> Mapping[UUID, str]:
+        if self.may_miss_types and self._window < MAX_SCANNED:
+            self._window, self._recent = MAX_SCANNED, None
         if self._recent is None:
-            self._recent = await self._samples.of_tenant(self._tenant, MAX_SCANNED)
+            self._recent = await self._samples.of_tenant(self._tenant, self._window)
+        self.may_miss_types &= len(self._recent) == self._window
         return self._recent
 
     async def _subscribed(self, rule: Rule, limit: int) -> dict[UUID, str]:
         """Return event types by receipt, newest first. Those of the rule's source come before all others."""
-        found = dict(await self.recent())
-        if len(found) == MAX_SCANNED:
-            found |= await self._older(rule, set(found.values()), limit)
+        found = await self._scan()
+        if len(found) == self._window:
+            older = await self._older(rule, set(found.values()), limit)
+            found = {**await self._scan(), **older}
         if rule.source is not None:
-            found = await self._samples.of_source(self._tenant, rule.source, MAX_SCANNED) | found
+            own = await self._samples.of_source(self._tenant, rule.source, self._window)
+            if len(own) < self._window < MAX_SCANNED:  # Other tenants' sources can have the same name.
+                own = await self._samples.of_source(self._tenant, rule.source, MAX_SCANNED)
+            found = {**own, **found}
         types = _matching(rule, found.values())
         return {receipt: each for receipt, each in found.items() if each in types}
 
@@ -80,7 +93,7 @@ class Sampler:
             types |= _matching(rule, {*self._stored_types, *recent_types})
         self.may_miss_types |= len(types - recent_types) > MAX_TYPES
         chosen = sorted(types, key=lambda each: (each in recent_types, each))[:MAX_TYPES]
-        share = max(limit // max(len(chosen), 1), EVENTS_OF_EACH_TYPE)
+        share = max(1 + 2 * limit // max(len(chosen), 2), EVENTS_OF_EACH_TYPE)
         found = await self._samples.of_types([(self._tenant, each) for each in chosen], share)
         return dict(sorted(((receipt, each) for (_, each), group in found.items() for receipt in group), reverse=True))
 

@@ -14,7 +14,7 @@ from relay.domain.preview import interleave
 from relay.domain.schemas.name import SchemaName, parse_schema_name
 from relay.sandbox.pool import ValidationLimitExceeded
 from relay.services.preview.proposal import Proposal
-from relay.services.preview.sampling import MAX_PROBES, MAX_SCANNED
+from relay.services.preview.sampling import MAX_PROBES, MAX_SCANNED, MISSING_TYPES
 from relay.services.preview.tally import Skipped
 from relay.services.preview.trial import Trial
 from relay.services.schema_selection import (
@@ -53,8 +53,8 @@ class SchemaTrial:
             return sorted(types)
         sent, is_complete = await self._samples.types(tenant, MAX_PROBES, with_customers=True)
         if not is_complete:
-            self._trial.sampler.may_miss_types = True
-            sent += (await self._trial.sampler.recent()).values()
+            self._trial.tally.gaps.append(MISSING_TYPES)
+            sent += (await self._samples.of_tenant(tenant, MAX_SCANNED)).values()
             sent += (each for _, each in await self._samples.active_customers(tenant, MAX_SCANNED))
         others = {each for each in sent if not each.startswith(RESERVED_PREFIX)} - types
         return sorted(types) + sorted(others, key=lambda each: ((tenant, each) in self._after.numbers, each))

@@ -14,7 +14,7 @@ from relay.services.endpoints.service import load_endpoint, plan_change
 from relay.services.preview.endpoints import active_script, is_risky, try_endpoint
 from relay.services.preview.models import Impact
 from relay.services.preview.proposal import Proposal, ProposedEndpoint
-from relay.services.preview.sampling import MAX_SCANNED
+from relay.services.preview.sampling import MISSING_TYPES
 from relay.services.preview.schemas import SchemaTrial
 from relay.services.preview.trial import DEFAULT_LIMITS, PreviewLimits, Trial
 from relay.services.receipts.service import get_payload
@@ -68,5 +68,5 @@ async def _preview(ctx: Context, proposal: Proposal, limits: PreviewLimits = DEF
                 break
             await part()
     if trial.sampler.may_miss_types:
-        trial.tally.gaps.append(f"The sample may lack types that are not among the newest {MAX_SCANNED:,} events.")
+        trial.tally.gaps.append(MISSING_TYPES)
     return trial.tally.impact()

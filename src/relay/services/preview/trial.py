@@ -8,7 +8,7 @@ from uuid import UUID
 
 from relay.domain.filters.event import FilterInput
 from relay.services.context import Context
-from relay.services.preview.sampling import Sampler
+from relay.services.preview.sampling import FIRST_SCANNED, Sampler
 from relay.services.preview.tally import Skipped, Tally
 from relay.store.journal.payload_memory import LARGE_BYTES
 from relay.store.journal.samples import SampledEvent
@@ -47,7 +47,7 @@ class Trial:
         self.ctx = ctx
         self.limits = limits
         self.tally = Tally()
-        self.sampler = Sampler(ctx)
+        self.sampler = Sampler(ctx, FIRST_SCANNED)
         self.max_events = limits.events
         self._clock = ctx.deps.runtime.monotonic
         self._deadline = self._part_deadline = self._clock() + limits.seconds
