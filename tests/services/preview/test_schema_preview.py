@@ -67,6 +67,15 @@ async def test_pinned_event_depends_only_on_its_own_version(harness):
     assert (await propose(harness, Proposal(schemas={SchemaName("invoice.paid", 1): None})))["rejected"] == 1
 
 
+async def test_event_from_while_a_version_was_withdrawn_is_not_pinned(harness):
+    for version in ("v1", "v2"):
+        await succeed(harness, "PUT", f"{PATH}/{version}", {})
+    await succeed(harness, "DELETE", f"{PATH}/v2")
+    await post(harness, 1)
+    await succeed(harness, "PUT", f"{PATH}/v2", {})
+    assert (await preview(harness, "v3", at_least(2)))["rejected"] == 1
+
+
 async def test_strict_schemas_rejects_types_without_one_except_from_vendors(harness):
     await post(harness, 1, event_type="stripe.paid")
     await harness.sql("""update journal set forwarded = '[["relay-vendor", "stripe"]]'""")

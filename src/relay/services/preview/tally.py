@@ -74,6 +74,8 @@ class Tally:
         gaps += (f"Skipped {count_events(len(each))}: {reason.value}." for reason, each in self._skipped.items())
         if checked and (empty := [str(part.endpoint or part.type) for part in self._parts if not part.checked]):
             gaps.append(f"No events were checked for {', '.join(empty)}.")
+        if self._events["rejected"] and any(part.endpoint for part in self._parts):
+            self.assumptions.append("The endpoints' counts assume that the schemas accept every event.")
         return Impact(
             **{name: len(events) for name, events in self._events.items()},
             examples=self._examples,
