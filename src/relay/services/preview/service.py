@@ -45,7 +45,7 @@ async def preview_removal(ctx: Context, endpoint_id: UUID) -> Impact:
 @query(Scope.ADMIN)
 async def preview_schema(ctx: Context, event_type: str, version: str, text: bytes) -> Impact:
     name = read_name(f"{event_type}/{version}")
-    await check_schema(ctx, text)
+    await check_schema(ctx, text, is_preview=True)
     if stored := await ctx.deps.schemas.read_own(ctx.tenant, name):
         require_same(name, stored, text)
     return await _preview(ctx, Proposal(schemas={name: text}))
