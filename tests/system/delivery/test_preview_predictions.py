@@ -142,6 +142,7 @@ async def test_own_endpoint_with_sources_and_applied_files(organization, receive
     experiment, event_type = Experiment(organization, rng, publish), rng.choice(TYPES)
     await change_endpoint(experiment, client, receiver, rng, {"source": rng.choice(names)})
 
+    client.post("/dead-letters/discard", json={"consumer": "ledger"}).raise_for_status()  # They would prevent pruning.
     first = {f"{event_type}/v1": random_schema(rng)}
     for config in (
         {"endpoints": {}},
