@@ -154,7 +154,8 @@ class PageMonitor:
     def _on_failure(self, request: Request) -> None:
         # Leaving a page aborts whatever it is still loading, and a download aborts its navigation. A missing or blocked
         # resource is still recorded, because it also causes a console error.
-        may_abort = request.method == "GET" or request.resource_type == "document"
+        is_read = request.method == "GET" or urlsplit(request.url).path.endswith("/preview")
+        may_abort = is_read or request.resource_type == "document"
         if not (may_abort and request.failure == "net::ERR_ABORTED"):
             self._record_error(f"request failed: {request.method} {request.url}: {request.failure}")
 

@@ -17,7 +17,7 @@ from relay.gateway.console.feeds import Feeds
 from relay.gateway.console.pages.customers import routes as customers
 from relay.gateway.console.pages.dead_letters import bulk
 from relay.gateway.console.pages.dead_letters import routes as dead_letters
-from relay.gateway.console.pages.endpoints import actions, filters, forms, transformations
+from relay.gateway.console.pages.endpoints import actions, filters, forms, impact, transformations
 from relay.gateway.console.pages.endpoints import routes as endpoints
 from relay.gateway.console.pages.erasures import routes as erasures
 from relay.gateway.console.pages.events import routes as events
@@ -59,6 +59,7 @@ PAGE_MODULES = (
     forms,
     filters,
     transformations,
+    impact,
     replays,
     recoveries,
     actions,

@@ -43,6 +43,7 @@ NOTICES: Mapping[str, str] = {
     "example_mismatch": "Saved, but the event type's example did not pass its newest schema. Check the example.",
     "event_type_removed": "Event type removed from the catalog.",
     "schema_put": "Schema saved. Events of this type are now validated against it.",
+    "schema_removed": "Schema deleted.",
     "redriven": "Event resent. Relay sends it as soon as its endpoints are available.",
     "nothing_redriven": "There was nothing to resend.",
     "resent": "Event queued to be sent again.",

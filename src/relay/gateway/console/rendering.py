@@ -10,6 +10,7 @@ from jinja2 import PackageLoader
 from relay.gateway.console.links import tenant_url
 from relay.gateway.ui.assets import Assets
 from relay.gateway.ui.rendering import Renderer
+from relay.wording import impact
 from relay.wording.stages import STAGE_NAMES
 
 NAVIGATION_GROUPS = (
@@ -60,6 +61,7 @@ _RENDERER = Renderer(
     PackageLoader("relay.gateway.console", "pages"),
     navigation=NAVIGATION_GROUPS,
     current_section=current_section,
+    impact_wording=impact,
     stage_names=STAGE_NAMES,
     tenant_url=tenant_url,
 )

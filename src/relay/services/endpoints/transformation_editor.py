@@ -115,13 +115,18 @@ async def submit_editor(
             return await _with_input(client, replace(editor, trial=await _try(client, endpoint_id, values)))
         if values["seen"] != revision:
             return await _with_input(client, replace(editor, values=values | {"seen": revision}, errors={"": _STALE}))
-        # The editor cannot report that saving turned this off. The endpoint's page warns of any conflict.
-        kept = {"sign_as_vendor": True} if editor.endpoint.sign_as_vendor else {}
-        change = parse_body(EndpointChange, {"transformation": None if "remove" in form else _script(values), **kept})
+        change = script_change(editor.endpoint, None if "remove" in form else values)
         await change_endpoint(client, endpoint_id, change, frozenset({int(revision)}))
     except ProblemError as rejection:
         return await _with_input(client, replace(editor, errors=_errors(rejection)))
     return "transformation_removed" if "remove" in form else "transformation_saved"
+
+
+def script_change(endpoint: EndpointShown, values: Mapping[str, str] | None) -> EndpointChange:
+    """Return the change that saves the form's values, or that removes the script if there are none."""
+    # The editor cannot report that saving turned this off. The endpoint's page warns of any conflict.
+    kept = {"sign_as_vendor": True} if endpoint.sign_as_vendor else {}
+    return parse_body(EndpointChange, {"transformation": None if values is None else _script(values), **kept})
 
 
 async def _with_input(client: Client, editor: Editor) -> Editor:

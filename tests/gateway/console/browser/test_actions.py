@@ -157,6 +157,15 @@ async def register_schema(user: User) -> None:
     assert user.relay.call("GET", f"/v1/schemas/{name}/v1") == {"type": "object"}
 
 
+async def remove_schema(user: User) -> None:
+    name = new_name("schema.of")
+    user.relay.call("PUT", f"/v1/schemas/{name}/v1", {"type": "object"})
+    await user.open(f"/console/settings/schemas/{name}/v1")
+    await user.follow(f"/console/settings/schemas/{name}/v1/remove")
+    await user.submit()
+    assert listed(user.relay, f"/v1/schemas?type={name}") == {}
+
+
 async def save_event_type(user: User) -> None:
     name = new_name("type.of")
     await user.open("/console/settings/event-types#create")
@@ -445,6 +454,7 @@ ACTIONS: Mapping[str, Action] = {
     f"{SETTINGS}/sources/{{id}}/rotate": rotate_source_secret,
     f"{SETTINGS}/sources/{{id}}/remove": remove_source,
     f"{SETTINGS}/schemas": register_schema,
+    f"{SETTINGS}/schemas/{{name:path}}/remove": remove_schema,
     f"{SETTINGS}/event-types": save_event_type,
     f"{SETTINGS}/event-types/{{name:path}}/remove": remove_event_type,
     f"{SETTINGS}/tenants": create_tenant,
@@ -476,6 +486,8 @@ ACTIONS: Mapping[str, Action] = {
 """The action that tests each route."""
 
 TESTED_ELSEWHERE = {
+    "/console/endpoints/{id}/preview": "test_impact.py",
+    f"{SETTINGS}/schemas/preview": "test_impact.py",
     "/console/endpoints/{id}/transformation": "../pages/test_transformations.py",
     "/console/endpoints/{id}/try-now": "../pages/test_endpoints.py",
     "/console/dead-letters/jobs/{id}/cancel": "../pages/test_bulk.py",

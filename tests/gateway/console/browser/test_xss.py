@@ -17,7 +17,7 @@ from uuid import uuid4
 
 import httpx
 import pytest
-from playwright.async_api import Page
+from playwright.async_api import Page, expect
 
 from tests.gateway.console.browser.conftest import Visitor, http_client, session_token
 from tests.gateway.console.browser.pages import key_for, patterns, urls
@@ -209,6 +209,32 @@ async def test_a_scripts_results_are_inert_and_accessible(visitor, showcase, axe
         assert code in await assert_inert(page)
         await assert_fits_viewport(page)
         await assert_accessible(page, axe_script)
+
+
+@pytest.mark.slow
+async def test_a_changes_impact_is_inert(visitor, relay):
+    organization = relay.new_tenant(kind="organization")
+    customer = organization.new_customer(hostile("customer", 100), "ada")
+    path = f"endpoints/{customer.endpoint(hostile('consumer', 100), relay.unused_url)}"
+    text = hostile("payload", 100) + BIDI + "W" * 300
+    customer.send("order.paid", {text: 1}, idempotency_key=json.dumps(f'"><{MARK}>id'))
+    code = f"function handler(w) {{ throw Error('<{MARK}>' + JSON.stringify(w.payload)) }}"
+    schema = {"type": "order.paid", "version": "v1", "schema": json.dumps({"required": [hostile("schema", 100)]})}
+    _, page = await visitor.open_page("/console/settings/keys", PHONE, key=organization.admin)
+    for url, fields, kinds in (
+        (f"{path}/remove", {}, ("consumer", "id")),
+        (f"{path}/edit", {"event_types": "other"}, ("consumer", "id")),
+        (f"{path}/filter", {"filter": json.dumps({f"<{MARK}>filter": 1})}, ("filter",)),
+        (f"{path}/transformation", {"code": code}, ("payload",)),
+        ("settings/schemas#create", schema, ("customer", "schema")),
+    ):
+        await page.goto(f"/console/{url}")
+        for name, value in fields.items():
+            await page.fill(f"main [name={name}]", value)
+        for kind in kinds:
+            await expect(page.locator(".impact")).to_contain_text(f"<{MARK}>{kind}")
+        await assert_inert(page)
+        await assert_fits_viewport(page)
 
 
 @pytest.mark.slow

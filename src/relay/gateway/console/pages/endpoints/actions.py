@@ -17,6 +17,7 @@ from starlette.routing import Route
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
 from relay.gateway.console.catalog import current_types
+from relay.gateway.console.impact import ImpactView, load_impact, saved_page
 from relay.gateway.console.lists import form_errors
 from relay.gateway.console.pages.endpoints.view import DISABLED_EFFECTS, PATH, endpoint_title, endpoint_url
 from relay.gateway.console.pages.events.routes import receipt_url
@@ -40,6 +41,7 @@ from relay.services.endpoints.service import (
 )
 from relay.services.ingest import send_test_event
 from relay.services.parsing import parse_body, parse_id
+from relay.services.preview.service import preview_removal
 from relay.services.receipts.service import get_receipt
 from relay.transports.registry import DRIVERS
 from relay.web.auth.caller import require_scope
@@ -62,6 +64,7 @@ class Confirmation:
     paragraphs: tuple[str, ...]
     danger: bool = False
     warnings: Sequence[str] = ()
+    impact: ImpactView | None = None
 
 
 def current_endpoint_url(visit: PageVisit, action: str = "") -> str:
@@ -83,11 +86,11 @@ def has_token(endpoint: EndpointShown) -> bool:
     return DRIVERS[endpoint.transport].has_token
 
 
-async def confirm_change(visit: PageVisit, changed: EndpointShown) -> Response:
-    """Return to the endpoint's page, unless the change has warnings that the page would not show."""
+async def confirm_change(visit: PageVisit, changed: EndpointShown, harm: ImpactView | None) -> Response:
+    """Return to the endpoint's page, unless the change has an impact or warnings that the page would not show."""
     back = current_endpoint_url(visit)
-    if changed.warnings and changed.warnings != (await current_endpoint(visit)).value.warnings:
-        return visit.page("saved.html", title="Endpoint updated", warnings=changed.warnings, back=back)
+    if harm or (changed.warnings and changed.warnings != (await current_endpoint(visit)).value.warnings):
+        return saved_page(visit, "Endpoint updated", back, harm, changed.warnings)
     return visit.redirect_with_notice(back, "endpoint_changed")
 
 
@@ -199,7 +202,13 @@ async def rotate(visit: PageVisit) -> Response:
 
 
 def show_secret(
-    visit: PageVisit, endpoint: EndpointShown, title: str, secret: str, *, until: str | None = None
+    visit: PageVisit,
+    endpoint: EndpointShown,
+    title: str,
+    secret: str,
+    *,
+    until: str | None = None,
+    harm: ImpactView | None = None,
 ) -> Response:
     """Render the page that shows a new signing secret."""
     return visit.page(
@@ -208,6 +217,7 @@ def show_secret(
         endpoint=endpoint,
         back=endpoint_url(endpoint.id),
         secret=secret,
+        impact=harm,
         snippets=[] if endpoint.sign_as_vendor else endpoint_snippets(endpoint, secret),
         until=None if endpoint.signature == "github" and not endpoint.hmac else until,
     )
@@ -269,6 +279,7 @@ async def show_remove(visit: PageVisit) -> Response:
         ),
         danger=True,
         warnings=await endpoint_removal_warnings(visit.client, visit.path_id(ids.ENDPOINT)),
+        impact=await load_impact(visit, lambda _: preview_removal(visit.client, visit.path_id(ids.ENDPOINT))),
     )
     return _confirm(visit, endpoint, "remove", confirmation)
 

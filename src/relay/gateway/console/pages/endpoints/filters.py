@@ -6,9 +6,11 @@ from starlette.responses import Response
 from starlette.routing import Route
 
 from relay.domain import ids
+from relay.gateway.console.impact import load_impact, unseen_harm
 from relay.gateway.console.lists import form_errors
 from relay.gateway.console.pages.endpoints.actions import confirm_change, current_endpoint, current_endpoint_url
 from relay.gateway.console.pages.endpoints.advanced_fields import filter_text, read_filter
+from relay.gateway.console.pages.endpoints.impact import preview_subscription
 from relay.gateway.console.pages.endpoints.view import PATH
 from relay.gateway.console.pages.events.routes import receipt_url
 from relay.gateway.console.requests import PageVisit, page_endpoint
@@ -31,10 +33,11 @@ async def submit(visit: PageVisit) -> Response:
     if not errors:
         try:
             if visit.form.has("save"):
+                harm = await unseen_harm(visit, preview_subscription)
                 changed = await change_endpoint(
                     visit.client, endpoint_id, parse_body(EndpointChange, {"filter": pattern})
                 )
-                return await confirm_change(visit, changed.value)
+                return await confirm_change(visit, changed.value, harm)
             tested = await try_filter(visit.client, endpoint_id, parse_body(FilterToTest, {"filter": pattern}))
         except ProblemError as rejection:
             # Without a list of fields, each message keeps the JSON Pointer to its place in the filter.
@@ -56,6 +59,7 @@ async def _page(
         text=filter_text(endpoint.filter) if text is None else text,
         errors=errors,
         tested=tested,
+        impact=await load_impact(visit, preview_subscription) if tested else None,
         receipt_url=receipt_url,
     )
 

@@ -17,6 +17,7 @@ from relay.domain.events.operational import NOTICE_TYPE
 from relay.domain.events.routing import InvalidPattern, check_pattern
 from relay.domain.vendors.option_fields import ENDPOINT_HMAC_FIELDS
 from relay.gateway.console.catalog import all_sources, event_type_choices, find_source
+from relay.gateway.console.impact import ImpactView, unseen_harm
 from relay.gateway.console.pages.endpoints import settings
 from relay.gateway.console.pages.endpoints.actions import (
     confirm_change,
@@ -39,6 +40,7 @@ from relay.gateway.console.pages.endpoints.fields import (
     submitted_values,
     with_summary,
 )
+from relay.gateway.console.pages.endpoints.impact import SUBSCRIPTION_FIELDS, preview_subscription
 from relay.gateway.console.pages.endpoints.view import PATH, endpoint_url
 from relay.gateway.console.requests import Form, PageVisit, page_endpoint
 from relay.gateway.ui.rendering import as_json
@@ -111,6 +113,7 @@ async def change(visit: PageVisit) -> Response:
     if not errors:
         try:
             changes = parse_body(EndpointChange, body)
+            harm = await unseen_harm(visit, preview_subscription)
             changed = await change_endpoint(
                 visit.client, visit.path_id(ids.ENDPOINT), changes, frozenset({current.revision})
             )
@@ -120,19 +123,19 @@ async def change(visit: PageVisit) -> Response:
             errors = errors_by_field(rejection)
         else:
             if NEEDS_NEW_SECRET in changed.value.warnings:
-                return await _show_new_secret(visit, changed.value)
-            return await confirm_change(visit, changed.value)
+                return await _show_new_secret(visit, changed.value, harm)
+            return await confirm_change(visit, changed.value, harm)
     return await _form(
         visit, submitted_values(visit.form, visit.client.deps), with_summary(errors), current.value, etag(current)
     )
 
 
-async def _show_new_secret(visit: PageVisit, changed: EndpointShown) -> Response:
+async def _show_new_secret(visit: PageVisit, changed: EndpointShown, harm: ImpactView | None) -> Response:
     """Rotate the secret that has replaced the vendor's, because a change does not return it."""
     given = parse_body(SecretGiven, {"overlap_seconds": 0})
     rotated = (await rotate_secret(visit.client, visit.path_id(ids.ENDPOINT), given)).value
     changed.warnings.remove(NEEDS_NEW_SECRET)
-    return show_secret(visit, changed, "Endpoint updated", rotated.secret)
+    return show_secret(visit, changed, "Endpoint updated", rotated.secret, harm=harm)
 
 
 async def _with_default_numbers(visit: PageVisit, endpoint: EndpointShown, retry: dict[str, Any]) -> dict[str, Any]:
@@ -179,6 +182,7 @@ async def _form(
         action=current_endpoint_url(visit, "edit") if endpoint else NEW,
         back=current_endpoint_url(visit) if endpoint else PATH,
         seen=seen,
+        subscription_fields=SUBSCRIPTION_FIELDS,
         destination=destination,
         unsupported=unsupported_fields(driver),
         options=list(option_fields(driver, defaults, is_new=endpoint is None)),

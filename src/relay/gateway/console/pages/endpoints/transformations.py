@@ -6,7 +6,9 @@ from starlette.responses import Response
 from starlette.routing import Route
 
 from relay.domain import ids
+from relay.gateway.console.impact import saved_page, unseen_harm
 from relay.gateway.console.pages.endpoints.actions import current_endpoint_url
+from relay.gateway.console.pages.endpoints.impact import preview_script
 from relay.gateway.console.pages.endpoints.view import PATH
 from relay.gateway.console.requests import PageVisit, page_endpoint
 from relay.gateway.ui.transformations import CHAT_SCRIPTS, TEMPLATES, template_names
@@ -20,9 +22,12 @@ async def show(visit: PageVisit) -> Response:
 
 async def submit(visit: PageVisit) -> Response:
     form = visit.form.filled(*FIELDS, *BUTTONS)
+    harm = await unseen_harm(visit, preview_script) if "save" in form else None
     result = await submit_editor(visit.client, visit.path_id(ids.ENDPOINT), form, TEMPLATES)
     if isinstance(result, Editor):
         return _page(visit, result)
+    if harm:
+        return saved_page(visit, "Transformation saved", current_endpoint_url(visit), harm)
     return visit.redirect_with_notice(current_endpoint_url(visit), result)
 
 
