@@ -68,6 +68,7 @@ nav:
       - guides/console.md
       - guides/single-sign-on.md
       - guides/config-in-git.md
+      - guides/preview.md
       - guides/export.md
       - guides/erasure.md
   - Operations:
