@@ -23,6 +23,7 @@ NEVER_SERVED = {
     r"POST /v1/listen/sign": 422,  # The event is not a vendor's. test_listen.py tries one with a restricted key.
     r"POST /console/start": 422,  # A customer has no first run.
     r"POST /console/receipts/\{id\}/(cancel|send-now)": 409,  # The sweep has already acknowledged the delivery.
+    r".* /console/settings/schemas/\{name\}/remove": 404,  # The customer only inherits the schema.
     # The sweep has already deleted the resource through another route.
     r"DELETE /v1/(keys|endpoints)/\{id\}|POST .*/(endpoints|sources)/\{id\}/(remove|delete)": 404,
 }

@@ -10,7 +10,7 @@ from relay.domain.delivery.outcome import OutcomeClass
 async def test_list_marks_a_scheduled_event(harness, browser, ordering):
     await harness.relay.create(name="ledger", delay_seconds=600, ordering=ordering)
     await harness.relay.post_event()
-    assert "Scheduled" in (await browser.get("/console/events")).markup
+    assert (await browser.get("/console/events")).texts("data-progress=") == ["Scheduled"]
 
 
 async def test_list_notes_a_canceled_delivery_beside_a_delivered_one(harness, browser):

@@ -147,7 +147,7 @@ async def test_event_list_shows_a_cancellation_until_a_redrive_is_sent(harness, 
         await harness.relay.sql("update deliveries set script_runs = $1, generation = $2", runs, generation)
         page = await browser.get("/console/events")
         assert page.values("data-progress") == [acked]
-        assert ("Canceled" in page.markup) == (generation == 0)
+        assert ("Canceled" in page.texts("data-progress=")[0]) == (generation == 0)
 
 
 async def test_receipt_page_shows_no_acknowledgment_for_a_cancellation(harness, browser):

@@ -1,6 +1,6 @@
 // Shows a form's impact on recent events whenever the user pauses. It never delays or prevents a submission.
 (() => {
-  const PAUSE_MS = 600, TIMEOUT_MS = 15000;
+  const PAUSE_MS = 600, TIMEOUT_MS = 15000, LINE_PX = 20;
   const panel = document.querySelector("[data-impact-of]");
   if (!panel) return;
   const form = panel.closest("form");
@@ -30,7 +30,7 @@
     // In a sticky bar, the panel may have grown over the field that is being edited.
     const field = document.activeElement.closest("input, select, textarea")?.getBoundingClientRect();
     const covered = field && field.top < innerHeight ? field.bottom - panel.getBoundingClientRect().top : 0;
-    if (panel.closest(".save-bar") && covered > 0) document.activeElement.scrollIntoView({ block: "center" });
+    if (panel.closest(".save-bar") && covered > 0) scrollBy(0, covered + LINE_PX);
   };
 
   // One request runs at a time. Its result is dropped if the values have changed meanwhile.
@@ -57,7 +57,8 @@
   form.addEventListener("input", schedule);
   form.addEventListener("submit", () => clearTimeout(timer));
   form.addEventListener("formdata", ({ formData }) => {
-    if (values(formData) === shown && panel.querySelector(".impact, .recent-results")) formData.set("impact_seen", "yes");
+    const isInView = panel.querySelector(".impact, .recent-results")?.getBoundingClientRect().top < innerHeight - 2 * LINE_PX;
+    if (isInView && values(formData) === shown) formData.set("impact_seen", "yes");
   });
   window.addEventListener("pageshow", schedule);
 })();
