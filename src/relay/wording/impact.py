@@ -52,7 +52,7 @@ def describe_coverage(impact: Mapping[str, Any]) -> str:
         return "No events were checked, so the effect of this change is unknown."
     tenants = impact["coverage"]["tenants"]
     checked = f"Checked {count_events(impact['checked'], 'recent ')}"
-    checked += f" of {tenants:,} customers." if tenants > 1 else "."
+    checked += f" of {tenants:,} tenants." if tenants > 1 else "."
     return checked if any(impact[kind] for kind in _SENTENCES) else f"{checked} The change affects none."
 
 
