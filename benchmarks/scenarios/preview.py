@@ -5,6 +5,7 @@ An organization and its 19 customers have equal shares of the events. A preview 
 
 import asyncio
 import json
+from collections import Counter
 from collections.abc import Awaitable, Callable
 from functools import partial
 
@@ -63,13 +64,20 @@ async def _preview(relay: Deployment, resource: str, change: object, harm: str) 
 
 async def _ingest(relay: Deployment, traffic: Traffic, previews: list[Preview]) -> Figures:
     """Post at a fixed rate, while one client for each of the previews repeats it without a pause."""
+    ended = Counter[str]()
 
     async def repeat(preview: Preview) -> None:
         while not posting.done():
-            await preview()
+            try:
+                await preview()
+                ended["finished"] += 1
+            except RuntimeError as error:
+                if "failed with 429" not in str(error):  # A busy gateway refuses previews by design.
+                    raise
+                ended["refused"] += 1
 
     async with asyncio.TaskGroup() as group:
         posting = group.create_task(traffic.load().open_loop(evenly(RATE, relay.seconds(5))))
         for preview in previews:
             group.create_task(repeat(preview))
-    return ingest_latencies(posting.result())
+    return ingest_latencies(posting.result()) | {f"previews {each}": ended[each] for each in ("finished", "refused")}
