@@ -4,7 +4,9 @@ import os
 
 import pytest
 
+from relay.domain import ids
 from relay.store.dead_letters.jobs import BulkSteps
+from relay.store.maintenance.retention import Retention
 from relay.store.queue.ordering import OrderChangeSteps
 from relay.store.replays.steps import ReplaySteps
 from tests.gateway.api.harness import ENDPOINTS
@@ -16,6 +18,7 @@ from tests.services.sources.test_source_changes import authenticate, patch
 from tests.support.consistency import assert_consistent
 from tests.support.failing import exhaust, gone
 from tests.support.latest_only import LatestOnly
+from tests.support.partitions import backdate, prune_day
 from tests.support.vendor_requests import vendor_secret
 
 START_JOB = """
@@ -175,3 +178,35 @@ async def test_dead_letter_is_held_back_if_a_later_event_expired_before_the_opti
     assert (await resend(latest, way), await latest.drain()) == ((0, 1), [])
     await latest.turn(on=False)
     assert (await resend(latest, way), await latest.drain()) == ((1, 0), ["a1"])
+
+
+async def miss_then_deliver(latest):
+    """Leave `a2` and a keyless event unrouted, and deliver `a3`."""
+    await latest.post("z1", key=None)
+    await gone(latest.harness, (await latest.claim())["z1"])
+    await latest.post("a2")
+    await latest.post("a-keyless", key=None)
+    await latest.harness.send("POST", f"{ENDPOINTS}/{latest.endpoint['id']}/resume")
+    await latest.post("a3")
+    assert await latest.drain() == ["a3"]
+
+
+async def test_event_that_was_delivered_before_the_option_is_a_missed_ones_successor(harness):
+    latest = await LatestOnly.create(harness, delay=0, **SKIPPING)
+    await latest.turn(on=False)
+    await miss_then_deliver(latest)
+    await latest.resend("z1")
+    await latest.drain()
+    await latest.turn(on=True)
+    assert (await resend(latest, "recovery"), await latest.drain()) == ((1, 0), ["a-keyless"])
+
+
+@pytest.mark.parametrize(("endpoint_age", "expected"), [(50, (2, 1)), (0, (3, 0))])
+async def test_missed_event_is_held_back_if_its_successor_may_have_been_pruned(harness, endpoint_age, expected):
+    latest = await LatestOnly.create(harness, delay=0, **SKIPPING)
+    await miss_then_deliver(latest)
+    await harness.sql("update endpoints set created_at = now() - make_interval(days => $1)", endpoint_age)
+    aged = await backdate(harness.database, [row["id"] for row in await harness.sql("select id from receipts")], 40)
+    await prune_day(Retention(harness.database), ids.day_of(aged[0]), 30)
+    assert await harness.count("deliveries where status = 'delivered'") == 0
+    assert await resend(latest, "dead letters", since="2020-01-01T00:00:00Z") == expected

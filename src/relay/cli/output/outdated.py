@@ -9,6 +9,6 @@ def note_maybe_outdated(streams: Streams, count: int | None) -> None:
     if count:
         streams.note(
             f"Not sent because a `latest_only` endpoint may have a later event: {count:,}. "
-            "A later event of the same type was erased or has expired, or the endpoint's ordering has just changed. "
+            "A later event was erased or is past its retention, or the endpoint's ordering has just changed. "
             "To send them anyway, resend them by ID, or turn off `latest_only` and run this command again."
         )

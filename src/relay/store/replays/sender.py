@@ -43,7 +43,7 @@ class EventSender:
         self._dry_run = dry_run
         self._erased: set[UUID] = set()
         self._outdated: set[UUID] = set()
-        self._before_erased: set[UUID] = set()
+        self._before_forgotten: set[UUID] = set()
         self.maybe_outdated = 0
         self.closed: tuple[ReceiptsClosed, ...] = ()
 
@@ -76,13 +76,13 @@ class EventSender:
         rows = await self._requeuer.fetch("delivery_histories", self._endpoint, receipts, days, EXAMPLE_SOURCE_PREFIX)
         self._erased = {row["receipt_id"] for row in rows if row["is_erased"]}
         self._outdated = {row["receipt_id"] for row in rows if row["is_outdated"]}
-        self._before_erased = {row["receipt_id"] for row in rows if row["precedes_erased"]}
+        self._before_forgotten = {row["receipt_id"] for row in rows if row["precedes_forgotten"]}
         return rows
 
     async def _drop_outdated(self, selected: Sequence[asyncpg.Record]) -> list[asyncpg.Record]:
         """Return the events that have no successor. Replace the unrouted others, which would stay dead letters.
 
-        An event whose successor may have been erased is left as it is, and counted in `maybe_outdated`.
+        An event whose successor may have been erased or pruned is left as it is, and counted in `maybe_outdated`.
         The hold delays live events, so only a page with work takes it. That page is then checked again.
         """
         if selected and not self._dry_run and await self._requeuer.fetch("hold_latest_only", [self._endpoint]):
@@ -91,7 +91,7 @@ class EventSender:
                 closed = await replace_outdated(self._connection, self._tenant, dict.fromkeys(created, self._endpoint))
                 self.closed = tuple(ReceiptsClosed(outcome, count) for outcome, count in closed.items())
         current = [row for row in selected if row["receipt_id"] not in self._outdated]
-        certain = [row for row in current if row["receipt_id"] not in self._before_erased]
+        certain = [row for row in current if row["receipt_id"] not in self._before_forgotten]
         self.maybe_outdated = len(current) - len(certain)
         return certain
 

@@ -97,7 +97,7 @@ select w.receipt as receipt_id, d.id, j.erased_at is not null as is_erased, d.le
        (d.state in ('retrying', 'dead')) is true as is_listed_as_failed, o.is_outdated,
        -- No later event has passed a delivery that holds its key.
        (d.status <> 'delivered' and d.order_key is not null) is not true
-           and precedes_erased($2, w.day, w.receipt, (d.state = 'dead') is true) as precedes_erased
+           and precedes_forgotten($2, w.day, w.receipt, (d.state = 'dead') is true) as precedes_forgotten
 from unnest($3::uuid[], $4::date[]) as w (receipt, day)
 cross join lateral (
     select r.unrouted_at from receipts r

@@ -29,7 +29,7 @@ begin
     where d.id = any (p_deliveries) and d.order_key is not null;
     update deliveries d
     set last_error = null, order_key = null, success_snippet = null, success_headers = null,
-        -- See precedes_erased. A second erasure changes neither.
+        -- See precedes_forgotten. A second erasure changes neither.
         (series, order_no) = (select erased_series(j.type, d.series <> erased_series(j.type, false)), j.number
                               from journal j
                               where j.day = d.journal_day and j.receipt_id = d.receipt_id

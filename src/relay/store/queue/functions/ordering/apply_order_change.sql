@@ -45,7 +45,7 @@ begin
     end if;
 
     perform mark_order_keys(change.endpoint_id);
-    if is_latest_only and change.keeps_retries and has_dead_letters(change.endpoint_id) then
+    if is_latest_only and change.keeps_retries then
         update order_changes c set reads_history = true, reached = default where c.id = change.id;
     else
         delete from order_changes c where c.id = change.id;
@@ -54,13 +54,13 @@ end $$;
 
 -- Give the next `p_batch` delivered events their series, and end the change after the last. No key waits for this.
 --
--- An event that was delivered before `latest_only` was turned on can be a dead letter's successor.
+-- An event that was delivered before `latest_only` was turned on can be the successor of a dead or missed one.
 create or replace function add_history_to_series(p_change bigint, p_endpoint uuid, p_after uuid, p_batch integer)
 returns void language plpgsql as $$
 declare
     batch uuid[];
 begin
-    if has_dead_letters(p_endpoint) then
+    if (select e.latest_only and e.removed_at is null from endpoints e where e.id = p_endpoint) then
         batch := array(
             select d.id from deliveries_to(p_endpoint, 'delivered') d where d.id > p_after
             order by d.endpoint_id, d.id limit p_batch);
@@ -73,8 +73,3 @@ begin
         delete from order_changes c where c.id = p_change;
     end if;
 end $$;
-
--- Return whether an endpoint has a delivery in the dead-letter queue.
-create or replace function has_dead_letters(p_endpoint uuid) returns boolean language sql stable as $$
-    select exists (select from deliveries d where d.endpoint_id = p_endpoint and d.status = 'dead' and d.discarded_at is null)
-$$;

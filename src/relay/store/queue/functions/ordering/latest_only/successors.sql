@@ -71,23 +71,28 @@ begin
     return series is not null and (successor_of(p_endpoint, series, p_day, p_receipt, null)).id is not null;
 end $$;
 
--- Return whether a `latest_only` endpoint has received a later event of this event's type that has lost its key since.
+-- Return whether a `latest_only` endpoint may have received a successor that was erased or pruned since.
 --
--- That event may have been a successor. `p_is_dead` says that this event's delivery is in the dead-letter queue.
-create or replace function precedes_erased(p_endpoint uuid, p_day date, p_receipt uuid, p_is_dead boolean) returns boolean
+-- An erased event keeps its type, and a pruned one only its position.
+-- `p_is_dead` says that this event's delivery is in the dead-letter queue.
+create or replace function precedes_forgotten(p_endpoint uuid, p_day date, p_receipt uuid, p_is_dead boolean) returns boolean
 language plpgsql stable as $$
 declare
     own record;
+    created_on date := (select e.created_at at time zone 'UTC' from endpoints e where e.id = p_endpoint and e.latest_only);
 begin
-    if (select e.latest_only from endpoints e where e.id = p_endpoint) is not true then
+    if created_on is null then
         return false;
     end if;
-    select j.number, j.type into own from journal j
+    select j.partition, j.number, j.type into own from journal j
     where j.day = p_day and j.receipt_id = p_receipt and series_of(j.forwarded, j.source, j.type) is not null;
     return exists (
         select from (values (false), (true)) as s (was_in_series)
         cross join lateral members_of_series(p_endpoint, erased_series(own.type, s.was_in_series), 1) m
-        where m.order_no > own.number and not (p_is_dead and s.was_in_series));
+        where m.order_no > own.number and not (p_is_dead and s.was_in_series)
+    ) or not p_is_dead and exists (
+        select from pruned_ranges p
+        where p.day >= greatest(p_day, created_on) and p.partition = own.partition and p.last > own.number);
 end $$;
 
 -- Return the advisory lock that keeps the sequencer away from an endpoint's keys. See hold_latest_only.
