@@ -15,10 +15,12 @@ from relay.cli.api.bulk_update import BulkUpdate, Target
 from relay.cli.input.endpoint_edit import EndpointEdit
 from relay.command_errors import CommandFailed
 from tests.cli.conftest import EXAMPLE_KEY, Shell, run_on_terminal
+from tests.support.doc_blocks import block
 from tests.support.installation import Installation
 
 URL = "http://127.0.0.1:9/hook"
 ALL = "endpoints update --all"
+GUIDE = "docs/guides/tenant-settings.md"
 
 
 @pytest.fixture(scope="module")
@@ -73,7 +75,7 @@ def test_only_matching_endpoints_of_one_organizations_customers_change(acme, ope
     usual, exception = acme.add(), acme.add(rate_per_second=3)
     others = acme.add(acme.id), acme.add(event_types=["relay.notice"]), Organization(operator).add()
     root = acme.shell_in("acct_default", "operator")
-    command = f"{ALL} --where rate_per_second=10 --rate 50"
+    command = block(GUIDE, "relay endpoints update --all").text.strip().removeprefix("relay ")
     acme.run(command, 2)
     run_on_terminal(acme.shell, *command.split(), typed=b"n\n")
     for shell in (root, acme.shell_in(usual["tenant"])):
