@@ -19,6 +19,7 @@ FORMATS = {
 }
 UNSATISFIABLE = {
     "relay-deliver-at": "tomorrow",
+    "relay-channels": "not a channel",
     "relay-tenant": "*",
     "relay-event-type": "not a type",
     "relay-schema": "other.type/v9",

@@ -83,6 +83,7 @@ async def test_receipt_has_envelope_and_deliveries(harness: Harness) -> None:
     body = b'{"type": "invoice.paid"}'
     assert view == {
         "deliver_at": None,
+        "channels": [],
         "match": None,
         "receipt_id": accepted["receipt_id"],
         "event_id": "order-17",

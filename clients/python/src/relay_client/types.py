@@ -790,6 +790,7 @@ class ReceiptDetail(TypedDict):
     source: str
     test: bool
     received_at: str
+    channels: NotRequired[list[str]]
     deliver_at: NotRequired[str | None]
     journal_pos: str
     content_type: str
@@ -835,6 +836,7 @@ class ReceiptShown(TypedDict):
     source: str
     test: bool
     received_at: str
+    channels: NotRequired[list[str]]
     deliver_at: NotRequired[str | None]
     journal_pos: str
     content_type: str

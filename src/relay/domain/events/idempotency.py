@@ -1,12 +1,16 @@
 """Parse idempotency keys and fingerprint requests.
 
 Two requests have the same fingerprint only if their event types and body bytes are identical.
+
+The fingerprint of an event with channels has a second part. The SQL function `is_same_request` compares that part only
+if both requests have it, so a retry stays a duplicate while a sender starts or stops labeling its events.
 """
 
 from __future__ import annotations
 
 import hashlib
 import re
+from collections.abc import Collection
 from uuid import UUID
 
 MAX_KEY_CHARACTERS = 255
@@ -16,6 +20,8 @@ VENDOR_KEY_SECONDS = 8 * 86_400
 
 ANY_CONTENT = b""
 """The fingerprint of requests whose content is not compared."""
+
+_CONTENT_BYTES = 32
 
 _QUOTED = re.compile(r'"((?:[ !#-\[\]-~]|\\["\\])*)"')
 _ESCAPED = re.compile(r"\\(.)")
@@ -83,8 +89,8 @@ def vendor_keys(source_id: UUID, id_from: str, key: str, hook: str) -> list[tupl
     return [(shared, digest), (shared, ANY_CONTENT), (f"{shared} {digest.hex()}", ANY_CONTENT)]
 
 
-def fingerprint(event_type: str, payload_sha256: bytes) -> bytes:
-    """Return a 32-byte hash of a request's event type and body, given the body's SHA-256.
+def fingerprint(event_type: str, payload_sha256: bytes, channels: Collection[str] = ()) -> bytes:
+    """Return a 32-byte hash of a request's event type and body, followed by a hash of its channels, if it has any.
 
     The same JSON with different whitespace or key order has a different hash. Raise `ValueError` unless
     `payload_sha256` is 32 bytes long.
@@ -92,4 +98,10 @@ def fingerprint(event_type: str, payload_sha256: bytes) -> bytes:
     # The fixed length keeps the boundary between the digest and the event type unambiguous.
     if len(payload_sha256) != hashlib.sha256().digest_size:
         raise ValueError("expected the payload's SHA-256, not the payload")
-    return hashlib.sha256(payload_sha256 + event_type.encode()).digest()
+    content = hashlib.sha256(payload_sha256 + event_type.encode()).digest()
+    return content + hashlib.sha256(content + ",".join(sorted(channels)).encode()).digest() if channels else content
+
+
+def has_same_content(one: bytes, other: bytes) -> bool:
+    """Return whether two fingerprints are equal apart from their channels."""
+    return one[:_CONTENT_BYTES] == other[:_CONTENT_BYTES]

@@ -14,6 +14,7 @@ import msgspec
 from pydantic import Field
 
 from relay.domain import ids as uuids
+from relay.domain.events.channels import CHANNEL_PATTERN
 from relay.domain.events.unicode import allow_lone_surrogates
 from relay.domain.svix import ids
 from relay.domain.svix.tags import storable_tag
@@ -30,7 +31,7 @@ from relay.web.responses import HttpResponse
 
 T = TypeVar("T")
 
-Channel = Annotated[str, Field(pattern=r"^[a-zA-Z0-9\-_.:]{1,256}$")]
+Channel = Annotated[str, Field(pattern=CHANNEL_PATTERN)]
 
 IDENTIFIER = re.compile(r"[a-zA-Z0-9\-_.]{1,256}")
 

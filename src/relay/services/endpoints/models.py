@@ -39,6 +39,7 @@ from relay.domain.endpoints.config import (
 from relay.domain.endpoints.credentials import masked_url
 from relay.domain.endpoints.options import Option
 from relay.domain.endpoints.signing import signed_endpoint_id
+from relay.domain.events.channels import CHANNEL_PATTERN
 from relay.domain.events.routing import check_pattern
 from relay.domain.ids import ENDPOINT, write
 from relay.services.declared_fields import add_fields, validated_type
@@ -150,7 +151,7 @@ Patterns = Annotated[
     AfterValidator(without_duplicates),
 ]
 Channels = Annotated[
-    list[Annotated[Text, Field(pattern=r"^[A-Za-z0-9_.:-]{1,256}$")]],
+    list[Annotated[Text, Field(pattern=CHANNEL_PATTERN)]],
     Field(max_length=MAX_CHANNELS),
     AfterValidator(without_duplicates),
 ]

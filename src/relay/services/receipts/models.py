@@ -157,6 +157,9 @@ class ReceiptShown(ResponseModel):
     source: str = Field(examples=["anonymous"])
     test: bool = Field(description=TEST_HELP, examples=[False])
     received_at: Timestamp
+    channels: list[str] = Field(
+        [], description="The event's channels. They expire or are erased with the payload.", examples=[["v1"]]
+    )
     deliver_at: Timestamp | None = Field(
         None, description="The time before which the event is not delivered. Null if it had none, or a past one."
     )

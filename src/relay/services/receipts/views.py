@@ -52,6 +52,7 @@ def show_receipt(view: ReceiptView, *, confirmed_by_commit: bool) -> ReceiptShow
         source=view.source,
         test=view.is_test,
         received_at=timestamps.write(view.received_at),
+        channels=list(view.channels),
         deliver_at=timestamps.write_optional(view.deliver_at),
         journal_pos=str(view.position),
         content_type=view.content_type,

@@ -153,6 +153,7 @@ class ReceiptView:
     past: tuple[PastGeneration, ...] = ()
     erased_at: datetime | None = None
     deliver_at: datetime | None = None
+    channels: Sequence[str] = ()
     evidence: Evidence | None = None
     query: str | None = None
     is_test: bool = False

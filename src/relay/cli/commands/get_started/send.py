@@ -18,6 +18,7 @@ from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.domain.durations import parse_duration
+from relay.domain.events.channels import InvalidChannels, check_channels
 from relay.domain.events.deliver_at import MAX_WAIT_SECONDS, InvalidDeliverAt, parse_deliver_at
 from relay.domain.events.ordering_key import InvalidOrderingKey, check_ordering_key
 from relay.domain.events.subject import InvalidSubject, check_subject
@@ -51,6 +52,13 @@ _MAY_BE_STORED_CODES = ("database_unavailable", "journal_quorum")
     "--subject", metavar="TEXT", help="The person or record that the event is about, for `relay events erase`."
 )
 @click.option(
+    "--channel",
+    "channels",
+    metavar="NAME",
+    multiple=True,
+    help="A label, such as a payload version, to which endpoints can subscribe. Repeat for several.",
+)
+@click.option(
     "--deliver-at",
     metavar="TIME",
     help="Hold the event until an RFC 3339 time with an offset, or for a duration such as 2h. The limit is 7 days.",
@@ -61,7 +69,7 @@ _MAY_BE_STORED_CODES = ("database_unavailable", "journal_quorum")
     metavar="FILE|-",
     help=(
         'Send a JSON array or a sequence of {"type", "event_id"?, "ordering_key"?, "subject"?, "deliver_at"?, '
-        '"payload"} objects. Omit TYPE.'
+        '"channels"?, "payload"} objects. Omit TYPE.'
     ),
 )
 @json_option
@@ -76,6 +84,7 @@ def command(  # noqa: PLR0913 - one parameter per option
     schema: str | None,
     ordering_key: str | None,
     subject: str | None,
+    channels: tuple[str, ...],
     deliver_at: str | None,
     batch: str | None,
 ) -> None:
@@ -91,7 +100,8 @@ def command(  # noqa: PLR0913 - one parameter per option
     With --batch, sends many events in as few requests as possible, and exits with 1 if any event is rejected.
     """
     if batch is not None:
-        if event_type or key or content_type or schema or (subject, ordering_key, deliver_at) != (None, None, None):
+        has_labels = channels or (subject, ordering_key, deliver_at) != (None, None, None)
+        if event_type or key or content_type or schema or has_labels:
             raise click.UsageError(
                 "Each event in a batch has its own type and event_id. Omit TYPE and the other options."
             )
@@ -109,7 +119,7 @@ def command(  # noqa: PLR0913 - one parameter per option
         headers["idempotency-key"] = _header_value(key, "--key")
     if schema is not None:
         headers["relay-schema"] = _header_value(schema if "/" in schema else f"{event_type}/{schema}", "--schema")
-    headers |= _label_headers(ordering_key, subject)
+    headers |= _label_headers(ordering_key, subject, channels)
     if deliver_at is not None:
         headers["relay-deliver-at"] = _delivery_time(deliver_at, datetime.now(UTC))
     with connect(read_settings()) as relay, _cli_errors(streams, has_key=key is not None):
@@ -121,7 +131,7 @@ def command(  # noqa: PLR0913 - one parameter per option
         return
     deliveries = receipt["deliveries"]
     recipients = (
-        ", ".join(delivery["consumer"] for delivery in deliveries) or "none (no endpoint subscribes to this type)"
+        ", ".join(delivery["consumer"] for delivery in deliveries) or "none (no endpoint subscribes to this event)"
     )
     duplicate_note = " (duplicate, not stored again)" if "relay-idempotent-replay" in response.headers else ""
     streams.line(f"Event accepted{duplicate_note}. Endpoints: {printable(recipients)}")
@@ -143,7 +153,7 @@ def _cli_errors(streams: Streams, *, has_key: bool) -> Iterator[None]:
         raise error.with_message(message + warning) from error
 
 
-def _label_headers(ordering_key: str | None, subject: str | None) -> dict[str, str | bytes]:
+def _label_headers(ordering_key: str | None, subject: str | None, channels: tuple[str, ...]) -> dict[str, str | bytes]:
     headers: dict[str, str | bytes] = {}
     if ordering_key is not None:
         try:
@@ -155,6 +165,11 @@ def _label_headers(ordering_key: str | None, subject: str | None) -> dict[str, s
             headers["relay-subject"] = check_subject(subject).encode()
         except InvalidSubject as error:
             raise click.UsageError(f"Invalid --subject. {error}.") from None
+    if channels:
+        try:
+            headers["relay-channels"] = ",".join(check_channels(channels))
+        except InvalidChannels as error:
+            raise click.UsageError(f"Invalid --channel. {error}. Pass --channel once for each.") from None
     return headers
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from relay.domain.events.channels import CHANNEL_PATTERN, MAX_EVENT_CHANNELS
 from relay.gateway.api.openapi.problems import IDEMPOTENCY_KEY, REFERENCE, REPLAY, problems
 from relay.services.publisher import EventAccepted
 from relay.web.problems import ErrorCode
@@ -63,6 +64,10 @@ _HEADERS: Mapping[str, Header] = {
     "Relay-Ordering-Key": (
         "Ordered endpoints receive events with the same key one at a time. In a batch, it is the default key.",
         "order-4711",
+    ),
+    "Relay-Channels": (
+        f"Up to {MAX_EVENT_CHANNELS} channels, separated by commas. In a batch, they are the default for all events.",
+        "v1,v2",
     ),
     "Relay-Deliver-At": (
         "Send no delivery before this RFC 3339 time, up to 7 days ahead. In a batch, it is the default for all events.",
@@ -212,6 +217,10 @@ def _batch_event() -> dict[str, Any]:
                 maxLength=255,
                 description="The person or record that the event is about, for erasure.",
             ),
+            "channels": {
+                "anyOf": [{"type": "array", "items": {"type": "string", "pattern": CHANNEL_PATTERN}}, {"type": "null"}],
+                "description": f"Up to {MAX_EVENT_CHANNELS} labels. An endpoint with channels needs one of them.",
+            },
             "deliver_at": _optional_text(
                 format="date-time",
                 description="Send no delivery before this time, up to 7 days ahead. A past time means now.",

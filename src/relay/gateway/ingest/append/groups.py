@@ -15,6 +15,7 @@ from msgspec import Struct
 from relay.domain import ids
 from relay.domain.auth.credentials import ORGANIZATION_SOURCE_PREFIX, CredentialSet
 from relay.domain.auth.tenants import Customer
+from relay.domain.events.idempotency import has_same_content
 from relay.domain.filters.payload import TooComplex
 from relay.domain.runtime import Runtime
 from relay.gateway.ingest.append.submission import Replayed, Stored, Submission, SubmissionOutcome, SubmissionQueue
@@ -38,7 +39,7 @@ MAX_BATCH_BYTES = 32 * 1024 * 1024
 
 KEY_REUSED = Problem(
     ErrorCode.IDEMPOTENCY_KEY_REUSED,
-    ("This Idempotency-Key was already used with a different event type or body. Use a new key for a new request."),
+    "This Idempotency-Key was already used with a different event type, body or channels. Use a new key for this one.",
 )
 
 NO_ENDPOINT = Problem(ErrorCode.NOT_FOUND, "The endpoint no longer exists.")
@@ -235,6 +236,8 @@ def outcomes(member: GroupMember, appended: Appended) -> Iterator[tuple[Submissi
         if body is None:
             # The first request conflicts with the stored event, but a request with other content may match it.
             yield follower, KEY_REUSED if same else None
+        elif not same and has_same_content(follower.fingerprint or b"", leader.fingerprint or b""):
+            yield follower, None  # The result depends on the stored event's channels.
         else:
             yield follower, Replayed(body) if same else KEY_REUSED
 

@@ -13,6 +13,7 @@ from typing import Any, NamedTuple
 
 import msgspec
 
+from relay.domain.events.channels import MAX_EVENT_CHANNELS, InvalidChannels, check_channels
 from relay.domain.events.cloudevents import CloudEvent
 from relay.domain.events.deliver_at import InvalidDeliverAt, parse_deliver_at
 from relay.domain.events.idempotency import MAX_KEY_CHARACTERS, InvalidIdempotencyKey, check_key
@@ -27,6 +28,9 @@ from relay.web.problems import ErrorCode, Problem, ProblemError, reject
 
 MAX_EVENTS = 1_000
 
+_MAX_CHANNELS_BYTES = 16 * 1024
+"""A longer `channels` is rejected without decoding it, because it can have millions of elements."""
+
 _ABSENT = msgspec.Raw(b"")
 _NULL = msgspec.Raw(b"null")
 
@@ -35,7 +39,7 @@ _BETWEEN_ELEMENTS = re.compile(rb"[ \t\n\r,]*")
 
 _FORMAT_HINT = (
     'Each event must be an object with "type", "payload" and optionally "event_id", "ordering_key", "schema", '
-    '"subject", "deliver_at" and "tenant".'
+    '"subject", "deliver_at", "channels" and "tenant".'
 )
 _NO_TYPE = Problem(ErrorCode.TYPE_MISSING, "The event has no type. Add a string `type` next to its `payload`.")
 _NO_PAYLOAD = Problem(ErrorCode.MALFORMED, f"The event has no payload. {_FORMAT_HINT}")
@@ -46,7 +50,12 @@ _BAD_ID = Problem(
         "spaces."
     ),
 )
-_FIELD_OF_ERROR = {InvalidSubject: "subject", InvalidOrderingKey: "ordering_key", InvalidDeliverAt: "deliver_at"}
+_FIELD_OF_ERROR = {
+    InvalidSubject: "subject",
+    InvalidOrderingKey: "ordering_key",
+    InvalidDeliverAt: "deliver_at",
+    InvalidChannels: "channels",
+}
 _BAD_TENANT = Problem(ErrorCode.MALFORMED, "`tenant` must be a string: a tenant's id or a customer's uid.")
 
 
@@ -54,6 +63,7 @@ class BatchEvent(NamedTuple):
     """One event in a batch. `tenant` is an id or uid that overrides the request's tenant.
 
     A `deliver_at` that has passed is None, but still overrides the request's time, because `has_deliver_at` is true.
+    Empty `channels` override the request's too.
     """
 
     type: str
@@ -65,6 +75,7 @@ class BatchEvent(NamedTuple):
     schema: SchemaName | None = None
     deliver_at: datetime | None = None
     has_deliver_at: bool = False
+    channels: tuple[str, ...] | None = None
 
 
 class BatchCloudEvent(NamedTuple):
@@ -83,6 +94,7 @@ class _EventFields(msgspec.Struct, forbid_unknown_fields=True):
     ordering_key: msgspec.Raw = _NULL
     schema: msgspec.Raw = _NULL
     deliver_at: msgspec.Raw = _NULL
+    channels: msgspec.Raw = _NULL
 
 
 class _RawEventFields(msgspec.Struct, forbid_unknown_fields=True):
@@ -94,6 +106,7 @@ class _RawEventFields(msgspec.Struct, forbid_unknown_fields=True):
     ordering_key: msgspec.Raw = _NULL
     schema: msgspec.Raw = _NULL
     deliver_at: msgspec.Raw = _NULL
+    channels: msgspec.Raw = _NULL
 
 
 # Decoding a list would allocate an object for each of possibly millions of elements before the length could be checked.
@@ -103,6 +116,7 @@ _Array = msgspec.defstruct(
 )
 _array = msgspec.json.Decoder(_Array)
 _members = msgspec.json.Decoder(_EventFields)
+_strings = msgspec.json.Decoder(list[str])
 _untyped = msgspec.json.Decoder(_RawEventFields)
 
 _SURROGATE_SUBSTITUTE = rb"\uffff"
@@ -195,7 +209,8 @@ def _parse_event(raw: msgspec.Raw, max_payload_bytes: int, now: datetime) -> Bat
         key = None if members.ordering_key == _NULL else check_ordering_key(decode_string(members.ordering_key) or "")
         schema = None if members.schema == _NULL else parse_schema_name(decode_string(members.schema) or "")
         deliver_at = parse_deliver_at(decode_string(members.deliver_at), now) if has_time else None
-    except (InvalidSubject, InvalidOrderingKey, InvalidDeliverAt) as error:
+        channels = None if members.channels == _NULL else _parse_channels(members.channels)
+    except (InvalidSubject, InvalidOrderingKey, InvalidDeliverAt, InvalidChannels) as error:
         return Problem(ErrorCode.MALFORMED, f"Invalid `{_FIELD_OF_ERROR[type(error)]}`. {error}.")
     except (InvalidEventType, InvalidSchemaName) as error:
         name = "type" if isinstance(error, InvalidEventType) else "`schema`"
@@ -207,7 +222,17 @@ def _parse_event(raw: msgspec.Raw, max_payload_bytes: int, now: datetime) -> Bat
     if len(payload) > max_payload_bytes:
         return _too_large(max_payload_bytes)
     tenant = None if members.tenant is msgspec.UNSET else members.tenant
-    return BatchEvent(members.type, event_id, payload, tenant, subject, key, schema, deliver_at, has_time)
+    return BatchEvent(members.type, event_id, payload, tenant, subject, key, schema, deliver_at, has_time, channels)
+
+
+def _parse_channels(raw: msgspec.Raw) -> tuple[str, ...]:
+    try:
+        names = _strings.decode(raw) if len(raw) <= _MAX_CHANNELS_BYTES else None
+    except msgspec.ValidationError:
+        names = None
+    if names is None:
+        raise InvalidChannels(f'Give an array of up to {MAX_EVENT_CHANNELS} names, such as ["v1"]')
+    return check_channels(names)
 
 
 def _parse_with_duplicates(raw: msgspec.Raw) -> _EventFields | Problem:
@@ -236,6 +261,7 @@ def _parse_with_duplicates(raw: msgspec.Raw) -> _EventFields | Problem:
         members.ordering_key,
         members.schema,
         members.deliver_at,
+        members.channels,
     )
 
 

@@ -86,7 +86,7 @@ def build_submission(
         envelope,
         caller,
         key,
-        None if key is None else fingerprint(posted.type, sha256),
+        None if key is None else fingerprint(posted.type, sha256, posted.channels),
         assigned,
         requested_schema=posted.requested_schema,
         catalog_version=validated.catalog_version,

@@ -13,6 +13,7 @@ from datetime import datetime
 from msgspec import Struct
 
 from relay.domain.delivery.trace_context import parse_traceparent
+from relay.domain.events.channels import InvalidChannels, check_channels, split_channels
 from relay.domain.events.deliver_at import InvalidDeliverAt, parse_deliver_at
 from relay.domain.events.idempotency import InvalidIdempotencyKey, parse_key
 from relay.domain.events.ordering_key import InvalidOrderingKey, check_ordering_key
@@ -23,6 +24,7 @@ from relay.web.auth import authenticator
 from relay.web.json_bodies import MAX_CONTENT_TYPE_LENGTH, json_content_type_error
 from relay.web.problems import ErrorCode, reject
 
+CHANNELS = b"relay-channels"
 CONTENT_TYPE = b"content-type"
 CONTENT_LENGTH = b"content-length"
 CONTENT_DIGEST = b"relay-content-digest"
@@ -49,6 +51,7 @@ Its value is empty, unless a `ce-` header appears twice. In that case, the value
 
 _INGEST_HEADERS = frozenset(
     {
+        CHANNELS,
         CONTENT_TYPE,
         CONTENT_LENGTH,
         CONTENT_DIGEST,
@@ -94,9 +97,10 @@ class EventOptions(Struct, frozen=True):
     ordering_key: str | None = None
     trace_context: Forwarded = ()
     deliver_at: datetime | None = None
+    channels: tuple[str, ...] = ()
 
 
-_OPTION_HEADERS = frozenset({HOPS, SCHEMA, SUBJECT, ORDERING_KEY, TRACEPARENT, DELIVER_AT})
+_OPTION_HEADERS = frozenset({HOPS, SCHEMA, SUBJECT, ORDERING_KEY, TRACEPARENT, DELIVER_AT, CHANNELS})
 _NO_OPTIONS = EventOptions()
 
 
@@ -153,6 +157,7 @@ def read_options(headers: Headers, now: datetime) -> EventOptions:
         read_ordering_key(headers),
         read_trace_context(headers),
         read_deliver_at(headers, now),
+        read_channels(headers),
     )
 
 
@@ -221,6 +226,17 @@ def read_deliver_at(headers: Headers, now: datetime) -> datetime | None:
         return parse_deliver_at(value.strip(b" \t").decode("latin-1"), now)
     except InvalidDeliverAt as error:
         raise reject(ErrorCode.MALFORMED, f"Invalid Relay-Deliver-At header. {error}.") from None
+
+
+def read_channels(headers: Headers) -> tuple[str, ...]:
+    value = headers.get(CHANNELS)
+    if value is None:
+        return ()
+    try:
+        return check_channels(split_channels(value))
+    except InvalidChannels as error:
+        detail = f"Invalid Relay-Channels header. {error}. Separate channels with commas, or omit the header."
+        raise reject(ErrorCode.MALFORMED, detail) from None
 
 
 def read_trace_context(headers: Headers) -> Forwarded:

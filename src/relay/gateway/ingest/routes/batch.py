@@ -235,6 +235,7 @@ def _posted_event(
             requested_schema=element.schema,
             subject_digest=element.subject_digest or defaults.subject_digest,
             deliver_at=element.deliver_at if element.has_deliver_at else defaults.deliver_at,
+            channels=defaults.channels if element.channels is None else element.channels,
         )
     if isinstance(element, BatchCloudEvent):
         event, forwarded = element.event, with_ordering_key(forwarded, defaults.ordering_key)
@@ -247,6 +248,7 @@ def _posted_event(
             forwarded,
             subject_digest=defaults.subject_digest,
             deliver_at=defaults.deliver_at,
+            channels=defaults.channels,
         )
     return element
 

@@ -127,6 +127,7 @@ class EventHandler(IngestHandler):
             options.schema,
             options.subject_digest,
             options.deliver_at,
+            options.channels,
         )
         return posted, options.hops
 

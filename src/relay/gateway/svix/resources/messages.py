@@ -14,6 +14,7 @@ from pydantic import AfterValidator, AliasChoices, ConfigDict, Field, PlainValid
 
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.tenants import MAX_PAYLOAD_RETENTION_SECONDS
+from relay.domain.events.channels import MAX_EVENT_CHANNELS, check_channels
 from relay.domain.events.deliver_at import InvalidDeliverAt, parse_deliver_at
 from relay.domain.events.routing import check_event_type
 from relay.domain.events.unicode import replace_lone_surrogates
@@ -38,8 +39,6 @@ from relay.web.auth.caller import CUSTOMER_CHANGED
 from relay.web.problems import ErrorCode, ProblemError
 from relay.web.responses import HttpResponse
 
-MAX_CHANNELS = 5
-
 router = Router()
 
 _USUAL_QUERIES = {b"": True, b"with_content=true": True, b"with_content=false": False}
@@ -54,10 +53,9 @@ def _check_payload(raw: msgspec.Raw) -> bytes:
 
 
 def _check_channels(channels: list[str]) -> list[str]:
-    distinct = list(dict.fromkeys(channels))
-    if not 1 <= len(distinct) <= MAX_CHANNELS:
-        raise ValueError(f"Give 1 to {MAX_CHANNELS} channels, or null")
-    return distinct
+    if not channels:
+        raise ValueError(f"Give 1 to {MAX_EVENT_CHANNELS} channels, or null")
+    return list(check_channels(channels))
 
 
 class _TransformationsParams(Body):

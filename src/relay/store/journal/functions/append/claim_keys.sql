@@ -32,9 +32,14 @@ begin
         )) r);
 end $$;
 
+-- Compare two fingerprints. The channels, which follow the first 32 bytes, count only if both requests have any.
+create or replace function is_same_request(p_one bytea, p_other bytea) returns boolean language sql immutable as $$
+    select p_one = p_other or p_one = substr(p_other, 1, 32) or p_other = substr(p_one, 1, 32)
+$$;
+
 -- Return the stored event and response for each of the given idempotency keys, which exist and are locked.
 --
--- `result` is `replayed` (same fingerprint), `revived` (a replay of a void event, which this restores) or `conflict`.
+-- `result` is `replayed` (same request), `revived` (a replay of a void event, which this restores) or `conflict`.
 create or replace function replay_keys(p_keys new_key[])
 returns table (ordinal integer, result text, number bigint, answer_head bytea, answer_tail bytea, receipt uuid)
 language plpgsql as $$
@@ -43,12 +48,13 @@ declare
 begin
     revived := revive_events(array_remove(array(
         select (select i.receipt_id from idempotency_keys i
-                where i.tenant = k.tenant and i.source = k.source and i.key = k.key and i.fingerprint = k.fingerprint)
+                where i.tenant = k.tenant and i.source = k.source and i.key = k.key
+                  and is_same_request(i.fingerprint, k.fingerprint))
         from unnest(p_keys) k
     ), null));
     return query
         select k.ordinal,
-               case when i.fingerprint <> k.fingerprint then 'conflict'
+               case when not is_same_request(i.fingerprint, k.fingerprint) then 'conflict'
                     when i.receipt_id = any (revived) then 'revived' else 'replayed' end,
                j.number, i.answer_head, i.answer_tail, i.receipt_id
         from unnest(p_keys) k
