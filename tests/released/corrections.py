@@ -132,6 +132,10 @@ CORRECTIONS = {
         },
         newly_warned=("kafka", "kinesis", "rabbitmq"),
     ),
+    "0.6.0": Corrections(
+        # `--all` takes no endpoint. Without it, a missing argument still exits with 2.
+        facts={"command_options": {f"relay endpoints {name} required arguments": 0 for name in ("update", "change")}},
+    ),
 }
 
 
