@@ -12,6 +12,7 @@ import sqlalchemy as sa
 
 from relay_client import outbox
 from relay_client.__main__ import run
+from relay_client.testing import read_outbox
 from tests.support.installation import eventually
 from tests.support.outbox import count_rows, drop_tables, released_tables, sql_enqueue
 
@@ -171,3 +172,18 @@ async def test_two_applications_can_add_the_function_at_once(db, shared_dsn):
     assert db.execute("select count(distinct xmin::text) from pg_proc where proname = 'relay_enqueue'").fetchone() == (
         1,
     )
+
+
+@pytest.mark.parametrize("payload", ["'1'", "'1'::text", "'1'::jsonb", "'1'::bytea"])
+def test_channels_are_stored_as_in_python_and_positional_calls_stay_unambiguous(db, payload):
+    db.execute(f"select relay_enqueue('a', {payload}, 'ada', 'k'), relay_enqueue('a', {payload}, null)")
+    db.execute(f"select relay_enqueue('a', {payload}, channels => null)")
+    for channels in ([], ["v1", "v2", "v1"]):
+        db.execute(f"select relay_enqueue('a', {payload}, schema => 'a/v1', channels => %s)", [channels])
+        outbox.enqueue(db, "a", 1, schema="a/v1", channels=channels)
+    assert [(each.type, each.tenant, each.schema, each.channels) for each in read_outbox(db)] == [
+        ("a", "ada", None, ()),
+        *[("a", None, None, ())] * 2,
+        *[("a", None, "a/v1", ())] * 2,
+        *[("a", None, "a/v1", ("v1", "v2"))] * 2,
+    ]

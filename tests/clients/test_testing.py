@@ -8,7 +8,7 @@ from decimal import Decimal
 import aiosqlite
 import pytest
 
-from relay_client import Event, InvalidSignature, ServerError, outbox, verify
+from relay_client import APIError, Event, InvalidSignature, ServerError, outbox, verify
 from relay_client.testing import AsyncFakeRelay, FakeRelay, RecordedEvent, read_outbox, sign
 from tests.clients.signed import BODY, NEW, PROFILES, signed
 from tests.support.doc_blocks import block
@@ -84,3 +84,22 @@ def test_the_guide(prefix):
     with closing(sqlite3.connect(":memory:")) as connection:
         outbox.create_table(connection)
         exec(example.text, {"connection": connection})  # noqa: S102 - the project's own docs
+
+
+async def test_channels_are_recorded_and_compared():
+    single, batch = FakeRelay(), AsyncFakeRelay()
+    for channels in (["v1", "v2"], ["v2", "v1"], [], None):
+        single.send("a", 1, idempotency_key="k", channels=channels)
+    with pytest.raises(APIError) as raised:
+        single.send("a", 1, idempotency_key="k", channels=["v3"])
+    assert raised.value.status == 409
+    await batch.send("a", 1, channels=["v1", "v2"])
+    await batch.send_batch([Event("a", 1, channels=["v1", "v2", "v1"])])
+    assert [each.channels for each in single.events + batch.events] == [("v1", "v2")] * 3
+
+
+@pytest.mark.parametrize("channels", ["v1", "", [1], [""], ["v1,v2"]])
+def test_channels_must_be_a_list_of_names(channels):
+    for call in (FakeRelay().send, Event):
+        with pytest.raises((TypeError, ValueError), match="channels"):
+            call("a", 1, channels=channels)

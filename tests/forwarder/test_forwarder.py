@@ -302,3 +302,15 @@ async def test_msk_login_reports_missing_credentials(monkeypatch):
 def test_header_is_the_default_delivery_time(body, options, day):
     message = Message(None, body, None, (("Relay-Deliver-At", b"2026-12-01T00:00:00Z"),))
     assert event(message, **options).deliver_at == datetime(2026, 12, day, tzinfo=UTC)
+
+
+@pytest.mark.parametrize(
+    ("body", "options", "channels"),
+    [
+        (b"1", {"type": "a"}, ("v1", "v2")),
+        (b'{"type":"a","payload":1}', {}, ("v1", "v2")),
+        (b'{"type":"a","payload":1,"channels":["v3"]}', {}, ("v3",)),
+    ],
+)
+def test_header_has_the_default_channels(body, options, channels):
+    assert event(Message(None, body, None, (("Relay-Channels", b"v1, v2"),)), **options).channels == channels

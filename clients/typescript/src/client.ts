@@ -4,7 +4,7 @@ import { APIError, RelayError } from "./errors.js";
 import { type Encoder, tagOf, toJson } from "./json.js";
 import { warnOfMisspellings } from "./misspellings.js";
 import type { BatchEvent, CallOptions, Nullable, RelayOptions, SendOptions } from "./options.js";
-import { deliveryTime, encodeBatch, encodeEvent } from "./payload.js";
+import { channelsOf, deliveryTime, encodeBatch, encodeEvent } from "./payload.js";
 import { Customers, Endpoints, EventTypes, PortalSessions, Receipts, Sources } from "./resources.js";
 import type { Item, ListPath, Method, Operation, PathFor, RequestOptions, Result } from "./routes.js";
 import type { components } from "./schema.js";
@@ -19,7 +19,7 @@ type EventHeaders = NonNullable<Operation<"POST", "/v1/events">["parameters"]["h
 const CALL_OPTIONS = ["tenant", "signal"];
 const REQUEST_OPTIONS = [...CALL_OPTIONS, "path", "query", "body"];
 const EVENT_OPTIONS = [
-  "tenant", "idempotencyKey", "orderingKey", "subject", "schema", "envelope", "timestamp", "deliverAt",
+  "tenant", "idempotencyKey", "orderingKey", "subject", "schema", "envelope", "timestamp", "deliverAt", "channels",
 ];
 const CONSUME_OPTIONS = [...CALL_OPTIONS, "max", "waitSeconds", "visibilitySeconds", "maxHandlerSeconds", "onError"];
 
@@ -75,6 +75,7 @@ export class Relay {
       "Relay-Subject": options?.subject,
       "Relay-Schema": options?.schema,
       "Relay-Deliver-At": deliveryTime(given),
+      "Relay-Channels": channelsOf(given)?.join(","),
     } satisfies Nullable<EventHeaders>;
     const { body, contentType, timestamp } = await encodeEvent(type, payload, options ?? {}, this.#encoder);
     try {

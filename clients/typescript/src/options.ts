@@ -20,6 +20,8 @@ export interface SendOptions extends CallOptions {
   idempotencyKey?: string;
   orderingKey?: string;
   subject?: string;
+  /** Up to 5 labels, such as a payload version. An endpoint with channels needs one of them. */
+  channels?: readonly string[];
   contentType?: string;
   /** The schema to validate against, such as `invoice.paid/v1`. The default is the type's newest one. */
   schema?: string;

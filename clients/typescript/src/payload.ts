@@ -51,6 +51,7 @@ export function encodeBatch(events: readonly Nullable<BatchEvent>[], encoder?: E
       ordering_key: event.orderingKey ?? undefined,
       schema: event.schema ?? undefined,
       deliver_at: deliveryTime(event),
+      channels: channelsOf(event),
     });
     if (payload === undefined) return fields; // Relay reports the missing payload in this event's result.
     warnIfEncoded(type, payload);
@@ -98,6 +99,15 @@ function envelopeTime({ envelope, timestamp, idempotencyKey }: Nullable<SendOpti
 
 export function deliveryTime({ deliverAt }: Nullable<SendOptions>): string | undefined {
   return deliverAt == null ? undefined : formatTime("deliverAt", deliverAt);
+}
+
+/** Return the event's channels, if it has any. In a header, a comma would turn one name into two. */
+export function channelsOf({ channels }: Nullable<SendOptions>): readonly string[] | undefined {
+  if (channels == null) return undefined;
+  if (!Array.isArray(channels) || channels.some((name) => typeof name !== "string" || name.includes(","))) {
+    throw new TypeError('`channels` must be an array of names without commas, such as ["v1", "v2"].');
+  }
+  return channels.length ? channels : undefined;
 }
 
 function formatTime(option: string, time: Date | string): string {

@@ -13,7 +13,7 @@ from uuid import uuid4
 
 import msgspec
 
-from relay.domain.events import deliver_at
+from relay.domain.events import channels, deliver_at
 from relay.domain.events.idempotency import InvalidIdempotencyKey, check_key
 from relay.domain.events.lazy_json import child, open_container
 from relay.domain.events.ordering_key import nearest_ordering_key
@@ -50,6 +50,7 @@ class _Fields(msgspec.Struct):
     ordering_key: msgspec.Raw = _NULL
     tenant: msgspec.Raw = _NULL
     deliver_at: msgspec.Raw = _NULL
+    channels: msgspec.Raw = _NULL
 
 
 _decode_fields = allow_lone_surrogates(msgspec.json.Decoder(_Fields).decode)
@@ -67,12 +68,15 @@ class MessageFormat:
     def to_item(self, message: Message) -> Item | Rejected:
         if not message.body:
             return Rejected(ErrorCode.MALFORMED, "The message is empty or a tombstone.")
-        defaults = {"event_id": self._event_id(message), "ordering_key": nearest_ordering_key(message.key or b"")}
+        key = nearest_ordering_key(message.key or b"")
+        defaults: dict[str, object] = {"event_id": self._event_id(message), "ordering_key": key}
         if times := [value for name, value in message.headers if name.lower() == deliver_at.HEADER]:
             defaults["deliver_at"] = b", ".join(times).decode("latin-1")  # The gateway validates it.
+        if lists := [value for name, value in message.headers if name.lower() == channels.HEADER]:
+            defaults["channels"] = channels.split_channels(b",".join(lists))
         try:
             if self.type is None:
-                return _complete(message.body, defaults)
+                return _complete(message.body, defaults, key)
             decode_json(_decode_value, message.body)
             headers = [(name.lower().encode(), value) for name, value in message.headers]
             event_type = self.type if isinstance(self.type, str) else read_source_type(self.type, headers, message.body)
@@ -81,7 +85,7 @@ class MessageFormat:
                 return Rejected(ErrorCode.TYPE_MISSING, "The message lacks the header or field that --type-from names.")
             return Rejected(error.problem.code, error.problem.detail)
         fields = {"type": event_type, **defaults, "payload": msgspec.Raw(message.body)}
-        return Item(msgspec.json.encode(fields), defaults["ordering_key"])
+        return Item(msgspec.json.encode(fields), key)
 
     def describe(self, message: Message) -> str:
         """Name a message and its item's ID, type and tenant, without quoting the payload."""
@@ -116,7 +120,7 @@ def _quote_fields(item: bytes, *names: str) -> list[str]:
     ]
 
 
-def _complete(body: bytes, defaults: dict[str, str | None]) -> Item | Rejected:
+def _complete(body: bytes, defaults: dict[str, object], key: str | None) -> Item | Rejected:
     """Append the fields that an item omits or sets to null. Of two fields with one name, Relay reads the last."""
     try:
         fields = decode_json(_decode_fields, body)
@@ -127,4 +131,4 @@ def _complete(body: bytes, defaults: dict[str, str | None]) -> Item | Rejected:
         )
     if missing := {name: value for name, value in defaults.items() if getattr(fields, name) == _NULL}:
         body = body.rstrip().removesuffix(b"}") + b"," + msgspec.json.encode(missing).removeprefix(b"{")
-    return Item(body, decode_string(fields.ordering_key) or defaults["ordering_key"], decode_string(fields.tenant))
+    return Item(body, decode_string(fields.ordering_key) or key, decode_string(fields.tenant))

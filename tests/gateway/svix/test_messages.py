@@ -125,6 +125,27 @@ def test_list_pages_in_both_directions(api, app):
     assert error_of(api.get("/app/ada/msg?iterator=msg_1")) == (422, "query.iterator")
 
 
+def test_sdk_and_native_api_route_channels_alike(sdk, svix, app, organization, receiver):
+    native, ada = organization.native, {"relay-tenant": "ada"}
+    for name, channels in {"all": [], "old": ["v1"], "new": ["v2"], "both": ["v1", "v2"]}.items():
+        subscribe(organization, receiver.url(f"/ok/{name}"), name=name, channels=channels)
+    for channels, expected in [
+        (None, {"all"}),
+        (["V1"], {"all"}),
+        (["v1"], {"all", "old", "both"}),
+        (["v2"], {"all", "new", "both"}),
+        (["v2", "v1"], {"all", "old", "new", "both"}),
+    ]:
+        event_type = ".".join(["a", *(channels or [])])
+        svix.message.create(app, sdk.api.MessageIn(event_type=event_type, payload={}, channels=channels))
+        header = {"relay-channels": ",".join(channels)} if channels else {}
+        native.post("/events", json={"type": event_type}, headers=ada | header)
+        native.post("/events/batch", json=[{"type": event_type, "payload": {}, "channels": channels}], headers=ada)
+        receipts = native.get("/receipts", params={"type": event_type}, headers=ada).json()["data"]
+        routes = [(each["channels"], sorted(one["consumer"] for one in each["deliveries"])) for each in receipts]
+        assert routes == [(channels or [], sorted(expected))] * 3
+
+
 def test_channels_select_endpoints_also_in_a_replay(api, app, organization, receiver):
     subscribe(organization, receiver.url("/ok/all"))
     subscribe(organization, receiver.url("/ok/eu"), channels=["eu", "uk"])

@@ -33,6 +33,8 @@ EVENTS = [
     *({name: text} for name in ("type", "tenant", "idempotency_key", "ordering_key", "subject") for text in TEXTS),
     *({"type": "relay.x", "tenant": tenant} for tenant in ("a", "acct_a")),
     *({"type": "s", "schema": schema} for schema in SCHEMAS),
+    *({"channels": [text]} for text in TEXTS),
+    *({"channels": each} for each in ("v1", None, [], [None], [*"abcde"], [*"abcdea"], [*"abcdef"])),
 ]
 
 

@@ -8,7 +8,7 @@ import asyncio
 import inspect
 import threading
 import time
-from collections.abc import AsyncIterator, Callable, Iterable, Iterator, Mapping
+from collections.abc import AsyncIterator, Callable, Iterable, Iterator, Mapping, Sequence
 from datetime import datetime
 from typing import Any, Self, TypeVar, cast
 
@@ -78,12 +78,14 @@ class Relay:
         envelope: bool = False,
         timestamp: datetime | str | None = None,
         deliver_at: datetime | str | None = None,
+        channels: Sequence[str] | None = None,
     ) -> Accepted:
         """Publish an event. The payload is serialized as JSON, unless it is bytes, or text of another `content_type`.
 
         `envelope` sends `{"type", "timestamp", "data"}`, so that the signature covers the type. With your own
         `idempotency_key`, it needs `timestamp`. `schema` selects a version, such as `invoice.paid/v1`.
         `deliver_at` holds the event until that time. It needs a time zone, and can be up to 7 days ahead.
+        `channels` are up to 5 labels, such as a payload version. An endpoint with channels needs one of them.
 
         Every retry sends the same bytes with the same idempotency key, which is generated if you omit it.
         """
@@ -99,6 +101,7 @@ class Relay:
             envelope=envelope,
             timestamp=timestamp,
             deliver_at=deliver_at,
+            channels=channels,
         )
         return self._run(operation)
 
@@ -254,6 +257,7 @@ class AsyncRelay:
         envelope: bool = False,
         timestamp: datetime | str | None = None,
         deliver_at: datetime | str | None = None,
+        channels: Sequence[str] | None = None,
     ) -> Accepted:
         operation = self._operations.send(
             type,
@@ -267,6 +271,7 @@ class AsyncRelay:
             envelope=envelope,
             timestamp=timestamp,
             deliver_at=deliver_at,
+            channels=channels,
         )
         return await self._run(operation)
 

@@ -12,6 +12,11 @@ from relay_client._models import Event
 MAX_PAYLOAD_BYTES = 64 * 1024 * 1024
 """The highest value of `RELAY_MAX_PAYLOAD_BYTES`."""
 
+MAX_CHANNELS = 5
+
+INVALID_CHANNELS = (
+    f"`channels` must be up to {MAX_CHANNELS} names of 1 to 256 characters from A-Z a-z 0-9 _ - : and dots."
+)
 OTHER_SCHEMA = "`schema` must be a version of the event's own type, such as {type}/v1."
 RESERVED_TYPE = "A customer's event types cannot start with 'relay.', which is reserved. Use another type."
 TOO_LARGE = "The payload is larger than 64 MiB, which Relay never accepts. Send a link to the data."
@@ -42,6 +47,9 @@ def check_event(event: Event, payload: bytes) -> None:
             raise TypeError(f"`{name}` must be a string, not {type(value).__name__}.")
         if not (re.fullmatch(pattern, value) and value.isprintable()):
             raise ValueError(f"`{name}` must be {description}.")
+    channels = event.channels or ()
+    if len(channels) > MAX_CHANNELS or not all(re.fullmatch(r"[A-Za-z0-9_.:-]{1,256}", name) for name in channels):
+        raise ValueError(INVALID_CHANNELS)
     if event.schema is not None and event.schema.rpartition("/")[0] != event.type:
         raise ValueError(OTHER_SCHEMA.format(type=event.type))
     if event.type.startswith("relay.") and event.tenant is not None and not event.tenant.startswith("acct_"):

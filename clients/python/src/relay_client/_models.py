@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field
 from datetime import datetime
 from typing import Any
@@ -22,6 +22,16 @@ def new_key() -> str:
     return str(uuid4())
 
 
+def to_channels(given: Iterable[str] | None) -> tuple[str, ...]:
+    """Return the distinct channels. Reject a value that would turn into other names when it is joined with commas."""
+    names = () if given is None else tuple(given)
+    if isinstance(given, str) or not all(isinstance(name, str) for name in names):
+        raise TypeError('`channels` must be a list of strings, such as ["v1"].')
+    if not all(name and "," not in name for name in names):
+        raise ValueError('`channels` must be a list of names without commas, such as ["v1", "v2"].')
+    return tuple(dict.fromkeys(names))
+
+
 @dataclass(frozen=True, slots=True)
 class Event:
     """One event of a batch. It keeps its idempotency key and timestamp, so you can safely send it again."""
@@ -37,6 +47,7 @@ class Event:
     envelope: bool = False
     timestamp: datetime | str | None = None
     deliver_at: datetime | str | None = None
+    channels: Sequence[str] | None = None
 
     def __post_init__(self) -> None:
         has_own_key = not isinstance(self.idempotency_key, _GeneratedKey)
@@ -44,6 +55,8 @@ class Event:
         object.__setattr__(self, "timestamp", time)
         if self.deliver_at is not None:
             object.__setattr__(self, "deliver_at", to_utc("deliver_at", self.deliver_at))
+        if self.channels is not None:
+            object.__setattr__(self, "channels", to_channels(self.channels))
         if not has_own_key:
             object.__setattr__(self, "idempotency_key", str(self.idempotency_key))
 

@@ -23,7 +23,7 @@ import httpx
 
 from relay_client._errors import APIConnectionError, APIError, RelayError, api_error
 from relay_client._json import Encoder
-from relay_client._models import Accepted, Event, Message, new_key
+from relay_client._models import Accepted, Event, Message, new_key, to_channels
 from relay_client._payload import encode, encode_payload, envelope_time, to_utc
 from relay_client._recognition import PROBE_PATH, has_field, recognize, to_error
 
@@ -81,6 +81,7 @@ class Operations:
         envelope: bool,
         timestamp: datetime | str | None,
         deliver_at: datetime | str | None,
+        channels: Iterable[str] | None,
     ) -> Operation[Accepted]:
         timestamp = envelope_time(envelope=envelope, timestamp=timestamp, has_own_key=key is not None)
         content = encode_payload(
@@ -92,6 +93,7 @@ class Operations:
         headers = {
             "Content-Type": content_type,
             "Idempotency-Key": header,
+            "Relay-Channels": ",".join(to_channels(channels)) or None,
             "Relay-Deliver-At": _deliver_at(deliver_at),
             "Relay-Event-Type": event_type or "",
             "Relay-Ordering-Key": ordering_key,
@@ -267,6 +269,7 @@ def _batch_item(event: Event, encoder: Encoder | None) -> bytes:
         "subject": event.subject,
         "schema": event.schema,
         "deliver_at": _deliver_at(event.deliver_at),
+        "channels": event.channels or None,
     }
     if fields["event_id"] is None:
         raise ValueError("An event's `idempotency_key` must be a string. Omit it to generate one.")

@@ -8,6 +8,8 @@
 - The statement is ASCII and examines text as UTF-8 bytes, so it works in every database encoding.
 - The function has the table's schema as its own search path. It does not depend on the table in the catalog, so a
   migration can still drop the table.
+- `channels` is a required argument of separate variants. An optional one would make calls ambiguous beside the
+  released variants, which users' objects can depend on and an older client can create again.
 
 tests/system/clients/test_enqueue_rules.py compares its rules with those of `enqueue` and of a real gateway.
 """
@@ -15,8 +17,16 @@ tests/system/clients/test_enqueue_rules.py compares its rules with those of `enq
 # ruff: noqa: S608 - only constants are interpolated
 
 from relay_client._double_encoding import ENCODED_TWICE
-from relay_client._event_rules import FORMATS, MAX_PAYLOAD_BYTES, OTHER_SCHEMA, RESERVED_TYPE, TOO_LARGE
-from relay_client._outbox_rows import SCHEMA_SEPARATOR
+from relay_client._event_rules import (
+    FORMATS,
+    INVALID_CHANNELS,
+    MAX_CHANNELS,
+    MAX_PAYLOAD_BYTES,
+    OTHER_SCHEMA,
+    RESERVED_TYPE,
+    TOO_LARGE,
+)
+from relay_client._outbox_rows import CHANNELS_SEPARATOR, SCHEMA_SEPARATOR
 from relay_client._tables import do_block
 
 # Control, format, separator and private characters, and the planes without characters. Other unassigned code points are
@@ -81,6 +91,14 @@ begin
         {_reject("`timestamp` must be in the years 1 to 9999.")}
     end if;
 
+    if channels is not null then
+        if (select count(distinct channel collate "C") > {MAX_CHANNELS}
+                or bool_or(channel is null or length(channel) > 256 or channel collate "C" !~ '^[A-Za-z0-9_.:-]+$')
+            from unnest(channels) as channel) then
+            {_reject(INVALID_CHANNELS)}
+        end if;
+    end if;
+
     if subject collate "C" !~ '^[ -~]+$' then
         perform from regexp_matches(encode(subject_bytes, 'hex'), '[0-7].|[cd].{{3}}|e.{{5}}|f.{{7}}', 'g') as hex
         join (values
@@ -135,8 +153,8 @@ begin
 
     idempotency_key = coalesce(idempotency_key, cast(gen_random_uuid() as text));
     insert into relay_outbox (type, payload, tenant, idempotency_key, ordering_key, subject, created_at)
-    values (type || coalesce('{SCHEMA_SEPARATOR}' || version, ''), payload, tenant, idempotency_key, ordering_key,
-        subject, now());
+    values (concat(type, '{CHANNELS_SEPARATOR}' || nullif(array_to_string(channels, ','), ''),
+        '{SCHEMA_SEPARATOR}' || version), payload, tenant, idempotency_key, ordering_key, subject, now());
     return idempotency_key;
 end
 """
@@ -145,7 +163,7 @@ end
 def _from_text(expression: str) -> str:
     return f"""
 begin
-    return relay_enqueue(type, convert_to({expression}, 'UTF8'),
+    return relay_enqueue(type, convert_to({expression}, 'UTF8'), channels,
         tenant, idempotency_key, ordering_key, subject, schema, envelope, "timestamp");
 end
 """
@@ -162,16 +180,20 @@ declare
     home regnamespace = (select relnamespace from pg_class where oid = cast('relay_outbox' as regclass));
     variant record;
 begin
-    for variant in select * from (values
+    for variant in select payload_type, parameter, case
+        when parameter <> '' then body
+        when payload_type = 'bytea' then 'declare channels text[];' || body
+        else replace(body, ' channels,', '') end as body
+    from (values
         ('bytea', $body${_FROM_BYTES}$body$),
         ('text', $body${_from_text("payload")}$body$),
         ('anyelement', $body${_from_text("cast(to_json(payload) as text)")}$body$)
-    ) as variants (payload_type, body) loop
+    ) as variants (payload_type, body), (values (''), (', channels text[]')) as parameters (parameter) loop
         continue when {_IS_CURRENT};
         perform pg_advisory_xact_lock(hashtext('relay_enqueue'), 0);
         continue when {_IS_CURRENT};
         execute 'create or replace function ' || home || '.relay_enqueue(
-            type text, payload ' || variant.payload_type || ', tenant text default null,
+            type text, payload ' || variant.payload_type || variant.parameter || ', tenant text default null,
             idempotency_key text default null, ordering_key text default null, subject text default null,
             schema text default null, envelope boolean default false, "timestamp" timestamptz default null
         ) returns text language plpgsql set search_path = ' || home || ', pg_temp as ' || quote_literal(variant.body);

@@ -1,12 +1,13 @@
 """Store events as rows of `relay_outbox`, and read them back.
 
-The table belongs to the application, so its columns never change. An event's schema version is stored after its type,
-as in `invoice.paid;schema=v1`. That is not a valid type, so a 0.2.0 forwarder leaves the row for a newer one. With a
-separate column, it would send the event without its schema.
+The table belongs to the application, so its columns never change. An event's channels and schema version are stored
+after its type, as in `invoice.paid;channels=v1,v2;schema=v1`. That is not a valid type, so an older forwarder leaves
+the row for a newer one. With separate columns, it would send the event without them.
 """
 
 from __future__ import annotations
 
+import re
 from collections.abc import Coroutine, Sequence
 from typing import Any
 
@@ -14,6 +15,10 @@ from relay_client._database import Query, execute
 from relay_client._models import Event
 
 SCHEMA_SEPARATOR = ";schema="
+CHANNELS_SEPARATOR = ";channels="
+
+# A row with an empty name does not match. It keeps its invalid type, which Relay rejects.
+_WITH_CHANNELS = re.compile(f"([^;]*){CHANNELS_SEPARATOR}([^,]+(?:,[^,]+)*)")
 
 _COLUMNS = "type, payload, tenant, idempotency_key, ordering_key, subject"
 
@@ -25,8 +30,10 @@ values (%(type)s, %(payload)s, %(tenant)s, %(idempotency_key)s, %(ordering_key)s
 def insert_event(connection: object, event: Event) -> str | Coroutine[Any, Any, str]:
     """Insert an event whose payload is already encoded, and return its idempotency key."""
     params = {name: getattr(event, name) for name in _COLUMNS.split(", ")}
+    if event.channels:
+        params["type"] += CHANNELS_SEPARATOR + ",".join(event.channels)
     if event.schema is not None:
-        params["type"] = event.type + SCHEMA_SEPARATOR + event.schema.rpartition("/")[2]
+        params["type"] += SCHEMA_SEPARATOR + event.schema.rpartition("/")[2]
     # A session's pending updates must take their row locks before this row gets its ID, which decides the order.
     query = Query([_INSERT], params, flush=event.ordering_key is not None)
     return execute(connection, query, lambda _: event.idempotency_key)
@@ -41,6 +48,9 @@ def read_events(connection: object) -> list[Event] | Coroutine[Any, Any, list[Ev
 def to_event(row: Sequence[Any]) -> Event:
     stored_type, payload, tenant, key, ordering_key, subject = row
     event_type, has_schema, version = stored_type.partition(SCHEMA_SEPARATOR)
+    channels = None
+    if found := _WITH_CHANNELS.fullmatch(event_type):
+        event_type, channels = found[1], found[2].split(",")
     return Event(
         event_type,
         bytes(payload),
@@ -49,4 +59,5 @@ def to_event(row: Sequence[Any]) -> Event:
         ordering_key=ordering_key,
         subject=subject,
         schema=f"{event_type}/{version}" if has_schema else None,
+        channels=channels,
     )

@@ -6,7 +6,7 @@ otherwise pending. `error` starts with Relay's status code, and `rejected_at` is
 
 # ruff: noqa: S608 - only constants are interpolated
 
-from relay_client._outbox_rows import SCHEMA_SEPARATOR
+from relay_client._outbox_rows import CHANNELS_SEPARATOR, SCHEMA_SEPARATOR
 
 LOCK = "select pg_advisory_xact_lock(hashtext('relay_outbox'), 'relay_outbox'::regclass::oid::int)"
 
@@ -21,11 +21,11 @@ _IS_BLOCKED = """(ordering_key is not null and exists (
     where rejected.tenant is not distinct from outbox.tenant and rejected.id < outbox.id))"""
 
 # A change in Relay can fix an unknown tenant, a key without access, a size limit and a schema violation. An upgrade
-# fixes the 400 that a 0.2.0 forwarder or server causes for a row with a schema. A 409 is never retried, because Relay
-# would accept the duplicate once its idempotency key expires. Waiting does not fix a reserved type either.
+# fixes the 400 that an older forwarder or server causes for a row with a schema or channels. A 409 is never retried,
+# because Relay would accept the duplicate once its idempotency key expires. Waiting does not fix a reserved type.
 _CAN_HEAL = f"""coalesce(
     error ~ '^(403|404|413|422) (?!reserved_type:)'
-    or (error ~ '^400 ' and strpos(type, '{SCHEMA_SEPARATOR}') > 0), false)"""
+    or (error ~ '^400 ' and type ~ '{SCHEMA_SEPARATOR}|{CHANNELS_SEPARATOR}'), false)"""
 
 # Waiting for half of the row's age gives exponential backoff without a counter.
 _RETRY_DELAY = "least(greatest((rejected_at - created_at) / 2, interval '1 second'), interval '1 minute')"

@@ -9,7 +9,7 @@ the result. No function commits your transaction.
 from __future__ import annotations
 
 import threading
-from collections.abc import Coroutine
+from collections.abc import Coroutine, Sequence
 from datetime import datetime
 from typing import Any, overload
 
@@ -82,6 +82,7 @@ def enqueue(  # type: ignore[overload-overlap]  # async first
     ordering_key: str | None = None,
     subject: str | None = None,
     schema: str | None = None,
+    channels: Sequence[str] | None = None,
     envelope: bool = False,
     timestamp: datetime | str | None = None,
     encoder: Encoder | None = None,
@@ -97,6 +98,7 @@ def enqueue(
     ordering_key: str | None = None,
     subject: str | None = None,
     schema: str | None = None,
+    channels: Sequence[str] | None = None,
     envelope: bool = False,
     timestamp: datetime | str | None = None,
     encoder: Encoder | None = None,
@@ -111,6 +113,7 @@ def enqueue(  # noqa: PLR0913 - the options of `Relay.send`
     ordering_key: str | None = None,
     subject: str | None = None,
     schema: str | None = None,
+    channels: Sequence[str] | None = None,
     envelope: bool = False,
     timestamp: datetime | str | None = None,
     encoder: Encoder | None = None,
@@ -134,7 +137,14 @@ def enqueue(  # noqa: PLR0913 - the options of `Relay.send`
             type, payload, encoder=encoder, envelope=envelope, timestamp=timestamp, has_own_key=has_own_key
         )
         event = Event(
-            type, body, tenant=tenant, idempotency_key=key, ordering_key=ordering_key, subject=subject, schema=schema
+            type,
+            body,
+            tenant=tenant,
+            idempotency_key=key,
+            ordering_key=ordering_key,
+            subject=subject,
+            schema=schema,
+            channels=channels,
         )
         check_event(event, body)
         return insert_event(target, event)

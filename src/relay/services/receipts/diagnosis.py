@@ -162,7 +162,9 @@ def _unrouted(receipt: ReceiptView, skipped: str) -> Diagnosis:
     if receipt.outcome is None:
         return _diagnosis(Code.NO_ROUTE, unsubscribed, "Once an endpoint subscribes, resend the event.")
     return _diagnosis(
-        Code.NO_SUBSCRIBERS, "Not sent: no enabled endpoint's source, types, filter and channels matched."
+        Code.NO_SUBSCRIBERS,
+        "Not sent: no enabled endpoint's source, types, filter and channels matched.",
+        f"The event's channels: {', '.join(map(_shorten, receipt.channels))}." if receipt.channels else "",
     )
 
 

@@ -182,3 +182,10 @@ def test_deliver_at_takes_a_duration(relay: Service, shell: Shell) -> None:
 @pytest.mark.parametrize("time", ["2026-12-01", "2026-12-01T09:00:00", "8d"])
 def test_invalid_deliver_at_is_a_usage_error(shell: Shell, time: str) -> None:
     assert shell.run("send", "later.on", "--deliver-at", time).returncode == 2
+
+
+def test_channels_reach_the_receipt(relay: Service, shell: Shell) -> None:
+    receipt = shell.run_json("send", "a", "--channel", "shape-1", "--channel", "shape-2")["receipt_id"]
+    assert shell.run_json("events", "show", receipt)["channels"] == ["shape-1", "shape-2"]
+    assert "shape-2" in shell.run("events", "show", receipt).stdout
+    assert shell.run("send", "a", "--channel", "not one").returncode == 2

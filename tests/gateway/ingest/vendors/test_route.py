@@ -32,11 +32,12 @@ async def test_event_is_stored_once_and_gets_the_vendors_response(harness, provi
     assert (last["type"], last["receipt_id"]) == (SAMPLE_TYPES[provider], str(delivery["receipt_id"]))
 
 
-async def test_vendor_cannot_schedule_its_event(harness):
+async def test_vendor_cannot_schedule_or_label_its_event(harness):
     vendor = await Vendor.create(harness)
     tomorrow = (datetime.now(UTC) + timedelta(days=1)).isoformat()
-    assert (await vendor.send(headers={"Relay-Deliver-At": tomorrow})).status == 200
+    assert (await vendor.send(headers={"Relay-Deliver-At": tomorrow, "Relay-Channels": "v1"})).status == 200
     assert await harness.count("receipts where deliver_at is null") == 1
+    assert await harness.count("journal where channels is null") == 1
 
 
 async def test_redeliveries_with_other_bytes_keep_the_first_event(harness):

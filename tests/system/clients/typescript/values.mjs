@@ -98,6 +98,17 @@ test("a delivery time reaches Relay, and needs a time zone", async () => {
   await assert.rejects(relay.send("a", 1, { deliverAt: "2026-01-01T00:00:00" }), TypeError);
 });
 
+test("channels reach Relay, and must be an array of names", async () => {
+  for (const channels of [["v1", "v2"], [], null]) {
+    const batch = await relay.sendBatch([{ type: "a", payload: 1, channels }]);
+    for (const { receipt_id } of [await relay.send("a", 1, { channels }), ...batch]) {
+      assert.deepEqual((await relay.receipts.get(receipt_id)).channels, channels ?? []);
+    }
+  }
+  for (const channels of ["v1", ["v1,v2"], [undefined]]) await assert.rejects(relay.send("a", 1, { channels }), TypeError);
+  await assert.rejects(relay.send("a", 1, { channels: [""] }));
+});
+
 test("an envelope has repeatable bytes", async () => {
   const expected = '{"type":"a","timestamp":"1970-01-01T00:00:00.000Z","data":1}';
   await assertSentAs(1, expected, { envelope: true, timestamp: new Date(0) });

@@ -9,7 +9,7 @@ from datetime import datetime
 from typing import Any, overload
 
 from relay_client._database import AsyncConnection
-from relay_client._models import Event
+from relay_client._models import Event, to_channels
 from relay_client._outbox_rows import read_events
 
 
@@ -27,6 +27,10 @@ class RecordedEvent:
     schema: str | None = None
     content_type: str = "application/json"
     deliver_at: datetime | None = None
+    channels: tuple[str, ...] = ()
+
+    def __post_init__(self) -> None:
+        object.__setattr__(self, "channels", to_channels(self.channels))
 
     def json(self, **options: Any) -> Any:
         """Parse the payload. `options` are those of `json.loads`, such as `parse_float=Decimal`."""

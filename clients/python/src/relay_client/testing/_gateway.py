@@ -68,9 +68,15 @@ class Gateway:
         first, response = self._by_key.setdefault((event.tenant, event.idempotency_key), (event, accepted))
         if first is event:
             self.events.append(event)
-        elif (first.type, first.payload) != (event.type, event.payload):
+        elif _conflicts(first, event):
             return _error(409, "idempotency_key_reused", "This idempotency key was used for a different event.")
         return response
+
+
+def _conflicts(first: RecordedEvent, repeat: RecordedEvent) -> bool:
+    if first.channels and repeat.channels and set(first.channels) != set(repeat.channels):
+        return True
+    return (first.type, first.payload) != (repeat.type, repeat.payload)
 
 
 def _error(status: int, code: str, detail: str) -> dict[str, Any]:
@@ -89,6 +95,7 @@ def _single_event(request: httpx.Request) -> RecordedEvent:
         schema=headers.get("Relay-Schema"),
         content_type=headers["Content-Type"],
         deliver_at=_time(headers.get("Relay-Deliver-At")),
+        channels=tuple(headers.get_list("Relay-Channels", split_commas=True)),
     )
 
 

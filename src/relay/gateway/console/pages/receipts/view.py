@@ -224,6 +224,7 @@ def _envelope(receipt: ReceiptDetail, delivery: DeliveryShown | None) -> Iterato
         "Event ID": receipt.event_id,
         "Type": receipt.type,
         "Schema": receipt.schema_,
+        "Channels": ", ".join(receipt.channels) or None,
         "Tenant": receipt.tenant,
         "Source": receipt.source,
         "Received at": receipt.received_at,
