@@ -153,7 +153,8 @@ ERRORS: Mapping[ErrorCode, ErrorKind] = {
     ErrorCode.IDEMPOTENCY_KEY_REUSED: ErrorKind(
         409,
         "Idempotency key reused",
-        "This `Idempotency-Key` was already used with a different event type, path or body. Nothing was stored.",
+        "This `Idempotency-Key` was already used with a different event type, path, body or channels. "
+        "Nothing was stored.",
         _R.IDEMPOTENCY,
     ),
     ErrorCode.NOT_REDRIVABLE: ErrorKind(

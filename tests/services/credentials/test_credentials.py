@@ -407,6 +407,17 @@ async def test_repeat_of_a_signed_event_cannot_change_an_unsigned_header(harness
     assert await send((header, in_minutes(20))) == await send() == first
 
 
+async def test_repeat_of_a_signed_event_cannot_change_its_channels(harness: Harness) -> None:
+    await authenticate(harness, "admin")
+    source = await create(harness, SOURCES, name="signer", auth=["hmac"])
+    body = b'{"type":"invoice.paid"}'
+    signed = [("Content-Type", "application/json"), *signature_headers("signer", source["secret"], body)]
+    for channel, status in (("v1", 202), ("v1", 202), ("v2", 409)):
+        reply = await call(harness.app, "POST", "/v1/events", headers=[*signed, ("Relay-Channels", channel)], body=body)
+        assert reply.status == status
+    assert [row[0] for row in await harness.sql("select channels from journal")] == [["v1"]]
+
+
 async def test_signed_event_cannot_be_replayed_as_ack(harness: Harness) -> None:
     await authenticate(harness, "admin")
     source = await create(harness, SOURCES, name="signer", auth=["hmac"])

@@ -109,6 +109,7 @@ def headline(receipt: Receipt) -> Text:
         escaped_text(receipt["receipt_id"], "bold"),
         "  ",
         escaped_text(receipt["type"]),
+        escaped_text(f" (channels: {', '.join(receipt['channels'])})" if receipt.get("channels") else ""),
         " (test)  " if receipt.get("test") else "  ",
         escaped_text(f"{receipt['state']}: {state}" if outcome else state, _STYLES.get(receipt["state"], "")),
     )

@@ -187,5 +187,5 @@ def test_invalid_deliver_at_is_a_usage_error(shell: Shell, time: str) -> None:
 def test_channels_reach_the_receipt(relay: Service, shell: Shell) -> None:
     receipt = shell.run_json("send", "a", "--channel", "shape-1", "--channel", "shape-2")["receipt_id"]
     assert shell.run_json("events", "show", receipt)["channels"] == ["shape-1", "shape-2"]
-    assert "shape-2" in shell.run("events", "show", receipt).stdout
+    assert b"shape-2" in shell.run("events", "show", receipt).stdout
     assert shell.run("send", "a", "--channel", "not one").returncode == 2

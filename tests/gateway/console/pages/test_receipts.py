@@ -670,3 +670,8 @@ async def test_redrive_preview_warns_of_inactive_endpoint(
     await harness.relay.sql("update endpoints set status = $1::text::endpoint_status", state)
     page = await browser.get(f"{path(accepted)}/redrive")
     assert state in plan_for(page, "ledger")
+
+
+async def test_event_shows_its_channels(harness, browser):
+    accepted = await harness.relay.post_event(Relay_Channels="v1,v2")
+    assert (await browser.get(f"/console/receipts/{accepted['receipt_id']}")).texts("data-channels") == ["v1, v2"]
