@@ -54,7 +54,7 @@ async def preview_schema(ctx: Context, event_type: str, version: str, text: byte
 async def _preview(ctx: Context, proposal: Proposal, limits: PreviewLimits = DEFAULT_LIMITS) -> Impact:
     require_permission(ctx.caller, get_payload.permission)
     turns = ctx.deps.preview_turns
-    async with turns.hold(ctx.caller.actors_tenant):
+    async with turns.hold(ctx.caller.actors_tenant, by_customer=ctx.customer_access is not None):
         trial = Trial(ctx, limits)
         parts = [partial(try_endpoint, trial, proposal, each) for each in proposal.endpoints if is_risky(each)]
         if proposal.schemas or proposal.strict_schemas:

@@ -55,11 +55,18 @@ class Trial:
         self._bytes_kept = 0
 
     def start_part(self, number: int, total: int) -> bool:
-        """Return whether a part, counted from 0, can start. It must leave half of the budget to any later ones."""
+        """Return whether a part, counted from 0, can start.
+
+        It must leave half of the remaining budget to any later parts, and at least half of an equal share to each.
+        """
         now, total = self._clock(), min(total, self.limits.parts)
-        kept = 0.5 if number + 1 < total else 0
-        self._part_deadline = self._deadline - kept * (self._deadline - now)
-        self._bytes_kept = int(kept * self._bytes_left)
+        later = (total - number - 1) / total
+
+        def kept(left: float, budget: float) -> float:
+            return max(left, later * budget) / 2 if later else 0
+
+        self._part_deadline = self._deadline - kept(self._deadline - now, self.limits.seconds)
+        self._bytes_kept = int(kept(self._bytes_left, self.limits.payload_bytes))
         self.max_events = self.limits.events * _FULL_PARTS // max(total, _FULL_PARTS)
         return number < total and now < self._deadline
 

@@ -1,6 +1,7 @@
 """Limit the share of a process that previews can take.
 
-Previews run one at a time, so they hold at most one database connection and one sandbox. The process rests between two.
+Customers share one queue, and all other callers another, so that customers cannot keep their provider waiting. Each
+queue runs one preview at a time, which holds at most one database connection and one sandbox. It rests between two.
 """
 
 from __future__ import annotations
@@ -23,20 +24,21 @@ _BUSY = Problem(
 
 
 class PreviewTurns:
-    """One process's queue of previews. `catalog` is the last one loaded, so that the next loads only the changes."""
+    """One process's queues of previews. `catalog` is the last one loaded, so that the next loads only the changes."""
 
     def __init__(self, runtime: Runtime, wait_seconds: float = WAIT_SECONDS) -> None:
         self.catalog: SchemaCatalog | None = None
         self._runtime = runtime
         self._wait_seconds = wait_seconds
-        self._lock = FairLock()
+        self._for_customers, self._for_others = FairLock(), FairLock()
 
     @asynccontextmanager
-    async def hold(self, tenant: str) -> AsyncIterator[None]:
+    async def hold(self, tenant: str, *, by_customer: bool) -> AsyncIterator[None]:
         """Wait for the tenant's turn. Raise `ProblemError` (`rate_limited`) if it does not come in time."""
+        lock = self._for_customers if by_customer else self._for_others
         try:
             async with asyncio.timeout(self._wait_seconds):
-                await self._lock.acquire(tenant)
+                await lock.acquire(tenant)
         except TimeoutError:
             raise ProblemError(_BUSY) from None
         started = self._runtime.monotonic()
@@ -44,4 +46,4 @@ class PreviewTurns:
             yield
         finally:
             rest = min(self._runtime.monotonic() - started, MAX_REST_SECONDS)
-            asyncio.get_running_loop().call_later(rest, self._lock.release)
+            asyncio.get_running_loop().call_later(rest, lock.release)
