@@ -43,17 +43,21 @@ def findings(impact: Mapping[str, Any]) -> list[Finding]:
 
 
 def describe_example(example: Mapping[str, Any]) -> str:
-    return f"{example['event_id']} ({example['type']}): {example['reason']}"
+    """Give the time, because a producer may since have been fixed. A rejection can be any customer's."""
+    tenant = "" if example["endpoint"] else f" in {example['tenant']}"
+    return f"{example['event_id']} ({example['type']}{tenant}, {example['received_at'][:19]}Z): {example['reason']}"
 
 
 def describe_coverage(impact: Mapping[str, Any]) -> str:
-    """Say how much was checked, and whether the change made no difference to it."""
+    """Say how much was checked, and whether nothing was found. A preview does not compare scripts' output."""
     if not impact["checked"]:
         return "No events were checked, so the effect of this change is unknown."
     tenants = impact["coverage"]["tenants"]
     checked = f"Checked {count_events(impact['checked'], 'recent ')}"
     checked += f" of {tenants:,} tenants." if tenants > 1 else "."
-    return checked if any(impact[kind] for kind in _SENTENCES) else f"{checked} The change affects none."
+    if any(impact[kind] for kind in _SENTENCES):
+        return checked
+    return f"{checked} Found no new problem{', but the result is incomplete' if impact['coverage']['gaps'] else ''}."
 
 
 def caveats(impact: Mapping[str, Any]) -> list[str]:

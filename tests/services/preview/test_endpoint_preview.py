@@ -167,10 +167,38 @@ async def test_reaching_a_limit_is_reported(harness, limits, checked):
     assert bool(impact["coverage"]["gaps"]) == bool(limits)
 
 
+async def test_last_of_many_endpoints_gets_a_share_of_the_budget(harness):
+    proposal = Proposal([await deletion(harness, await harness.create(filter=LARGE))] * 10)
+    await post(harness, *range(100, 120))
+    impact = await propose(harness, proposal, payload_bytes=1600)
+    assert all(each["removed"] for each in impact["breakdown"])
+
+
+async def test_failed_repair_of_a_script_is_not_a_pass(harness):
+    endpoint = await harness.create(transformation=script("w.payload.a.b"))
+    await post(harness, 1)
+    for code, is_repaired in (("w.payload.c.d", False), ("", True)):
+        impact = await preview(harness, endpoint, transformation=script(code))
+        assert (counts(impact), impact["coverage"]["complete"]) == ({"checked": 1}, is_repaired)
+
+
+async def test_customers_preview_does_not_delay_its_providers(harness, organization):
+    organization.act_in("ada")
+    endpoint = await harness.create(transport="pull", url=None)
+    await post(harness, 1)
+    async with harness.api.state.deps.preview_turns.hold(endpoint["tenant"], by_customer=True):
+        assert (await preview(harness, endpoint, filter=LARGE))["removed"] == 1
+    organization.act_in()
+    session = await succeed(harness, "POST", "/v1/tenants/ada/portal-sessions", {})
+    harness.default_headers[:] = [("authorization", f"Bearer {session['token']}")]
+    async with harness.api.state.deps.preview_turns.hold("acct_org", by_customer=False):
+        assert (await preview(harness, endpoint, filter=LARGE))["removed"] == 1
+
+
 async def test_preview_that_gets_no_turn_is_refused():
     turns = PreviewTurns(real_runtime(), wait_seconds=0)
-    async with turns.hold("a"):
+    async with turns.hold("a", by_customer=True):
         with pytest.raises(ProblemError) as refused:
-            async with turns.hold("b"):
+            async with turns.hold("b", by_customer=True):
                 pass
     assert refused.value.problem.code is ErrorCode.RATE_LIMITED

@@ -67,6 +67,33 @@ async def test_pinned_event_depends_only_on_its_own_version(harness):
     assert (await propose(harness, Proposal(schemas={SchemaName("invoice.paid", 1): None})))["rejected"] == 1
 
 
+async def test_pinned_event_stays_pinned_after_another_version(harness):
+    for version in ("v1", "v2"):
+        await succeed(harness, "PUT", f"{PATH}/{version}", {})
+    await harness.post_event(relay_schema="invoice.paid/v1")
+    await succeed(harness, "PUT", f"{PATH}/v3", {})
+
+    assert counts(await preview(harness, "v4", at_least(1))) == {"checked": 1}
+    assert (await propose(harness, Proposal(schemas={SchemaName("invoice.paid", 1): None})))["rejected"] == 1
+
+
+async def test_withdrawing_a_version_that_may_be_pinned_is_not_a_pass(harness):
+    await succeed(harness, "PUT", f"{PATH}/v1", {})
+    await harness.post_event(relay_schema="invoice.paid/v1")
+    await succeed(harness, "PUT", f"{PATH}/v2", {})
+    for number, is_unused in ((1, False), (2, True)):
+        impact = await propose(harness, Proposal(schemas={SchemaName("invoice.paid", number): None}))
+        assert (counts(impact), impact["coverage"]["complete"]) == ({"checked": 1}, is_unused)
+
+
+async def test_failed_repair_of_a_schema_is_not_a_pass(harness):
+    await post(harness, 1)
+    await succeed(harness, "PUT", f"{PATH}/v1", at_least(3))
+    for least, is_repaired in ((2, False), (1, True)):
+        impact = await preview(harness, "v2", at_least(least))
+        assert (counts(impact), impact["coverage"]["complete"]) == ({"checked": 1}, is_repaired)
+
+
 async def test_event_from_while_a_version_was_withdrawn_is_not_pinned(harness):
     for version in ("v1", "v2"):
         await succeed(harness, "PUT", f"{PATH}/{version}", {})

@@ -35,17 +35,19 @@ class BulkPreview:
         """Return one `impact`, with the most harmed endpoints first. Their names include their customers."""
         impacts = self.impacts.values()
         is_whole = len(impacts) == self.total
-        tenants = len({each.tenant for each in self.impacts})
+        tenants = [target.tenant for target, each in self.impacts.items() if each["checked"]]
         gaps = [text for each in impacts for text in each["coverage"]["gaps"]]
         assumptions = [text for each in impacts for text in each["assumptions"]]
-        if tenants < len(impacts):
+        if 0 < len(tenants) < len(impacts):
+            gaps.insert(0, f"No events were checked for {len(impacts) - len(tenants):,} of the previewed endpoints.")
+        if len(set(tenants)) < len(tenants):
             assumptions.append("An event counts once for each endpoint that it was tried on.")
         return {
             **{name: sum(each[name] for each in impacts) for name in ("checked", "added", *HARMFUL)},
             "examples": self._labeled("examples"),
             "breakdown": sorted(self._labeled("breakdown"), key=_severity, reverse=True),
             "coverage": {
-                "tenants": tenants,
+                "tenants": len(set(tenants)),
                 "endpoints": len(impacts),
                 "since": min(filter(None, (each["coverage"]["since"] for each in impacts)), default=None),
                 "complete": is_whole and all(each["coverage"]["complete"] for each in impacts),

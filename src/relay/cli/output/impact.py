@@ -64,10 +64,13 @@ def warn_of_impact(streams: Streams, impact: Mapping[str, Any], *, is_dry_run: b
             streams.warn(finding.sentence)
             for each in finding.examples:
                 streams.note(f"  {describe_example(each)}")
-    is_unchecked = not impact["checked"] and (is_dry_run or impact["coverage"]["gaps"])
-    if is_unchecked:
+    if is_dry_run:
+        is_uncertain = not impact["checked"] or impact["coverage"]["gaps"]
+    else:
+        is_uncertain = not impact["checked"] and impact["coverage"]["gaps"]
+    if is_uncertain:
         streams.note(describe_coverage(impact))
-    for caveat in caveats(impact) if is_unchecked or is_harmful(impact) else ():
+    for caveat in caveats(impact) if is_uncertain or is_harmful(impact) else ():
         streams.note(caveat)
 
 

@@ -22,6 +22,7 @@ from relay.services.preview.tally import Skipped
 from relay.services.preview.trial import Trial
 from relay.store.journal.samples import SampledEvent
 from relay.transports.transformed import message_redactor, script_input
+from relay.wording.impact import count_events
 
 _NO_ID = UUID(int=0)
 _MAX_SOURCES = 5
@@ -97,6 +98,7 @@ async def try_endpoint(trial: Trial, proposal: Proposal, change: ProposedEndpoin
         tally.assumptions.append("Math.random may return other numbers for real deliveries.")
     events = await _sample(trial, proposal, versions)
     with_payloads = any(each.rule.filter or each.script for each in versions)
+    still_failing = 0
     async for event, content in trial.read(events, with_payloads=with_payloads):
         results = await _compare(ctx, old, new, event, content)
         if results is None:
@@ -106,6 +108,9 @@ async def try_endpoint(trial: Trial, proposal: Proposal, change: ProposedEndpoin
         kinds = effects(before.treatment, after.treatment)
         reasons = {kind: before.if_lifted if kind == "added" else after.reason for kind in kinds}
         tally.record(event, reasons, is_current=before.treatment.is_wanted)
+        still_failing += before.treatment is after.treatment is Treatment.FAILED
+    if still_failing:
+        tally.gaps.append(f"The script of {name} already fails on {count_events(still_failing)}, and still would.")
 
 
 async def _sample(trial: Trial, proposal: Proposal, versions: list[_Version]) -> list[SampledEvent]:

@@ -16,6 +16,7 @@ class ImpactExample(ResponseModel):
     receipt_id: str = Field(examples=["rcp_01928f6e3c7a7b1e9d4f5a6b7c8d9e0f"])
     event_id: str = Field(examples=["inv_1042-paid"])
     type: str = Field(examples=["invoice.paid"])
+    received_at: Timestamp
     tenant: str = Field(description="The customer or other tenant that has the event.", examples=["acct_default"])
     endpoint: str | None = Field(description="The endpoint's name. Null for a rejection.", examples=["ledger"])
     reason: str = Field(examples=["It does not match the filter."])
@@ -45,7 +46,7 @@ class ImpactCoverage(ResponseModel):
     tenants: int = Field(description="The number of customers or other tenants whose events were checked.")
     since: Timestamp | None = Field(description="When the oldest checked event arrived.")
     complete: bool = Field(description="False if nothing was checked, or if there are `gaps`.")
-    gaps: list[str] = Field(description="What was left out, and why.", examples=[[]])
+    gaps: list[str] = Field(description="What the counts leave out, and why.", examples=[[]])
 
 
 class Impact(ImpactCounts):

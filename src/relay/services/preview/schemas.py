@@ -1,7 +1,7 @@
 """Validate recent events against the present and the proposed schemas.
 
 A stored event names the version that validated it, but not whether its producer pinned that version. It counts as
-pinned only if a newer version was already in force when it arrived.
+pinned only if a newer version has been in force ever since it arrived.
 """
 
 from __future__ import annotations
@@ -28,8 +28,10 @@ from relay.store.catalog.schemas import SchemaCatalog, StoredSchema
 from relay.store.db.errors import StoreUnavailable
 from relay.store.journal.samples import SampledEvent
 from relay.web.problems import Problem
+from relay.wording.impact import count_events
 
-_NOT_PINNED = "Assumes that producers do not pin a version with Relay-Schema, unless an event bypassed a newer one."
+_NOT_PINNED = "Assumes that producers do not pin a version with Relay-Schema, unless they bypass one that is in force."
+_MAX_NEWER_VERSIONS = 5
 _FULL_SHARES = 5
 """More tenants than this share the candidates of this many."""
 
@@ -62,17 +64,29 @@ class SchemaTrial:
     async def try_type(self, event_type: str) -> None:
         tally = self._trial.tally
         tally.start(event_type=event_type)
+        still_rejected = 0
         async for event, content in self._trial.read(await self._sample(event_type), with_payloads=True):
             if content is None:
                 tally.skip(event, Skipped.without_payload(event))
                 continue
             request = await self._request(event, content.payload)
             is_current = await self._violation(self._before, request) is None
-            reason = await self._violation(self._after, request) if is_current else None
-            tally.record(event, {"rejected": reason} if reason else {}, is_current=is_current)
+            reason = await self._violation(self._after, request)
+            tally.record(event, {"rejected": reason} if reason and is_current else {}, is_current=is_current)
             tally.assumptions.append(_NOT_PINNED)
-            if not is_current:
-                tally.assumptions.append(f"Older {event_type} events that Relay would already reject do not count.")
+            still_rejected += bool(reason) and not is_current
+            if request.requested_schema is None and self._withdraws(event, request):
+                tally.gaps.append(f"Recent events used {event.schema}. If their producer pins it, it will get 422.")
+        if still_rejected:
+            older = count_events(still_rejected, f"older {event_type} ")
+            tally.gaps.append(f"Neither the present nor the proposed schemas accept {older}.")
+
+    def _withdraws(self, event: SampledEvent, request: ValidationRequest) -> bool:
+        """Return whether the proposal withdraws the version that validated the event."""
+        if not event.schema:
+            return False
+        key, used = (schema_owner(self._before, request), event.type), parse_schema_name(event.schema).number
+        return used in (self._before.numbers.get(key) or ()) and used not in (self._after.numbers.get(key) or ())
 
     async def _sample(self, event_type: str) -> Sequence[SampledEvent]:
         trial = self._trial
@@ -103,12 +117,12 @@ class SchemaTrial:
         ctx, pinned = self._ctx, None
         organization = ctx.caller.organization if event.tenant == ctx.tenant else ctx.tenant
         request = ValidationRequest(event.tenant, event.source, None, event.type, None, payload, organization)
-        newest = select_schema(self._before, request)
-        if event.schema and isinstance(newest, SchemaName):
-            used = parse_schema_name(event.schema)
-            stored = await self._load(schema_owner(self._before, request), newest)
-            if used.number < newest.number and stored.created_at < event.received_at:
-                pinned = used
+        if event.schema:
+            used, owner = parse_schema_name(event.schema), schema_owner(self._before, request)
+            newer = [each for each in self._before.numbers.get((owner, event.type)) or () if each > used.number]
+            for number in newer[:_MAX_NEWER_VERSIONS]:
+                if (await self._load(owner, SchemaName(event.type, number))).created_at < event.received_at:
+                    pinned = used
         return ValidationRequest(event.tenant, event.source, None, event.type, pinned, payload, organization)
 
     async def _violation(self, catalog: SchemaCatalog, request: ValidationRequest) -> str | None:

@@ -60,6 +60,7 @@ class Tally:
                 receipt_id=ids.write(ids.RECEIPT, event.receipt),
                 event_id=event.event_id,
                 type=event.type,
+                received_at=timestamps.write(event.received_at),
                 tenant=event.tenant,
                 endpoint=part.endpoint,
                 reason=reason[:MAX_REASON_LENGTH],

@@ -73,6 +73,10 @@ def test_new_schema_is_previewed(shop):
     assert shop.run("schemas", "create", "invoice.paid/v2", "-", stdin=b"{}").stderr == b""
 
 
+def test_piped_dry_run_names_a_part_that_was_not_checked(shop):
+    assert b"order.paid" in apply(shop, {"schemas": {"invoice.paid/v1": {}, "order.paid/v1": {}}}, "--dry-run").stderr
+
+
 def test_piped_dry_run_says_that_nothing_was_checked(relay):
     shell = new_organization(relay)
     assert only_line(apply(shell, {"schemas": {"a/v1": {}}}, "--dry-run").stderr)
