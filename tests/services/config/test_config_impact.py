@@ -79,6 +79,20 @@ async def test_failed_preview_warns_and_blocks_nothing(harness, monkeypatch, err
     assert (await harness.get("/v1/schemas/a/v3")).status == 200
 
 
+@pytest.mark.parametrize(("method", "body", "status"), [("PATCH", {"burst": 7}, 200), ("DELETE", None, 404)])
+async def test_edit_during_the_preview_is_kept(harness, monkeypatch, method, body, status):
+    path = f"/v1/endpoints/{(await harness.create(name='ledger'))['id']}"
+
+    async def interfere(*_):
+        await harness.send(method, path, body)
+
+    monkeypatch.setattr("relay.services.config.service.preview_plan", interfere)
+    config = STRICTER | {"endpoints": {"ledger": LEDGER}}
+    applied = await harness.send("POST", "/v1/config/apply?preview=true", {"config": config})
+    assert (applied.status, (await harness.get("/v1/schemas/a/v3")).status) == (status, status)
+    assert (await harness.get(path)).json().get("burst") == (body and 7)
+
+
 async def test_source_changes_reach_unlisted_endpoints(harness):
     await authenticate(harness)
     source = {"provider": "token", "type_prefix": "shop", "type_from": "body:kind"}

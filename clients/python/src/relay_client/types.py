@@ -463,6 +463,7 @@ class ImpactExample(TypedDict):
     receipt_id: str
     event_id: str
     type: str
+    received_at: str
     tenant: str
     endpoint: str | None
     reason: str

@@ -16,6 +16,7 @@ from relay.wording.impact import HARMFUL
 
 MAX_ENDPOINTS = 50
 MAX_SECONDS = 15
+_MAX_PASSES = 10
 
 
 @dataclass(slots=True)
@@ -69,10 +70,11 @@ def _severity(part: dict[str, Any]) -> tuple[int, int]:
 
 
 def preview_sample(bulk: BulkUpdate, targets: Sequence[Target], size: int = MAX_ENDPOINTS) -> BulkPreview:
-    """Preview endpoints that are spread evenly from the newest to the oldest."""
+    """Preview endpoints that are spread evenly from the newest to the oldest, until `size` of them had events."""
     relay, preview = bulk.relay, BulkPreview(len(targets))
     size, deadline = min(size, len(targets)), time.monotonic() + MAX_SECONDS
-    for target in (targets[index * len(targets) // size] for index in range(size)):
+    indexes = (index * len(targets) // size + offset for offset in range(_MAX_PASSES) for index in range(size))
+    for target in dict.fromkeys(targets[index % len(targets)] for index in indexes):
         relay.act_in(target.tenant)
         try:
             if (endpoint := relay.find(target.path)) is not None:
@@ -82,6 +84,7 @@ def preview_sample(bulk: BulkUpdate, targets: Sequence[Target], size: int = MAX_
                 preview.invalid[target] = str(error)
             else:
                 preview.error = str(error)
-        if preview.error or time.monotonic() > deadline:
+        useful = len(preview.invalid) + sum(bool(each["checked"]) for each in preview.impacts.values())
+        if preview.error or useful == size or time.monotonic() > deadline:
             break
     return preview

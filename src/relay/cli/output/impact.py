@@ -10,8 +10,6 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from typing import Any
 
-import httpx
-
 from relay.api_client import ApiClient, ApiError
 from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
@@ -20,7 +18,8 @@ from relay.wording.impact import caveats, describe_coverage, describe_example, f
 
 TOO_OLD = "This Relay server cannot preview changes. Upgrade it."
 
-_NO_ROUTE = (httpx.codes.NOT_FOUND, httpx.codes.METHOD_NOT_ALLOWED)
+_NO_ROUTE = ("No such path", "Allowed methods")
+"""How releases up to 0.5.0 reject a preview. Their `not_found` alone could also mean a wrong tenant or endpoint."""
 
 
 def show_dry_run(relay: ApiClient, streams: Streams, path: str, body: object) -> None:
@@ -82,8 +81,8 @@ def fetch_impact(relay: ApiClient, path: str, body: object) -> dict[str, Any]:
     try:
         impact = relay.call("POST", f"{path}/preview", body=body).get("impact")
     except ApiError as error:
-        if error.status in _NO_ROUTE and error.problem is not None:
-            raise error.with_message(f"{error}. Previews need a server newer than 0.5.0.") from None
+        if str(error).startswith(_NO_ROUTE):
+            raise error.with_message(TOO_OLD) from None
         raise
     if impact is None:
         raise CommandFailed(TOO_OLD)

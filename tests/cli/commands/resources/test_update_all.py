@@ -206,6 +206,31 @@ def test_apply_and_its_dry_run_print_the_command(acme, tmp_path):
     assert acme.on(endpoint)["rate_per_second"] == 10
 
 
+def test_header_that_overrides_the_user_agent_is_reported(acme):
+    acme.add(headers={"User-Agent": "Acme/1"})
+    command = f"{ALL} --user-agent Acme/2 --yes"
+    assert "--remove-header" in acme.run(command)[1]
+    assert "--remove-header" not in acme.run(f"{command} --remove-header User-Agent")[1]
+
+
+def test_preview_looks_past_idle_customers(acme):
+    endpoints = [acme.add() for _ in range(3)]
+    acme.call("POST", "events", endpoints[1]["tenant"], type="invoice.paid")
+    with raising_rates(acme) as bulk:
+        impact = preview_sample(bulk, list(map(target, endpoints)), 1).impact()
+    assert (impact["checked"], impact["coverage"]["tenants"], impact["coverage"]["endpoints"]) == (1, 1, 2)
+
+
+def test_header_added_during_a_preview_stays(acme, monkeypatch):
+    endpoint = acme.add()
+
+    def interfere(*_):
+        acme.on(endpoint, "PATCH", headers={"X-Own": "1"})
+
+    monkeypatch.setattr("relay.cli.output.impact.warn_of_impact", interfere)
+    assert acme.run(f"endpoints update {endpoint['id']} --header X-New:1")[0]["headers"].keys() == {"X-Own", "X-New"}
+
+
 def test_reset_names_the_organizations_default(acme):
     endpoint = acme.add()
     one = f"endpoints update main --tenant {endpoint['tenant']}"

@@ -204,7 +204,8 @@ def _update_one(relay: ApiClient, streams: Streams, path: str, edit: EndpointEdi
     else:
         before = None if streams.json else current()
         with previewing(relay, streams, path, body) if edit.can_affect_events else nullcontext():
-            changed = relay.call("PATCH", path, body=body)
+            current.cache_clear()  # A preview can take seconds. Keep a header that someone added meanwhile.
+            changed = relay.call("PATCH", path, body=edit.body_for(current))
         streams.mark_done("the endpoint was updated")
         if before is None:
             show_endpoint(changed, streams)

@@ -78,9 +78,15 @@ def update_all(
         raise CommandFailed(f"{_endpoints(len(run.failures))} failed. Fix the errors above, or narrow --where.")
 
 
+def _overrides_user_agent(edit: EndpointEdit, endpoint: Mapping[str, Any]) -> bool:
+    if not edit.fields.get("user_agent"):
+        return False
+    return not matches({**endpoint, **edit.body_for(lambda: endpoint)}, [("headers.user-agent", None)])
+
+
 def _select(bulk: BulkUpdate, streams: Streams) -> _Run:
     run, status, listed = _Run(bulk.organization), StatusLine(streams), 0
-    excluded, replaced = Counter[str](), Counter[str]()
+    excluded, replaced, overridden = Counter[str](), Counter[str](), 0
     untested = set(_REPLACED) - {path.partition(".")[0] for path, _ in bulk.conditions}
     for listed, endpoint in enumerate(bulk.customers_endpoints(), 1):
         if listed % _LOG_EVERY == 0:
@@ -91,6 +97,7 @@ def _select(bulk: BulkUpdate, streams: Streams) -> _Run:
             excluded[reason] += 1
             continue
         run.matched += 1
+        overridden += _overrides_user_agent(bulk.edit, endpoint)
         if changed := bulk.changed_fields(endpoint):
             run.targets.append(Target(endpoint["id"], endpoint["tenant"], endpoint["name"]))
             replaced.update(name for name in changed if name in untested and endpoint.get(name))
@@ -103,6 +110,11 @@ def _select(bulk: BulkUpdate, streams: Streams) -> _Run:
     )
     for reason, count in excluded.items():
         streams.note(f"Left out {_endpoints(count)} {reason}.")
+    if overridden:
+        streams.warn(
+            f"A custom header overrides --user-agent on {_endpoints(overridden)}. "
+            "To remove it, use --remove-header User-Agent."
+        )
     for name, count in replaced.items():
         streams.warn(
             f"This replaces the whole `{name}` of {_endpoints(count)}. To keep exceptions, test it in --where."
