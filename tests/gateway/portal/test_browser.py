@@ -341,3 +341,31 @@ async def test_phone_folds_the_filters_and_marks_a_reversed_export_period(relay,
         with monitor.expecting("422"):
             await page.get_by_role("button", name="Download").click()
             await expect(until).to_have_attribute("aria-invalid", "true")
+
+
+async def test_embedded_pages_open_at_their_top_but_the_first_does_not_scroll(relay, browser, host, receiver):
+    portal = Portal.create(relay, frame_ancestors=[host])
+    portal.customer.endpoint("main", receiver.url("/ok"))
+    for number in range(20):
+        portal.api.call("PUT", f"/v1/event-types/type.n{number}", {})
+        portal.customer.send(f"type.n{number}")
+    async with monitored(browser, relay.gateway.url) as monitor:
+        page = await monitor.context.new_page()
+        await page.set_viewport_size({"width": 1100, "height": 600})
+        with monitor.expecting(f"another origin: GET {host}"):
+            frame = await embed(page, host, "about:blank")
+        await page.add_style_tag(content="body { padding: 900px 0 }")
+        await page.locator("iframe").evaluate("(frame, link) => { frame.src = link }", portal.link())
+        await expect_message(page, type="relay.portal.ready")
+        assert await page.evaluate("scrollY") == 0
+
+        await page.locator("iframe").scroll_into_view_if_needed()
+        await frame.get_by_role("link", name="Add endpoint").click()
+        await frame.get_by_label("Endpoint URL").fill(receiver.url("/ok"))
+        await frame.get_by_role("button", name="Add endpoint").click()
+        for selector in (".secret", "main > .notice[role=status]"):
+            await expect(frame.locator(selector)).to_be_in_viewport()
+        await frame.get_by_role("navigation").get_by_role("link", name="Deliveries").click()
+        await frame.get_by_role("link", name="type.n0").click()
+        await expect_heading(frame, "type.n0")
+        await expect(frame.locator("main h1")).to_be_in_viewport()

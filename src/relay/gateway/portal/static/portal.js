@@ -126,8 +126,10 @@
     tellHeight(); // The observer does not run while the frame is off screen.
     if (!moveFocus) return;
     const target = page.querySelector("[aria-invalid=true], [data-focus]");
-    (target ?? main).focus({ preventScroll: !target });
-    if (!target) document.body.scrollIntoView({ block: document.body.offsetHeight > innerHeight ? "start" : "nearest" });
+    (target ?? main).focus({ preventScroll: true });
+    // These also scroll the host page. The second moves only as far as needed to show the target.
+    document.body.scrollIntoView({ block: "start", behavior: "instant" });
+    (target?.closest(".field") ?? target)?.scrollIntoView({ block: "nearest", behavior: "instant" });
   };
 
   // Loads a page, or submits `body`. `isNew` is false for the page that the address already names.
