@@ -69,6 +69,7 @@ nav:
       - guides/single-sign-on.md
       - guides/config-in-git.md
       - guides/preview.md
+      - guides/change-a-payload.md
       - guides/export.md
       - guides/erasure.md
   - Operations:

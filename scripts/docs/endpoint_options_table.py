@@ -17,7 +17,7 @@ _GUIDES = {
     "sign_as_vendor": "vendor-webhooks.md",
     "filter": "filters.md",
     "transformation": "transformations.md",
-    "channels": "migrating-from-svix.md",
+    "channels": "change-a-payload.md",
     "retry": "retries.md",
     "ack": "verify-webhooks.md",
     "signature": "verify-webhooks.md",

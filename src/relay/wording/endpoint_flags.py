@@ -11,7 +11,7 @@ from relay.domain.endpoints.config import OPTIONS
 from relay.domain.endpoints.options import format_value
 from relay.domain.endpoints.selection import is_unset
 
-_FLAGS = {"retry": "--retry", "hmac": "--hmac", "success_statuses": "--success-statuses"} | {
+_FLAGS = {"retry": "--retry", "hmac": "--hmac", "success_statuses": "--success-statuses", "channels": "--channels"} | {
     each.name: each.flag for each in OPTIONS
 }
 
@@ -32,6 +32,8 @@ def flags_for(values: Mapping[str, Any]) -> Iterator[str]:
         elif name == "retry":
             for part, each in value.items():
                 yield from ("--preset", each) if part == "preset" else ("--retry", f"{part}={_text(each)}")
+        elif name == "channels":
+            yield from (word for each in value for word in ("--channel", each))
         elif name == "success_statuses":
             yield from (f"--success-status={each}" for each in value)
         else:

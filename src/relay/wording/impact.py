@@ -8,6 +8,8 @@ from typing import Any
 
 HARMFUL = ("rejected", "removed", "failed")
 
+_MAX_TYPES = 5
+
 _SENTENCES = {
     "rejected": "Relay would reject {count:,} of the last {current} of type {type}",
     "removed": "{endpoint} would no longer get {count:,} of its last {current}",
@@ -61,7 +63,32 @@ def describe_coverage(impact: Mapping[str, Any]) -> str:
 
 
 def caveats(impact: Mapping[str, Any]) -> list[str]:
-    return [*impact["coverage"]["gaps"], *impact["assumptions"]]
+    return [*_describe_unlabeled(impact), *impact["coverage"]["gaps"], *impact["assumptions"]]
+
+
+def predates_channels(impact: Mapping[str, Any]) -> bool:
+    """Return whether the only harm is to events without channels, and newer events of each type have them."""
+    count = sum(each["removed"] for each in impact["unlabeled"])
+    return 0 < count == sum(impact[kind] for kind in HARMFUL) and not _still_unlabeled(impact)
+
+
+def _still_unlabeled(impact: Mapping[str, Any]) -> list[str]:
+    """Return the types whose newest event has no channels. A bulk preview lists a type once for each endpoint."""
+    labeled = dict(sorted((each["type"], each["last_labeled_at"] or "") for each in impact["unlabeled"]))
+    return sorted({each["type"] for each in impact["unlabeled"] if each["last_at"] >= labeled[each["type"]]})
+
+
+def _describe_unlabeled(impact: Mapping[str, Any]) -> list[str]:
+    if not (parts := impact["unlabeled"]):
+        return []
+    count, last = count_events(sum(each["removed"] for each in parts)), max(each["last_at"] for each in parts)
+    found = f"The sample has {count} without channels, the newest from {last}."
+    found += " An endpoint with channels would no longer get such events."
+    if types := _still_unlabeled(impact):
+        more = f" and {len(types) - _MAX_TYPES} more" if len(types) > _MAX_TYPES else ""
+        named = ", ".join(types[:_MAX_TYPES]) + more
+        return [f"{found} First label the events of type {named}."]
+    return [f"{found} Each type has newer events with channels, so this is safe if every producer now sets them."]
 
 
 def count_events(count: int, adjective: str = "") -> str:

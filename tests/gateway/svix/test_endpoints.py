@@ -226,3 +226,14 @@ def test_rotation_of_a_single_signature_warns_and_can_end_early(api, organizatio
     api.post("/app/ada/msg", json={"eventType": "a.b", "payload": {}}).raise_for_status()
     (arrival,) = receiver.wait_for(1, DEADLINE)
     assert arrival.header("x-mac") == hmac.digest(b"new", arrival.body, "sha256").hex()
+
+
+def test_default_channels_pin_new_endpoints_and_survive_a_put(sdk, svix, api, organization):
+    def put(uid, **fields):
+        return api.put(f"{ENDPOINTS}/{uid}", json={"url": URL, "uid": uid, **fields}).json()["channels"]
+
+    assert (put("old", channels=["v1"]), put("old"), put("old", channels=["v1"])) == (["v1"], None, ["v1"])
+    organization.native.patch(f"/tenants/{organization.id}", json={"endpoint_defaults": {"channels": ["v2"]}})
+    assert svix.endpoint.create("ada", sdk.api.EndpointIn(url=URL)).channels == put("new") == ["v2"]
+    assert create(api, channels=None)["channels"] is create(api, importedId=FROM_SVIX)["channels"] is None
+    assert (put("old"), put("old", channels=None), put("old")) == (["v1"], None, None)

@@ -480,6 +480,13 @@ class ImpactPart(TypedDict):
     current: int
 
 
+class ImpactUnlabeled(TypedDict):
+    type: str
+    removed: int
+    last_at: str
+    last_labeled_at: str | None
+
+
 class ImpactCoverage(TypedDict):
     tenants: int
     since: str | None
@@ -495,6 +502,7 @@ class Impact(TypedDict):
     failed: int
     examples: list[ImpactExample]
     breakdown: list[ImpactPart]
+    unlabeled: list[ImpactUnlabeled]
     coverage: ImpactCoverage
     assumptions: list[str]
 

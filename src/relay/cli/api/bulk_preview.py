@@ -47,6 +47,7 @@ class BulkPreview:
             **{name: sum(each[name] for each in impacts) for name in ("checked", "added", *HARMFUL)},
             "examples": self._labeled("examples"),
             "breakdown": sorted(self._labeled("breakdown"), key=_severity, reverse=True),
+            "unlabeled": [part for each in impacts for part in each["unlabeled"]],
             "coverage": {
                 "tenants": len(set(tenants)),
                 "endpoints": len(impacts),

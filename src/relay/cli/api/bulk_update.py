@@ -20,7 +20,10 @@ from relay.cli.api.lookup import ENDPOINTS
 from relay.cli.input.endpoint_edit import EndpointEdit
 from relay.command_errors import WRONG_USAGE, CommandFailed
 from relay.domain.auth.references import ALL_TENANTS
+from relay.domain.endpoints.flow import Producer, Subscriber
+from relay.domain.endpoints.pinning import can_pin
 from relay.domain.endpoints.selection import Condition, is_same, matches
+from relay.domain.events.routing import ALL
 
 T = TypeVar("T")
 
@@ -88,6 +91,24 @@ class BulkUpdate:
             if not page["next_cursor"]:
                 return
             query["cursor"] = page["next_cursor"]
+
+    def can_pin(self, endpoint: Mapping[str, Any]) -> bool:
+        """Return whether the endpoint wants events that can have channels."""
+        subscriber = Subscriber(
+            endpoint["name"], endpoint.get("source"), endpoint["event_types"], endpoint.get("filter")
+        )
+        if subscriber == Subscriber(subscriber.name, event_types=[ALL]):
+            return True  # This saves a request for most customers.
+        self.relay.act_in(endpoint["tenant"])
+        try:
+            sources = self._retrying(lambda: list(self.relay.pages("/v1/sources")))
+        except ApiError:
+            if self._is_deleted(endpoint["tenant"]):
+                return True  # The update reports it as skipped.
+            raise
+        return can_pin(
+            subscriber, [Producer(each["name"], each.get("type_prefix") or each.get("provider")) for each in sources]
+        )
 
     def changed_fields(self, endpoint: Mapping[str, Any]) -> list[str]:
         """Return the fields in which the endpoint differs from the requested values."""

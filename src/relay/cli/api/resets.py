@@ -13,7 +13,7 @@ from relay.domain.endpoints.selection import is_same
 from relay.transports.registry import DRIVERS, option_errors
 from relay.wording.endpoint_flags import flags_for, shell_line
 
-_WITH_DEFAULTS = {"retry", "success_statuses", "hmac", *(each.name for each in OPTIONS)}
+_WITH_DEFAULTS = {"retry", "success_statuses", "hmac", "channels", *(each.name for each in OPTIONS)}
 
 
 def reset_warnings(relay: ApiClient, edit: EndpointEdit, result: Mapping[str, Any]) -> list[str]:

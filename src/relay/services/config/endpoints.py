@@ -32,6 +32,7 @@ from relay.domain.endpoints.handlers import HandlerDefaults, retry_warnings
 from relay.domain.endpoints.implied_links import named_sources
 from relay.domain.endpoints.operational import OperationalEvents, for_own_endpoint
 from relay.domain.endpoints.own_format import is_same_format
+from relay.domain.endpoints.pinning import can_pin, default_warnings, recovery_warnings
 from relay.domain.endpoints.source_link import follows_secret
 from relay.domain.events.operational import RESERVED_PREFIX, SVIX_PREFIX
 from relay.domain.events.routing import matching_patterns
@@ -218,6 +219,8 @@ async def _plan_creation(
     implied = links.implied_link(plan, config, secret) if links.LINK_FIELDS.isdisjoint(fields) else {}
     if DRIVERS[config.transport].is_webhook and implied.get("source", config.source) in plan.vendors:
         implied |= handlers.new_rules(_handler_defaults(ctx, tenant), fields)
+    if "channels" not in fields:
+        implied |= _default_channels(plan, tenant, replace(config, source=implied.get("source", config.source)))
     if implied:
         fields = fields | implied
         new, config = _read_new(ctx, tenant, fields)
@@ -234,9 +237,18 @@ async def _plan_creation(
         plan.warnings.append(f"{config.name} has no `secret`, so Relay generates one. Use `relay endpoints {command}`.")
     shown = export_endpoint(config) | _MASKED_SECRET
     names = [name for name in fields if name in shown]
+    new = new.model_copy(update={"channels": list(config.channels)})  # The write may not see the planned sources.
     create = partial(service.create_endpoint, new=new, replacing=replacing)
     plan.add("create", ("endpoints", config.name), create, diff(None, shown, names))
     return config
+
+
+def _default_channels(plan: Plan, tenant: TenantConfig, config: EndpointConfig) -> Fields:
+    channels, endpoint = (tenant.endpoint_defaults or {}).get("channels"), Subscriber.of(config)
+    if not channels or not can_pin(endpoint, plan.sources.values()):
+        return {}
+    plan.warnings += (f"{config.name}: {each}" for each in default_warnings(endpoint, plan.sources.values()))
+    return {"channels": channels}
 
 
 def _read_new(ctx: Context, tenant: TenantConfig, fields: Fields) -> tuple[EndpointNew, EndpointConfig]:
@@ -272,6 +284,9 @@ async def _plan_change(
     stopped = links.check_conflicts(plan, fields, old, new)
     fields, new = fields | stopped, replace(new, **stopped)
     plan.warnings += (f"{old.name}: {each}" for each in unsigned_warnings(old, new))
+    plan.warnings += (
+        f"{old.name}: {each}" for each in recovery_warnings(Subscriber.of(old, endpoint.state), new.channels)
+    )
     visible = differing(export_endpoint(old), export_endpoint(new))
     given = None if secret in (None, MASK) else parse_body(SecretGiven, {"secret": secret, "overlap_seconds": overlap})
     supplied = None if given is None else validation.read_rotation(new, given)
@@ -371,6 +386,8 @@ def _default_fields(
         values |= _handler_defaults(ctx, tenant).rules
     initial: Fields = {"name": old.name, "url": old.url, "max_in_flight": in_flight, **values}
     required = {"url", "secret", "transport", *(each.name for each in driver.required_credentials)}
+    if defaults.get("channels") and not has_vendor:
+        required.add("channels")  # A reset would send the receiver another version of its payloads.
     return {name: each for name, each in export_endpoint(EndpointConfig(**initial)).items() if name not in required}
 
 

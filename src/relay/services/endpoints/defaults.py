@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
 from typing import Any
 
 from relay.domain.auth.tenants import TenantConfig, TenantKind
 from relay.domain.endpoints.config import OPTIONS, BreakerHolds, EndpointConfig, RetryOn, SignatureProfile, WhenDisabled
 from relay.domain.endpoints.default_format import usable_defaults
+from relay.domain.endpoints.flow import Subscriber
 from relay.domain.endpoints.own_format import FORMAT_FIELDS, check_format
+from relay.domain.endpoints.pinning import can_pin
 from relay.services.context import Context
 from relay.services.deps import ServiceDeps
 from relay.services.endpoints import validation
@@ -17,7 +20,7 @@ from relay.services.parsing import parse_body
 from relay.transports.registry import DRIVERS, option_errors
 from relay.web.problems import FieldError, ProblemError, invalid, pointer
 
-FIELDS = ("retry", "success_statuses", "hmac", *(option.name for option in OPTIONS))
+FIELDS = ("retry", "success_statuses", "hmac", "channels", *(option.name for option in OPTIONS))
 """The endpoint fields that can have a default. The others identify one receiver or hold its credentials."""
 
 CUSTOMER_FIELDS = ("signature", *FORMAT_FIELDS)
@@ -97,7 +100,10 @@ def _completed(deps: ServiceDeps, stored: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def with_defaults(inherited: Mapping[str, Any], new: EndpointNew) -> EndpointNew:
-    """Fill in the fields that the request leaves out, except those that its transport rejects or sets itself."""
+    """Fill in the fields that the request leaves out, except those that its transport rejects or sets itself.
+
+    `channels` depend on the source, which Relay may infer later. `with_default_channels` fills them in.
+    """
     if not inherited:
         return new
     driver = DRIVERS[validation.requested_transport(new)]
@@ -105,8 +111,19 @@ def with_defaults(inherited: Mapping[str, Any], new: EndpointNew) -> EndpointNew
     given["secret"] = new.secret.get_secret_value() if new.secret else None
     defaults = parse_body(EndpointChange, usable_defaults(inherited, given, is_webhook=driver.is_webhook))
     unsupported = {name for name, _ in option_errors(driver, validation.given_fields(defaults))}
-    missing = defaults.model_fields_set - new.model_fields_set - unsupported - driver.defaults.keys()
+    missing = defaults.model_fields_set - new.model_fields_set - unsupported - driver.defaults.keys() - {"channels"}
     return new.model_copy(update={name: getattr(defaults, name) for name in missing})
+
+
+async def with_default_channels(
+    ctx: Context, inherited: Mapping[str, Any], new: EndpointNew, config: EndpointConfig
+) -> EndpointConfig:
+    if "channels" in new.model_fields_set or not inherited.get("channels"):
+        return config
+    flows = ctx.deps.endpoints.flows
+    sources = await (flows.find_sources({(ctx.tenant, config.source)}) if config.source else flows.sources(ctx.tenant))
+    is_pinned = can_pin(Subscriber.of(config), sources.values())
+    return replace(config, channels=tuple(inherited["channels"])) if is_pinned else config
 
 
 async def skipped_format_warnings(ctx: Context, new: EndpointNew, config: EndpointConfig) -> list[str]:

@@ -14,6 +14,7 @@ from relay.domain.auth.tenants import TenantKind
 from relay.domain.endpoints.config import Endpoint
 from relay.domain.endpoints.flow import Flow, Producer, Subscriber, latest_only_warnings, link_warnings
 from relay.domain.endpoints.operational import OperationalEvents, operational_patterns
+from relay.domain.endpoints.pinning import default_warnings
 from relay.services.context import Context, query
 from relay.services.endpoints import source_rules, vendor_conflicts
 from relay.services.endpoints.warnings import operational_warnings
@@ -79,6 +80,16 @@ async def check_endpoint(ctx: Context, endpoint: Endpoint, before: Endpoint | No
             flow = await _load_if_sources(ctx)
             warnings.extend(flow.unreceived_since(flow.with_endpoint(endpoint.config.name, subscriber(before))))
             warnings.extend(flow.unchecked(_received(flow, before)))
+    return warnings
+
+
+async def check_default_channels(ctx: Context, endpoint: Endpoint) -> list[str]:
+    """Check a new endpoint whose request had no `channels`."""
+    if ctx.is_portal or not endpoint.config.channels:
+        return []
+    with _collecting() as warnings:
+        sources = await ctx.deps.endpoints.flows.sources(ctx.tenant)
+        warnings.extend(default_warnings(subscriber(endpoint), sources.values()))
     return warnings
 
 

@@ -24,6 +24,12 @@ MAX_COUNTED = 20_000
 _COUPLED = (CUSTOMER_FIELDS, ("ordering", "latest_only"))
 """Options that one command must change together. Otherwise, an endpoint could be unsigned or invalid in between."""
 
+_OLD_CHANNELS = "the old default for `channels`. Keep publishing to those channels until each customer has moved."
+_BEFORE_PINNING = (
+    "Without channels, an endpoint gets every event. Pin it only to the version that it expects, and only once all "
+    "your events have channels. "
+)
+
 
 class _Change(NamedTuple):
     """The values that identify an endpoint with the old default, and the values that it would get."""
@@ -70,7 +76,11 @@ def _describe(
     """Leave out the endpoints that would not inherit the new value, adding a condition only where one is needed."""
     conditions, names = dict(change.old), ", ".join(f"`{name}`" for name in change.new)
     found = [each for each in groups if matches(each.options, conditions.items())]
-    handlers_differ = not change.new.keys().isdisjoint((*HANDLER_FIELDS, *CUSTOMER_FIELDS))
+    if change.old.get("channels"):  # One command would send every receiver a version that it does not expect.
+        if count := sum(each.endpoints for each in found if not each.is_own):
+            yield f"{'' if is_complete else 'At least '}{_have(count, 'of your customers')} {_OLD_CHANNELS}"
+        return
+    handlers_differ = not change.new.keys().isdisjoint((*HANDLER_FIELDS, *CUSTOMER_FIELDS, "channels"))
     if handlers_differ and (not is_complete or any(each.options["source"] for each in found)):
         conditions["source"] = None
         found = [each for each in found if not each.options["source"]]
@@ -81,6 +91,8 @@ def _describe(
     caveats = "" if is_complete else "Relay counted only some endpoints. "
     if not change.new.keys().isdisjoint(CUSTOMER_FIELDS):
         caveats += "That includes any customer that chose the same format as its own. "
+    if "channels" in change.new:
+        caveats += _BEFORE_PINNING
     for transport in inheriting if needs_transport or not inheriting else [None]:
         count = sum(each.endpoints for each in customers if transport in (None, each.transport))
         command = bulk_command(organization, conditions | ({"transport": transport} if transport else {}), change.new)

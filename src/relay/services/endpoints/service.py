@@ -22,6 +22,7 @@ from relay.domain.egress.masking import MASK
 from relay.domain.endpoints.config import Endpoint, EndpointState, SignatureProfile
 from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.operational import for_own_endpoint
+from relay.domain.endpoints.pinning import recovery_warnings
 from relay.domain.endpoints.portal import DEFAULT_MAX_ENDPOINTS, shown_to
 from relay.services.context import Context, command, query
 from relay.services.deps import ServiceDeps
@@ -34,7 +35,12 @@ from relay.services.endpoints import (
     validation,
     vendor_conflicts,
 )
-from relay.services.endpoints.defaults import inherited_defaults, skipped_format_warnings, with_defaults
+from relay.services.endpoints.defaults import (
+    inherited_defaults,
+    skipped_format_warnings,
+    with_default_channels,
+    with_defaults,
+)
 from relay.services.endpoints.models import (
     EndpointChange,
     EndpointCreated,
@@ -127,6 +133,8 @@ async def create_endpoint(ctx: Context, new: EndpointNew, *, replacing: int = 0)
     created.warnings += await skipped_format_warnings(ctx, new, endpoint.config)
     created.warnings += handlers.warn_about_retry(ctx, new, endpoint)
     created.warnings += await flow.check_endpoint(ctx, endpoint)
+    if "channels" not in new.model_fields_set:
+        created.warnings += await flow.check_default_channels(ctx, endpoint)
     return Versioned(created, endpoint.revision)
 
 
@@ -161,6 +169,7 @@ async def store_endpoint(
         config, shared = await source_rules.read_new(ctx, new, config, supplied)
         if new.source is None:
             config = await handlers.complete_older_config(ctx, config)
+        config = await with_default_channels(ctx, defaults, new, config)
         is_ed25519 = config.signature is SignatureProfile.ED25519
         secret = shared or supplied or generate_secret(ctx, ed25519=is_ed25519, hmac=config.hmac)
         try:
@@ -244,6 +253,7 @@ async def change_endpoint(
         stopped = await vendor_conflicts.reasons_to_stop(ctx, before, lambda _: changed.config, change)
         shown.value.warnings += stopped or source_rules.change_warnings(change, before, changed)
         shown.value.warnings += handlers.warn_about_retry(ctx, change, changed)
+        shown.value.warnings += recovery_warnings(flow.subscriber(before), changed.config.channels)
         shown.value.warnings += unsigned_warnings(before.config, changed.config)
     return shown
 

@@ -43,6 +43,7 @@ _SKIPPING = _Result(Treatment.NOT_ROUTED, "The disabled endpoint would skip it."
 _TYPE = _Result(Treatment.NOT_ROUTED, "Its type is not among the event types.", "Its type would match.")
 _SOURCE = _Result(Treatment.NOT_ROUTED, "It comes from another source.", "Its source would match.")
 _CHANNELS = _Result(Treatment.NOT_ROUTED, "It is in none of the channels.", "Its channels would match.")
+_UNLABELED = _Result(Treatment.NOT_ROUTED, "It has no channels.", "It would no longer need a channel.")
 _FILTER = _Result(Treatment.NOT_ROUTED, "It does not match the filter.", "The filter would no longer exclude it.")
 _CANCELED = _Result(Treatment.CANCELED, "The script cancels it.", "The script would no longer cancel it.")
 
@@ -107,6 +108,8 @@ async def try_endpoint(trial: Trial, proposal: Proposal, change: ProposedEndpoin
         before, after = results
         kinds = effects(before.treatment, after.treatment)
         reasons = {kind: before.if_lifted if kind == "added" else after.reason for kind in kinds}
+        if after is _UNLABELED and "removed" in kinds:
+            tally.unlabeled[event.receipt] = event
         tally.record(event, reasons, is_current=before.treatment.is_wanted)
         still_failing += before.treatment is after.treatment is Treatment.FAILED
     if still_failing:
@@ -188,7 +191,9 @@ def _route(version: _Version | None, event: SampledEvent, content: FilterInput |
     given.steps_left = MAX_STEPS
     if rule.accepts(given):
         return _SENT
-    return _FILTER if replace(rule, filter=None).accepts(given) else _CHANNELS
+    if replace(rule, filter=None).accepts(given):
+        return _FILTER
+    return _CHANNELS if event.channels else _UNLABELED
 
 
 def _runs_alike(old: _Version, new: _Version, content: FilterInput) -> bool:

@@ -49,11 +49,21 @@ class ImpactCoverage(ResponseModel):
     gaps: list[str] = Field(description="What the counts leave out, and why.", examples=[[]])
 
 
+class ImpactUnlabeled(ResponseModel):
+    """One type's events that an endpoint would no longer get, because they have no channels."""
+
+    type: str = Field(examples=["invoice.paid"])
+    removed: int
+    last_at: Timestamp = Field(description="When the newest of them arrived.")
+    last_labeled_at: Timestamp | None = Field(description="When the type's newest checked event with channels arrived.")
+
+
 class Impact(ImpactCounts):
     """How a change would treat a sample of recent events, compared with the present configuration."""
 
     examples: list[ImpactExample] = Field(description="A few events of each kind, for each part of `breakdown`.")
     breakdown: list[ImpactPart]
+    unlabeled: list[ImpactUnlabeled]
     coverage: ImpactCoverage
     assumptions: list[str] = Field(description="What Relay assumed where stored events do not show it.", examples=[[]])
 

@@ -2,14 +2,21 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Mapping
 from enum import Enum
 from uuid import UUID
 
 from relay.domain import ids
 from relay.domain.preview import EffectKind
-from relay.services.preview.models import Impact, ImpactCounts, ImpactCoverage, ImpactExample, ImpactPart
+from relay.services.preview.models import (
+    Impact,
+    ImpactCounts,
+    ImpactCoverage,
+    ImpactExample,
+    ImpactPart,
+    ImpactUnlabeled,
+)
 from relay.store.journal.payload_memory import LARGE_BYTES
 from relay.store.journal.samples import SampledEvent
 from relay.web import timestamps
@@ -37,6 +44,7 @@ class Tally:
     def __init__(self) -> None:
         self.gaps: list[str] = []
         self.assumptions: list[str] = []
+        self.unlabeled: dict[UUID, SampledEvent] = {}
         self._parts: list[ImpactPart] = []
         self._examples: list[ImpactExample] = []
         self._events: dict[str, dict[UUID, SampledEvent]] = {name: {} for name in ImpactCounts.model_fields}
@@ -69,6 +77,20 @@ class Tally:
             if getattr(part, kind) <= MAX_EXAMPLES
         )
 
+    def _unlabeled_types(self) -> list[ImpactUnlabeled]:
+        events = sorted(self._events["checked"].values(), key=lambda each: each.received_at)
+        labeled = {each.type: each.received_at for each in events if each.channels}
+        last = {each.type: each.received_at for each in events if each.receipt in self.unlabeled}
+        return [
+            ImpactUnlabeled(
+                type=name,
+                removed=count,
+                last_at=timestamps.write(last[name]),
+                last_labeled_at=timestamps.write(labeled[name]) if name in labeled else None,
+            )
+            for name, count in Counter(each.type for each in self.unlabeled.values()).items()
+        ]
+
     def impact(self) -> Impact:
         checked = self._events["checked"].values()
         gaps = list(dict.fromkeys(self.gaps))
@@ -81,6 +103,7 @@ class Tally:
             **{name: len(events) for name, events in self._events.items()},
             examples=self._examples,
             breakdown=self._parts,
+            unlabeled=self._unlabeled_types(),
             coverage=ImpactCoverage(
                 tenants=len({each.tenant for each in checked}),
                 since=timestamps.write(min(each.received_at for each in checked)) if checked else None,

@@ -11,3 +11,12 @@ async def test_saving_a_default_shows_the_command(harness, browser):
     await browser.get(path)
     page = await browser.post(path, {"endpoint_defaults": '{"burst": 7}'})
     assert "relay endpoints update --all --where burst=20 --burst 7 --tenant acct_default" in page.text
+
+
+async def test_new_endpoint_gets_the_default_channels_unless_it_has_its_own(harness, browser):
+    settings = {"kind": "organization", "endpoint_defaults": {"channels": ["v2"]}}
+    await harness.relay.send("PATCH", "/v1/tenants/acct_default", settings)
+    for text, expected in (("", ["v2"]), ("v1", ["v1"])):
+        form = (await browser.get("/console/endpoints/new")).form("channels")
+        await browser.post("/console/endpoints/new", form | {"url": "https://example.com/", "channels": text})
+        assert (await harness.relay.get("/v1/endpoints")).json()["data"][0]["channels"] == expected

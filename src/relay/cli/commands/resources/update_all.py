@@ -22,7 +22,7 @@ from relay.cli.output.streams import Streams
 from relay.command_errors import CommandFailed
 from relay.domain.endpoints.operational import wants_only_notices
 from relay.domain.endpoints.selection import Condition, matches
-from relay.wording.impact import describe_coverage, is_harmful
+from relay.wording.impact import caveats, describe_coverage, is_harmful, predates_channels
 
 _REPLACED = ("event_types", "channels", "filter", "transformation", "retry", "success_statuses")
 _LOG_EVERY = 500
@@ -93,7 +93,7 @@ def _select(bulk: BulkUpdate, streams: Streams) -> _Run:
             status.show(f"Listed {listed:,} endpoints")
         if not matches(endpoint, bulk.conditions):
             continue
-        if reason := _exclusion(bulk.edit, endpoint):
+        if reason := _exclusion(bulk, endpoint):
             excluded[reason] += 1
             continue
         run.matched += 1
@@ -122,10 +122,12 @@ def _select(bulk: BulkUpdate, streams: Streams) -> _Run:
     return run
 
 
-def _exclusion(edit: EndpointEdit, endpoint: Mapping[str, Any]) -> str | None:
+def _exclusion(bulk: BulkUpdate, endpoint: Mapping[str, Any]) -> str | None:
     if wants_only_notices(endpoint["event_types"]):
         return "subscribed only to notices"
-    hmac = edit.fields.get("hmac")
+    if bulk.edit.fields.get("channels") and not bulk.can_pin(endpoint):
+        return "for vendors' or Relay's own events, which have no channels"
+    hmac = bulk.edit.fields.get("hmac")
     return "without `hmac`" if hmac and "header" not in hmac and not endpoint.get("hmac") else None
 
 
@@ -134,6 +136,8 @@ def _warn_of_preview(preview: BulkPreview, streams: Streams) -> None:
     _warn_of_totals(preview, streams)
     if preview.error and not preview.impacts:
         note_no_preview(streams, preview.error)
+    elif predates_channels(impact):
+        streams.warn(*caveats(_shortened(impact)))
     elif is_harmful(impact):
         warn_of_impact(streams, _shortened(impact))
     else:
@@ -143,7 +147,8 @@ def _warn_of_preview(preview: BulkPreview, streams: Streams) -> None:
 def _warn_of_totals(preview: BulkPreview, streams: Streams) -> None:
     for target, error in preview.invalid.items():
         streams.warn(f"Relay would reject the change to {target}: {error}")
-    if harmed := sum(map(is_harmful, preview.impacts.values())):
+    harmed = sum(map(is_harmful, preview.impacts.values()))
+    if harmed and not predates_channels(preview.impact()):
         streams.warn(f"{harmed:,} of the {_endpoints(len(preview.impacts))} in the preview would miss events.")
     if preview.error and preview.impacts:
         streams.note(f"The preview stopped early. {preview.error}")
@@ -159,9 +164,12 @@ def _show_dry_run(run: _Run, preview: BulkPreview, streams: Streams) -> None:
         raise CommandFailed(preview.error)
     _warn_of_totals(preview, streams)
     impact, run.failures = preview.impact(), preview.invalid
-    lines = [*(impact_lines(_shortened(impact)) if run.targets else ()), "Nothing was changed."]
+    describe = caveats if predates_channels(impact) else impact_lines
+    lines = [*(describe(_shortened(impact)) if run.targets else ()), "Nothing was changed."]
     streams.result({"dry_run": True, **run.document(), "impact": impact}, "\n".join(map(printable, lines)))
-    if streams.json and run.targets:
+    if streams.json and predates_channels(impact):
+        streams.warn(*caveats(_shortened(impact)))
+    elif streams.json and run.targets:
         warn_of_impact(streams, _shortened(impact), is_dry_run=True)
     if run.failures:
         raise CommandFailed(f"The change is invalid for {_endpoints(len(run.failures))} in the preview.")

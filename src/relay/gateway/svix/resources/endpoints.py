@@ -150,8 +150,12 @@ async def put_endpoint(request: Request) -> HttpResponse:
     client = await _owner(request)
     endpoint = await endpoints.find_endpoint(client, request.path["endpoint"])
     if endpoint is None:
-        return await _create(client, EndpointIn.model_construct(**dict(await request.json(EndpointUpdate))))
-    given = parse_changes(EndpointUpdate, await request.body(), endpoint_out(endpoint), replace=True)
+        return await _create(client, EndpointIn.model_construct(**(await request.json(EndpointUpdate)).given()))
+    body, shown = await request.body(), endpoint_out(endpoint)
+    given = parse_changes(EndpointUpdate, body, shown, replace=True)
+    keeps_channels = endpoint.config.channels and "channels" not in parse_changes(EndpointUpdate, body, shown)
+    if keeps_channels and (await service.get_endpoint_defaults(client)).get("channels"):
+        given.pop("channels", None)  # The caller may not know that a default has pinned the endpoint.
     await _check_types(client, given.get("event_types"))
     return await apply_change(client, endpoint, given)
 
@@ -219,7 +223,10 @@ async def read_new(client: Client, given: EndpointIn, type_prefix: str = "") -> 
             **rules.LIMITS,
             "timeout_seconds": min(rules.TIMEOUT_SECONDS, client.deps.limits.max_timeout_seconds),
         }
-    return parse_body(_NativeNew, options | await _options(client, dict(given), None, type_prefix))
+    fields = dict(given)
+    if "channels" not in given.model_fields_set and given.imported_id is None:
+        del fields["channels"]  # The organization's default applies.
+    return parse_body(_NativeNew, options | await _options(client, fields, None, type_prefix))
 
 
 async def _owner(request: Request) -> Client:

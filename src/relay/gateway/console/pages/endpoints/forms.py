@@ -195,6 +195,7 @@ async def _form(
         and not settings.is_handler(driver, sources.get(endpoint.source or "")),
         hmac_options=ENDPOINT_HMAC_FIELDS,
         default_hmac=None if endpoint else defaults.values.get("hmac"),
+        default_channels=None if endpoint or (source and source.provider) else defaults.values.get("channels"),
         retry_labels=settings.RETRY_LABELS,
         sections=settings.SECTIONS,
         changed_settings=[each for each in saved if not each.is_default],

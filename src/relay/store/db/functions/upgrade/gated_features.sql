@@ -62,6 +62,7 @@ language plpgsql immutable as $$ begin
             r -> 'endpoint_defaults' ?| array['event_id_header', 'event_type_header', 'hmac']),
         ('0.5.0', 'a default for delay_seconds or latest_only',
             r -> 'endpoint_defaults' ?| array['delay_seconds', 'latest_only']),
+        ('0.6.0', 'a default for channels', r -> 'endpoint_defaults' ? 'channels'),
         ('0.6.0', 'a default for user_agent', r -> 'endpoint_defaults' ? 'user_agent');
     end if;
     if t = 'keys' or t is null then return query values

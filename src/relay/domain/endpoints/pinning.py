@@ -1,0 +1,49 @@
+"""Decide which endpoints get channels from an organization's default, or from an update of every endpoint."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable
+from dataclasses import replace
+
+from relay.domain.endpoints.config import EndpointState, WhenDisabled
+from relay.domain.endpoints.flow import Producer, Subscriber
+from relay.domain.endpoints.operational import operational_patterns
+from relay.domain.events.operational import NOTICE_TYPE
+from relay.domain.filters.warnings import can_match_source
+
+
+def can_pin(endpoint: Subscriber, sources: Iterable[Producer]) -> bool:
+    """Return False for an endpoint that asks only for vendors' or Relay's own events, which have no channels."""
+    if endpoint.source is not None:
+        return any(each.name == endpoint.source and each.type_prefix is None for each in sources)
+    vendors = received_vendors(endpoint, sources)
+    if vendors and not can_match_source(endpoint.filter, endpoint.event_types, "key:any", "", None):
+        return False
+    starts, own = tuple(each.start for each in vendors), {NOTICE_TYPE, *operational_patterns(endpoint.event_types)}
+    return not all(each in own or each.startswith(starts) for each in endpoint.event_types)
+
+
+def received_vendors(endpoint: Subscriber, sources: Iterable[Producer]) -> list[Producer]:
+    """Return the vendors whose events the endpoint gets as long as it has no channels."""
+    unpinned = replace(endpoint, channels=())
+    return [each for each in sources if each.type_prefix and unpinned.receives(each)]
+
+
+def default_warnings(pinned: Subscriber, sources: Iterable[Producer]) -> list[str]:
+    """Warn if the default channels keep a vendor's events from an endpoint that also wants other events."""
+    return [
+        f'The default `channels` exclude vendors\' events, such as those of "{each.name}". '
+        "To get them, remove `channels`, or give another endpoint that `source`."
+        for each in received_vendors(pinned, sources)[:1]
+    ]
+
+
+def recovery_warnings(old: Subscriber, channels: Collection[str]) -> list[str]:
+    """Warn if new channels keep a recovery from sending the events that a disabled endpoint has skipped."""
+    is_skipping = (old.state, old.when_disabled) == (EndpointState.DISABLED, WhenDisabled.SKIP)
+    is_narrowed = channels and not (old.channels and set(old.channels).issubset(channels))
+    warning = (
+        "The endpoint is disabled, and a recovery sends only the skipped events that match both its old and new "
+        "`channels`. To get all of them, restore the old value before you recover it."
+    )
+    return [warning] if is_skipping and is_narrowed else []

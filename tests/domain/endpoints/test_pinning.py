@@ -1,0 +1,38 @@
+"""Which endpoints get default channels, and the warnings about pinning."""
+
+import pytest
+
+from relay.domain.endpoints.flow import Producer, Subscriber
+from relay.domain.endpoints.pinning import can_pin, default_warnings, recovery_warnings
+
+SOURCES = [Producer("app"), Producer("billing", "stripe", "stripe")]
+
+
+@pytest.mark.parametrize(
+    ("fields", "expected"),
+    [
+        ({}, True),
+        ({"source": "app"}, True),
+        ({"event_types": ["invoice.*", "stripe.*", "relay.notice"]}, True),
+        ({"filter": {"metadata": {"source": "app"}}}, True),
+        ({"source": "billing"}, False),
+        ({"source": "deleted"}, False),
+        ({"event_types": ["stripe.*", "relay.notice"]}, False),
+        ({"event_types": ["relay.*"]}, False),
+        ({"filter": {"metadata": {"source": "billing"}}}, False),
+    ],
+)
+def test_only_endpoints_for_an_applications_events_are_pinned(fields, expected):
+    assert can_pin(Subscriber("a", **fields), SOURCES) is expected
+
+
+def test_default_warns_only_if_it_excludes_a_vendor():
+    assert default_warnings(Subscriber("a", channels=["v1"]), SOURCES)
+    assert not default_warnings(Subscriber("a", event_types=["invoice.*"], channels=["v1"]), SOURCES)
+
+
+@pytest.mark.parametrize(("old", "new", "warns"), [("", "1", 1), ("1", "2", 1), ("1", "12", 0), ("1", "", 0)])
+def test_narrowing_a_skipping_endpoint_warns(old, new, warns):
+    skipping = Subscriber("a", channels=list(old), state="disabled", when_disabled="skip")
+    assert len(recovery_warnings(skipping, list(new))) == warns
+    assert not recovery_warnings(Subscriber("a", channels=list(old)), list(new))
