@@ -22,12 +22,19 @@ from relay.services.endpoints.aws import get_aws_identity
 from relay.services.endpoints.filter_models import FilterTested, FilterToTest
 from relay.services.endpoints.filters import try_filter
 from relay.services.endpoints.models import EndpointChange, EndpointNew, EndpointShown
-from relay.services.endpoints.service import change_endpoint, create_endpoint, get_endpoint, list_transports
+from relay.services.endpoints.service import (
+    change_endpoint,
+    create_endpoint,
+    get_endpoint,
+    get_endpoint_defaults,
+    list_transports,
+)
 from relay.services.parsing import invalid_field, parse_body
+from relay.services.portal.channels import recent_channels
 from relay.transports.registry import DRIVERS, transport_for_url
 from relay.web.problems import ErrorCode, ProblemError
 
-_EMPTY = dict.fromkeys(("url", "description", "event_types", "filter", "headers"), "")
+_EMPTY = dict.fromkeys(("url", "description", "event_types", "channels", "filter", "headers"), "")
 
 
 async def current_endpoint(visit: Visit) -> EndpointShown:
@@ -43,8 +50,11 @@ async def show_new(visit: Visit) -> Response:
 
 
 async def add(visit: Visit) -> Response:
+    before = await _new_values(visit)
+    if not visit.form.get("channels"):  # The form may be older than the default.
+        before = _as_shown(visit, before)
     try:
-        created = await create_endpoint(visit.client, parse_body(EndpointNew, _changes(visit.form, _EMPTY)))
+        created = await create_endpoint(visit.client, parse_body(EndpointNew, _changes(visit.form, before)))
     except ProblemError as rejection:
         if rejection.problem.code is ErrorCode.LIMIT_REACHED:
             message = f"You have reached your endpoint limit of {rejection.problem.extra['limit']}. Delete one first."
@@ -65,11 +75,11 @@ async def save(visit: Visit) -> Response:
         if "preview" in visit.form:
             given = parse_body(FilterToTest, {"filter": _parse_filter(visit.form.get("filter", ""))})
             return await _form(visit, endpoint, preview=await try_filter(visit.client, endpoint_id, given))
-        change = parse_body(EndpointChange, _changes(visit.form, _values(endpoint)))
+        change = parse_body(EndpointChange, _changes(visit.form, _as_shown(visit, _values(endpoint))))
         await change_endpoint(visit.client, endpoint_id, change)
     except ProblemError as rejection:
         return await _form(visit, endpoint, _errors(visit, rejection))
-    return visit.redirect(f"/endpoints/{endpoint.id}", "saved")
+    return visit.redirect(f"/endpoints/{endpoint.id}", "saved" if change.channels is None else "channels_saved")
 
 
 async def _form(
@@ -81,7 +91,8 @@ async def _form(
     transports = [
         each for each in await list_transports(visit.client) if endpoint is None or each == endpoint.transport
     ]
-    values = {**(_EMPTY if endpoint is None else _values(endpoint)), **visit.form}
+    saved = await _new_values(visit) if endpoint is None else _values(endpoint)
+    values = {**saved, "shown_channels": saved["channels"], **visit.form}
     values["url"] = credential_fields.mask_login(values["url"])
     return visit.render(
         "endpoints/form.html",
@@ -92,6 +103,7 @@ async def _form(
         trust_policy=(await get_aws_identity(visit.client)).trust_policy,
         credentials=credential_fields.sections(transports, is_operator=False),
         catalog=(await summarize(await current_event_types(visit))).items(),
+        channels=await recent_channels(visit.client),
         preview=preview,
     )
 
@@ -100,12 +112,22 @@ def _errors(visit: Visit, rejection: ProblemError) -> dict[str, str]:
     return form_errors(rejection, DRIVERS[transport_for_url(visit.form.get("url", ""))])
 
 
+async def _new_values(visit: Visit) -> dict[str, str]:
+    return _EMPTY | {"channels": ", ".join((await get_endpoint_defaults(visit.client)).get("channels", ()))}
+
+
+def _as_shown(visit: Visit, values: dict[str, str]) -> dict[str, str]:
+    """Use the channels that the form opened with, so that saving it does not undo a pin made in the meantime."""
+    return values | {"channels": visit.form.get("shown_channels", values["channels"])}
+
+
 def _values(endpoint: EndpointShown) -> dict[str, str]:
     return {
         "url": endpoint.url or "",
         # A text input cannot hold line breaks.
         "description": " ".join((endpoint.description or "").split()),
         "event_types": "" if endpoint.event_types == ["*"] else "\n".join(endpoint.event_types),
+        "channels": ", ".join(endpoint.channels),
         "filter": filter_text(endpoint),
         "headers": "\n".join(f"{name}: {value}" for name, value in endpoint.headers.items()),
         **credential_fields.form_values(endpoint.model_dump()),
@@ -118,6 +140,7 @@ def _changes(form: Mapping[str, str], before: Mapping[str, str]) -> dict[str, An
         "url": form.get("url"),
         "description": form.get("description") or None,
         "event_types": form.get("event_types", "").replace(",", " ").split() or ["*"],
+        "channels": form.get("channels", "").replace(",", " ").split(),
         "filter": _parse_filter(form.get("filter", "")),
         "headers": _parse_headers(form.get("headers", "")),
     }

@@ -24,6 +24,7 @@ from relay.services.endpoints.transformations import may_transform
 from relay.services.fields import PageQuery
 from relay.services.ingest import send_test_event
 from relay.services.parsing import parse_body, parse_filter
+from relay.services.portal.channels import recent_channels
 from relay.services.portal.outage import is_outage
 from relay.services.receipts.service import ReceiptQuery, list_receipts
 from relay.services.recoveries.service import get_manual_disabling, recent_recoveries
@@ -31,6 +32,7 @@ from relay.services.replays.service import list_replays
 from relay.transports.registry import DRIVERS
 
 _RECENT = 10
+_AFTER_NEW_CHANNELS = ("added", "added_with_key", "destination_added", "channels_saved")
 
 _STALE_FORM = (
     "Nothing was rotated, because this endpoint changed after you opened this page. "
@@ -72,6 +74,7 @@ async def show(visit: Visit, *, reveal: bool = False) -> Response:
         running=[each for each in replays.data if each.status == "running"],
         examples=[(each.type, each.type) for each in await current_event_types(visit) if each.example is not None],
         filter_text=filter_text(endpoint),
+        channels=await _known_channels(visit) if visit.query("notice") in _AFTER_NEW_CHANNELS else None,
         secret=secret,
         until=overlap_end(endpoint, visit.client.deps.runtime.now()),
         driver=DRIVERS[endpoint.transport],
@@ -80,6 +83,13 @@ async def show(visit: Visit, *, reveal: bool = False) -> Response:
         has_vendors_secret=has_vendors_secret(endpoint),
         snippets=endpoint_snippets(endpoint),
     )
+
+
+async def _known_channels(visit: Visit) -> list[str] | None:
+    """Include the default channels, which a quiet customer's events may not have yet."""
+    if (recent := await recent_channels(visit.client)) is None:
+        return None
+    return sorted({*recent, *(await service.get_endpoint_defaults(visit.client)).get("channels", ())})
 
 
 async def confirm(action: str, visit: Visit, errors: Mapping[str, str] | None = None) -> Response:

@@ -1,0 +1,17 @@
+"""Find the channels that a customer can choose from. Relay keeps no list of them, so this reads recent events."""
+
+from __future__ import annotations
+
+from relay.services.context import Context, query
+
+MAX_EVENTS = 200
+
+
+@query(portal=True)
+async def recent_channels(ctx: Context) -> list[str] | None:
+    """Return the channels of the tenant's newest events, or None if it has no event that could show them."""
+    samples = ctx.deps.stored_events.samples
+    events = await samples.describe([ctx.tenant], list(await samples.of_tenant(ctx.tenant, MAX_EVENTS)))
+    if all(each.is_erased for each in events):
+        return None
+    return sorted({channel for each in events for channel in each.channels})
