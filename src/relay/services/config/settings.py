@@ -65,5 +65,9 @@ async def plan_settings(ctx: Context, plan: Plan, tenant: TenantRow, given: Fiel
         plan.add(
             "change", ("settings",), lambda client: change_tenant(client, tenant.id, change), diff(old, new, names)
         )
+        if tenant.config.restrict_customer_keys and not config.restrict_customer_keys:
+            plan.warnings.append(
+                "This lifts the restrictions on customers' API keys. To keep them, set `restrict_customer_keys: true`."
+            )
         plan.warnings += await old_default_warnings(ctx, tenant, config)
     return config

@@ -209,7 +209,7 @@ def _show_result(run: _Run, streams: Streams) -> None:
     text = f"Updated {_endpoints(counts['updated'])}{f' ({others})' if others else ''}."
     streams.result({"dry_run": False, **run.document()}, text)
     if counts["remaining"]:
-        streams.note("Stopped early. To finish, run the same command again.")
+        streams.note("Stopped early. The last request may also have succeeded. To finish, run the same command again.")
 
 
 def _endpoints(count: int) -> str:
