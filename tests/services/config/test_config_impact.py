@@ -108,3 +108,11 @@ async def test_source_changes_reach_unlisted_endpoints(harness):
     assert await effects(harness, renamed) == {"removed": 1}
     retyped = await apply(harness, {"sources": {"shop": {"type_from": "body:other"}}}, dry_run=True)
     assert "type_from" in retyped["impact"]["coverage"]["gaps"][-1]
+
+
+async def test_catalog_that_loses_its_only_schema_is_warned_about(harness):
+    catalog = {"event_types": {"invoice.paid": {}}}
+    assert not (await apply(harness, catalog | {"schemas": {"invoice.paid/v1": {"type": "object"}}}))["warnings"]
+    (warning,) = (await apply(harness, catalog, prune=True))["warnings"]
+    assert "invoice.paid/v1" in warning
+    assert not (await apply(harness, {"endpoints": {}}))["warnings"]

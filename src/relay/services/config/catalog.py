@@ -119,12 +119,13 @@ async def plan_schemas(ctx: Context, plan: Plan, catalog: Catalog, given: Fields
     plan.proposal.schemas.update(added)
 
 
-def warn_of_unlisted_schemas(plan: Plan, catalog: Catalog, given: Fields) -> None:
+def warn_of_unlisted_schemas(plan: Plan, catalog: Catalog, given: Fields | None) -> None:
     """Name the default versions that the file does not list. An older one applies only if a producer selects it."""
-    names = [str(name) for name in catalog.newest().values() if str(name) not in given]
+    names = [str(name) for name in catalog.newest().values() if str(name) not in (given or ())]
+    prune = "--prune with `schemas: {}`," if given is None else "--prune"
     plan.warnings += (
         f"{name} is not in the file, but stays in force: Relay still validates events against it. "
-        f"To withdraw it, use --prune or `relay schemas delete {name}`."
+        f"To withdraw it, use {prune} or `relay schemas delete {name}`."
         for name in names[:_MAX_NAMED]
     )
     if len(names) > _MAX_NAMED:

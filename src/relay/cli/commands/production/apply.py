@@ -87,7 +87,7 @@ def _show_result(streams: Streams, result: dict[str, Any]) -> None:
 
 def _omitted_lines(omitted: list[dict[str, list[str]]]) -> Iterator[str]:
     for entry in omitted:
-        yield f"{' '.join(entry['path'])}: not in the file, but still set: {', '.join(entry['fields'])}."
+        yield f"{' '.join(entry['path'])}: not in the file, and not at the default: {', '.join(entry['fields'])}."
     if omitted:
         yield "Add those fields to the file, or reset them with --reset-omitted."
 
