@@ -5,16 +5,18 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from relay.gateway.api.openapi.page import curl, operations
+from relay.gateway.api.openapi.examples import curl
+from relay.gateway.api.openapi.sections import SECTIONS
 
 
 def reference(document: Mapping[str, Any]) -> str:
     """Return the commands for all operations as Markdown."""
     lines: list[str] = []
-    for tag in document["tags"]:
-        lines += [f"### {tag['name'].capitalize()}", "", "```sh"]
-        for method, path, operation in operations(document):
-            if operation["tags"] == [tag["name"]]:
-                lines += [f"# {operation['summary']}: {method} {path}", curl(method, path, operation)]
+    for section in SECTIONS:
+        if section.former_anchor:
+            lines += [f'<a id="{section.former_anchor}"></a>', ""]
+        lines += [f"### {section.title}", "", section.description, "", "```sh"]
+        for method, path, operation in section.operations(document):
+            lines += [f"# {operation['summary']}: {method} {path}", curl(method, path, operation)]
         lines += ["```", ""]
     return "\n".join(lines)

@@ -17,19 +17,19 @@ class Customers(Resource):
         )
 
     def get(self, uid: str, /, *, tenant: str | None = None) -> types.TenantShown:
-        """Get a tenant by its id, or a customer by its uid."""
+        """Retrieve a customer by its uid, or any tenant by its id."""
         return cast("types.TenantShown", self._client.request("GET", f"/v1/tenants/{segment(uid)}", tenant=tenant))
 
     def list(
         self, *, tenant: str | None = None, **query: Unpack[types.ListTenantsQuery]
     ) -> Iterator[types.TenantShown]:
-        """List tenants, ordered by id."""
+        """List customers and other tenants, ordered by id."""
         return cast(
             "Iterator[types.TenantShown]", self._client.paginate("/v1/tenants", tenant=tenant, kind="customer", **query)
         )
 
     def delete(self, uid: str, /, *, tenant: str | None = None) -> None:
-        """Remove a tenant or delete a customer."""
+        """Delete a customer or another tenant."""
         self._client.request("DELETE", f"/v1/tenants/{segment(uid)}", tenant=tenant)
 
 
@@ -60,7 +60,7 @@ class Endpoints(Resource):
         )
 
     def delete(self, endpoint_id: str, /, *, tenant: str | None = None) -> None:
-        """Remove an endpoint."""
+        """Delete an endpoint."""
         self._client.request("DELETE", f"/v1/endpoints/{segment(endpoint_id)}", tenant=tenant)
 
     def pause(self, endpoint_id: str, /, *, tenant: str | None = None) -> types.EndpointShown:
@@ -164,7 +164,7 @@ class EventTypes(Resource):
         return cast("Iterator[types.EventTypeShown]", self._client.paginate("/v1/event-types", tenant=tenant, **query))
 
     def delete(self, event_type: str, /, *, tenant: str | None = None) -> None:
-        """Remove an event type's catalog entry."""
+        """Delete an event type's catalog entry."""
         self._client.request("DELETE", f"/v1/event-types/{segment(event_type)}", tenant=tenant)
 
 
@@ -183,7 +183,7 @@ class PortalSessions(Resource):
 
 class Receipts(Resource):
     def get(self, receipt_id: str, /, *, tenant: str | None = None) -> types.ReceiptDetail:
-        """Retrieve an event's receipt."""
+        """Retrieve an event's receipt and deliveries."""
         return cast(
             "types.ReceiptDetail", self._client.request("GET", f"/v1/receipts/{segment(receipt_id)}", tenant=tenant)
         )
@@ -191,7 +191,7 @@ class Receipts(Resource):
     def list(
         self, *, tenant: str | None = None, **query: Unpack[types.ListReceiptsQuery]
     ) -> Iterator[types.ReceiptShown]:
-        """List receipts, newest first."""
+        """List events, newest first."""
         return cast("Iterator[types.ReceiptShown]", self._client.paginate("/v1/receipts", tenant=tenant, **query))
 
 
@@ -201,7 +201,7 @@ class Sources(Resource):
         return cast("types.SourceCreated", self._client.request("POST", "/v1/sources", json=fields, tenant=tenant))
 
     def get(self, source_id: str, /, *, tenant: str | None = None) -> types.SourceShown:
-        """Get a source."""
+        """Retrieve a source."""
         return cast(
             "types.SourceShown", self._client.request("GET", f"/v1/sources/{segment(source_id)}", tenant=tenant)
         )
@@ -222,7 +222,7 @@ class Sources(Resource):
         )
 
     def delete(self, source_id: str, /, *, tenant: str | None = None) -> None:
-        """Remove a source and its keys."""
+        """Delete a source and its keys."""
         self._client.request("DELETE", f"/v1/sources/{segment(source_id)}", tenant=tenant)
 
     def rotate(
@@ -248,7 +248,7 @@ class AsyncCustomers(AsyncResource):
         )
 
     async def get(self, uid: str, /, *, tenant: str | None = None) -> types.TenantShown:
-        """Get a tenant by its id, or a customer by its uid."""
+        """Retrieve a customer by its uid, or any tenant by its id."""
         return cast(
             "types.TenantShown", await self._client.request("GET", f"/v1/tenants/{segment(uid)}", tenant=tenant)
         )
@@ -256,14 +256,14 @@ class AsyncCustomers(AsyncResource):
     def list(
         self, *, tenant: str | None = None, **query: Unpack[types.ListTenantsQuery]
     ) -> AsyncIterator[types.TenantShown]:
-        """List tenants, ordered by id."""
+        """List customers and other tenants, ordered by id."""
         return cast(
             "AsyncIterator[types.TenantShown]",
             self._client.paginate("/v1/tenants", tenant=tenant, kind="customer", **query),
         )
 
     async def delete(self, uid: str, /, *, tenant: str | None = None) -> None:
-        """Remove a tenant or delete a customer."""
+        """Delete a customer or another tenant."""
         await self._client.request("DELETE", f"/v1/tenants/{segment(uid)}", tenant=tenant)
 
 
@@ -299,7 +299,7 @@ class AsyncEndpoints(AsyncResource):
         )
 
     async def delete(self, endpoint_id: str, /, *, tenant: str | None = None) -> None:
-        """Remove an endpoint."""
+        """Delete an endpoint."""
         await self._client.request("DELETE", f"/v1/endpoints/{segment(endpoint_id)}", tenant=tenant)
 
     async def pause(self, endpoint_id: str, /, *, tenant: str | None = None) -> types.EndpointShown:
@@ -410,7 +410,7 @@ class AsyncEventTypes(AsyncResource):
         )
 
     async def delete(self, event_type: str, /, *, tenant: str | None = None) -> None:
-        """Remove an event type's catalog entry."""
+        """Delete an event type's catalog entry."""
         await self._client.request("DELETE", f"/v1/event-types/{segment(event_type)}", tenant=tenant)
 
 
@@ -431,7 +431,7 @@ class AsyncPortalSessions(AsyncResource):
 
 class AsyncReceipts(AsyncResource):
     async def get(self, receipt_id: str, /, *, tenant: str | None = None) -> types.ReceiptDetail:
-        """Retrieve an event's receipt."""
+        """Retrieve an event's receipt and deliveries."""
         return cast(
             "types.ReceiptDetail",
             await self._client.request("GET", f"/v1/receipts/{segment(receipt_id)}", tenant=tenant),
@@ -440,7 +440,7 @@ class AsyncReceipts(AsyncResource):
     def list(
         self, *, tenant: str | None = None, **query: Unpack[types.ListReceiptsQuery]
     ) -> AsyncIterator[types.ReceiptShown]:
-        """List receipts, newest first."""
+        """List events, newest first."""
         return cast("AsyncIterator[types.ReceiptShown]", self._client.paginate("/v1/receipts", tenant=tenant, **query))
 
 
@@ -452,7 +452,7 @@ class AsyncSources(AsyncResource):
         )
 
     async def get(self, source_id: str, /, *, tenant: str | None = None) -> types.SourceShown:
-        """Get a source."""
+        """Retrieve a source."""
         return cast(
             "types.SourceShown", await self._client.request("GET", f"/v1/sources/{segment(source_id)}", tenant=tenant)
         )
@@ -473,7 +473,7 @@ class AsyncSources(AsyncResource):
         )
 
     async def delete(self, source_id: str, /, *, tenant: str | None = None) -> None:
-        """Remove a source and its keys."""
+        """Delete a source and its keys."""
         await self._client.request("DELETE", f"/v1/sources/{segment(source_id)}", tenant=tenant)
 
     async def rotate(

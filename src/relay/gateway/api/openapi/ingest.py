@@ -160,7 +160,7 @@ def _ingest() -> dict[str, Any]:
     }
     return {
         "tags": ["events"],
-        "summary": "Post an event",
+        "summary": "Publish an event",
         "operationId": "post_event",
         "description": (
             "Stores an event durably and returns its receipt. The body is the payload and is delivered unchanged. "
@@ -250,7 +250,7 @@ def _ingest_batch() -> dict[str, Any]:
     }
     return {
         "tags": ["events"],
-        "summary": "Post up to 1,000 events",
+        "summary": "Publish up to 1,000 events",
         "operationId": "post_batch",
         "description": (
             "Stores up to 1,000 events in one write and returns a receipt or an error for each. An invalid "

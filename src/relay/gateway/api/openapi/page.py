@@ -8,15 +8,15 @@ from __future__ import annotations
 
 import json
 import re
-import shlex
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from html import escape
 from typing import Any
-from urllib.parse import quote, urlencode
 
 from fastapi import APIRouter, Request, Response
 from fastapi.responses import JSONResponse
 
+from relay.gateway.api.openapi.examples import BASE, curl, example_of
+from relay.gateway.api.openapi.sections import SECTIONS
 from relay.gateway.ui.assets import Assets
 from relay.web.problems import ERRORS
 from relay.web.public_url import public_url
@@ -34,7 +34,8 @@ _POLICY = (
 _CREDENTIALS = """<div id="credentials" class="card"><label for="api-key">API key</label>
 <input id="api-key" type="password" autocomplete="off" aria-describedby="api-key-hint">
 <p id="api-key-hint" class="hint">Open an operation to try it. Requests are real and go to this gateway.
-The key is forgotten when you leave the page.</p></div>"""
+The key is forgotten when you leave the page.<br>
+With curl, add <code>-H "Authorization: Bearer $RELAY_API_KEY"</code>.</p></div>"""
 
 _CODE = re.compile(r"`([^`]+)`")
 _BOUNDS = {
@@ -48,9 +49,6 @@ _BOUNDS = {
 }
 
 Schema = Mapping[str, Any]
-
-BASE = "http://127.0.0.1:8080"
-"""The gateway's default address."""
 
 _JSON = "application/json"
 _END_TABLE = "</table></div>"
@@ -89,17 +87,16 @@ def _page(document: Mapping[str, Any], base: str) -> Iterator[str]:
     yield from (f'<link rel="stylesheet" href="{_ASSETS.url(each)}">' for each in ("ui.css", "reference.css"))
     yield f'<script src="{_ASSETS.url("reference.js")}" defer></script>'
     yield f'<nav aria-label="Sections"><a href="#top">{title}</a>'
-    for name in (escape(tag["name"]) for tag in document["tags"]):
-        yield f'<a href="#tag-{name}">{name.capitalize()}</a>'
+    yield from (f'<a href="#tag-{section.anchor}">{section.title}</a>' for section in SECTIONS)
     yield '<a href="#error-codes">Errors</a><a href="#objects">Objects</a></nav>'
     yield f"<main><h1>{title} {escape(info['version'])}</h1><p>{_text(info['description'])}</p>"
     yield f'<p>OpenAPI document: <a href="/openapi.json">/openapi.json</a></p>{_CREDENTIALS}'
-    for tag in document["tags"]:
-        name = escape(tag["name"])
-        yield f'<h2 id="tag-{name}">{name.capitalize()}</h2><p>{_text(tag["description"])}</p>'
-        for method, path, operation in operations(document):
-            if operation["tags"] == [tag["name"]]:
-                yield from _operation(method, path, operation, base)
+    for section in SECTIONS:
+        if section.former_anchor:
+            yield f'<div id="tag-{section.former_anchor}"></div>'
+        yield f'<h2 id="tag-{section.anchor}">{section.title}</h2><p>{_text(section.description)}</p>'
+        for method, path, operation in section.operations(document):
+            yield from _operation(method, path, operation, base)
     yield '<h2 id="error-codes">Errors</h2><p>Each error is a problem document (RFC 9457) with one of these codes.</p>'
     yield _table("Code", "Status", "Meaning")
     for code, kind in ERRORS.items():
@@ -116,10 +113,18 @@ def _operation(method: str, path: str, operation: Mapping[str, Any], base: str) 
     yield f'<details class="section" id="{escape(operation["operationId"])}">'
     yield f'<summary><b class="{method.lower()}">{method}</b> <code>{escape(path)}</code>'
     yield f"<span>{_text(operation['summary'])}</span></summary>"
+    yield f"<pre>{escape(curl(method, path, operation, base=base))}</pre>"
+    if main_fields := example_of(operation).response:
+        yield f'<p class="hint">The main fields of the response:</p><pre>{escape(_json(main_fields))}</pre>'
     if "description" in operation:
         yield f"<p>{_text(operation['description'])}</p>"
-    yield f"<pre>{escape(curl(method, path, operation, base=base))}</pre>"
     yield f'<div data-operation="{escape(json.dumps(_form(method, path, operation)))}"></div>'
+    yield "<details><summary>All parameters, fields and responses</summary>"
+    yield from _specification(operation)
+    yield "</details></details>"
+
+
+def _specification(operation: Mapping[str, Any]) -> Iterator[str]:
     if operation.get("parameters"):
         yield "<h3>Parameters</h3>" + _table("Name", "In", "Value", "Meaning")
         for each in operation["parameters"]:
@@ -134,23 +139,26 @@ def _operation(method: str, path: str, operation: Mapping[str, Any], base: str) 
         yield f"<p><b>{status}</b> {_text(response['description'])}</p>"
         if int(status) < 400:
             yield from _contents(response.get("content", {}))
-    yield "</details>"
 
 
 def _form(method: str, path: str, operation: Mapping[str, Any]) -> dict[str, Any]:
     """Describe the form that tries an operation. Example ids and filters match nothing, so they are placeholders."""
+    example = example_of(operation)
     parameters = [
         {
             "name": each["name"],
             "in": each["in"],
             "required": each.get("required", False),
-            "placeholder": str(each.get("example", each["schema"].get("examples", [""])[0])),
+            "placeholder": str(example.parameters.get(each["name"], each["schema"].get("examples", [""])[0])),
         }
         for each in operation.get("parameters", ())
     ]
-    media = operation.get("requestBody", {}).get("content", {}).get(_JSON)
-    body = None if media is None else json.dumps(media.get("example", {}), indent=2, ensure_ascii=False)
+    body = None if example.body is None else _json(example.body)
     return {"method": method, "path": path, "parameters": parameters, "body": body}
+
+
+def _json(value: object) -> str:
+    return json.dumps(value, indent=2, ensure_ascii=False)
 
 
 def _table(*columns: str) -> str:
@@ -165,7 +173,7 @@ def _contents(content: Mapping[str, Any]) -> Iterator[str]:
         yield f"<p><code>{escape(media_type)}</code>{f': {schema}' if schema else ''}</p>"
         example = media.get("example")
         if example is not None:
-            text = example if isinstance(example, str) else json.dumps(example, indent=2, ensure_ascii=False)
+            text = example if isinstance(example, str) else _json(example)
             yield f"<pre>{escape(text)}</pre>"
 
 
@@ -214,28 +222,3 @@ def _bounds(schema: Schema) -> str:
 def _text(text: str) -> str:
     """Escape text, and render backticks as code."""
     return _CODE.sub(r"<code>\1</code>", escape(text))
-
-
-def operations(document: Mapping[str, Any]) -> Iterator[tuple[str, str, dict[str, Any]]]:
-    """Yield the method, path and definition of each operation."""
-    for path, methods in document["paths"].items():
-        for method, operation in methods.items():
-            yield method.upper(), path, operation
-
-
-def curl(method: str, path: str, operation: Mapping[str, Any], *, base: str = BASE) -> str:
-    """Generate a runnable curl command for an operation from its examples."""
-    parameters = operation.get("parameters", ())
-    query = {each["name"]: each["example"] for each in parameters if each["in"] == "query" and "example" in each}
-    for each in parameters:
-        if each["in"] == "path":
-            path = path.replace(f"{{{each['name']}}}", quote(each["schema"]["examples"][0]))
-    url = base + path + (f"?{urlencode(query, safe='*:')}" if query else "")
-    words = ["curl", *(["-X", method] if method != "GET" else []), url]
-    for each in parameters:
-        if each["in"] == "header" and "example" in each:
-            words += ["-H", f"{each['name']}: {each['example']}"]
-    body = operation.get("requestBody", {}).get("content", {}).get(_JSON, {}).get("example")
-    if body is not None:
-        words += ["-H", f"Content-Type: {_JSON}", "-d", json.dumps(body)]
-    return shlex.join(words)

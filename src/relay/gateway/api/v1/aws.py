@@ -11,5 +11,5 @@ router = Router("endpoints")
 
 @router.operation("get_aws_identity", "GET /aws-identity", aws.get_aws_identity.permission)
 async def get_aws_identity(client: ApiClient) -> AwsIdentity:
-    """Get the trust policy for an IAM role. Create the role with it, then set `aws.role_arn` on an endpoint."""
+    """Retrieve the trust policy for an IAM role. Create the role with it, then set `aws.role_arn` on an endpoint."""
     return await aws.get_aws_identity(client)

@@ -45,7 +45,7 @@ async def list_keys(client: ApiClient, params: PageParams) -> KeyPage:
 
 @router.operation("get_key", "GET /keys/{id}", keys.get_key.permission, ErrorCode.NOT_FOUND)
 async def get_key(client: ApiClient, key_id: KeyId) -> KeyShown:
-    """Get an API key, without its secret."""
+    """Retrieve an API key, without its secret."""
     return await keys.get_key(client, key_id)
 
 
@@ -67,19 +67,25 @@ async def revoke_key(client: ApiClient, key_id: KeyId) -> Response:
     status=201,
 )
 async def create_tenant(client: ApiClient, body: TenantNew) -> TenantShown:
-    """Create a tenant. An operator can create any kind of tenant. An organization's admin key creates a customer."""
+    """Create a customer, an organization or a standard tenant.
+
+    An organization's admin key creates a customer. An operator can create any kind of tenant.
+    """
     return await tenants.create_tenant(client, body)
 
 
 @router.operation("list_tenants", "GET /tenants", tenants.list_tenants.permission, *LIST_ERRORS)
 async def list_tenants(client: ApiClient, params: Annotated[TenantQuery, Query()]) -> TenantPage:
-    """List tenants, ordered by id. Unless you are an operator, you see only your own tenant and its customers."""
+    """List customers and other tenants, ordered by id.
+
+    Unless you are an operator, you see only your own tenant and its customers.
+    """
     return await tenants.list_tenants(client, params)
 
 
 @router.operation("get_tenant", "GET /tenants/{id}", tenants.get_tenant.permission, ErrorCode.NOT_FOUND)
 async def get_tenant(client: ApiClient, tenant: TenantInPath) -> TenantShown:
-    """Get a tenant by its id, or a customer by its uid."""
+    """Retrieve a customer by its uid, or any tenant by its id."""
     return await tenants.get_tenant(client, tenant)
 
 
@@ -117,7 +123,7 @@ async def put_customer(
     *_ERRORS,
 )
 async def change_tenant(client: ApiClient, tenant: TenantInPath, body: TenantChange) -> TenantShown:
-    """Update a tenant. Omitted fields keep their values.
+    """Update a customer or another tenant. Omitted fields keep their values.
 
     An operator can change any tenant. An organization can change its customers, and its own settings other than `kind`
     and `limits`.
@@ -134,10 +140,10 @@ async def change_tenant(client: ApiClient, tenant: TenantInPath, body: TenantCha
     status=204,
 )
 async def remove_tenant(client: ApiClient, tenant: TenantInPath) -> Response:
-    """Remove a tenant or delete a customer.
+    """Delete a customer or another tenant.
 
     An organization or an operator can delete a customer. It stops working at once, and its data is removed in the
-    background. Only an operator can remove another kind of tenant, which must have no customers, endpoints, sources or
+    background. Only an operator can delete another kind of tenant, which must have no customers, endpoints, sources or
     keys. Its events expire as usual.
     """
     await tenants.remove_tenant(client, tenant)

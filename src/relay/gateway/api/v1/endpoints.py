@@ -171,7 +171,7 @@ async def preview_endpoint(client: ApiClient, endpoint_id: EndpointId, body: End
     responses={204: WITH_WARNINGS},
 )
 async def remove_endpoint(client: ApiClient, endpoint_id: EndpointId) -> Response:
-    """Remove an endpoint. Its pending deliveries become dead letters with the reason `endpoint_removed`."""
+    """Delete an endpoint. Its pending deliveries become dead letters with the reason `endpoint_removed`."""
     warnings = await endpoint_removal_warnings(client, endpoint_id)
     return removed(warnings, BackgroundTask(await service.remove_endpoint(client, endpoint_id)))
 

@@ -79,7 +79,7 @@ _ALL_ENDPOINTS = ReceiptToRedrive()
 
 @router.operation("list_receipts", "GET /receipts", service.list_receipts.permission, *LIST_ERRORS)
 async def list_receipts(client: ApiClient, params: Annotated[ReceiptQuery, Query()]) -> ReceiptPage:
-    """List receipts, newest first. Each includes up to 100 deliveries, and `delivery_count` has the total.
+    """List events, newest first. Each receipt includes up to 100 deliveries, and `delivery_count` has the total.
 
     If few receipts match the filter, a page can be short or empty even though more pages follow. Continue until
     `next_cursor` is null.
@@ -89,7 +89,7 @@ async def list_receipts(client: ApiClient, params: Annotated[ReceiptQuery, Query
 
 @router.operation("get_receipt", "GET /receipts/{id}", service.get_receipt.permission, ErrorCode.NOT_FOUND)
 async def get_receipt(client: ApiClient, receipt_id: ReceiptId, tenant: Owner = None) -> ReceiptDetail:
-    """Retrieve an event's receipt."""
+    """Retrieve an event's receipt and deliveries."""
     client = await client_for(client, receipt_id, tenant)
     return await service.get_receipt(client, receipt_id)
 
@@ -109,7 +109,9 @@ async def wait_for_receipt(
     timeout: Timeout = 30.0,
     tenant: Owner = None,
 ) -> ReceiptDetail:
-    """Wait until a receipt closes. It closes when every delivery is delivered, discarded, canceled or replaced. After
+    """Wait for an event's outcome.
+
+    Its receipt closes when every delivery is delivered, discarded, canceled or replaced. After
     `timeout` seconds, the receipt is returned even if it is still open.
     """
     client = await client_for(client, receipt_id, tenant)

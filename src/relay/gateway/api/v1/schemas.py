@@ -172,7 +172,7 @@ async def get_event_type(client: ApiClient, event_type: TypeInPath) -> Response:
     raw=True,
 )
 async def remove_event_type(client: ApiClient, event_type: TypeInPath) -> None:
-    """Remove an event type's catalog entry. Its schemas, events and subscriptions remain."""
+    """Delete an event type's catalog entry. Its schemas, events and subscriptions remain."""
     await event_types.remove_event_type(client, event_type)
 
 

@@ -73,7 +73,7 @@ async def list_sources(client: ApiClient, params: PageParams, request: Request) 
 
 @router.operation("get_source", "GET /sources/{id}", sources.get_source.permission, ErrorCode.NOT_FOUND)
 async def get_source(client: ApiClient, source_id: SourceId, request: Request) -> SourceShown:
-    """Get a source. A vendor source includes its last event, duplicate and rejection."""
+    """Retrieve a source. A vendor source includes its last event, duplicate and rejection."""
     return await sources.get_source(client, source_id, base_url(request.scope))
 
 
@@ -133,7 +133,7 @@ async def rotate_source(
     responses={204: WITH_WARNINGS},
 )
 async def remove_source(client: ApiClient, source_id: SourceId) -> Response:
-    """Remove a source and its keys. Its next request is rejected. Events that it already sent are kept."""
+    """Delete a source and its keys. Its next request is rejected. Events that it already sent are kept."""
     warnings = await source_removal_warnings(client, source_id)
     await sources.remove_source(client, source_id)
     return removed(warnings)
