@@ -27,6 +27,7 @@ from relay.web.head import head_as_get
 from relay.web.lazy_app import LazyValue
 from relay.web.middleware import ErrorMiddleware
 from relay.web.problems import ErrorCode, Problem
+from relay.web.route_hints import with_route_hint
 
 _DESCRIPTION = """Relay accepts events, stores them durably and delivers them to every endpoint that subscribes to their
 type. Each event has a receipt that tracks its deliveries."""
@@ -101,7 +102,8 @@ async def _routing_error(request: Request, error: Exception) -> Response:
     if not isinstance(error, HTTPException):
         raise error
     if error.status_code == 404:
-        return _response(Problem(ErrorCode.NOT_FOUND, "No such path exists. See /docs for the available routes."))
+        detail = with_route_hint("No such path exists.", request.method, request.scope["path"])
+        return _response(Problem(ErrorCode.NOT_FOUND, f"{detail} See /docs for the available routes."))
     if error.status_code == 405:
         routes = built_routes(r for r in request.app.routes if r.matches(request.scope)[0] is not Match.NONE)
         methods = {method for r in routes if isinstance(r, Route) for method in r.methods or ()}

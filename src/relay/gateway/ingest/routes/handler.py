@@ -29,10 +29,7 @@ from relay.web.anonymous import ACCOUNT
 from relay.web.bodies import ARRIVED_BODY, BodyReader, Disconnected, RequestBody, send_response
 from relay.web.problems import INTERNAL_ERROR, ErrorCode, Problem, ProblemError
 from relay.web.responses import HttpResponse
-
-NOT_POST = Problem(
-    ErrorCode.METHOD_NOT_ALLOWED, "This path accepts only POST requests.", headers=((b"allow", b"POST"),)
-)
+from relay.web.route_hints import with_route_hint
 
 _HOSTNAME = re.compile(rb"[A-Za-z0-9._-]{1,253}")
 
@@ -87,7 +84,7 @@ class IngestHandler(ABC):
             elif scope["method"] == "OPTIONS" and (origin := headers.get(WEBHOOK_REQUEST_ORIGIN)):
                 response = _handshake_response(origin)
             else:
-                response = NOT_POST.to_response()
+                response = _wrong_method_response(scope)
         except ProblemError as error:
             self._count_problem(error.problem)
             response = error.problem.to_response()
@@ -119,6 +116,11 @@ class IngestHandler(ABC):
             self._emit(RequestRefused(counted_as))
         elif counted_as is not None:
             self._emit(RequestFailed(counted_as))
+
+
+def _wrong_method_response(scope: Scope) -> HttpResponse:
+    detail = with_route_hint("This path accepts only POST requests.", scope["method"], scope["path"])
+    return Problem(ErrorCode.METHOD_NOT_ALLOWED, detail, headers=((b"allow", b"POST"),)).to_response()
 
 
 def _handshake_response(origin: bytes) -> HttpResponse:
