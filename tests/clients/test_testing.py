@@ -61,7 +61,25 @@ def test_a_failed_envelope_can_be_sent_again_with_the_same_bytes():
 
 def test_a_call_without_a_response_fails():
     with pytest.raises(NotImplementedError):
-        FakeRelay().customers.put("cus_1")
+        FakeRelay().sources.get("src_1")
+    with pytest.raises(NotImplementedError):
+        FakeRelay().endpoints.create(transport="pull")
+
+
+def test_the_guides_sign_up_needs_no_responses():
+    relay, example = FakeRelay(), block("docs/guides/python-client.md", "relay.customers.put").text
+    exec(example, {"relay": relay, "hook_url": "https://shop.example/hook"})  # noqa: S102 - the project's own docs
+    assert [each.tenant for each in relay.events] == ["cus_42"]
+    assert len(list(relay.endpoints.list(tenant="cus_42"))) == 1
+    relay.reset()
+    assert list(relay.endpoints.list(tenant="cus_42")) == []
+
+
+def test_a_registered_response_replaces_one_step_of_a_sign_up():
+    relay = FakeRelay()
+    relay.respond("PUT", "/v1/tenants/cus_1", {"id": "acct_1"})
+    assert relay.customers.put("cus_1") == {"id": "acct_1"}
+    assert relay.portal_sessions.create("cus_1")["token"].startswith("rlp_")
 
 
 @pytest.mark.parametrize("profile", PROFILES)

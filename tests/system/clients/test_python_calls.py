@@ -8,7 +8,7 @@ from uuid import uuid4
 import pytest
 
 from relay_client import APIError, AsyncRelay, Event, InvalidRequestError, NotFoundError, Relay
-from relay_client.testing import FakeRelay
+from relay_client.testing import AsyncFakeRelay, FakeRelay
 from tests.support.doc_blocks import block
 from tests.system.conftest import shared_installation
 
@@ -151,6 +151,30 @@ def test_the_guides_example(relay, receiver):
     example = block("docs/guides/python-client.md", "relay.customers.put").text
     exec(example, {"relay": relay, "hook_url": receiver.url()})  # noqa: S102 - the project's own docs
     assert [each["type"] for each in relay.receipts.list(tenant="cus_42")] == ["invoice.paid"]
+
+
+async def test_the_fakes_sign_up_has_the_gateways_responses(client, receiver):
+    uid, url = uuid4().hex, receiver.url()
+    generated = {"id", "tenant", "parent", "secret", "token", "url", "created_at", "updated_at", "expires_at"}
+
+    async def sign_up(relay):
+        with pytest.raises(NotFoundError):
+            await done(relay.customers.get(uid))
+        with pytest.raises(InvalidRequestError):
+            await done(relay.customers.put(uid, title="Ada"))
+        responses = [
+            customer := await done(relay.customers.put(uid, metadata={"a": "b"}, limits={"max_endpoints": 3})),
+            await done(relay.customers.put(uid, name="Ada", metadata={"c": "d"}, limits={"events_per_second": 5})),
+            await done(relay.customers.get(customer["id"])),
+            endpoint := await done(relay.endpoints.create(url=url, name="shop", event_types=["a.*"], tenant=uid)),
+            await done(relay.endpoints.get(endpoint["id"], tenant=uid)),
+            *await done(relay.endpoints.list(tenant=uid)),
+            await done(relay.portal_sessions.create(uid, actor="user_17")),
+        ]
+        assert (endpoint["tenant"], endpoint["url"]) == (customer["id"], url)
+        return [each | {name: each[name][:3] for name in generated & each.keys()} for each in responses]
+
+    assert await sign_up(FakeRelay() if isinstance(client, Relay) else AsyncFakeRelay()) == await sign_up(client)
 
 
 def test_the_fake_agrees_with_the_gateway(relay):

@@ -25,11 +25,11 @@ class _Recording:
         return self._gateway.requests
 
     def respond(self, method: str, path: str, json: object = None, *, status: int = 200) -> None:
-        """Set the response to every such request. Use it for the typed calls, or to make `/v1/events` fail."""
+        """Set the response to every such request. It replaces the fake's own response, if there is one."""
         self._gateway.responses[method.upper(), path] = (status, json)
 
     def reset(self) -> None:
-        """Forget all events, idempotency keys, requests and responses."""
+        """Forget all events, customers, endpoints, idempotency keys, requests and responses."""
         self._gateway.reset()
 
 

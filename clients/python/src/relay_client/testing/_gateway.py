@@ -1,4 +1,4 @@
-"""A gateway in memory. It checks formats and idempotency keys, but knows no customers, schemas or settings."""
+"""A gateway in memory. It checks formats and idempotency keys, but knows no schemas or settings."""
 
 from __future__ import annotations
 
@@ -16,6 +16,7 @@ from relay_client._event_rules import check_event
 from relay_client._json import dumps
 from relay_client._models import Event
 from relay_client.testing._events import RecordedEvent
+from relay_client.testing._sign_up import Rejected, SignUps
 
 _MAX_BATCH_EVENTS = 1000
 
@@ -29,6 +30,7 @@ class Gateway:
         self.events: list[RecordedEvent] = []
         self.requests: list[httpx.Request] = []
         self.responses: dict[tuple[str, str], tuple[int, object]] = {}
+        self._sign_ups = SignUps()
         self._by_key: dict[tuple[str | None, str], tuple[RecordedEvent, dict[str, Any]]] = {}
 
     def handle(self, request: httpx.Request) -> httpx.Response:
@@ -36,8 +38,13 @@ class Gateway:
         route = request.method, path[max(path.find("/v1/"), 0) :]  # The client's URL may have a prefix.
         with self._lock:
             self.requests.append(request)
-            status, body = self.responses.get(route) or self._ingest(route, request)
-        return httpx.Response(status, content=dumps(body))
+            try:
+                status, body = (
+                    self.responses.get(route) or self._sign_ups.handle(request) or self._ingest(route, request)
+                )
+            except Rejected as error:
+                status, body = error.response
+            return httpx.Response(status, content=dumps(body))
 
     def _ingest(self, route: tuple[str, str], request: httpx.Request) -> tuple[int, object]:
         if route == ("POST", "/v1/events") and "Relay-Event-Type" in request.headers:
