@@ -187,3 +187,6 @@ def _reject_unknown(value: OpenEnum) -> OpenEnum:
 
 Known = Annotated[T, AfterValidator(_reject_unknown)]
 """An `OpenEnum` in a request. Unknown values are rejected, so that typos are not silently ignored."""
+
+
+NO_CUSTOMER_HELP = "Present if an organization's application named no customer for the event, and no endpoint got it."

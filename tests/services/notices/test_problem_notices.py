@@ -17,6 +17,7 @@ from relay.store.backup.status import BackupStore
 from relay.store.maintenance.service_settings import save_service_settings
 from relay.store.notices.problems import ProblemStore
 from relay.store.notices.setup import NoticeSetup
+from relay.wording import no_customer
 from tests.gateway.api.harness import JSON
 from tests.store.timeouts import DEADLINE
 from tests.support.asgi import call
@@ -139,6 +140,20 @@ async def test_dead_letter_among_good_events(harness, team):
     assert team.notice["url"] == f"{BASE_URL}/console/dead-letters?consumer=ledger"
     await harness.send("POST", "/v1/dead-letters/discard", {})
     assert await team.hear() == ["chat dead_letters_cleared"]
+
+
+async def test_only_an_organizations_events_lack_a_customer(harness, team):
+    async def marked():
+        letters = (await harness.send("GET", "/v1/dead-letters")).json()["data"]
+        return [each.get("no_customer", False) for each in letters]
+
+    await team.subscribe()
+    await harness.post_batch(2)
+    assert await marked() == [False, False]
+    await harness.send("PATCH", "/v1/tenants/acct_default", {"kind": "organization"})
+    assert await marked() == [True, True]
+    assert await team.hear(2) == ["chat unrouted_events"]
+    assert no_customer.ADVICE in team.notice["text"]
 
 
 async def test_events_without_a_subscriber(harness, team):

@@ -817,6 +817,7 @@ class ReceiptDetail(TypedDict):
     timeline: list[Moment]
     match: NotRequired[SearchMatch | None]
     diagnosis: Diagnosis
+    no_customer: NotRequired[bool]
     query: NotRequired[str | None]
 
 

@@ -13,6 +13,7 @@ from relay.cli.input.tenant import select_tenant
 from relay.cli.output.streams import Streams
 from relay.command_errors import CommandFailed
 from relay.domain.auth.references import ALL_TENANTS
+from relay.wording import no_customer
 
 MAX_NAMED = 200
 """Maximum number of customers to name. Each takes one request."""
@@ -89,3 +90,16 @@ def note_omitted_customers(
 def _name(relay: ApiClient, tenant: str) -> str:
     found = relay.find(f"/v1/tenants/{tenant}")
     return "(deleted)" if found is None else str(found["uid"] or found["name"])
+
+
+def warn_if_no_customer(relay: ApiClient, streams: Streams, receipt_id: str, remedy: str) -> None:
+    """Warn if an event that has no deliveries went to an organization instead of one of its customers."""
+    try:
+        receipt = relay.call("GET", f"/v1/receipts/{receipt_id}")
+    except CommandFailed:
+        # The event was accepted, so the command must succeed. An `ingest` key, for example, cannot read receipts.
+        if read_settings().tenant is None and not streams.json:
+            streams.note(f"If the event is for a customer, {remedy}.")
+        return
+    if receipt.get("no_customer"):
+        streams.warn(f"{no_customer.CAUSE} To reach a customer, {remedy}.")

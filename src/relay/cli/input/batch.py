@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 from relay.api_client import ApiClient
+from relay.cli.api.customers import warn_if_no_customer
 from relay.cli.output.progress import ProgressBar
 from relay.cli.output.streams import Streams
 from relay.command_errors import CommandFailed
@@ -40,6 +41,11 @@ def send_batch(relay: ApiClient, batch: Sequence[bytes], streams: Streams) -> No
                 message = f"Stopped after {len(results)} of {total} events ({accepted} accepted): {error}"
                 raise CommandFailed(message) from error
             progress.update(len(results))
+    if unsent := [index for index, result in enumerate(results) if result.get("deliveries") == []]:
+        # Ask Relay about only one event, preferably one that cannot have a tenant of its own.
+        index = min(unsent, key=lambda each: b'"tenant"' in batch[each])
+        remedy = f'set "tenant" in event {index + 1} and in any others without one'
+        warn_if_no_customer(relay, streams, results[index]["receipt_id"], remedy)
     _print_results(results, streams)
 
 

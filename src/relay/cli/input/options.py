@@ -17,10 +17,18 @@ from relay.cli.spellings import OLD_SPELLINGS
 F = TypeVar("F", bound=Callable[..., Any])
 
 
+TYPED_ARGUMENTS = "relay.typed_arguments"
+"""The key in a context's `meta` for the arguments after the command's name."""
+
+
 class Command(click.Command):
     """A command whose help omits old spellings of options. The options in `common` come first."""
 
     common: Sequence[str] = ()
+
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        ctx.meta[TYPED_ARGUMENTS] = tuple(args)
+        return super().parse_args(ctx, args)
 
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         rows = {}

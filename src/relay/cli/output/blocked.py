@@ -30,7 +30,7 @@ def next_commands(receipt: Mapping[str, Any]) -> Iterator[str]:
     """Yield the commands that carry out the advice in a receipt's diagnosis."""
     code = receipt["diagnosis"]["code"]
     outstanding = list(filter(is_outstanding, receipt["deliveries"]))
-    if code == DiagnosisCode.NO_ROUTE:
+    if code == DiagnosisCode.NO_ROUTE and not receipt.get("no_customer"):
         yield f"`{suggest('events', 'resend', receipt['receipt_id'])}`"
     elif dead := next((each for each in outstanding if each["reason"] == code), None):
         name = dead["consumer"]

@@ -4,6 +4,9 @@ from __future__ import annotations
 
 import shlex
 
+import click
+
+from relay.cli.input.options import TYPED_ARGUMENTS
 from relay.cli.input.tenant import selected_tenant
 
 
@@ -14,3 +17,11 @@ def suggest(*arguments: str) -> str:
     """
     tenant = selected_tenant()
     return shlex.join(["relay", *arguments, *(() if tenant is None else ("--tenant", tenant))])
+
+
+def repeat_in(tenant: str) -> str:
+    """Return the current command line for another tenant. The last `--tenant` wins."""
+    ctx = click.get_current_context()
+    typed = ctx.meta[TYPED_ARGUMENTS]
+    end = typed.index("--") if "--" in typed else len(typed)
+    return f"{ctx.command_path} {shlex.join([*typed[:end], '--tenant', tenant, *typed[end:]])}"

@@ -162,7 +162,7 @@ class _Check:
         if isinstance(subject, Installation):
             return others.write_installation(reader, items[0], subject)
         if isinstance(subject, WatchedTenant):
-            return others.write_unrouted(reader, items[0], await problems.count_unrouted(subject.id))
+            return others.write_unrouted(reader, items[0], *await problems.count_unrouted(subject.id))
         listed = [each.finding.subject for each in items[: lists.MAX_LISTED]]
         affected = await problems.count_deliveries([each.id for each in listed if isinstance(each, WatchedEndpoint)])
         return lists.write_list(reader, items, affected)

@@ -18,6 +18,7 @@ from relay.domain.auth.source_names import MAX_NAME_LENGTH, InvalidName, check_n
 from relay.domain.auth.tenants import SETTINGS, InvalidTenant, TenantConfig, TenantKind, Unrouted, check_config
 from relay.services.context import Context, command, query
 from relay.services.credentials.changes import apply_change
+from relay.services.credentials.first_customer import require_organization
 from relay.services.credentials.tenant_models import (
     TenantChange,
     TenantLimits,
@@ -43,7 +44,6 @@ _MAX_PUT_RACES = 5
 _PORTAL_SCOPE_FIELDS = frozenset({"name", "uid", "metadata", "notification_emails"})
 _NOTICE_FIELDS = frozenset({"notification_emails", "notify_after_seconds"})
 
-_NEEDS_ORGANIZATION = "To create a customer, use an organization's key or name the organization in Relay-Tenant."
 _TAKEN = {
     "id": "A current or removed tenant already has this id.",
     "uid": "Another customer of this organization already has this uid.",
@@ -52,6 +52,8 @@ _TAKEN = {
 
 @command()
 async def create_tenant(ctx: Context, new: TenantNew) -> TenantShown:
+    if new.kind is TenantKind.CUSTOMER or (new.kind is None and new.uid is not None):
+        await require_organization(ctx, "uid" if new.kind is None else "kind")
     require_manager(ctx)
     if not ctx.is_operator and new.id is not None:
         # Ids are global, so choosing one would reveal whether another tenant has it.
@@ -64,6 +66,8 @@ async def create_tenant(ctx: Context, new: TenantNew) -> TenantShown:
 @command(Scope.ADMIN, Scope.PORTAL)
 async def put_customer(ctx: Context, reference: str, change: TenantChange) -> tuple[TenantShown, bool]:
     """Create or update the customer with this uid, and return whether it is new. A customer's id only updates."""
+    if not reference.startswith(ID_PREFIX):
+        await require_organization(ctx, "uid")
     require_manager(ctx)
 
     def apply(config: TenantConfig, inherited: Mapping[str, Any] | None) -> TenantConfig:
@@ -95,8 +99,6 @@ def _initial_customer(ctx: Context, uid: str) -> TenantConfig:
         check_uid(uid)
     except InvalidName as error:
         raise invalid_field("uid", f"Invalid uid in the path: {error}.") from None
-    if not ctx.is_organization:
-        raise invalid_field("uid", _NEEDS_ORGANIZATION)
     return TenantConfig(uid[:MAX_NAME_LENGTH], TenantKind.CUSTOMER, ctx.tenant, uid, unrouted=Unrouted.CLOSE)
 
 
@@ -218,8 +220,6 @@ def _initial_config(ctx: Context, new: TenantNew) -> TenantConfig:
     if kind is not TenantKind.CUSTOMER:
         require_scope(ctx.caller, Scope.OPERATOR)
         return TenantConfig(new.name, kind)
-    if not ctx.is_organization:
-        raise invalid_field("uid" if new.kind is None else "kind", _NEEDS_ORGANIZATION)
     return TenantConfig(new.name, kind, parent=ctx.tenant, unrouted=Unrouted.CLOSE)
 
 

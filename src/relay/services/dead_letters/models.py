@@ -12,6 +12,7 @@ from relay.services.fields import (
     CONSUMER_HELP,
     EXAMPLE_DELIVERY,
     EXAMPLE_ENDPOINT,
+    NO_CUSTOMER_HELP,
     TENANT_HELP,
     TYPE_HELP,
     Consumer,
@@ -100,6 +101,7 @@ class DeadLetterShown(ResponseModel):
     test: bool = Field(False, description=TEST_HELP)
     state: Literal["dead"] = Field(description="The list omits discarded dead letters.", examples=["dead"])
     reason: DeadReason
+    no_customer: bool = Field(False, exclude_if=lambda is_set: not is_set, description=NO_CUSTOMER_HELP)
     boundary: Boundary = Field(examples=["B3"])
     last_error: str | None = Field(examples=["503 Service Unavailable"])
     attempts: int = Field(examples=[12])

@@ -130,6 +130,7 @@ def _shown(letter: DeadLetter) -> DeadLetterShown:
         test=letter.is_test,
         state="dead",
         reason=letter.reason,
+        no_customer=letter.names_no_customer,
         boundary=Boundary.B4 if letter.was_received else Boundary.B3,
         last_error=mask_error(letter.last_error, letter.display_url),
         attempts=letter.attempts,

@@ -23,6 +23,7 @@ from relay.services.receipts.models import Diagnosis
 from relay.services.receipts.views import WAITS_FOR_SCHEDULE, next_attempt_at, waiting_for
 from relay.store.history.evidence import DeliveryEvidence, Evidence, LastAttempt, SkippedEndpoint
 from relay.store.history.receipts import Cancellation, DeliveryView, ReceiptView
+from relay.wording import no_customer
 from relay.wording.durations import format_duration, format_timestamp, milliseconds_between
 from relay.wording.limits import describe_limit
 
@@ -149,6 +150,12 @@ def _recipients(deliveries: Sequence[DeliveryView]) -> str:
 
 def _unrouted(receipt: ReceiptView, skipped: str) -> Diagnosis:
     unsubscribed = f"Not sent: no enabled endpoint subscribed to {receipt.type} when the event arrived."
+    advice = ""
+    if receipt.names_no_customer:
+        unsubscribed = (
+            f"Not sent: the event named no customer, and the organization had no enabled endpoint for {receipt.type}."
+        )
+        advice = no_customer.ADVICE
     if receipt.erased_at:
         return _diagnosis(Code.ERASED, "The event was not sent to any endpoint, and its payload was erased.")
     if receipt.outcome in _GIVEN_UP:
@@ -160,11 +167,13 @@ def _unrouted(receipt: ReceiptView, skipped: str) -> Diagnosis:
             Code.NO_SUBSCRIBERS, "Not sent: a test goes only to its source's endpoints, and none matched."
         )
     if receipt.outcome is None:
-        return _diagnosis(Code.NO_ROUTE, unsubscribed, "Once an endpoint subscribes, resend the event.")
+        return _diagnosis(Code.NO_ROUTE, unsubscribed, advice or "Once an endpoint subscribes, resend the event.")
     return _diagnosis(
         Code.NO_SUBSCRIBERS,
         "Not sent: no enabled endpoint's source, types, filter and channels matched.",
         f"The event's channels: {', '.join(map(_shorten, receipt.channels))}." if receipt.channels else "",
+        no_customer.CAUSE if receipt.names_no_customer else "",
+        advice,
     )
 
 

@@ -14,6 +14,7 @@ from relay.domain.transformations.runs import RunResult
 from relay.services.fields import (
     CONSUMER_HELP,
     EXAMPLE_DELIVERY,
+    NO_CUSTOMER_HELP,
     Consumer,
     DeliveryText,
     EndpointText,
@@ -198,6 +199,7 @@ class ReceiptDetail(ReceiptShown):
     """An event's status, deliveries, timeline and diagnosis."""
 
     diagnosis: Diagnosis
+    no_customer: bool = Field(False, exclude_if=lambda is_set: not is_set, description=NO_CUSTOMER_HELP)
     query: str | None = Field(
         None, description="The query of a vendor's request, without `?`. It is erased with the payload."
     )

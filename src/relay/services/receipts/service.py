@@ -288,7 +288,12 @@ async def _load(ctx: Context, receipt_id: UUID) -> tuple[ReceiptView, Evidence]:
 
 
 def _detail(ctx: Context, receipt: ReceiptView, evidence: Evidence) -> ReceiptDetail:
-    return ReceiptDetail(**dict(_show(ctx, receipt)), diagnosis=diagnose(receipt, evidence), query=receipt.query)
+    return ReceiptDetail(
+        **dict(_show(ctx, receipt)),
+        diagnosis=diagnose(receipt, evidence),
+        no_customer=receipt.names_no_customer,
+        query=receipt.query,
+    )
 
 
 def _show(ctx: Context, receipt: ReceiptView) -> ReceiptShown:

@@ -73,6 +73,7 @@ class DeadLetter:
     dead_at: datetime
     was_received: bool = False
     is_test: bool = False
+    names_no_customer: bool = False
 
     @property
     def cursor(self) -> DeadLetterCursor:

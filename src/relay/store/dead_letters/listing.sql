@@ -158,7 +158,7 @@ select (select s.at from seen s order by s.at desc, s.id desc offset $window::bi
 select d.tenant, d.receipt_id, d.id as delivery_id, d.endpoint_id, e.name as consumer, r.type,
        event_id_of(r.id, r.event_id) as event_id,
        shown_reason(d.dead_reason::text, d.endpoint_id) as reason, d.last_error, d.attempts, a.display_url, d.dead_at,
-       d.received_at is not null as was_received,
+       d.received_at is not null as was_received, false as names_no_customer,
        -- A source's test is never a dead letter.
        (select is_test_event(j.source) from journal j
         where j.day = d.journal_day and j.receipt_id = d.receipt_id) is true as is_test
@@ -179,7 +179,7 @@ where d.tenant = any ($1::text[]);
 -- parameters: tenants text[], receipts uuid[]
 -- index: receipts_pkey
 select r.tenant, r.id as receipt_id, r.type, event_id_of(r.id, r.event_id) as event_id, r.unrouted_at as dead_at,
-       is_test_receipt(r.id) as is_test
+       is_test_receipt(r.id) as is_test, names_no_customer(r.id)
 from unnest($2::uuid[]) as w (id)
 cross join lateral (select * from receipts r0 where r0.id = w.id offset 0) r
 where r.tenant = any ($1::text[]);

@@ -123,6 +123,7 @@ class ReceiptView:
         past: The state of each delivery before each of its re-drives.
         evidence: The further facts for a diagnosis. A list of receipts omits them.
         query: The query of a vendor's request. A list of receipts omits it.
+        names_no_customer: See the SQL function of this name. A list of receipts omits it.
     """
 
     id: UUID
@@ -157,6 +158,7 @@ class ReceiptView:
     evidence: Evidence | None = None
     query: str | None = None
     is_test: bool = False
+    names_no_customer: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -322,5 +324,12 @@ def receipt_view(
 ) -> ReceiptView:
     position = JournalPosition(row["partition"], row["number"])
     return read_row(
-        row, ReceiptView, position=position, deliveries=deliveries, past=past, evidence=None, query=row.get("query")
+        row,
+        ReceiptView,
+        position=position,
+        deliveries=deliveries,
+        past=past,
+        evidence=None,
+        query=row.get("query"),
+        names_no_customer=row.get("names_no_customer", False),
     )

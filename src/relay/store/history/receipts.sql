@@ -9,7 +9,8 @@ select r.id, r.rules_version, r.expected, r.acked, r.discarded, r.redriven, r.re
        shown_source(j.type, j.source) as source, is_test_event(j.source) or is_source_test(j.forwarded) as is_test,
        j.received_at, j.partition, j.number, j.content_type, j.payload_sha256, octet_length(j.payload) as payload_bytes, j.checked_us, j.assigned_us,
        j.committed_at, j.erased_at, coalesce(j.channels, '{}') as channels,
-       jsonb_path_query_first(j.forwarded, 'strict $[*] ? (@[0] == "relay-query")[1]') #>> '{}' as query
+       jsonb_path_query_first(j.forwarded, 'strict $[*] ? (@[0] == "relay-query")[1]') #>> '{}' as query,
+       r.expected = 0 and names_no_customer(r.id) as names_no_customer
 from receipts r join journal j on j.day = $3 and j.receipt_id = r.id
 where r.tenant = $1 and r.id = $2 and r.void_at is null;
 

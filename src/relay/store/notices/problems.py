@@ -62,8 +62,10 @@ class ProblemStore:
         rows = await self._database.fetch("count_affected_deliveries", list(endpoints), MAX_COUNTED)
         return {row["id"]: Affected(row["waiting"], row["dead"]) for row in rows}
 
-    async def count_unrouted(self, tenant: str) -> int:
-        return int(await self._database.fetch_value("count_unrouted_events", tenant, MAX_COUNTED))
+    async def count_unrouted(self, tenant: str) -> tuple[int, int]:
+        """Return the number of unrouted events, and how many of the latest named no customer."""
+        (row,) = await self._database.fetch("count_unrouted_events", tenant, MAX_COUNTED)
+        return row["events"], row["without_customer"]
 
     async def count_customers_failures(self, organization: str, since: datetime) -> int:
         return int(await self._database.fetch_value("count_customers_failures", organization, since, MAX_COUNTED))

@@ -99,7 +99,14 @@ from unnest($1::uuid[]) as v (id);
 -- name: count_unrouted_events
 -- parameters: tenant, limit
 -- index: receipts_unrouted or receipts_unrouted_page
-select count(*) from (select from receipts r where r.tenant = $1 and r.unrouted_at is not null limit $2) u;
+-- Examine only the latest events for a missing customer, because each takes several lookups.
+select count(*) as events, (
+    select count(*) filter (where names_no_customer(l.id)) from (
+        select r.id from receipts r where r.tenant = $1 and r.unrouted_at is not null
+        order by r.unrouted_at desc, r.id desc limit 100
+    ) l
+) as without_customer
+from (select from receipts r where r.tenant = $1 and r.unrouted_at is not null limit $2) u;
 
 -- name: count_customers_failures
 -- parameters: organization, since timestamptz, limit

@@ -10,7 +10,7 @@ from relay.domain.notices.notice import Kind, Notice
 from relay.domain.notices.subjects import Installation
 from relay.domain.notices.widespread import Stage, WidespreadFailure
 from relay.domain.telemetry.customers import CustomerActivity
-from relay.wording import disk
+from relay.wording import disk, no_customer
 from relay.wording.notices.reader import Reader, count, minute, one_line, since_option
 from relay.wording.signals import format_seconds, suggest_remedy
 
@@ -29,17 +29,23 @@ def write_test(reader: Reader, delay: timedelta) -> Notice:
     return reader.notice(Kind.TEST, "This is a test notice", text, url=reader.link(""))
 
 
-def write_unrouted(reader: Reader, item: Item, events: int) -> Notice:
+def write_unrouted(reader: Reader, item: Item, events: int, without_customer: int) -> Notice:
     url = reader.link("dead-letters", reason="no_route")
     if (problem := item.finding.problem) is None:
         text = "They were resent or discarded."
         return reader.notice(item.kind, "The events without a subscriber are cleared", text, url=url)
+    advice = "The link shows their types. Subscribe an endpoint to those, then resend them:\n"
+    if without_customer:
+        which = "Each" if without_customer == events else f"At least {without_customer} of them"
+        advice = (
+            f"{which} named no customer. {no_customer.ADVICE}\n\n"
+            "If an event is for the organization itself, subscribe an endpoint to its type, then resend it:\n"
+        )
     return reader.notice(
         item.kind,
-        "Events have no subscriber",
+        "Events named no customer" if 0 < events == without_customer else "Events have no subscriber",
         f"The dead-letter queue has {count(events, 'event')} that matched no endpoint, since {minute(problem.since)}.",
-        "The link shows their types. Subscribe an endpoint to those, then resend them:\n"
-        + reader.command("events resend --state dead --reason no_route"),
+        advice + reader.command("events resend --state dead --reason no_route"),
         "If nothing needs these events, discard them, and have an operator set the tenant's `unrouted` to `close`.",
         url=url,
     )

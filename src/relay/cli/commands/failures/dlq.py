@@ -28,6 +28,7 @@ from relay.cli.output.receipts import mark_test
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import escaped_text, show_list
 from relay.command_errors import CommandFailed
+from relay.wording import no_customer
 
 PATH = "/v1/dead-letters"
 
@@ -131,6 +132,8 @@ def list_all(relay: ApiClient, streams: Streams, /, limit: int | None, **filters
         omit=("attempts", "dead at", "last error", "type"),
         ids=("tenant", "delivery"),
     )
+    if unnamed := sum(each.get("no_customer", False) for each in letters):
+        streams.note(f"{unnamed} of these events named no customer. {no_customer.ADVICE}")
 
 
 @api_command(None, "redrive", "relay events resend --state dead --endpoint ledger --reason exhausted")

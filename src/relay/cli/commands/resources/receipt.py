@@ -29,6 +29,7 @@ from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import escaped_text, show, show_list
 from relay.cli.output.timeline import ReceiptView, diagnosis_text
 from relay.command_errors import CommandFailed
+from relay.wording import no_customer
 from relay.wording.stages import is_dead, timeline_deliveries
 
 PATH = "/v1/receipts"
@@ -214,7 +215,9 @@ def _why_open(receipt: dict[str, Any], timeout: float) -> Iterator[str]:
         yield f"The receipt is still open after {timeout:g} s. The status of each delivery shows why."
         return
     redrive_command = f"`{suggest('events', 'resend', receipt['receipt_id'])}`"
-    if not receipt["deliveries"]:
+    if receipt.get("no_customer"):
+        yield f"{no_customer.CAUSE} {no_customer.ADVICE}"
+    elif not receipt["deliveries"]:
         yield (
             f"Not routed: no enabled endpoint subscribed to {receipt['type']}. Resume one or add one with "
             f"`relay endpoints create`, then run {redrive_command}."

@@ -22,6 +22,7 @@ from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import show, table
 from relay.command_errors import CommandFailed
+from relay.wording import no_customer
 from relay.wording.stages import is_canceled_by_script, is_withdrawn, state_of
 
 
@@ -116,7 +117,9 @@ def _print_notes(
     """Explain why some deliveries were not re-driven, and why pending deliveries cannot be sent yet."""
     deliveries = [each for each in receipt["deliveries"] if consumer in (None, each["consumer"])]
     redriven = {each["id"] for each in response["redriven"]}
-    if not deliveries:
+    if receipt.get("no_customer") and not redriven:
+        streams.note(f"{no_customer.CAUSE} {no_customer.ADVICE}")
+    elif not deliveries:
         reason = "has no subscribers" if consumer is None else f"has no delivery to {consumer}"
         streams.note(f"This {receipt['type']} event {reason}. Run `relay endpoints list` to see subscriptions.")
     _note_skipped([each for each in deliveries if each["id"] not in redriven], streams)

@@ -19,6 +19,7 @@ from relay.cli.input.settings import read_settings
 from relay.cli.input.stdin import confirm_unless, require_terminal_unless
 from relay.cli.input.tenant_settings import FIELD_OPTIONS, KINDS, settings_body, settings_options
 from relay.cli.output.streams import Streams
+from relay.cli.output.suggestions import repeat_in
 from relay.cli.output.tables import Columns, key_values, show, show_list
 from relay.command_errors import WRONG_USAGE, CommandFailed
 from relay.domain.auth.references import ID_PREFIX, check_reference
@@ -173,7 +174,8 @@ def _create(relay: ApiClient, streams: Streams, options: Mapping[str, object]) -
         return _default_hmac(relay, organizations[0]["id"]) if organizations else {}
 
     body = settings_body(options, inherited_hmac)
-    created = relay.call("POST", PATH, body=body)
+    with _explain_missing_organization():
+        created = relay.call("POST", PATH, body=body)
     streams.mark_done(f"tenant {created['id']} was created")
     _print_tenant(streams, created)
 
@@ -266,6 +268,20 @@ def _explain_unknown(tenant: str) -> Iterator[None]:
             raise
         hint = f"Use a tenant ID, which starts with {ID_PREFIX}, or a customer's uid with its organization's admin key."
         raise CommandFailed(f"{error} {hint}", WRONG_USAGE) from error
+
+
+@contextmanager
+def _explain_missing_organization() -> Iterator[None]:
+    """Repeat the user's command for each organization that Relay suggests, and do not blame an implied `--kind`."""
+    try:
+        yield
+    except ApiError as error:
+        if organizations := (error.problem or {}).get("organizations"):
+            commands = " or ".join(f"`{repeat_in(each)}`" for each in organizations)
+            raise error.with_message(f"Name the customer's organization. For example, run {commands}.") from error
+        if click.get_current_context().params.get("kind") is None:
+            raise error.with_message(str(error).replace("/kind: ", "", 1)) from error
+        raise
 
 
 def _mode(tenant: Mapping[str, Any]) -> str:

@@ -35,6 +35,11 @@ PROBLEM_SCHEMA: dict[str, Any] = {
         },
         "reason": {"type": "string", "description": "For `url_refused`: a machine-readable reason."},
         "scope": {"type": "string", "description": "For `scope_missing`: the required scope."},
+        "organizations": {
+            "type": "array",
+            "items": {"type": "string"},
+            "description": "For `invalid`, if an operator's new customer needs an organization: up to three IDs.",
+        },
         "limit": {"type": "integer", "description": "For `limit_reached`: the maximum number."},
         "retry_after_seconds": {"type": "integer", "description": "For `rate_limited`: the value of `Retry-After`."},
         "limit_bytes": {"type": "integer", "description": "For `payload_too_large`: the maximum size."},

@@ -14,6 +14,8 @@ from relay.gateway.console.pages.start.progress import is_first_run
 from relay.gateway.console.pages.start.routes import show_start
 from relay.gateway.console.rendering import render
 from relay.gateway.console.requests import PageVisit, page_endpoint
+from relay.services.dead_letters.models import DeadLetterQuery
+from relay.services.dead_letters.service import list_dead_letters
 from relay.services.notices.service import has_recipient
 from relay.services.signals.service import (
     SignalsQuery,
@@ -30,6 +32,13 @@ POLL_SECONDS = 2.0
 _SCOPE = SignalsQuery(include_customers=True)
 
 
+async def _latest_names_no_customer(visit: PageVisit) -> bool:
+    if not visit.caller.is_organization:
+        return False
+    latest = await list_dead_letters(visit.client, DeadLetterQuery.model_validate({"reason": "no_route", "limit": 1}))
+    return any(each.no_customer for each in latest.data)
+
+
 async def _load(visit: PageVisit) -> Overview:
     signals = await read_signals(visit.client, _SCOPE)
     return overview(
@@ -38,6 +47,7 @@ async def _load(visit: PageVisit) -> Overview:
         await find_troubled_endpoints(visit.client, MAX_ROWS + 1),
         await find_vendor_dead_letters(visit.client, 1) if signals.depth.dead else (),
         await find_wrong_secrets(visit.client, MAX_SOURCES + 1),
+        has_no_customer=signals.depth.dead > 0 and await _latest_names_no_customer(visit),
         backups=await visit.deps.services.backups.status() if visit.is_operator else None,
         disk=await visit.deps.services.disk.status() if visit.is_operator else None,
     )

@@ -131,6 +131,7 @@ def overview(
     *,
     disk: DiskStatus | None = None,
     backups: BackupStatus | None = None,
+    has_no_customer: bool = False,
 ) -> Overview:
     customers, processes = signals.customers, signals.processes
     rows = _rows(tenant, signals, troubled)
@@ -140,7 +141,7 @@ def overview(
         *_disk_alerts(volume),
         *_process_alerts(signals),
         *_failure_alerts(customers, rows),
-        *_dead_letter_alerts(signals, bool(with_vendor_dead_letters)),
+        *_dead_letter_alerts(signals, bool(with_vendor_dead_letters), has_no_customer),
         *_backup_alerts(backups),
         *_secret_alerts(wrong_secrets),
         *_delay_alerts(commit, oldest, is_explained=any(each.pending for each in rows)),
@@ -257,7 +258,7 @@ def _failure_alerts(customers: CustomersShown | None, rows: Sequence[Row]) -> It
         yield Alert("failing", tone, f"{number} {'needs' if len(rows) == 1 else 'need'} attention", recover, advice)
 
 
-def _dead_letter_alerts(signals: SignalsShown, are_vendors: bool) -> Iterator[Alert]:
+def _dead_letter_alerts(signals: SignalsShown, are_vendors: bool, has_no_customer: bool) -> Iterator[Alert]:
     """Yield nothing once the queue is empty, although the inflow still counts what was resent or discarded."""
     dead = signals.depth.dead
     if not dead:
@@ -266,6 +267,8 @@ def _dead_letter_alerts(signals: SignalsShown, are_vendors: bool) -> Iterator[Al
     if unrouted:
         title = f"{_count(unrouted, 'event')} matched no endpoint in the last 15 minutes"
         advice = "Subscribe an endpoint, then resend."
+        if has_no_customer:
+            advice = "The latest named no customer. If it is for one, publish it again with Relay-Tenant."
         yield Alert("unrouted", "bad", title, Link("View events", dead_letters_url(None)), advice)
     if dead > unrouted or are_vendors:
         title = f"{_capped(dead, signals)} dead {'letter is' if dead == 1 else 'letters are'} waiting"

@@ -186,7 +186,7 @@ def _remedies(snapshot: ReceiptSnapshot, subject: DeliveryShown | None, url: str
     targets = list(filter(can_redrive, receipt.deliveries))
     if not receipt.erased_at and (targets or not receipt.deliveries):
         label = f"Resend to {len(targets):,} endpoints" if len(targets) > 1 else "Resend"
-        is_immediate = receipt.state == "open" and all(map(_is_safe_to_resend, targets))
+        is_immediate = receipt.state == "open" and not receipt.no_customer and all(map(_is_safe_to_resend, targets))
         yield Action(label, f"{url}/redrive", Scope.SUPPORT, is_immediate=is_immediate)
 
 
