@@ -78,7 +78,7 @@ PROVIDERS = GeneratedSection(DOCS / "reference/providers.md", "providers", provi
 ENDPOINT_OPTIONS = GeneratedSection(
     DOCS / "reference/endpoint-options.md",
     "options",
-    lambda: endpoint_options_table.reference(openapi_document(__version__)),
+    endpoint_options_table.reference,
 )
 LIMITS = GeneratedSection(DOCS / "reference/limits.md", "limits", limits_page.reference)
 DELIVERY_STATES = GeneratedSection(

@@ -6,6 +6,7 @@ from typing import Any
 
 from relay.cli.input.endpoint_options import FIELD_FLAGS
 from relay.domain.endpoints.options import format_value
+from relay.services.endpoints.models import EndpointNew
 
 Schema = dict[str, Any]
 
@@ -37,10 +38,10 @@ _GUIDES = {
 }
 
 
-def reference(document: Schema) -> str:
-    """Return a Markdown table with one row for each field of `POST /v1/endpoints` in the OpenAPI `document`."""
-    schemas = document["components"]["schemas"]
-    rows = (_row(name, _resolve(field, schemas)) for name, field in schemas["EndpointNew"]["properties"].items())
+def reference() -> str:
+    """Return a Markdown table with one row for each field of `POST /v1/endpoints`."""
+    schema = EndpointNew.model_json_schema()
+    rows = (_row(name, _resolve(field, schema["$defs"])) for name, field in schema["properties"].items())
     return "\n".join(["| Field | Flag | Default | Values | Meaning |", "|---|---|---|---|---|", *rows, ""])
 
 

@@ -18,12 +18,14 @@ class Corrections:
     `facts` has the new value of interface facts by surface, or `REMOVED`. `widened_patterns` maps request patterns to
     ones that accept more, which a test checks. `chat_paths` maps a part of a chat service's path to its replacement.
     `newly_warned` has the transports whose endpoints have one more warning if they are not ordered.
+    `unpublished_defaults` has the OpenAPI facts that lost their `default` keyword and nothing else.
     """
 
     facts: dict = field(default_factory=dict)
     widened_patterns: dict = field(default_factory=dict)
     chat_paths: dict = field(default_factory=dict)
     newly_warned: tuple = ()
+    unpublished_defaults: tuple = ()
 
 
 _TYPE = r"[A-Za-z0-9_/:-]+(\.[A-Za-z0-9_/:-]+)*"
@@ -65,6 +67,59 @@ _RAISED_LIMITS = {
     **{f"/v1/event-types/{{type}} {method} parameter path type": _TYPE_IN_PATH for method in ("GET", "PUT", "DELETE")},
     **{f"/v1/schemas/{{type}}/{{version}} {method} parameter path type": _TYPE_IN_PATH for method in ("GET", "PUT")},
 }
+
+_CONFIG_SECTIONS = ("endpoints", "event_types", "schemas", "settings", "sources")
+_PAGED = (
+    *("audit", "dead-letters", "dead-letters/groups", "endpoint-health", "endpoints", "endpoints/{id}/deliveries"),
+    *("endpoints/{id}/replays", "event-types", "keys", "receipts", "schemas", "sources", "sources/{id}/rejections"),
+    "tenants",
+)
+_BODY_DEFAULTS = {
+    "config/apply POST": (
+        "$.dry_run",
+        "$.prune",
+        "$.reset_omitted",
+        *(f"$.config.{each}" for each in _CONFIG_SECTIONS),
+    ),
+    "dead-letters/discard POST": ("$.dry_run", "$.limit"),
+    "dead-letters/redrive POST": ("$.dry_run", "$.limit"),
+    "endpoints POST": (
+        *("$.ack", "$.adaptive_concurrency", "$.breaker_holds", "$.burst", "$.channels", "$.event_types", "$.headers"),
+        *("$.latest_only", "$.metadata", "$.method", "$.oauth2.params", "$.oauth2.scopes", "$.on_dead_letter"),
+        *("$.ordering", "$.rate_per_second", "$.retry_on", "$.sign_as_vendor", "$.signature", "$.success_statuses"),
+        *("$.transport", "$.when_disabled"),
+    ),
+    "endpoints/{id} PATCH": ("$.oauth2.params", "$.oauth2.scopes"),
+    "endpoints/{id}/extend POST": ("$.visibility_seconds",),
+    "endpoints/{id}/receive POST": ("$", "$.max", "$.visibility_seconds", "$.wait_seconds"),
+    "endpoints/{id}/replays POST": ("$.as_listed", "$.dry_run"),
+    "endpoints/{id}/rotate-secret POST": ("$",),
+    "endpoints/{id}/test POST": ("$",),
+    "event-types/{type} PUT": ("$.archived", "$.description"),
+    "listen POST": ("$.event_types", "$.sources", "$.wait_seconds"),
+    "notices/test POST": ("$",),
+    "receipts/{id}/redrive POST": ("$",),
+    "recoveries POST": ("$.dry_run", "$.include_customers"),
+    "sources/{id}/rotate POST": ("$",),
+    "sources/{id}/test POST": ("$", "$.headers", "$.query"),
+    "tenants POST": ("$.portal.transformations",),
+    "tenants/{id} PATCH": ("$.portal.transformations",),
+    "tenants/{id} PUT": ("$.portal.transformations",),
+    "tenants/{id}/portal-sessions POST": ("$", "$.expires_in_seconds", "$.read_only"),
+}
+# Generated clients sent these defaults as if the program had set them. The server still applies them.
+_REQUEST_DEFAULTS = (
+    *(f"/v1/{route} request application/json {path}" for route, paths in _BODY_DEFAULTS.items() for path in paths),
+    *(f"/v1/{path} GET parameter query limit" for path in _PAGED),
+    "/v1/attempts/export GET parameter query format",
+    "/v1/config GET parameter query brief",
+    "/v1/events/batch POST parameter query atomic",
+    "/v1/receipts GET parameter query deliveries",
+    "/v1/receipts/{id}/wait GET parameter query timeout",
+    "/v1/signals GET parameter query include_customers",
+    # This response shares its schema with a request.
+    *(f"/v1/config GET response 200 application/json $.{each}" for each in _CONFIG_SECTIONS),
+)
 
 CORRECTIONS = {
     "0.2.0": Corrections(
@@ -133,8 +188,13 @@ CORRECTIONS = {
         newly_warned=("kafka", "kinesis", "rabbitmq"),
     ),
     "0.6.0": Corrections(
-        # `--all` takes no endpoint. Without it, a missing argument still exits with 2.
-        facts={"command_options": {f"relay endpoints {name} required arguments": 0 for name in ("update", "change")}},
+        facts={
+            # `--all` takes no endpoint. Without it, a missing argument still exits with 2.
+            "command_options": {f"relay endpoints {name} required arguments": 0 for name in ("update", "change")},
+            # With the type "object or boolean", generated clients could send only a boolean.
+            "openapi": {"/v1/schemas/{type}/{version} PUT request application/json $": {}},
+        },
+        unpublished_defaults=_REQUEST_DEFAULTS,
     ),
 }
 
@@ -148,6 +208,8 @@ def corrected_facts(release, surface, facts):
             for key, value in facts.items()
             if changed.get(key) is not REMOVED
         }
+        for key in facts.keys() & corrections.unpublished_defaults:
+            facts[key] = {keyword: value for keyword, value in facts[key].items() if keyword != "default"}
     return facts
 
 

@@ -7,6 +7,7 @@ from tests.released.interface.facts import Fact
 from tests.released.interface.instance import Relay
 
 _PROSE = {"description", "title", "summary", "example", "examples", "deprecated"}
+_GENERATOR_HINTS = {"x-omitempty"}
 _STRUCTURE = {"properties", "required", "items", "enum", "anyOf", "oneOf", "allOf"}
 
 
@@ -75,7 +76,7 @@ def _schema_facts(path: str, schema: dict[str, Any], schemas: dict[str, Any], *,
             children[f"{path}.<{keyword}>"] = value
         elif keyword in {"anyOf", "oneOf", "allOf"}:
             children |= {f"{path}<{keyword} {index}>": variant for index, variant in enumerate(value)}
-        elif keyword not in _PROSE | _STRUCTURE:
+        elif keyword not in _PROSE | _STRUCTURE | _GENERATOR_HINTS:
             constraints[keyword] = value
     if "enum" in schema:
         constraints["enum"] = True

@@ -14,6 +14,7 @@ from relay.domain.auth.credentials import Scope
 from relay.gateway.api.authorization import required_permission
 from relay.gateway.api.lazy_route import built_routes
 from relay.gateway.api.openapi import ingest, vendors
+from relay.gateway.api.openapi.generators import for_generators
 from relay.gateway.api.openapi.problems import PROBLEM_SCHEMA
 from relay.web.auth.caller import Permission
 
@@ -97,7 +98,7 @@ def describe(app: FastAPI) -> dict[str, Any]:
             _add_security(operation, permission)
             if permission is not None and permission.portal:
                 operation["description"] += " Portal tokens can call it."
-    return document
+    return for_generators(document)
 
 
 def _add_tenant_header(operation: dict[str, Any]) -> None:

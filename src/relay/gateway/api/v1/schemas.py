@@ -32,7 +32,10 @@ _VERSION: JsonDict = {"pattern": "^v[1-9][0-9]{0,8}$", "examples": ["v3"]}
 TypeInPath = Annotated[str, Path(alias="type", description="The event type.", json_schema_extra=_TYPE)]
 VersionInPath = Annotated[str, Path(description="The version, such as `v3`.", json_schema_extra=_VERSION)]
 # FastAPI accepts any JSON value here. The service validates the raw bytes.
-SchemaBody = Annotated[object, Body(json_schema_extra={"type": ["object", "boolean"], "examples": [_EXAMPLE]})]
+# It declares no type, because OpenAPI Generator reduces "object or boolean" to a boolean.
+SchemaBody = Annotated[
+    object, Body(description="A JSON Schema: an object or a boolean.", json_schema_extra={"examples": [_EXAMPLE]})
+]
 
 
 @router.operation(

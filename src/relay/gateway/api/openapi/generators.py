@@ -1,0 +1,62 @@
+"""Make a generated client send only the values that its program set.
+
+Relay treats an omitted field differently from any value: a new resource gets its tenant's default, and an existing one
+keeps its value. Two rules therefore apply to every schema that a request body or a parameter can contain:
+
+- It has no `default`, because generators send it. The description states the built-in default instead.
+- Each optional field has `x-omitempty`. Without it, oapi-codegen sends null for a nullable field and resets it.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from copy import deepcopy
+from typing import Any
+
+_Json = dict[str, Any]
+
+
+def for_generators(document: _Json) -> _Json:
+    """Return a copy of the document that follows both rules."""
+    document = deepcopy(document)
+    unvisited = dict(document["components"]["schemas"])
+    for operations in document["paths"].values():
+        for operation in operations.values():
+            parameters = operation.get("parameters", ())
+            for parameter in parameters:
+                _move_default(parameter["schema"], parameter)
+            for part in (*parameters, *operation.get("requestBody", {}).get("content", {}).values()):
+                for schema in _walk(part["schema"], unvisited):
+                    _move_default(schema, schema)
+                    _omit_unset_fields(schema)
+    return document
+
+
+def _walk(schema: object, unvisited: _Json) -> Iterator[_Json]:
+    """Yield a schema and those inside it. Remove each named schema from `unvisited` when following its reference."""
+    if not isinstance(schema, dict):
+        return
+    yield schema
+    children = [
+        unvisited.pop(schema.get("$ref", "").rpartition("/")[2], None),
+        *(schema.get(keyword) for keyword in ("items", "additionalProperties")),
+        *(each for keyword in ("properties", "patternProperties") for each in schema.get(keyword, {}).values()),
+        *(each for keyword in ("anyOf", "oneOf", "allOf", "prefixItems") for each in schema.get(keyword, ())),
+    ]
+    for child in children:
+        yield from _walk(child, unvisited)
+
+
+def _move_default(schema: _Json, described: _Json) -> None:
+    """Move a default into a description, unless it is empty or an object, whose fields state their own."""
+    default = schema.pop("default", None)
+    if default not in (None, "", []) and not isinstance(default, dict):
+        text = default if isinstance(default, str) else json.dumps(default).removesuffix(".0")
+        described["description"] = f"{described.get('description', '')} Built-in default: `{text}`.".lstrip()
+
+
+def _omit_unset_fields(schema: _Json) -> None:
+    for name, field in schema.get("properties", {}).items():
+        if name not in schema.get("required", ()):
+            field["x-omitempty"] = True
