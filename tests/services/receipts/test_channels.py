@@ -77,3 +77,12 @@ async def test_only_a_subscribed_version_replaces_an_event(harness, subscribed, 
     for version in ("v1", "v2"):
         await batch(harness, [version], event_id=version, ordering_key="k")
     assert await latest.drain() == [sent]
+
+
+async def test_forgotten_channels_are_logged_once(harness, caplog):
+    await harness.create(channels=["v1"], event_types=["invoice.*"])
+    await harness.create(name="filtered", event_types=["order.*"], filter={"type": "order.sent"})
+    await harness.post_event(Relay_Channels="v2")
+    for event_type in ("order.paid", "invoice.sent", "invoice.sent"):
+        await harness.post_event(event_type)
+    assert [each.fields["type"] for each in caplog.records if each.msg == "event_without_channels"] == ["invoice.sent"]

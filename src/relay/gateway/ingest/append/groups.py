@@ -60,7 +60,8 @@ class GroupMember(Struct, frozen=True):
     """One event in an append.
 
     `head` and `tail` are the parts of the response body before and after the journal position. `followers` are later
-    requests with the same idempotency key, in arrival order.
+    requests with the same idempotency key, in arrival order. `lacks_channels` marks an application's event without
+    channels that reaches no endpoint, although one with channels subscribes to its type.
     """
 
     submission: Submission
@@ -69,6 +70,7 @@ class GroupMember(Struct, frozen=True):
     head: bytes
     tail: bytes
     followers: list[Submission]
+    lacks_channels: bool = False
 
 
 class AppendGroup(Struct, frozen=True):
@@ -297,4 +299,6 @@ def _build_member(
         key = IdempotencyKey(submission.key, submission.fingerprint, head, tail, signed, is_from_vendor)
     fan_out = tuple(zip(deliveries, route.endpoints, strict=True))
     event = NewEvent(envelope, partition, key, fan_out, may_be_unwanted and not fan_out)
-    return GroupMember(submission, event, route.endpoints, head, tail, routed.followers)
+    is_suspect = not (fan_out or envelope.channels or is_from_vendor or submission.is_source_test)
+    lacks_channels = is_suspect and any(rule.channels for rule in routed.route.rules)
+    return GroupMember(submission, event, route.endpoints, head, tail, routed.followers, lacks_channels)

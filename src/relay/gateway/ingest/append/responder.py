@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import logging
+import math
 from collections import Counter
 from collections.abc import Callable, Sequence
 
@@ -28,6 +30,10 @@ from relay.store.journal.append import Appended, AppendResult
 
 _STORED = (AppendResult.APPENDED, AppendResult.REVIVED)
 
+_WARNING_INTERVAL_SECONDS = 60
+
+logger = logging.getLogger(__name__)
+
 
 class Responder:
     """The last step of an append. It passes the requests that need another append to `put_back`."""
@@ -46,6 +52,7 @@ class Responder:
         self._put_back = put_back
         self._runtime = runtime
         self._emit = emit
+        self._warned_at = -math.inf
 
     def finish(self, group: AppendGroup, appended: Sequence[Appended], *, is_leased: bool = False) -> None:
         """Resolve the group's requests. `is_leased` means that a dispatcher already holds the deliveries."""
@@ -88,3 +95,12 @@ class Responder:
             self._emit(DeadLettered("", DeadReason.NO_ROUTE, unrouted))
         if closed:
             self._emit(ReceiptsClosed(ReceiptOutcome.NO_SUBSCRIBERS, closed))
+            self._warn_of_missing_channels(new, now)
+
+    def _warn_of_missing_channels(self, new: Sequence[GroupMember], now: float) -> None:
+        """Report a producer that may have forgotten its channels, because such an event leaves no dead letter."""
+        event = next((member.event.envelope for member in new if member.lacks_channels), None)
+        if event is not None and now - self._warned_at >= _WARNING_INTERVAL_SECONDS:
+            self._warned_at = now
+            fields = {"tenant": event.tenant, "type": event.type, "event_id": event.event_id}
+            logger.warning("event_without_channels", extra={"fields": fields})
