@@ -187,3 +187,18 @@ def test_channels_are_stored_as_in_python_and_positional_calls_stay_unambiguous(
         *[("a", None, "a/v1", ())] * 2,
         *[("a", None, "a/v1", ("v1", "v2"))] * 2,
     ]
+
+
+def test_upgrade_adds_channels_and_keeps_the_released_functions_grants(shared_dsn):
+    grants = "select oid, proacl::text from pg_proc where proname = 'relay_enqueue' and pronargs = 9 order by 1"
+    with released_tables(shared_dsn) as db:
+        outbox.create_table(db)
+        db.execute("drop function " + db.execute(FUNCTIONS).fetchone()[0])
+    with released_tables(shared_dsn, "0.5.0") as db, db.transaction(force_rollback=True):
+        db.execute(f"revoke execute on function {db.execute(FUNCTIONS).fetchone()[0]} from public")
+        before = db.execute(grants).fetchall()
+        outbox.create_table(db)
+        assert len(before) == 3
+        assert db.execute(grants).fetchall() == before
+        db.execute("select relay_enqueue('a', '1', 'ada'), relay_enqueue('a', '1', channels => '{v1}')")
+        assert [(each.tenant, each.channels) for each in read_outbox(db)[-2:]] == [("ada", ()), (None, ("v1",))]

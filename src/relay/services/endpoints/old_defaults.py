@@ -27,7 +27,7 @@ _COUPLED = (CUSTOMER_FIELDS, ("ordering", "latest_only"))
 _OLD_CHANNELS = "the old default for `channels`. Keep publishing to those channels until each customer has moved."
 _BEFORE_PINNING = (
     "Without channels, an endpoint gets every event. Pin it only to the version that it expects, and only once all "
-    "your events have channels. "
+    "your events have channels. The command skips vendors' handlers, and its --dry-run gives the exact count. "
 )
 
 
@@ -92,6 +92,7 @@ def _describe(
     if not change.new.keys().isdisjoint(CUSTOMER_FIELDS):
         caveats += "That includes any customer that chose the same format as its own. "
     if "channels" in change.new:
+        conditions.pop("source", None)  # An endpoint for an application's source needs the pin too.
         caveats += _BEFORE_PINNING
     for transport in inheriting if needs_transport or not inheriting else [None]:
         count = sum(each.endpoints for each in customers if transport in (None, each.transport))

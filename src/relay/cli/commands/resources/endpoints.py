@@ -62,6 +62,7 @@ def list_all(relay: ApiClient, streams: Streams, source: str | None) -> None:
     """List all endpoints, newest first. Use --tenant '*' to include all customers."""
     query = {**relay.scope, **({"source": source} if source else {})}
     endpoints = with_customers(relay, streams, list(relay.pages(ENDPOINTS, query)))
+    has_channels = any(each.get("channels") for each in endpoints)
     has_sources = any(each.get("source") for each in endpoints)
     if_empty = (
         "No endpoints yet. Add one with: relay endpoints create https://example.com/hooks --event-type 'invoice.*'"
@@ -81,9 +82,10 @@ def list_all(relay: ApiClient, streams: Streams, source: str | None) -> None:
             "url": lambda each: each["url"] or "(pull)",
             **({"source": lambda each: each["source"] or "(any)"} if has_sources else {}),
             "events": lambda each: ", ".join(each["event_types"]),
+            **({"channels": lambda each: ", ".join(each["channels"]) or "(all)"} if has_channels else {}),
             "state": state_text,
         },
-        shorten=("customer", "name", "url", "events"),
+        shorten=("customer", "name", "url", "events", "channels"),
         omit=("events",),
         ids=("tenant", "id"),
     )
