@@ -175,7 +175,7 @@ async def retire_v1(acme):
             acme.endpoint(customer, "PATCH", channels=channels)
         await acme.whole_round()
     assert not acme.still_on_v1()
-    acme.producer = acme.steps["both"].splitlines()[0], f"{SENT} --channel v2"
+    acme.producer = acme.steps["both"].splitlines()[1], f"{SENT} --channel v2"
     await acme.whole_round()
 
 

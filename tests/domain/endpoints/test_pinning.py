@@ -34,5 +34,6 @@ def test_default_warns_only_if_it_excludes_a_vendor():
 @pytest.mark.parametrize(("old", "new", "warns"), [("", "1", 1), ("1", "2", 1), ("1", "12", 0), ("1", "", 0)])
 def test_narrowing_a_skipping_endpoint_warns(old, new, warns):
     skipping = Subscriber("a", channels=list(old), state="disabled", when_disabled="skip")
-    assert len(recovery_warnings(skipping, list(new))) == warns
-    assert not recovery_warnings(Subscriber("a", channels=list(old)), list(new))
+    assert len(recovery_warnings(skipping, list(new), has_default=False)) == warns
+    assert not recovery_warnings(skipping, list(new), has_default=True)
+    assert not recovery_warnings(Subscriber("a", channels=list(old)), list(new), has_default=False)

@@ -5,11 +5,14 @@ import pytest
 from relay.wording.impact import predates_channels
 from tests.gateway.api.harness import ENDPOINTS, URL
 from tests.services.endpoints.test_own_format import rejected, set_defaults
-from tests.services.failures.test_disabled_periods import disable
+from tests.services.failures.test_disabled_periods import act, disable
 from tests.services.notices.test_problem_notices import Team
 from tests.services.preview.support import preview, succeed
-from tests.services.resending.test_recoveries import recover
+from tests.services.resending.test_recoveries import SKIPPING, outage, recover
+from tests.services.resending.test_replays import pending, replay
 from tests.support.failing import exhaust
+from tests.support.latest_only import LatestOnly
+from tests.support.pull import Consumer
 
 GITHUB = {"provider": "github", "secret": "a long enough webhook secret"}
 HANDLERS = {
@@ -94,7 +97,7 @@ async def test_preview_tells_whether_events_still_lack_channels(harness):
     assert {each["type"]: each["removed"] for each in impact["unlabeled"]} == {"a": 2, "b": 1}
 
 
-async def test_pinning_a_disabled_endpoint_warns_and_can_be_undone_after_a_recovery(harness):
+async def test_without_a_default_a_recovery_needs_the_current_channels(harness):
     endpoint = await harness.create(when_disabled="skip", disable_after_seconds=60)
     await disable(harness, endpoint, "failing")
     skipped = await harness.post_event()
@@ -102,3 +105,87 @@ async def test_pinning_a_disabled_endpoint_warns_and_can_be_undone_after_a_recov
         assert len((await edit(harness, endpoint, channels=value))["warnings"]) == 1 - sent
         await recover(harness)
         assert len((await harness.get(f"/v1/receipts/{skipped['receipt_id']}")).json()["deliveries"]) == sent
+
+
+async def pin_and_move(harness, organization, endpoint):
+    """Change a payload during an outage. Return the events that the endpoint subscribed to, and an early `v2` copy."""
+    missed = [await harness.post_event(relay_channels="v1")]
+    await harness.post_event("order.paid")
+    await harness.sql(
+        """update tenants set endpoint_defaults = '{"channels": ["v1"]}' where id = $1""", organization.id
+    )
+    assert not (await edit(harness, endpoint, channels=["v1"], event_types=["invoice.*"]))["warnings"]
+    old, early_copy, _ = [await harness.post_event(relay_channels=each) for each in ("v1", "v2", "v3")]
+    await edit(harness, endpoint, channels=["v2"])
+    _, new = [await harness.post_event(relay_channels=each) for each in ("v1", "v2")]
+    return [*missed, old, new], early_copy
+
+
+def receipts(*events):
+    return {each["receipt_id"] for each in events}
+
+
+@pytest.mark.parametrize("tenant", ["acct_org", "ada"])
+async def test_recovery_sends_each_event_in_the_version_of_its_time(harness, organization, tenant):
+    organization.act_in(tenant)
+    endpoint, unlabeled = await outage(harness)
+    path = f"/v1/receipts/{unlabeled[-1]['receipt_id']}"
+    diagnosis = (await harness.get(path)).json()["diagnosis"]
+    missed, _ = await pin_and_move(harness, organization, endpoint)
+    assert (await harness.get(path)).json()["diagnosis"] == diagnosis
+    assert [(await recover(harness, dry_run=each))["count"] for each in (True, False, False)] == [5, 5, 0]
+    assert (await pending(harness, endpoint)).keys() == receipts(*unlabeled, *missed)
+
+
+@pytest.mark.parametrize("mode", ["failed", "missing", "all"])
+async def test_resend_includes_what_was_missed_in_earlier_channels(harness, organization, mode):
+    organization.act_in("ada")
+    await harness.post_event()
+    endpoint, (dead, unlabeled) = await outage(harness, cause="manual")
+    missed, early_copy = await pin_and_move(harness, organization, endpoint)
+    await act(harness, endpoint, "resume")
+    missing = [unlabeled, *missed, early_copy]
+    expected = {"failed": [dead], "missing": missing, "all": [dead, *missing]}[mode]
+    for dry_run in (True, False):
+        assert await replay(harness, endpoint, mode, dry_run=dry_run) == len(expected)
+    assert (await pending(harness, endpoint)).keys() == receipts(*expected)
+
+
+@pytest.mark.parametrize(("before", "sent"), [(["v1"], "a-v1 b-v1"), (["v1", "v2"], "a-v1 a-v2 b-v1 b-v2")])
+async def test_latest_only_ends_on_the_newest_state_after_a_move_in_an_outage(harness, organization, before, sent):
+    await set_defaults(harness, organization.id, channels=before)
+    organization.act_in("ada")
+    latest = await LatestOnly.create(harness, **SKIPPING)
+    await act(harness, latest.endpoint, "disable")
+    await harness.sql("update disabled_periods set cause = 'failing'")
+    for name in ("a-v1", "a-v2", "b-v1", "b-v2"):
+        await harness.post_event(idempotency_key=name, relay_channels=name[2:], relay_ordering_key="k")
+    await edit(harness, latest.endpoint, channels=["v2"])
+    await recover(harness)
+    assert await latest.drain() == sent.split()
+
+
+@pytest.mark.parametrize("brief", ["true", "false"])
+async def test_export_recreates_each_endpoints_channels(harness, organization, brief):
+    await set_defaults(harness, organization.id, channels=["v1"])
+    organization.act_in(organization.id)
+    await succeed(harness, "POST", "/v1/sources", {"name": "gh", "forward_to": URL, **GITHUB})
+    kinds = OTHERS | {name: HANDLERS[name] for name in ("typed", "notices", "filtered")}
+    created = [await harness.create(name=name, **fields) for name, fields in kinds.items()]
+    before, config = await channels(harness), await succeed(harness, "GET", f"/v1/config?brief={brief}")
+    for each in created:
+        await succeed(harness, "DELETE", f"{ENDPOINTS}/{each['id']}")
+    await succeed(harness, "POST", "/v1/config/apply", {"config": config})
+    assert await channels(harness) == before
+
+
+async def test_pull_endpoint_is_pinned_and_keeps_its_backlog_after_a_move(harness, organization):
+    await set_defaults(harness, organization.id, channels=["v1"])
+    organization.act_in("ada")
+    endpoint = await succeed(harness, "POST", ENDPOINTS, {"name": "worker", "transport": "pull"})
+    for name in "ab":
+        for version in ("v1", "v2"):
+            await harness.post_event(idempotency_key=f"{name}-{version}", relay_channels=version)
+        await edit(harness, endpoint, channels=["v2"])
+    received = await Consumer(harness, endpoint["id"]).receive()
+    assert {each["event_id"] for each in received} == {"a-v1", "b-v2"}

@@ -38,12 +38,12 @@ def default_warnings(pinned: Subscriber, sources: Iterable[Producer]) -> list[st
     ]
 
 
-def recovery_warnings(old: Subscriber, channels: Collection[str]) -> list[str]:
+def recovery_warnings(old: Subscriber, channels: Collection[str], *, has_default: bool) -> list[str]:
     """Warn if new channels keep a recovery from sending the events that a disabled endpoint has skipped."""
     is_skipping = (old.state, old.when_disabled) == (EndpointState.DISABLED, WhenDisabled.SKIP)
     is_narrowed = channels and not (old.channels and set(old.channels).issubset(channels))
     warning = (
         "The endpoint is disabled, and a recovery sends only the skipped events that match both its old and new "
-        "`channels`. To get all of them, restore the old value before you recover it."
+        "`channels`. To get all of them, first set your organization's default `channels`, or restore the old value."
     )
-    return [warning] if is_skipping and is_narrowed else []
+    return [warning] if is_skipping and is_narrowed and not has_default else []

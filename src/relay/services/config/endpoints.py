@@ -284,9 +284,9 @@ async def _plan_change(
     stopped = links.check_conflicts(plan, fields, old, new)
     fields, new = fields | stopped, replace(new, **stopped)
     plan.warnings += (f"{old.name}: {each}" for each in unsigned_warnings(old, new))
-    plan.warnings += (
-        f"{old.name}: {each}" for each in recovery_warnings(Subscriber.of(old, endpoint.state), new.channels)
-    )
+    has_default = bool((tenant.endpoint_defaults or {}).get("channels"))
+    warnings = recovery_warnings(Subscriber.of(old, endpoint.state), new.channels, has_default=has_default)
+    plan.warnings += (f"{old.name}: {each}" for each in warnings)
     visible = differing(export_endpoint(old), export_endpoint(new))
     given = None if secret in (None, MASK) else parse_body(SecretGiven, {"secret": secret, "overlap_seconds": overlap})
     supplied = None if given is None else validation.read_rotation(new, given)

@@ -237,6 +237,7 @@ async def change_endpoint(
 ) -> Versioned[EndpointShown]:
     """Apply a change. If a new `signature` moves between HMAC and Ed25519, rotate to the validated `secret`."""
     before = await ctx.endpoints.get(ctx.tenant, endpoint_id)
+    has_default = bool(change.channels and (await inherited_defaults(ctx)).get("channels"))
     try:
         changed = await retry_if_changed(partial(_change, ctx, endpoint_id, change, revisions, secret), revisions)
     except NameTaken:
@@ -253,7 +254,9 @@ async def change_endpoint(
         stopped = await vendor_conflicts.reasons_to_stop(ctx, before, lambda _: changed.config, change)
         shown.value.warnings += stopped or source_rules.change_warnings(change, before, changed)
         shown.value.warnings += handlers.warn_about_retry(ctx, change, changed)
-        shown.value.warnings += recovery_warnings(flow.subscriber(before), changed.config.channels)
+        shown.value.warnings += recovery_warnings(
+            flow.subscriber(before), changed.config.channels, has_default=has_default
+        )
         shown.value.warnings += unsigned_warnings(before.config, changed.config)
     return shown
 

@@ -71,7 +71,7 @@ class SkippedEndpoint(NamedTuple):
 
     Attributes:
         state: Its current state.
-        is_subscribed: Whether the event also matches its current subscription.
+        is_subscribed: Whether the event also matches its current subscription, apart from a payload version.
         is_recoverable: Whether Relay had disabled it, and no person keeps it stopped now.
     """
 

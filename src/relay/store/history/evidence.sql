@@ -33,7 +33,8 @@ where d.tenant = $1;
 -- A past subscription's source is part of its stored filter.
 select k.endpoint_id, k.filter::text, k.channels, k.event_types, k.reason, e.name,
        null::text as source, e.source as current_source,
-       e.filter::text as current_filter, e.channels as current_channels, e.event_types as current_event_types,
+       e.filter::text as current_filter, e.event_types as current_event_types,
+       case when has_default_channels($1) then '{}' else e.channels end as current_channels,
        case when e.removed_at is null then e.status::text else 'removed' end as state,
        exists (select from periods_to_recover(e.id, '-infinity') p where p.rules_versions @> $2::bigint offset 0)
            and e.status <> 'paused'

@@ -6,7 +6,6 @@ nothing from the first step to the last, so live events cannot overtake older on
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import timedelta
 from enum import StrEnum
@@ -146,7 +145,7 @@ class TaskStep:
         connection, task, counts = self._connection, self._task, self._counts
         sender = EventSender(connection, endpoint_rule(task), self._entropy, dry_run=task["dry_run"])
         page = await on(connection).fetch("next_replay_events", *self._list_key, self._limits.page, None)
-        skipped, examined = await self._match_skipped(page)
+        skipped, examined = await sender.match_skipped(page, _is_replayable)
         subscribed, counts.examined = await sender.match(page[:examined], _is_replayable)
         locked = await sender.lock([receipt for receipt, _ in page[: counts.examined]])
         selected = await on(connection).fetch(
@@ -165,21 +164,6 @@ class TaskStep:
             await self._end()
         else:
             await self._continue(Phase.SEND)
-
-    async def _match_skipped(self, page: Sequence[asyncpg.Record]) -> tuple[set[UUID], int]:
-        """Return the receipts that the endpoint subscribed to when they skipped it, and the number examined.
-
-        A step stops where the subscription changed.
-        """
-        subscriptions = await on(self._connection).fetch(
-            "subscriptions_when_skipped", self._task["endpoint_id"], [receipt for receipt, _ in page]
-        )
-        if not subscriptions:
-            return set(), len(page)
-        first, *later = subscriptions
-        matcher = EventSender(self._connection, endpoint_rule(first), self._entropy, dry_run=True)
-        matched, examined = await matcher.match(page[: later[0]["starts_at"]] if later else page, _is_replayable)
-        return set(matched).intersection(first["receipts"]), examined
 
     async def _end(self) -> None:
         """Let ordered deliveries go, and delete the task as soon as its list is gone."""

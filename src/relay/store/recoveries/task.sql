@@ -3,10 +3,11 @@
 -- name: read_recovery_task
 -- parameters: id
 -- index: recovery_tasks_pkey, recoveries_pkey, endpoints_pkey
--- `cause` is null unless the endpoint is disabled.
+-- `cause` is null unless the endpoint is disabled. With default channels, only those at the time of an event count.
 select t.*, c.since, c.dry_run, c.actor, c.actor_tenant, c.created_at, c.status = 'canceled' as is_canceled,
        c.endpoint_id is not null as is_named, c.user_name, now(),
-       e.name, e.event_types, e.filter::text, e.channels, e.source, e.status = 'active' as is_active,
+       e.name, e.event_types, e.filter::text, e.source, e.status = 'active' as is_active,
+       case when has_default_channels(t.tenant) then '{}' else e.channels end as channels,
        e.ordering <> 'none' as is_ordered, e.latest_only and is_assigning_series(e.id) as is_assigning_series,
        e.removed_at is null and is_in_scope(t.tenant, c.tenant, c.scope) as is_in_scope,
        (select s.breaker <> 'closed' from state_of(e.id) s) as is_blocked,
@@ -81,18 +82,6 @@ update recovery_tasks t
 set listed = coalesce((select p.receipt_id from page p order by p.receipt_id desc limit 1), t.listed)
 where t.id = $task
 returning (select count(*) from added) as added, (select count(*) from page) < $limit as is_last;
-
--- name: subscriptions_when_skipped
--- parameters: endpoint, receipts uuid[]
--- index: receipts_pkey, skipped_subscriptions_pkey
--- Return the first two subscriptions under which these receipts skipped the endpoint. `starts_at` counts from 0.
--- A subscription's source is part of its stored filter.
-select k.endpoint_id, '' as name, k.tenant, k.event_types, k.filter::text, k.channels, null::text as source,
-       array_agg(w.id) as receipts, min(w.ordinal) - 1 as starts_at
-from unnest($2::uuid[]) with ordinality as w (id, ordinal)
-cross join lateral (select r0.rules_version from receipts r0 where r0.id = w.id offset 0) r
-join skipped_subscriptions k on k.endpoint_id = $1 and r.rules_version <@ int8range(k.from_version, k.until_version)
-group by k.endpoint_id, k.from_version order by starts_at limit 2;
 
 -- name: select_recoverable
 -- parameters: deliveries uuid[], receipts without a delivery uuid[], since, the recovery's start

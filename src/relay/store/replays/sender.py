@@ -7,6 +7,7 @@ deliveries yield to live events, like those of a bulk re-drive.
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 from uuid import UUID
 
 import asyncpg
@@ -15,7 +16,7 @@ from relay.domain import ids
 from relay.domain.events.operational import RESERVED_PREFIX
 from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX, Rule, RuleSet
 from relay.domain.telemetry.events import ReceiptsClosed
-from relay.store.db.calls import Connection
+from relay.store.db.calls import Connection, on
 from relay.store.dead_letters.requeue import Requeuer
 from relay.store.jobs.steps import Entropy
 from relay.store.journal.filtering import accepts
@@ -32,9 +33,15 @@ def endpoint_rule(row: asyncpg.Record) -> Rule:
 
 
 class EventSender:
-    """One transaction's work on a page of events: match, lock, then queue. A dry run locks and changes nothing."""
+    """One transaction's work on a page of events: match, lock, then queue. A dry run locks and changes nothing.
 
-    def __init__(self, connection: Connection, rule: Rule, entropy: Entropy, *, dry_run: bool) -> None:
+    `is_pinned` means that the endpoint's channels are payload versions. See has_default_channels.sql.
+    """
+
+    def __init__(
+        self, connection: Connection, rule: Rule, entropy: Entropy, *, dry_run: bool, is_pinned: bool = False
+    ) -> None:
+        self.is_pinned = is_pinned
         self._connection = connection
         self._rule = rule
         self._tenant = rule.tenant
@@ -52,14 +59,40 @@ class EventSender:
 
         If payloads are large, only the first part of the page is examined. An erased event matches by its type alone.
         """
-        rules = RuleSet(0, [self._rule])
+        return await self._match(self._rule, page, includes)
+
+    async def match_any_channel(
+        self, page: Sequence[asyncpg.Record], includes: Callable[[str], bool]
+    ) -> tuple[list[UUID], int]:
+        return await self._match(replace(self._rule, channels=None), page, includes)
+
+    async def match_skipped(
+        self, page: Sequence[asyncpg.Record], includes: Callable[[str], bool]
+    ) -> tuple[set[UUID], int]:
+        """Return the receipts that the endpoint subscribed to when they skipped it, and the number examined.
+
+        It stops where the subscription changed.
+        """
+        receipts = [receipt for receipt, _ in page]
+        subscriptions = await on(self._connection).fetch("subscriptions_when_skipped", self._endpoint, receipts)
+        if not subscriptions:
+            return set(), len(page)
+        first, *later = subscriptions
+        unchanged = page[: later[0]["starts_at"]] if later else page
+        matched, examined = await self._match(endpoint_rule(first), unchanged, includes)
+        return set(matched).intersection(first["receipts"]), examined
+
+    async def _match(
+        self, rule: Rule, page: Sequence[asyncpg.Record], includes: Callable[[str], bool]
+    ) -> tuple[list[UUID], int]:
+        rules = RuleSet(0, [rule])
         known = [(receipt, kind) for receipt, kind in page if kind is not None]
         wanted = [receipt for receipt, kind in known if includes(kind) and rules.route(self._tenant, kind)]
         unread: Sequence[UUID] = ()
-        if self._rule.is_conditional or any(kind.startswith(RESERVED_PREFIX) for _, kind in known):
+        if rule.is_conditional or any(kind.startswith(RESERVED_PREFIX) for _, kind in known):
             events, unread = await read_events(self._connection, self._tenant, wanted)
             read = wanted[: len(wanted) - len(unread)]
-            wanted = [each for each in read if each not in events or await accepts(self._rule, events[each])]
+            wanted = [each for each in read if each not in events or await accepts(rule, events[each])]
         return wanted, [receipt for receipt, _ in page].index(unread[0]) if unread else len(page)
 
     async def lock(self, receipts: list[UUID]) -> Sequence[asyncpg.Record]:

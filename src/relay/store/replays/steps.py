@@ -17,7 +17,7 @@ from uuid import UUID
 
 import asyncpg
 
-from relay.domain.delivery.replay import DeliveryHistory, Replay, ReplayMode, ReplayStatus
+from relay.domain.delivery.replay import DeliveryHistory, Replay, ReplayMode, ReplaySpec, ReplayStatus
 from relay.domain.endpoints.config import EndpointState
 from relay.domain.telemetry.events import ReceiptsClosed, ReceiptsRedriven
 from relay.store.db.calls import Connection, on
@@ -65,6 +65,29 @@ def _candidates(replay: Replay, after: UUID) -> dict[str, Any]:
     return {"tenant": replay.tenant, "undelivered_to": endpoint, "after": after, "last": replay.last_receipt}
 
 
+async def _lock_matching(
+    spec: ReplaySpec, sender: EventSender, page: Sequence[asyncpg.Record]
+) -> tuple[list[asyncpg.Record], int]:
+    """Lock the events that the endpoint subscribes to. Return their histories, and the number of events examined.
+
+    A pinned endpoint also gets the events that failed or skipped it while it had other channels.
+    """
+    candidates, examined = await sender.match(page, spec.includes)
+    subscribed, skipped = set(candidates), set[UUID]()
+    if sender.is_pinned:
+        skipped, examined = await sender.match_skipped(page[:examined], spec.includes)
+        candidates, examined = await sender.match_any_channel(page[:examined], spec.includes)
+    candidates += [receipt for receipt, kind in page[:examined] if spec.recovers_test(kind)]
+    histories = [
+        row
+        for row in await sender.lock(candidates)
+        if row["receipt_id"] in subscribed
+        or row["history"] == DeliveryHistory.FAILED
+        or (row["history"] == DeliveryHistory.MISSING and row["receipt_id"] in skipped)
+    ]
+    return histories, examined
+
+
 class ReplaySteps(JobSteps):
     """Advances replays."""
 
@@ -90,7 +113,9 @@ class ReplaySteps(JobSteps):
             wait = BACKLOG_WAIT_SECONDS if state is EndpointState.ACTIVE else INACTIVE_WAIT_SECONDS
             step = _Progress(ReplayStatus.RUNNING, replay.reached, wait_seconds=wait)
         else:
-            sender = EventSender(connection, endpoint_rule(row), self._entropy, dry_run=replay.spec.dry_run)
+            sender = EventSender(
+                connection, endpoint_rule(row), self._entropy, dry_run=replay.spec.dry_run, is_pinned=row["is_pinned"]
+            )
             step = await self._examine_page(connection, replay, sender, row["page_size"])
             closed, maybe_outdated = sender.closed, sender.maybe_outdated
         progress = (step.status, step.reached, step.examined, step.counted, step.wait_seconds, step.expired)
@@ -137,9 +162,7 @@ class ReplaySteps(JobSteps):
                 postponed = [row["receipt_id"] for row in selected if row["is_leased"]]
                 selected = [row for row in selected if not row["is_leased"]]
         else:
-            wanted, examined = await sender.match(page, replay.spec.includes)
-            wanted += [receipt for receipt, kind in page[:examined] if replay.spec.recovers_test(kind)]
-            histories = await sender.lock(wanted)
+            histories, examined = await _lock_matching(replay.spec, sender, page)
             selected = [row for row in histories if replay.spec.mode.sends(DeliveryHistory(row["history"]))]
         redriven, created, expired = await sender.queue(selected)
         return _Examined(examined - len(postponed), redriven + created, expired, postponed)

@@ -6,7 +6,7 @@
 -- `backlog` counts the pending deliveries in the endpoint's re-drive range (see claim_order.sql), up to a page.
 -- Up to two pages are pending at once, and the rate limit must let them through in half of the maximum age.
 select p.*, e.name, e.event_types, e.filter::text, e.channels, e.source, e.status::text as endpoint_status,
-       e.removed_at is not null as is_removed,
+       e.removed_at is not null as is_removed, e.channels <> '{}' and has_default_channels(p.tenant) as is_pinned,
        e.status = 'disabled' or e.status = 'paused' and e.max_age_seconds is not null
            or e.latest_only and is_assigning_series(e.id) as is_held,
        greatest(1, least($1::integer, case when e.ordering = 'none' and not p.dry_run
@@ -123,6 +123,18 @@ where not is_source_test(j.forwarded)
   and (d.id is not null or not (starts_with(j.source, $5) or j.source = 'relay:operations' and j.type = 'relay.notice'))
   and ((select e.source is null from endpoints e where e.id = $2) or may_receive($2, w.receipt))
   and (not o.is_outdated or r.unrouted_at is not null);
+
+-- name: subscriptions_when_skipped
+-- parameters: endpoint, receipts uuid[]
+-- index: receipts_pkey, skipped_subscriptions_pkey
+-- Return the first two subscriptions under which these receipts skipped the endpoint. `starts_at` counts from 0.
+-- A subscription's source is part of its stored filter.
+select k.endpoint_id, '' as name, k.tenant, k.event_types, k.filter::text, k.channels, null::text as source,
+       array_agg(w.id) as receipts, min(w.ordinal) - 1 as starts_at
+from unnest($2::uuid[]) with ordinality as w (id, ordinal)
+cross join lateral (select r0.rules_version from receipts r0 where r0.id = w.id offset 0) r
+join skipped_subscriptions k on k.endpoint_id = $1 and r.rules_version <@ int8range(k.from_version, k.until_version)
+group by k.endpoint_id, k.from_version order by starts_at limit 2;
 
 -- name: expect_replayed
 -- parameters: tenant, receipts uuid[]
