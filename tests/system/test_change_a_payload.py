@@ -21,7 +21,7 @@ __all__ = ["environment"]
 pytestmark = pytest.mark.requires_tool("jq")
 
 GUIDE = "docs/guides/change-a-payload.md"
-STEPS = ("compatible", "label", "pin", "schema", "both", "unchanged", "default", "join", "leave", "list")
+STEPS = ("compatible", "label", "pin", "schema", "both", "unchanged", "default", "join", "leave", "list", "forgotten")
 FILES = {"old.json": "amount", "new.json": "total", "sent.json": "email"}
 OLD, NEW = {"amount", "email"}, {"total", "email"}
 PAID = 'relay send invoice.paid old.json --customer "$CUSTOMER" --key "$ID"'
@@ -129,8 +129,7 @@ class Acme(ThreadingHTTPServer):
         await until(is_drained, "the last delivery of v1")
 
     def still_on_v1(self):
-        tenants = {json.loads(line)["tenant"] for line in self.run("list").splitlines()}
-        return {name for name, each in self.endpoints.items() if each["tenant"] in tenants}
+        return {json.loads(line)["customer"] for line in self.run("list").splitlines()}
 
 
 async def introduce_v2(acme):
@@ -179,6 +178,13 @@ async def retire_v1(acme):
     await acme.whole_round()
 
 
+def repair_forgotten_label(acme):
+    acme.publish(SENT, MOVER, "forgotten")
+    assert json.loads(acme.run("forgotten"))["event_id"] == "forgotten"
+    acme.publish(SENT.replace("$ID", "$ID-again") + " --channel v2", MOVER, "forgotten")
+    acme.sent.append((MOVER, "forgotten"))
+
+
 @pytest.mark.parametrize("count", [3, pytest.param(20, marks=pytest.mark.slow)])
 async def test_nobody_misses_an_event_or_gets_another_version(count, tmp_path, environment):
     url, key = f"{environment['RELAY_URL']}/v1", {"authorization": f"Bearer {environment['RELAY_API_KEY']}"}
@@ -198,6 +204,7 @@ async def test_nobody_misses_an_event_or_gets_another_version(count, tmp_path, e
             await retire_v1(acme)
             acme.stopped.set()
             acme.traffic.result()
+            repair_forgotten_label(acme)
             await acme.caught_up()
         finally:
             acme.stopped.set()

@@ -20,6 +20,7 @@ def test_pin_skips_handlers_and_a_later_default_advises_no_move(acme):
     assert acme.run(f"{ALL} --where channels= --channel v1 --yes")[0]["updated"] == 2
     (advice,) = set_default(["v2"])
     assert ALL not in advice
+    assert b" v1 " in acme.shell.run("endpoints", "list", "--customer", tenant, "--text").stdout
     assert acme.values("channels", plain, linked, *handlers) == [["v1"]] * 2 + [[]] * len(handlers)
 
 
