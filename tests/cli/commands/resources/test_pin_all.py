@@ -13,14 +13,14 @@ def test_pin_skips_handlers_and_a_later_default_advises_no_move(acme):
     tenant = (plain := acme.add(event_types=["invoice.*"]))["tenant"]
     acme.call("POST", "sources", tenant, name="gh", **GITHUB)
     handlers = [acme.add(tenant, name=name, **fields) for name, fields in HANDLERS.items()]
-    acme.call("POST", "sources", tenant, name="app", auth="hmac")
+    acme.call("POST", "sources", tenant, name="app", auth=["hmac"])
     linked = acme.add(tenant, name="for-app", source="app")
     (advice,) = set_default(["v1"])
     assert acme.run(f"{advice.partition('run: relay ')[2]} --dry-run")[0]["matched"] == 2
     assert acme.run(f"{ALL} --where channels= --channel v1 --yes")[0]["updated"] == 2
     (advice,) = set_default(["v2"])
     assert ALL not in advice
-    assert b" v1 " in acme.shell.run("endpoints", "list", "--customer", tenant, "--text").stdout
+    assert b"v1" in acme.shell.run("endpoints", "list", "--customer", tenant, "--text").stdout.split()
     assert acme.values("channels", plain, linked, *handlers) == [["v1"]] * 2 + [[]] * len(handlers)
 
 
