@@ -171,7 +171,9 @@ def _unrouted(receipt: ReceiptView, skipped: str) -> Diagnosis:
     return _diagnosis(
         Code.NO_SUBSCRIBERS,
         "Not sent: no enabled endpoint's source, types, filter and channels matched.",
-        f"The event's channels: {', '.join(map(_shorten, receipt.channels))}." if receipt.channels else "",
+        f"The event's channels: {', '.join(map(_shorten, receipt.channels))}."
+        if receipt.channels
+        else "The event has no channels, so it skips any endpoint that has them.",
         no_customer.CAUSE if receipt.names_no_customer else "",
         advice,
     )
