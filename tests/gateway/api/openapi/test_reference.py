@@ -61,7 +61,7 @@ async def run_example(harness, name, ids):
 async def test_minimal_example_returns_the_fields_that_it_shows(harness, name):
     await create_organization(harness, uids=())
     ids = {}
-    for creation in ("create_endpoint", "post_event", "create_source", "create_key", "create_tenant"):
+    for creation in ("create_endpoint", "post_event", "create_source", "create_key", "put_customer"):
         if creation == name:
             break
         created = (await run_example(harness, creation, ids)).json()
@@ -70,3 +70,13 @@ async def test_minimal_example_returns_the_fields_that_it_shows(harness, name):
     reply = await run_example(harness, name, ids)
     if shown := EVERYDAY[name].response:
         assert is_part_of(shown, reply.json()), reply.json()
+
+
+@pytest.mark.parametrize("first", ["put_customer", "create_source", "create_key", "put_event_type"])
+async def test_examples_of_a_section_work_in_sequence(harness, first):
+    await create_organization(harness, uids=())
+    (names,) = (each.operation_ids[1:] for each in SECTIONS if each.operation_ids[0] == first)
+    created = (await run_example(harness, first, {})).json().get("id", "")
+    for name in sorted(names, key=lambda each: each.startswith("remove_")):
+        if name != "receive_webhook":  # Only the vendor can sign it.
+            await run_example(harness, name, {created.partition("_")[0]: created})
