@@ -7,7 +7,7 @@ from http import HTTPStatus
 from typing import Any
 from urllib.parse import quote
 
-from relay.api_client import ApiClient, ApiError
+from relay.api_client import ApiClient, ApiError, connect
 from relay.cli.input.settings import read_settings
 from relay.cli.input.tenant import select_tenant
 from relay.cli.output.streams import Streams
@@ -17,6 +17,9 @@ from relay.wording import no_customer
 
 MAX_NAMED = 200
 """Maximum number of customers to name. Each takes one request."""
+
+_HINT_TIMEOUT_SECONDS = 3.0
+"""The wait for an optional lookup. A script that gives up on a slow `relay send` may send its event twice."""
 
 SELECT_CUSTOMER = "To select one, use --customer."
 """The remedy for a command that covers only one tenant."""
@@ -92,13 +95,15 @@ def _name(relay: ApiClient, tenant: str) -> str:
     return "(deleted)" if found is None else str(found["uid"] or found["name"])
 
 
-def warn_if_no_customer(relay: ApiClient, streams: Streams, receipt_id: str, remedy: str) -> None:
+def warn_if_no_customer(streams: Streams, receipt_id: str, remedy: str) -> None:
     """Warn if an event that has no deliveries went to an organization instead of one of its customers."""
+    settings = read_settings()
     try:
-        receipt = relay.call("GET", f"/v1/receipts/{receipt_id}")
+        with connect(settings, _HINT_TIMEOUT_SECONDS) as relay:
+            receipt = relay.call("GET", f"/v1/receipts/{receipt_id}")
     except CommandFailed:
         # The event was accepted, so the command must succeed. An `ingest` key, for example, cannot read receipts.
-        if read_settings().tenant is None and not streams.json:
+        if settings.tenant is None and not streams.json:
             streams.note(f"If the event is for a customer, {remedy}.")
         return
     if receipt.get("no_customer"):

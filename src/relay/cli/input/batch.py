@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator, Sequence
 from typing import Any
 
@@ -41,11 +42,11 @@ def send_batch(relay: ApiClient, batch: Sequence[bytes], streams: Streams) -> No
                 message = f"Stopped after {len(results)} of {total} events ({accepted} accepted): {error}"
                 raise CommandFailed(message) from error
             progress.update(len(results))
-    if unsent := [index for index, result in enumerate(results) if result.get("deliveries") == []]:
-        # Ask Relay about only one event, preferably one that cannot have a tenant of its own.
-        index = min(unsent, key=lambda each: b'"tenant"' in batch[each])
-        remedy = f'set "tenant" in event {index + 1} and in any others without one'
-        warn_if_no_customer(relay, streams, results[index]["receipt_id"], remedy)
+    for number, (event, result) in enumerate(zip(batch, results, strict=True), start=1):
+        if result.get("deliveries") == [] and "tenant" not in json.loads(event, parse_int=str):
+            remedy = f'set "tenant" in event {number} and in any others without one'
+            warn_if_no_customer(streams, result["receipt_id"], remedy)
+            break
     _print_results(results, streams)
 
 

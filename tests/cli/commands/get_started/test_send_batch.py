@@ -105,3 +105,21 @@ def test_terminal_shows_accepted_count(offline: Shell, tmp_path: Path) -> None:
         shown = run_on_terminal(offline, "send", "--batch", str(tmp_path / "events.ndjson"))
     assert "1000/2300" in shown
     assert numbers(shown.splitlines()[-1])[-2:] == [2_300, 0]
+
+
+@pytest.mark.parametrize(
+    ("fields", "lookups"),
+    [
+        (b'"tenant": "cus_2", "payload": {}', []),
+        (b'"payload": {"tenant": "cus_2"}', ["/v1/receipts/rcp_1"]),
+        *((b'"payload": ' + each, ["/v1/receipts/rcp_1"]) for each in UNUSUAL_PAYLOADS[:2]),
+    ],
+)
+def test_only_an_event_without_a_tenant_is_checked(offline: Shell, fields: bytes, lookups: list[str]) -> None:
+    """The lookup gets no response, which must not fail the command."""
+    accepted = {"data": [{"receipt_id": f"rcp_{number}", "deliveries": []} for number in range(2)]}
+    events = b'{"type": "a", "tenant": "cus_1", "payload": {}}\n{"type": "a", %s}\n' % fields
+    with scripted(lambda call: (202, accepted) if call.method == "POST" else None) as api:
+        offline.environment["RELAY_URL"] = api.url
+        assert offline.run_json("send", "--batch", "-", stdin=events) == accepted
+    assert [call.path for call in api.calls[1:]] == lookups

@@ -125,10 +125,10 @@ def command(  # noqa: PLR0913 - one parameter per option
         headers["relay-deliver-at"] = _delivery_time(deliver_at, datetime.now(UTC))
     with connect(read_settings()) as relay, _cli_errors(streams, has_key=key is not None):
         response = relay.send("POST", "/v1/events", content=payload.body, headers=headers)
-        receipt = response.json()
-        streams.mark_done(f"the event was accepted as {receipt['receipt_id']}")
-        if receipt.get("deliveries") == []:
-            warn_if_no_customer(relay, streams, receipt["receipt_id"], "send it again with --customer UID")
+    receipt = response.json()
+    streams.mark_done(f"the event was accepted as {receipt['receipt_id']}")
+    if receipt.get("deliveries") == []:
+        warn_if_no_customer(streams, receipt["receipt_id"], "send it again with --customer UID")
     if streams.json:
         streams.document(receipt)
         return
