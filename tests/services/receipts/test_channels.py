@@ -85,4 +85,5 @@ async def test_forgotten_channels_are_logged_once(harness, caplog):
     await harness.post_event(Relay_Channels="v2")
     for event_type in ("order.paid", "invoice.sent", "invoice.sent"):
         await harness.post_event(event_type)
-    assert [each.fields["type"] for each in caplog.records if each.msg == "event_without_channels"] == ["invoice.sent"]
+    logged = [each.fields["event_type"] for each in caplog.records if each.msg == "event_without_channels"]
+    assert logged == ["invoice.sent"]

@@ -102,5 +102,5 @@ class Responder:
         event = next((member.event.envelope for member in new if member.lacks_channels), None)
         if event is not None and now - self._warned_at >= _WARNING_INTERVAL_SECONDS:
             self._warned_at = now
-            fields = {"tenant": event.tenant, "type": event.type, "event_id": event.event_id}
+            fields = {"tenant": event.tenant, "event_type": event.type, "event_id": event.event_id}
             logger.warning("event_without_channels", extra={"fields": fields})
