@@ -122,7 +122,7 @@ class Acme(ThreadingHTTPServer):
 
     async def has_no_old_deliveries(self, customer):
         def is_drained():
-            found = self.call("GET", "receipts?state=pending&limit=100", customer)
+            found = self.call("GET", "receipts?state=open&limit=100", customer)
             return not found["next_cursor"] and all(each["channels"] != ["v1"] for each in found["data"])
 
         await self.whole_round()
