@@ -129,11 +129,12 @@ test-ci:  ## Run what CI runs after `make test`: every check, and the other test
 	@$(PYTEST) -m "not slow" --cpu 20 $(CI_TESTS)
 
 # Each part ignores the paths of the others, so a slow test belongs to the part with the longest path that contains it.
-SLOW_PARTS := faults database deployment destinations browser xss system components postgres15
+SLOW_PARTS := faults database deployment destinations generators browser xss system components postgres15
 SLOW_PATHS_faults := tests/system/faults tests/system/test_drills.py
 SLOW_PATHS_database := tests/system/quorum tests/system/harness tests/store tests/embedded
 SLOW_PATHS_deployment := tests/system/deployment tests/system/backup tests/system/clients tests/app
 SLOW_PATHS_destinations := tests/system/destinations tests/transports
+SLOW_PATHS_generators := tests/system/clients/test_generated.py
 SLOW_PATHS_browser := tests/gateway/console tests/gateway/portal
 SLOW_PATHS_xss := tests/gateway/console/browser/test_xss.py
 SLOW_PATHS_system := tests/system tests/ops
@@ -146,6 +147,7 @@ SLOW_RUN_postgres15 = RELAY_TEST_POSTGRES=15 $(PYTEST) tests/store
 # Every part installs all the common tools, so that a new or moved test is not skipped for lack of one.
 SLOW_TOOLS_deployment := $(addprefix .tools/,buildah helm kube-apiserver postgresql)
 SLOW_TOOLS_destinations := $(addprefix .tools/,elasticmq kafka minio rabbitmq vendors)
+SLOW_TOOLS_generators := .tools/generators
 SLOW_TOOLS_system := .tools/vendors .tools/handlers
 .PHONY: test-slow
 test-slow:  ## Run one part of the slow tests, such as PART=faults (about 10 minutes)

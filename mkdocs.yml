@@ -34,6 +34,7 @@ nav:
       - guides/vendor-webhooks.md
       - guides/python-client.md
       - guides/typescript-client.md
+      - guides/any-language.md
       - guides/outbox.md
       - guides/publish-from-a-queue.md
       - guides/event-catalog.md

@@ -91,6 +91,26 @@ HANDLER_NPM_PACKAGES = (
     "telnyx@7.24.0",
 )
 KAFKA = ("org.apache.kafka:kafka_2.13:4.4.0", "org.slf4j:slf4j-simple:1.7.36")
+# docs/guides/any-language.md names the same versions.
+OAPI_CODEGEN = "github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen@v2.9.0"
+OPENAPI_GENERATOR = "org.openapitools:openapi-generator-cli:7.27.0"
+GO_PACKAGES = (
+    "github.com/oapi-codegen/nullable@v1.2.0",
+    "github.com/oapi-codegen/runtime@v1.9.1",
+    "github.com/standard-webhooks/standard-webhooks/libraries/go@v1.3.0",
+    "github.com/svix/svix-webhooks/go@v1.99.1",
+    "gopkg.in/validator.v2@v2.0.1",
+)
+JAVA_CLIENT_JARS = (
+    "com.fasterxml.jackson.core:jackson-databind:2.21.8",
+    "com.fasterxml.jackson.datatype:jackson-datatype-jsr310:2.21.8",
+    "com.google.code.findbugs:jsr305:3.0.2",
+    "com.standardwebhooks:standardwebhooks:1.3.0",
+    "jakarta.annotation:jakarta.annotation-api:1.3.5",
+    "org.apache.httpcomponents:httpmime:4.5.14",
+    "org.openapitools:jackson-databind-nullable:0.2.13",
+)
+MAVEN_DEPENDENCY_PLUGIN = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1"
 KUBERNETES_VALIDATE = "kubernetes-validate==1.37.0"
 SQLALCHEMY_2_0 = "sqlalchemy==2.0.59"
 SVIX_SDK_1 = "svix==1.99.1"
@@ -151,7 +171,7 @@ def download_jars(artifacts: Sequence[str], target: Path) -> None:
         f"<project><modelVersion>4.0.0</modelVersion>{coordinates('relay', 'tools', '0')}"
         f"<dependencies>{dependencies}</dependencies></project>"
     )
-    goal = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies"
+    goal = f"{MAVEN_DEPENDENCY_PLUGIN}:copy-dependencies"
     run("mvn", "--batch-mode", "--quiet", "--file", pom, goal, f"-DoutputDirectory={target}")
 
 
@@ -223,6 +243,18 @@ def install_handlers(target: Path) -> None:
     npm("install", "--prefix", target.resolve(), "--no-save", "--no-package-lock", *HANDLER_NPM_PACKAGES)
 
 
+def install_generators(target: Path) -> None:
+    """Download the client generators and their clients' libraries. Tests use the Go module cache as their proxy."""
+    go = partial(run, "go", "-C", target, GOMODCACHE=str(target / "go"), GOFLAGS="-modcacherw")
+    go("install", "-n", OAPI_CODEGEN)  # With -n, Go downloads without compiling.
+    go("mod", "init", "tools")
+    go("get", *GO_PACKAGES)
+    goal = f"{MAVEN_DEPENDENCY_PLUGIN}:copy"
+    run("mvn", "--batch-mode", "--quiet", goal, f"-Dartifact={OPENAPI_GENERATOR}", f"-DoutputDirectory={target}")
+    (target / "java").mkdir()
+    download_jars(JAVA_CLIENT_JARS, target / "java")
+
+
 def install_conda(packages: Sequence[str], target: Path) -> None:
     """Install conda-forge packages. Their files contain their own path, so they get the directory's final name."""
     target.rmdir()
@@ -235,6 +267,7 @@ INSTALLERS: dict[str, Callable[[Path], None]] = {
     "debian": partial(unpack_debian, DEBIAN_PACKAGES),
     "elasticmq": partial(download_jars, ["org.elasticmq:elasticmq-server_2.13:1.6.12"]),
     "etcd": partial(unpack_debian, ["etcd-server"]),
+    "generators": install_generators,
     "handlers": install_handlers,
     "helm": partial(install_conda, ["kubernetes-helm=4.2.0"]),
     "kafka": partial(download_jars, KAFKA),

@@ -13,10 +13,12 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [faults, database, deployment, destinations, browser, xss, system, components, postgres15]
+        part: [faults, database, deployment, destinations, generators, browser, xss, system, components, postgres15]
         include:
           - part: destinations
             packages: maven openjdk-17-jre-headless
+          - part: generators
+            packages: maven openjdk-17-jdk-headless
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     container:
@@ -34,6 +36,10 @@ jobs:
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with:
           init-shell: none
+      - if: matrix.part == 'generators'
+        run: |
+          micromamba create --yes --prefix /opt/go --channel conda-forge go-nocgo=1.26
+          echo /opt/go/bin >> "$GITHUB_PATH"
       - run: make test-slow PART="$PART"
         env:
           PART: ${{ matrix.part }}
