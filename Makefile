@@ -143,6 +143,8 @@ OTHER_SLOW_PATHS = $(foreach part,$(filter-out $(PART),$(SLOW_PARTS)),$(SLOW_PAT
 SLOW_RUN = $(PYTEST) -m slow $(SLOW_PATHS_$(PART)) $(addprefix --ignore=,$(OTHER_SLOW_PATHS))
 # This part instead repeats all of the store's tests on the oldest supported PostgreSQL.
 SLOW_RUN_postgres15 = RELAY_TEST_POSTGRES=15 $(PYTEST) tests/store
+# Each worker would generate and compile every client again.
+SLOW_RUN_generators = $(SLOW_RUN) -n 0
 
 # Every part installs all the common tools, so that a new or moved test is not skipped for lack of one.
 SLOW_TOOLS_deployment := $(addprefix .tools/,buildah helm kube-apiserver postgresql)

@@ -51,18 +51,34 @@ def _check_example(example: object) -> object:
     return example
 
 
+_Description = Annotated[Text, Field(max_length=MAX_DESCRIPTION_LENGTH), AfterValidator(without_nul)]
+
+
 class EventTypeGiven(RequestModel):
     """A catalog entry. It replaces the whole entry, so omitted fields return to their defaults."""
 
     model_config = request_config({"description": "An invoice was refunded.", "example": {"invoice": "in_1042"}})
 
-    description: Annotated[Text, Field(max_length=MAX_DESCRIPTION_LENGTH), AfterValidator(without_nul)] = ""
+    description: _Description = ""
     example: Annotated[Any, AfterValidator(_check_example), could_fit_in(MAX_EXAMPLE_BYTES)] = Field(
         None, description="A payload of this type, as any JSON value. Test events can send it."
     )
     archived: bool = Field(
         False, strict=True, description="Marks a type that you no longer send. Relay still accepts and delivers it."
     )
+
+
+class EventTypeChange(RequestModel):
+    """The fields of a catalog entry to change. Omitted fields keep their values."""
+
+    model_config = request_config({"description": "An invoice was refunded in full."})
+
+    description: _Description = ""
+    # Generated Java clients send null for an unset field that can have any type, which would remove the example.
+    example: Annotated[dict[str, Any] | None, AfterValidator(_check_example), could_fit_in(MAX_EXAMPLE_BYTES)] = Field(
+        None, description="A payload of this type. Null removes it. For one that is not an object, use PUT."
+    )
+    archived: bool = Field(default_factory=bool, strict=True, description="Marks a type that you no longer send.")
 
 
 class EventTypeShown(ResponseModel):
@@ -121,6 +137,18 @@ async def put_event_type(ctx: Context, name: str, given: EventTypeGiven) -> Even
     row, is_new = await store_entry(ctx, name, decide)
     stored = await find_event_type(ctx, name)
     return EventTypeSaved(EventTypeShown.of(EventType(name, row.entry, stored.numbers if stored else ())), is_new)
+
+
+@command()
+async def change_event_type(ctx: Context, name: str, change: EventTypeChange) -> EventTypeShown:
+    found = await find_event_type(ctx, name)
+    if found is None:
+        raise ProblemError(NO_SUCH_EVENT_TYPE)
+    fields = {field: getattr(change, field) for field in change.model_fields_set}
+    if change.example is not None:
+        fields["example"] = msgspec.json.encode(change.example)
+    row, _ = await store_entry(ctx, name, lambda old: replace(old or CatalogEntry(), **fields))
+    return EventTypeShown.of(EventType(name, row.entry, found.numbers))
 
 
 @query(Scope.ADMIN)

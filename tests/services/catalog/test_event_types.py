@@ -71,3 +71,14 @@ async def test_test_event_sends_the_example(harness):
     assert (await harness.get(receipt)).json()["type"] == "orders/create"
     assert (await harness.get(f"{receipt}/payload")).body == b'{"z":1,"a":"\\u0000"}'
     assert (await harness.send("POST", path, {"type": "unknown"})).code == "invalid"
+
+
+async def test_change_keeps_the_omitted_fields(harness):
+    path = f"{PATH}/orders/create"
+    assert (await harness.send("PATCH", path, {})).status == 404
+    expected = (await harness.send("PUT", path, ENTRY)).json()
+    for change in ({"archived": True}, {"description": "New"}, {}, {"example": {"n": 0.1}}, {"example": None}):
+        expected |= change
+        assert (await harness.send("PATCH", path, change)).json() == (await harness.get(path)).json() == expected
+    for invalid in ({"example": []}, {"description": None}, {"archived": None}, {"other": 1}):
+        assert (await harness.send("PATCH", path, invalid)).status == 422

@@ -115,6 +115,11 @@ async def withdrawal_case(harness):
     return await plain_case("/v1/schemas/a/v1", "schema.withdraw", "a/v1", None)(harness)
 
 
+async def event_type_change_case(harness: Harness) -> Change:
+    await harness.send("PUT", "/v1/event-types/invoice.paid", {"description": "Paid"})
+    return Change("/v1/event-types/invoice.paid", "event_type.put", "invoice.paid", {"archived": True})
+
+
 async def event_type_removal_case(harness: Harness) -> Change:
     await harness.send("PUT", "/v1/event-types/invoice.paid", {"description": "Paid"})
     return Change("/v1/event-types/invoice.paid", "event_type.remove", "invoice.paid")
@@ -214,6 +219,7 @@ CASES: dict[tuple[str, str], Case] = {
     ("PUT", "/v1/event-types/{type:path}"): plain_case(
         "/v1/event-types/invoice.paid", "event_type.put", "invoice.paid", {"description": "Paid"}
     ),
+    ("PATCH", "/v1/event-types/{type:path}"): event_type_change_case,
     ("DELETE", "/v1/event-types/{type:path}"): event_type_removal_case,
     ("DELETE", "/v1/receipts/{id}/payload"): payload_case,
     ("POST", "/v1/erasures"): plain_case("/v1/erasures", "erasure.create", None, {"subject": "user-7"}),

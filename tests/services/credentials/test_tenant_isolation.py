@@ -60,6 +60,7 @@ BY_ID: dict[str, tuple[str, object]] = {
     "get_schema": ("schema", None),
     "withdraw_schema": ("schema", None),
     "get_event_type": ("schema", None),
+    "change_event_type": ("schema", {"description": "theirs"}),
     "remove_event_type": ("schema", None),
     "change_source": ("source", {"auth": ["bearer"]}),
     "get_source": ("source", None),

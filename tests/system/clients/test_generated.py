@@ -204,7 +204,7 @@ def test_edit_an_organizations_nested_field(relay, assert_changes):
     assert_changes("portal", "tenants", relay.headers["Relay-Tenant"], portal=portal)
 
 
-def test_read_and_replace_an_event_type(relay, assert_changes):
+def test_edit_an_event_type(relay, assert_changes):
     entry = {"description": "original", "example": {"amount": 129, "note": None}, "archived": True}
     ok(relay.put("/v1/event-types/invoice.paid", json=entry))
     assert_changes("event-type", "event-types", "invoice.paid", description="edited")

@@ -32,12 +32,8 @@ public class Calls {
                 .id(argument).tenantChange(new TenantChange().name("edited")).build());
             case "portal" -> credentials.changeTenant(CredentialsApi.APIChangeTenantRequest.newBuilder()
                 .id(argument).tenantChange(new TenantChange().portal(new PortalChange().name("edited"))).build());
-            case "event-type" -> {
-                var old = schemas.getEventType(SchemasApi.APIGetEventTypeRequest.newBuilder().type(argument).build());
-                var entry = new EventTypeGiven().example(old.getExample()).archived(old.getArchived());
-                schemas.putEventType(SchemasApi.APIPutEventTypeRequest.newBuilder()
-                    .type(argument).eventTypeGiven(entry.description("edited")).build());
-            }
+            case "event-type" -> schemas.changeEventType(SchemasApi.APIChangeEventTypeRequest.newBuilder()
+                .type(argument).eventTypeChange(new EventTypeChange().description("edited")).build());
             case "publish" -> {
                 var event = new PostEventRequest().type("invoice.paid").putAdditionalProperty("note", null)
                     .putAdditionalProperty("data", client.getObjectMapper().readValue(argument, Map.class));

@@ -51,9 +51,7 @@ func main() {
 		portal := nullable.NewNullableWithValue(relay.PortalChange{Name: edited})
 		must(client.ChangeTenantWithResponse(ctx, argument, nil, relay.TenantChange{Portal: portal}))
 	case "event-type":
-		old := must(client.GetEventTypeWithResponse(ctx, argument, nil)).JSON200
-		entry := relay.EventTypeGiven{Description: new("edited"), Example: old.Example, Archived: &old.Archived}
-		must(client.PutEventTypeWithResponse(ctx, argument, nil, entry))
+		must(client.ChangeEventTypeWithResponse(ctx, argument, nil, relay.EventTypeChange{Description: new("edited")}))
 	case "publish":
 		fields := map[string]any{"note": nil, "data": json.RawMessage(argument)}
 		event := relay.PostEventJSONRequestBody{Type: "invoice.paid", AdditionalProperties: fields}

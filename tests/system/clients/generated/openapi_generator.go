@@ -52,9 +52,9 @@ func main() {
 		change.SetPortal(*portal)
 		must(client.CredentialsAPI.ChangeTenant(ctx, argument).TenantChange(*change).Execute())
 	case "event-type":
-		old := must(client.SchemasAPI.GetEventType(ctx, argument).Execute())
-		entry := relay.EventTypeGiven{Description: new("edited"), Example: old.Example, Archived: &old.Archived}
-		must(client.SchemasAPI.PutEventType(ctx, argument).EventTypeGiven(entry).Execute())
+		change := relay.NewEventTypeChange()
+		change.SetDescription("edited")
+		must(client.SchemasAPI.ChangeEventType(ctx, argument).EventTypeChange(*change).Execute())
 	case "publish":
 		event := relay.NewPostEventRequest("invoice.paid")
 		event.AdditionalProperties = map[string]any{"note": nil, "data": json.RawMessage(argument)}

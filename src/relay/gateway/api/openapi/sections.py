@@ -132,7 +132,7 @@ SECTIONS = (
     Section(
         "Event types",
         "Describe the events that endpoints can subscribe to.",
-        ("put_event_type", "list_event_types", "get_event_type", "remove_event_type"),
+        ("put_event_type", "list_event_types", "get_event_type", "change_event_type", "remove_event_type"),
     ),
     Section(
         "Schemas",

@@ -11,7 +11,7 @@ from relay.domain.events.routing import MAX_EVENT_TYPE_LENGTH, TYPE_SYNTAX
 from relay.gateway.api.json_route import ExactJsonRoute
 from relay.gateway.api.routing import BODY_ERRORS, LIST_ERRORS, ApiClient, PageParams, Router
 from relay.services import event_types, schemas
-from relay.services.event_types import EventTypeGiven, EventTypePage, EventTypeShown, EventTypeStored
+from relay.services.event_types import EventTypeChange, EventTypeGiven, EventTypePage, EventTypeShown, EventTypeStored
 from relay.services.fields import JsonDict
 from relay.services.preview import service as preview
 from relay.services.preview.models import Previewed
@@ -152,6 +152,23 @@ async def put_event_type(client: ApiClient, event_type: TypeInPath, body: EventT
     saved = await event_types.put_event_type(client, event_type, body)
     stored = EventTypeStored(**dict(saved.event_type), warnings=await event_types.check_example(client, event_type))
     return _respond(stored, 201 if saved.is_new else 200)
+
+
+@router.operation(
+    "change_event_type",
+    "PATCH /event-types/{type:path}",
+    event_types.change_event_type.permission,
+    *BODY_ERRORS,
+    ErrorCode.NOT_FOUND,
+    ErrorCode.LIMIT_REACHED,
+    ErrorCode.INVALID,
+    route_class=ExactJsonRoute,
+    model=EventTypeStored,
+)
+async def change_event_type(client: ApiClient, event_type: TypeInPath, body: EventTypeChange) -> Response:
+    """Update an event type's catalog entry. Omitted fields keep their values."""
+    changed = await event_types.change_event_type(client, event_type, body)
+    return _respond(EventTypeStored(**dict(changed), warnings=await event_types.check_example(client, event_type)))
 
 
 @router.operation(
