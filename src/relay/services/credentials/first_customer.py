@@ -19,7 +19,7 @@ async def require_organization(ctx: Context, field: str) -> None:
         return
     cause = f"A customer needs an organization, and {ctx.tenant} is not one."
     convert = f"`relay admin tenants update {ctx.tenant} --kind organization --restrict-customer-keys`"
-    effect = "All of its keys can then act in its customers."
+    effect = "Its keys can then act in its customers. The last flag restricts keys that you give to customers."
     if not ctx.is_operator:
         if ctx.caller.organization is not None:
             remedy = "Use the organization's key, and omit Relay-Tenant, --tenant and RELAY_TENANT."
