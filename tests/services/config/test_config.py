@@ -371,10 +371,10 @@ async def test_example_that_violates_its_schema_gets_a_warning(harness):
         ("PUT", "/v1/event-types/a", {"example": 1}),
         ("PUT", "/v1/schemas/a/v1", {"type": "string"}),
         ("PUT", "/v1/event-types/a", {"example": 2}),
-        ("POST", "/v1/config/apply", {"config": {"event_types": {"a": {"example": 3}}}}),
+        ("POST", "/v1/config/apply", {"config": {"event_types": {"a": {"example": 3}}}}),  # This also omits a/v1.
         ("POST", "/v1/config/apply", {"config": {"schemas": {"a/v2": {}}}, "dry_run": True}),
     ]
-    assert [len((await harness.send(*each)).json().get("warnings", [])) for each in requests] == [0, 1, 1, 1, 0]
+    assert [len((await harness.send(*each)).json().get("warnings", [])) for each in requests] == [0, 1, 1, 2, 0]
 
 
 async def test_true_is_not_one(harness):

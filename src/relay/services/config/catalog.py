@@ -10,7 +10,7 @@ import msgspec
 from relay.domain.events.routing import MAX_EVENT_TYPES
 from relay.domain.schemas.name import SchemaName, format_version
 from relay.services import event_types, schemas
-from relay.services.config.models import MAX_CONFIG_BYTES, Fields
+from relay.services.config.models import MAX_CONFIG_BYTES, Config, Fields
 from relay.services.config.plan import Plan, diff, differing
 from relay.services.context import Context
 from relay.services.event_types import EventTypeGiven, EventTypeShown
@@ -119,10 +119,15 @@ async def plan_schemas(ctx: Context, plan: Plan, catalog: Catalog, given: Fields
     plan.proposal.schemas.update(added)
 
 
-def warn_of_unlisted_schemas(plan: Plan, catalog: Catalog, given: Fields | None) -> None:
-    """Name the default versions that the file does not list. An older one applies only if a producer selects it."""
-    names = [str(name) for name in catalog.newest().values() if str(name) not in (given or ())]
-    prune = "--prune with `schemas: {}`," if given is None else "--prune"
+def warn_of_unlisted_schemas(plan: Plan, catalog: Catalog, config: Config) -> None:
+    """Name the default versions that the file does not list. An older one applies only if a producer selects it.
+
+    A file without `schemas` covers only the event types that it describes.
+    """
+    has_section = "schemas" in config.model_fields_set
+    covered = (name for name in catalog.newest().values() if has_section or name.type in config.event_types)
+    names = [str(name) for name in covered if str(name) not in config.schemas]
+    prune = "--prune" if has_section else "--prune with `schemas: {}`,"
     plan.warnings += (
         f"{name} is not in the file, but stays in force: Relay still validates events against it. "
         f"To withdraw it, use {prune} or `relay schemas delete {name}`."

@@ -72,7 +72,7 @@ async def _plan(ctx: Context, request: ConfigToApply, base_url: str) -> Plan:
         catalog = await load_catalog(ctx)
         await plan_event_types(plan, catalog, config.event_types, prune=request.prune and "event_types" in sections)
         await plan_schemas(ctx, plan, catalog, config.schemas, prune=request.prune and "schemas" in sections)
-        warn_of_unlisted_schemas(plan, catalog, config.schemas if "schemas" in sections else None)
+        warn_of_unlisted_schemas(plan, catalog, config)
         await check_examples(ctx, plan, catalog)
         types = {*catalog.entries, *(name.type for name in catalog.schemas)}
     else:
