@@ -178,7 +178,7 @@ DIRECT_EVENTS: dict[str, tuple[str, str]] = {
     ),
     "event_without_channels": (
         "warning",
-        "An event without channels reached nobody, but an endpoint with channels wants its type. At most one a minute.",
+        "An event without channels reached no endpoint, but one with channels wants its type. At most one a minute.",
     ),
     "event_refused_by_database": ("error", "The database cannot store an event, and its sender received an error."),
     "confirmation_met_bug": ("error", "The wait for a quorum raised an unexpected exception."),

@@ -129,12 +129,12 @@ def warn_of_unlisted_schemas(plan: Plan, catalog: Catalog, config: Config) -> No
     names = [str(name) for name in covered if str(name) not in config.schemas]
     prune = "--prune" if has_section else "--prune with `schemas: {}`,"
     plan.warnings += (
-        f"{name} is not in the file, but stays in force: Relay still validates events against it. "
+        f"{name} is not in the file, but stays active: Relay still validates events against it. "
         f"To withdraw it, use {prune} or `relay schemas delete {name}`."
         for name in names[:_MAX_NAMED]
     )
     if len(names) > _MAX_NAMED:
-        plan.warnings.append(f"In all, {len(names):,} schemas that are not in the file stay in force.")
+        plan.warnings.append(f"In all, {len(names):,} schemas that are not in the file stay active.")
 
 
 async def check_examples(ctx: Context, plan: Plan, catalog: Catalog) -> None:

@@ -1,7 +1,7 @@
 """Validate recent events against the present and the proposed schemas.
 
 A stored event names the version that validated it, but not whether its producer pinned that version. It counts as
-pinned only if a newer version has been in force ever since it arrived.
+pinned only if a newer version has been active ever since it arrived.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ from relay.store.journal.samples import SampledEvent
 from relay.web.problems import Problem
 from relay.wording.impact import count_events
 
-_NOT_PINNED = "Assumes that producers do not pin a version with Relay-Schema, unless they bypass one that is in force."
+_NOT_PINNED = "Assumes that producers do not pin a version with Relay-Schema, unless they bypass one that is active."
 _MAX_NEWER_VERSIONS = 5
 _FULL_SHARES = 5
 """More tenants than this share the candidates of this many."""

@@ -36,7 +36,7 @@ _NEW_SIGNATURE = (
 
 @dataclass(slots=True)
 class _Run:
-    """The selected endpoints, and what has become of them."""
+    """The selected endpoints and their outcomes."""
 
     organization: str
     matched: int = 0
