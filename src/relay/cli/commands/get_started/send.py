@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 from datetime import UTC, datetime, timedelta
+from typing import Any
 
 import click
 
@@ -125,7 +126,10 @@ def command(  # noqa: PLR0913 - one parameter per option
         headers["relay-deliver-at"] = _delivery_time(deliver_at, datetime.now(UTC))
     with connect(read_settings()) as relay, _cli_errors(streams, has_key=key is not None):
         response = relay.send("POST", "/v1/events", content=payload.body, headers=headers)
-    receipt = response.json()
+    _print_receipt(streams, response.json(), is_duplicate="relay-idempotent-replay" in response.headers)
+
+
+def _print_receipt(streams: Streams, receipt: dict[str, Any], *, is_duplicate: bool) -> None:
     streams.mark_done(f"the event was accepted as {receipt['receipt_id']}")
     if receipt.get("deliveries") == []:
         warn_if_no_customer(streams, receipt["receipt_id"], "send it again with --customer UID")
@@ -136,7 +140,7 @@ def command(  # noqa: PLR0913 - one parameter per option
     recipients = (
         ", ".join(delivery["consumer"] for delivery in deliveries) or "none (no endpoint subscribes to this event)"
     )
-    duplicate_note = " (duplicate, not stored again)" if "relay-idempotent-replay" in response.headers else ""
+    duplicate_note = " (duplicate, not stored again)" if is_duplicate else ""
     streams.line(f"Event accepted{duplicate_note}. Endpoints: {printable(recipients)}")
     streams.line(suggest("events", "show", receipt["receipt_id"], "--watch"))
 
