@@ -53,8 +53,9 @@ from relay.services.endpoints import (
 from relay.services.endpoints.auth_models import OAuth2Shown
 from relay.services.endpoints.defaults import defaults_of, with_defaults
 from relay.services.endpoints.handlers import handler_defaults
-from relay.services.endpoints.models import EndpointChange, EndpointNew, SecretGiven, Transport, config_fields
+from relay.services.endpoints.models import EndpointChange, EndpointNew, Transport, config_fields
 from relay.services.endpoints.rotation import generate_secret, is_rotation, planned_overlap, rotation_for_change
+from relay.services.endpoints.secret_models import SecretGiven
 from relay.services.endpoints.verification import verify_credentials
 from relay.services.endpoints.warnings import endpoint_warnings, operational_warnings, unsigned_warnings
 from relay.services.parsing import invalid_field, parse_body

@@ -53,6 +53,7 @@ from relay.services.endpoints.auth_models import (
     shown_values,
 )
 from relay.services.endpoints.filter_models import FILTER_HELP, WARNINGS_HELP, FilterPattern
+from relay.services.endpoints.secret_models import PUBLIC_KEY_HELP, SECRET_HELP
 from relay.services.endpoints.transformation_models import TransformationGiven, TransformationShown
 from relay.services.endpoints.warnings import describe_rotation, endpoint_warnings
 from relay.services.fields import (
@@ -102,8 +103,6 @@ LAST_ERROR_HELP = (
     "Null unless `health` is `failing`."
 )
 OPENS_AT_HELP = "When deliveries stop being blocked for the reason in `closed_by`. Null if that time is unknown."
-PUBLIC_KEY_HELP = "The `whpk_` key that verifies Ed25519 signatures. Null if the endpoint has an HMAC secret."
-SECRET_HELP = "The signing secret. For Ed25519, this repeats `public_key`: the private key is never returned."  # noqa: S105 - help text
 
 if TYPE_CHECKING:
     from relay.services.deps import ServiceDeps
@@ -420,35 +419,6 @@ class EndpointCreated(EndpointShown):
     """A new endpoint and its secret."""
 
     secret: str = Field(description=SECRET_HELP, examples=["whsec_C2FVsBQI..."])
-
-
-class SecretGiven(RequestModel):
-    """The new secret. If you omit it, Relay generates one. A chat endpoint requires its new token."""
-
-    model_config = request_config({})
-
-    secret: SecretStr | None = Field(None, description="Your own signing secret, or a chat's bot or webhook token.")
-    overlap_seconds: Annotated[float, Field(strict=True, ge=0, le=90 * _DAY)] | None = Field(
-        default=None,
-        description="How long the old secret stays in use. Defaults to `RELAY_SECRET_OVERLAP_SECS` (one day).",
-    )
-
-    _not_null = field_validator("secret", mode="before")(reject_null)
-
-
-class SecretRotated(ResponseModel):
-    """The new secret. Requests are also signed with the previous secret until it expires. For a chat
-    endpoint, the new token replaces the old one immediately.
-    """
-
-    id: EndpointText
-    secret: str = Field(description=SECRET_HELP, examples=["whsec_C2FVsBQI..."])
-    public_key: str | None = Field(description=PUBLIC_KEY_HELP)
-    previous_secret_expires_at: Timestamp | None = Field(examples=["2026-12-01T09:05:00.120Z"])
-    warnings: list[str] = Field(
-        description="Which secret signs, if `hmac` has one signature, and any change to `source` or `sign_as_vendor`.",
-        examples=[[]],
-    )
 
 
 class EndpointPage(ResponseModel):

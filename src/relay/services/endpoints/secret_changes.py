@@ -20,11 +20,8 @@ from relay.services.endpoints import (
     transformation_rules,
     validation,
 )
-from relay.services.endpoints.models import (
-    SecretGiven,
-    SecretRotated,
-)
 from relay.services.endpoints.rotation import generate_secret, is_rotation, is_undo
+from relay.services.endpoints.secret_models import SecretGiven, SecretRotated
 from relay.services.endpoints.service import Versioned, load_endpoint, load_revision, retry_if_changed
 from relay.services.endpoints.warnings import describe_rotation
 from relay.services.parsing import not_found

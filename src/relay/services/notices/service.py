@@ -23,8 +23,9 @@ from relay.services.context import Context, command, query
 from relay.services.credentials import tenants
 from relay.services.credentials.tenant_models import TenantChange
 from relay.services.endpoints import service as endpoints
-from relay.services.endpoints.models import EndpointChange, EndpointNew, EndpointShown, SecretGiven
+from relay.services.endpoints.models import EndpointChange, EndpointNew, EndpointShown
 from relay.services.endpoints.secret_changes import rotate_secret
+from relay.services.endpoints.secret_models import SecretGiven
 from relay.services.endpoints.validation import validate_url
 from relay.services.notices.models import (
     NoticeRecipient,

@@ -17,16 +17,9 @@ from relay.services.endpoints.deliveries import DeliveryQuery
 from relay.services.endpoints.filter_models import FilterTested, FilterToTest
 from relay.services.endpoints.flow import endpoint_removal_warnings
 from relay.services.endpoints.health import EndpointHealthPage, EndpointHealthShown
-from relay.services.endpoints.models import (
-    EndpointChange,
-    EndpointCreated,
-    EndpointNew,
-    EndpointPage,
-    EndpointShown,
-    SecretGiven,
-    SecretRotated,
-)
+from relay.services.endpoints.models import EndpointChange, EndpointCreated, EndpointNew, EndpointPage, EndpointShown
 from relay.services.endpoints.secret import SecretShown
+from relay.services.endpoints.secret_models import SecretGiven, SecretRotated
 from relay.services.endpoints.service import EndpointListQuery, EndpointQuery, Versioned
 from relay.services.endpoints.transformation_models import TransformationTested, TransformationToTest
 from relay.services.preview import service as preview

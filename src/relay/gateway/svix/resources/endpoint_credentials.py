@@ -27,7 +27,7 @@ from relay.gateway.svix.resources.endpoints import (
 )
 from relay.gateway.svix.routing import NO_CONTENT, Request, Router, respond
 from relay.services.endpoints import secret, secret_changes
-from relay.services.endpoints.models import SecretGiven
+from relay.services.endpoints.secret_models import SecretGiven
 from relay.web.problems import ErrorCode, ProblemError
 from relay.web.responses import HttpResponse
 

@@ -28,8 +28,9 @@ from relay.gateway.ui.snippets import endpoint_snippets, has_vendors_secret
 from relay.gateway.ui.wording import overlap_end
 from relay.services.endpoints.flow import endpoint_removal_warnings
 from relay.services.endpoints.health import get_endpoint_health
-from relay.services.endpoints.models import EndpointShown, SecretGiven
+from relay.services.endpoints.models import EndpointShown
 from relay.services.endpoints.secret_changes import rotate_secret
+from relay.services.endpoints.secret_models import SecretGiven
 from relay.services.endpoints.service import (
     Versioned,
     disable_endpoint,

@@ -46,8 +46,9 @@ from relay.gateway.console.requests import Form, PageVisit, page_endpoint
 from relay.gateway.ui.rendering import as_json
 from relay.gateway.ui.snippets import has_vendors_secret
 from relay.services.endpoints.fan_out import list_sent_types, producer_of
-from relay.services.endpoints.models import EndpointChange, EndpointShown, SecretGiven
+from relay.services.endpoints.models import EndpointChange, EndpointShown
 from relay.services.endpoints.secret_changes import rotate_secret
+from relay.services.endpoints.secret_models import SecretGiven
 from relay.services.endpoints.service import change_endpoint
 from relay.services.endpoints.source_rules import NEEDS_NEW_SECRET
 from relay.services.parsing import bad_filter, parse_body

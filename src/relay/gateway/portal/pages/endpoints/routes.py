@@ -18,8 +18,8 @@ from relay.gateway.ui.snippets import endpoint_snippets, has_vendors_secret
 from relay.gateway.ui.wording import overlap_end
 from relay.services.endpoints import secret_changes, service
 from relay.services.endpoints.health import get_endpoint_health, list_endpoint_health
-from relay.services.endpoints.models import SecretGiven
 from relay.services.endpoints.secret import get_secret
+from relay.services.endpoints.secret_models import SecretGiven
 from relay.services.endpoints.transformations import may_transform
 from relay.services.fields import PageQuery
 from relay.services.ingest import send_test_event
