@@ -176,6 +176,11 @@ DIRECT_EVENTS: dict[str, tuple[str, str]] = {
         "warning",
         "Filters lacked the memory to examine a payload. A new event is rejected, and a stored one counts as matched.",
     ),
+    "event_failed_schema": ("warning", "A producer's event was rejected by its schema. At most one a minute."),
+    "producer_errors_not_recorded": (
+        "warning",
+        "The gateway could not count some events that failed their schema or lacked channels.",
+    ),
     "event_without_channels": (
         "warning",
         "An event without channels reached no endpoint, but one with channels wants its type. At most one a minute.",

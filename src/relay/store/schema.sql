@@ -485,6 +485,16 @@ CREATE TABLE public.tenants (
     CONSTRAINT tenants_unrouted_check CHECK ((unrouted = ANY (ARRAY['dead_letter'::text, 'close'::text])))
 );
 
+CREATE TABLE public.producer_errors (
+    tenant text NOT NULL,
+    producer text NOT NULL,
+    cause text NOT NULL,
+    event_type text NOT NULL,
+    events bigint NOT NULL,
+    first_at timestamp with time zone NOT NULL,
+    last_at timestamp with time zone NOT NULL
+);
+
 CREATE TABLE public.email_recipients (
     tenant text NOT NULL,
     address text NOT NULL,
@@ -1613,6 +1623,9 @@ ALTER TABLE ONLY public.portal_tokens
 
 ALTER TABLE ONLY public.portal_usage
     ADD CONSTRAINT portal_usage_pkey PRIMARY KEY (tenant, quota);
+
+ALTER TABLE ONLY public.producer_errors
+    ADD CONSTRAINT producer_errors_pkey PRIMARY KEY (tenant, producer, cause);
 
 ALTER TABLE ONLY public.pruned_ranges
     ADD CONSTRAINT pruned_ranges_pkey PRIMARY KEY (day, partition, first);

@@ -28,6 +28,7 @@ from relay.domain.delivery.request import PhaseTimings
 from relay.domain.egress.policy import EgressPolicy
 from relay.gateway.api import create_api
 from relay.gateway.ingest import IngestAuth, IngestLimits, IngestRules, create_gateway
+from relay.gateway.ingest.producer_errors import ProducerErrorRecorder
 from relay.gateway.ingest.vendors.activity import ActivityRecorder
 from relay.sandbox.pool import ValidatorPool, validator_pool
 from relay.sandbox.scripts import ScriptPool, script_pool
@@ -256,6 +257,7 @@ class Harness:
     credentials: CredentialFactory
     authenticator: Authenticator
     activity: ActivityRecorder
+    producers: ProducerErrorRecorder
     default_headers: list[tuple[str, str]] = field(default_factory=list)
     """Headers added to every request that the helper methods send."""
 
@@ -396,6 +398,7 @@ class Harness:
                     CredentialFactory(database, vault),
                     authenticator,
                     gateway.activity,
+                    gateway.producers,
                 )
         finally:
             await gateway.drain(DEADLINE)

@@ -12,6 +12,7 @@ from relay.domain.telemetry.events import Listener
 from relay.gateway.ingest.append.appender import DEFAULT_TUNING, Appender, AppendTuning
 from relay.gateway.ingest.append.capacity import MAX_WAITING
 from relay.gateway.ingest.append.wakeups import DispatcherNotifier, LocalDispatcher
+from relay.gateway.ingest.producer_errors import ProducerErrorRecorder
 from relay.gateway.ingest.publisher import JournalPublisher
 from relay.gateway.ingest.route_cache import RouteCache
 from relay.gateway.ingest.routes import batch, single
@@ -90,6 +91,7 @@ class Gateway:
     retrier: RejectionRetrier
     vendor_events: VendorEvents
     challenges: Challenges
+    producers: ProducerErrorRecorder
 
     def app(self, fallback: ASGIApp) -> ASGIApp:
         """Return an app that serves the ingest routes, and passes other requests to `fallback`."""
@@ -111,6 +113,7 @@ class Gateway:
         await self.challenges.finish(max(0.0, deadline - self.runtime.monotonic()))
         await self.keeper.finish(max(0.0, deadline - self.runtime.monotonic()))
         await self.activity.finish(max(0.0, deadline - self.runtime.monotonic()))
+        await self.producers.finish(max(0.0, deadline - self.runtime.monotonic()))
         return abandoned
 
 
@@ -175,4 +178,5 @@ def create_gateway(  # noqa: PLR0913 - All are keyword arguments.
         retrier,
         events,
         challenges,
+        validator.producers,
     )

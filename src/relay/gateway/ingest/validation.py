@@ -15,6 +15,7 @@ from relay.domain.runtime import Runtime
 from relay.domain.schemas.name import SchemaName
 from relay.gateway.ingest.append.submission import Validated
 from relay.gateway.ingest.parsing.envelope import PostedEvent
+from relay.gateway.ingest.producer_errors import ProducerErrorRecorder
 from relay.gateway.ingest.route_cache import RouteCache
 from relay.sandbox.json_schema import CompiledSchema, compile_schema, parse_json
 from relay.sandbox.pool import AcceptedSchema, ValidationLimitExceeded, ValidatorPool
@@ -77,6 +78,7 @@ class PayloadValidator:
 
     def __init__(self, *, route_cache: RouteCache, schemas: SchemaStore, pool: ValidatorPool, runtime: Runtime) -> None:
         self.route_cache = route_cache
+        self.producers = ProducerErrorRecorder(schemas, runtime)
         self._schemas = schemas
         self._pool = pool
         self._runtime = runtime
@@ -119,6 +121,7 @@ class PayloadValidator:
                 return Validated(None, catalog.version)
             changes += 1
             if newest == catalog.version or changes > MAX_CATALOG_CHANGES:
+                self.producers.record_violation(request)
                 return result
             self.route_cache.invalidate(routes)
 

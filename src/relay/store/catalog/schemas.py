@@ -7,6 +7,7 @@ Once the change is confirmed, no event can be appended with an older catalog.
 from __future__ import annotations
 
 import hashlib
+from collections.abc import Collection
 from dataclasses import dataclass, field
 from datetime import datetime
 from uuid import UUID
@@ -14,6 +15,7 @@ from uuid import UUID
 import msgspec
 
 from relay.domain.auth.audit import AuditAction, AuditActor
+from relay.domain.notices.rejections import ProducerErrors
 from relay.domain.schemas.name import SchemaName
 from relay.domain.shared_map import SharedMap
 from relay.store.auth import audit
@@ -172,6 +174,10 @@ class SchemaStore:
     async def reserves_relay_types(self, tenant: str) -> bool:
         """Return whether the tenant is a customer or receives operational events, which senders must not forge."""
         return bool(await self._database.fetch_value("reserves_relay_types", tenant))
+
+    async def record_producer_errors(self, errors: Collection[ProducerErrors]) -> None:
+        # Every gateway locks the tenants in the same order.
+        await self._database.fetch("record_producer_errors", *zip(*sorted(errors), strict=True))
 
     async def check_before_rejecting(self, tenant: str, source: str, key: str | None) -> tuple[int, bool]:
         """Return the current schema catalog version, and whether the source has already used this idempotency key.

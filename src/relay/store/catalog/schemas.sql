@@ -101,3 +101,9 @@ select v.schemas,
                where k.tenant = $1 and k.source = $2 and k.key = $3
                  and k.expires_at > now() + interval '1 minute') as taken
 from versions v;
+
+-- name: record_producer_errors
+-- parameters: tenants text[], producers text[], causes text[], event types text[], counts bigint[]
+-- index:
+select record_producer_errors(e.tenant, e.producer, e.cause, e.event_type, e.events)
+from unnest($1::text[], $2::text[], $3::text[], $4::text[], $5::bigint[]) as e (tenant, producer, cause, event_type, events);

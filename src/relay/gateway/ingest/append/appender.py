@@ -110,7 +110,12 @@ class Appender:
             journal=journal, runtime=runtime, emit=emit, window_seconds=tuning.retry_window_seconds
         )
         self._responder = Responder(
-            wakeups=wakeups, blocked=self._blocked, put_back=self._put_back, runtime=runtime, emit=emit
+            wakeups=wakeups,
+            blocked=self._blocked,
+            put_back=self._put_back,
+            producers=validator.producers,
+            runtime=runtime,
+            emit=emit,
         )
         self._confirmer = QuorumConfirmer(
             journal=journal,

@@ -9,6 +9,7 @@ from collections.abc import Callable, Sequence
 
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.events.receipt import ReceiptOutcome
+from relay.domain.notices.rejections import ProducerError, ProducerErrors
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import (
     AppendCommitted,
@@ -26,6 +27,7 @@ from relay.gateway.ingest.append.groups import (
 from relay.gateway.ingest.append.submission import Submission, resolve_all
 from relay.gateway.ingest.append.tenant_limits import BlockedTenants
 from relay.gateway.ingest.append.wakeups import DispatcherNotifier
+from relay.gateway.ingest.producer_errors import ProducerErrorRecorder
 from relay.store.journal.append import Appended, AppendResult
 
 _STORED = (AppendResult.APPENDED, AppendResult.REVIVED)
@@ -44,12 +46,14 @@ class Responder:
         wakeups: DispatcherNotifier,
         blocked: BlockedTenants,
         put_back: Callable[[list[Submission]], None],
+        producers: ProducerErrorRecorder,
         runtime: Runtime,
         emit: Listener,
     ) -> None:
         self._wakeups = wakeups
         self._blocked = blocked
         self._put_back = put_back
+        self._producers = producers
         self._runtime = runtime
         self._emit = emit
         self._warned_at = -math.inf
@@ -99,8 +103,11 @@ class Responder:
 
     def _warn_of_missing_channels(self, new: Sequence[GroupMember], now: float) -> None:
         """Report a producer that may have forgotten its channels, because such an event leaves no dead letter."""
-        event = next((member.event.envelope for member in new if member.lacks_channels), None)
-        if event is not None and now - self._warned_at >= _WARNING_INTERVAL_SECONDS:
-            self._warned_at = now
-            fields = {"tenant": event.tenant, "event_type": event.type, "event_id": event.event_id}
-            logger.warning("event_without_channels", extra={"fields": fields})
+        for member in (each for each in new if each.lacks_channels):
+            event = member.event.envelope
+            owner = member.submission.caller.organization or event.tenant
+            self._producers.record(ProducerErrors(owner, event.source, ProducerError.NO_CHANNELS, event.type, 1))
+            if now - self._warned_at >= _WARNING_INTERVAL_SECONDS:
+                self._warned_at = now
+                fields = {"tenant": event.tenant, "event_type": event.type, "event_id": event.event_id}
+                logger.warning("event_without_channels", extra={"fields": fields})

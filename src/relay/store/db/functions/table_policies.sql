@@ -82,6 +82,7 @@ language sql immutable as $$
         ('attempt_stats',         'age',    null,     'last',     'stay',    null),
         ('recent_attempts',       'age',    null,     'keep',     'stay',    null),
         ('customer_totals',       'unused', null,     'keep',     'stay',    null),
+        ('producer_errors',       'latest', null,     'keep',     'stay',    null),
         ('limited_backlogs',      'unused', null,     'endpoint', 'stay',    null),
         ('open_receipt_days',     'age',    null,     'last',     'stay',    null),
         ('dead_letters_noted',    'unused', null,     'last',     'stay',    null),

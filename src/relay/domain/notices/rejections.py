@@ -1,0 +1,51 @@
+"""Lasting problems with incoming requests. Accepted requests do not end them.
+
+The SQL functions `kept_mismatches` and `failing_producers` return these values only while the problem is open.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from datetime import datetime
+from enum import StrEnum
+from typing import NamedTuple
+from uuid import UUID
+
+
+@dataclass(frozen=True, slots=True)
+class KeptMismatches:
+    """A vendor source's kept requests that probably met a wrong or missing secret."""
+
+    count: int
+    first_at: datetime
+    last_at: datetime
+
+
+class ProducerError(StrEnum):
+    """Why a producer's event reached nobody, and left no dead letter."""
+
+    SCHEMA = "schema"
+    NO_CHANNELS = "no_channels"
+
+
+class ProducerErrors(NamedTuple):
+    """The errors that one gateway has yet to store. `tenant` is a top-level tenant, and `event_type` is the latest."""
+
+    tenant: str
+    producer: str
+    cause: ProducerError
+    event_type: str
+    events: int
+
+
+@dataclass(frozen=True, slots=True)
+class FailingProducer:
+    """An API key or application source whose events keep failing for one cause. `event_type` is the latest."""
+
+    id: UUID
+    name: str
+    cause: ProducerError
+    event_type: str
+    count: int
+    first_at: datetime
+    last_at: datetime

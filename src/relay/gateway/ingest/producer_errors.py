@@ -1,0 +1,77 @@
+"""Count and log each producer's events that fail their schema or lack channels.
+
+A request only changes a counter in memory. A background task stores all counters in one statement, at most once per
+interval. Validation errors can quote the payload, so they are neither stored nor logged.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import math
+
+from relay.domain.notices.rejections import ProducerError, ProducerErrors
+from relay.domain.runtime import Runtime
+from relay.services.schema_selection import ValidationRequest
+from relay.store.catalog.schemas import SchemaStore
+from relay.store.db.errors import StoreUnavailable
+from relay.store.replication.barrier import cancel_and_wait
+
+INTERVAL_SECONDS = 2.0
+LOG_INTERVAL_SECONDS = 60.0
+MAX_COUNTERS = 500
+"""The most producers that are counted within one interval."""
+
+logger = logging.getLogger(__name__)
+
+
+class ProducerErrorRecorder:
+    """One process's unwritten counters. An organization's counters include the events for its customers."""
+
+    def __init__(self, store: SchemaStore, runtime: Runtime) -> None:
+        self._store = store
+        self._runtime = runtime
+        self._unwritten: dict[tuple[str, str, ProducerError], ProducerErrors] = {}
+        self._writing: asyncio.Task[None] | None = None
+        self._lock = asyncio.Lock()
+        self._logged_at = -math.inf
+
+    def record_violation(self, request: ValidationRequest) -> None:
+        owner, now = request.organization or request.tenant, self._runtime.monotonic()
+        self.record(ProducerErrors(owner, request.source, ProducerError.SCHEMA, request.type, 1))
+        if now - self._logged_at >= LOG_INTERVAL_SECONDS:
+            self._logged_at = now
+            fields = {"tenant": request.tenant, "source": request.source, "event_type": request.type}
+            logger.warning("event_failed_schema", extra={"fields": fields})
+
+    def record(self, errors: ProducerErrors) -> None:
+        key = errors.tenant, errors.producer, errors.cause
+        if earlier := self._unwritten.get(key):
+            self._unwritten[key] = errors._replace(events=earlier.events + errors.events)
+        elif len(self._unwritten) < MAX_COUNTERS:
+            self._unwritten[key] = errors
+        if self._writing is None or self._writing.done():
+            self._writing = asyncio.create_task(self._write_all(), name="recording producer errors")
+
+    async def flush(self, timeout: float | None = None) -> None:
+        """Store the counters. A failed write is not repeated, because it may have committed."""
+        try:
+            async with asyncio.timeout(timeout), self._lock:
+                batch, self._unwritten = self._unwritten, {}
+                if batch:
+                    await self._store.record_producer_errors(batch.values())
+        except Exception as error:
+            bug = None if isinstance(error, StoreUnavailable | TimeoutError) else error
+            fields = {"detail": str(error) or "timeout"}
+            logger.warning("producer_errors_not_recorded", exc_info=bug, extra={"fields": fields})
+
+    async def finish(self, timeout: float) -> None:
+        """Store the remaining counters within `timeout` seconds, and stop the background task."""
+        if self._writing is not None:
+            await self.flush(timeout)
+            await cancel_and_wait(self._writing)
+
+    async def _write_all(self) -> None:
+        while self._unwritten:
+            await self.flush()
+            await self._runtime.sleep(INTERVAL_SECONDS)

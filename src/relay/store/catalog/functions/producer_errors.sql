@@ -1,0 +1,48 @@
+-- Return whether a series has too many errors to be strays.
+create or replace function has_many_errors(p producer_errors) returns boolean language sql immutable as $$
+    select p.events >= 5
+$$;
+
+-- Return when a series of errors ends, unless another arrives.
+--
+-- That takes ten times their average interval, but from 1 to 12 hours. A slow producer therefore does not seem fixed
+-- between two events. A short series has no meaningful average.
+create or replace function producer_errors_end(p producer_errors) returns timestamptz language sql stable as $$
+    select p.last_at + least(interval '12 hours', case when has_many_errors(p) then
+        greatest(interval '1 hour', (p.last_at - p.first_at) * 10 / (p.events - 1)) end)
+$$;
+
+create or replace function is_failing_producer(p producer_errors) returns boolean language sql stable as $$
+    select has_many_errors(p) and producer_errors_end(p) > now()
+$$;
+
+-- Return a top-level tenant's failing producers, as an array of relay.domain.notices.rejections.FailingProducer.
+create or replace function failing_producers(p_tenant text) returns jsonb language sql stable as $$
+    select coalesce(jsonb_agg(jsonb_build_object(
+        'id', left(encode(sha256(convert_to(concat_ws(' ', p.tenant, p.cause, p.producer), 'UTF8')), 'hex'), 32)::uuid,
+        'name', p.producer, 'cause', p.cause, 'event_type', p.event_type, 'count', p.events,
+        'first_at', p.first_at, 'last_at', p.last_at) order by p.producer, p.cause), '[]')
+    from producer_errors p where p.tenant = p_tenant and is_failing_producer(p)
+$$;
+
+-- Add errors to a producer's series, or start one. A tenant keeps 100 series, and strays are evicted first.
+create or replace function record_producer_errors(
+    p_tenant text, p_producer text, p_cause text, p_event_type text, p_events bigint
+) returns void language plpgsql as $$ begin
+    -- Unless an organization pins its customers' endpoints, their channels are the customers' own choice.
+    if p_cause = 'no_channels' and exists (
+        select from tenants t
+        where t.id = p_tenant and t.kind = 'organization' and t.endpoint_defaults -> 'channels' -> 0 is null
+    ) then
+        return;
+    end if;
+    perform pg_advisory_xact_lock(hashtext('producer_errors'), hashtext(p_tenant));
+    delete from producer_errors p where p.tenant = p_tenant and producer_errors_end(p) <= now();
+    insert into producer_errors as p (tenant, producer, cause, event_type, events, first_at, last_at)
+    values (p_tenant, p_producer, p_cause, p_event_type, p_events, now(), now())
+    on conflict (tenant, producer, cause) do update
+    set event_type = p_event_type, events = p.events + p_events, last_at = greatest(p.last_at, now());
+    delete from producer_errors p where p.tenant = p_tenant and (p.producer, p.cause) in (
+        select o.producer, o.cause from producer_errors o where o.tenant = p_tenant
+        order by has_many_errors(o) desc, o.last_at desc offset 100);
+end $$;

@@ -1,0 +1,95 @@
+"""A producer whose events keep failing is a problem, and strays are not."""
+
+import json
+from datetime import timedelta
+
+import pytest
+
+from relay.domain.notices.rejections import ProducerError, ProducerErrors
+from relay.gateway.svix.app import SvixApi
+from relay.store.catalog.schemas import SchemaStore
+from tests.gateway.api.harness import JSON, MAX_BODY_BYTES
+from tests.support.asgi import call
+from tests.support.organizations import UIDS, create_organization
+
+INVALID = {"type": "invoice.paid", "total": "ada@example.com"}
+
+
+async def require_numbers(harness):
+    schema = {"properties": {"total": {"type": "number"}}}
+    assert (await harness.send("PUT", "/v1/schemas/invoice.paid/v1", schema)).status == 201
+
+
+async def violate(harness, times=1):
+    for _ in range(times):
+        assert (await harness.send("POST", "/v1/events", INVALID)).status == 422
+    await harness.producers.flush()
+
+
+async def failing(harness, tenant="acct_default"):
+    await harness.producers.flush()
+    ((found,),) = await harness.sql("select failing_producers($1)::text", tenant)
+    return [(each["cause"], each["count"]) for each in json.loads(found)]
+
+
+async def pass_hours(harness, hours):
+    shift = "update producer_errors set first_at = first_at - $1::interval, last_at = last_at - $1::interval"
+    await harness.sql(shift, timedelta(hours=hours))
+
+
+async def test_every_route_and_customer_counts_for_the_organization(harness, caplog):
+    organization = await create_organization(harness)
+    await require_numbers(harness)
+    svix = SvixApi(harness.api.state.deps, max_body_bytes=MAX_BODY_BYTES)
+    message = json.dumps({"eventType": "invoice.paid", "payload": INVALID}).encode()
+    for uid in UIDS:
+        headers = [*organization.headers(), JSON]
+        assert (await call(svix, "POST", f"/api/v1/app/{uid}/msg", headers=headers, body=message)).status == 422
+        organization.act_in(uid)
+        await violate(harness)
+        await harness.send("POST", "/v1/events/batch", [{"type": "invoice.paid", "payload": INVALID}])
+        await harness.post_event()
+    assert (await failing(harness, organization.id), await failing(harness)) == ([("schema", 9)], [])
+    (logged,) = [each.fields for each in caplog.records if each.msg == "event_failed_schema"]
+    assert INVALID["total"] not in str([logged, await harness.sql("select p::text from producer_errors p")])
+
+
+@pytest.mark.parametrize(("hours_apart", "expected"), [(0, [("schema", 7)]), (8, [("schema", 7)]), (24, [])])
+async def test_steady_errors_are_a_problem_until_they_stop(harness, hours_apart, expected):
+    await require_numbers(harness)
+    for _ in range(7):
+        await violate(harness)
+        await pass_hours(harness, hours_apart)
+    assert await failing(harness) == expected
+    await pass_hours(harness, 1 + hours_apart)
+    assert await failing(harness) == []
+    await violate(harness)
+    assert await failing(harness) == []
+
+
+async def test_a_flood_causes_no_write_per_request(harness, monkeypatch):
+    monkeypatch.setattr("relay.gateway.ingest.producer_errors.INTERVAL_SECONDS", 3600)
+    await require_numbers(harness)
+    await violate(harness)
+    before = await harness.sql("select xmin::text, events from producer_errors")
+    for _ in range(50):
+        await harness.send("POST", "/v1/events", INVALID)
+    assert await harness.sql("select xmin::text, events from producer_errors") == before
+    assert await failing(harness) == [("schema", 51)]
+
+
+async def test_gateways_add_up_and_strays_evict_no_problem(harness):
+    errors = ProducerErrors("acct_default", "billing", ProducerError.SCHEMA, "invoice.paid", 2)
+    for batch in ([errors], [errors], [errors], [errors._replace(producer=str(each)) for each in range(120)]):
+        await SchemaStore(harness.database).record_producer_errors(batch)
+    assert (await failing(harness), await harness.count("producer_errors")) == ([("schema", 6)], 100)
+
+
+@pytest.mark.parametrize(("defaults", "expected"), [({"channels": ["v1"]}, [("no_channels", 5)]), ({}, [])])
+async def test_missing_channels_count_if_the_organization_pins_endpoints(harness, defaults, expected):
+    organization = await create_organization(harness, uids=("ada",))
+    assert (await harness.send("PATCH", "/v1/tenants/acct_org", {"endpoint_defaults": defaults})).status == 200
+    organization.act_in("ada")
+    await harness.create(channels=["v1"])
+    await harness.post_batch(5)
+    assert await failing(harness, organization.id) == expected
