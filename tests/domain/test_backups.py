@@ -4,7 +4,18 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from relay.domain.backups import BackupStatus, Claim, Series, expired_files, is_due, next_file, parse_file, renew_claim
+from relay.domain.backups import (
+    BackupStatus,
+    Claim,
+    Inventory,
+    Series,
+    expired_files,
+    is_due,
+    next_file,
+    parse_file,
+    renew_claim,
+    update_inventory,
+)
 
 NOW = datetime(2026, 11, 30, 9, tzinfo=UTC)
 FIRST = next_file("abc", None, NOW)
@@ -78,3 +89,41 @@ def at(seconds):
 def test_claim(recorded, found, renewed_at):
     claim = renew_claim(Series("abc", [], recorded), found, Claim(at(60), NOW))
     assert claim == (renewed_at and Claim(renewed_at, NOW))
+
+
+@pytest.mark.parametrize(
+    ("known", "found", "is_missing"),
+    [
+        (("/b", "", True), ("/b", "", True), False),
+        (("/b", "ab", True), ("/b", "b", True), False),
+        (("/b", "ab", True), ("/new", "", True), False),
+        (("/b", "ab", True), ("/b", "", True), True),
+        (("/b", "ab", True), ("/b", "123456", True), True),
+        (("/b", "ab", True), ("/b", "1234567", True), False),
+        (("/b", "ab", True), ("/b", "1234567", False), True),
+        (("/b", "ab", False), ("/b", "1234567", False), False),
+    ],
+)
+def test_backups_are_missing_until_they_return_or_are_replaced(known, found, is_missing):
+    known, found = (Inventory(path, list(files), is_apart) for path, files, is_apart in (known, found))
+    later = update_inventory(update_inventory(known, found, NOW), found, NOW + timedelta(days=1))
+    assert later.missing_since == (NOW if is_missing else None)
+
+
+OLD = {"is_embedded": True, "age": timedelta(days=2), "last_at": NOW - timedelta(days=2)}
+
+
+@pytest.mark.parametrize(
+    ("status", "since", "needs_attention"),
+    [
+        (BackupStatus(directory="/b", error="full", failing_since=NOW), NOW, True),
+        (BackupStatus(directory="/b", age=timedelta(0), missing_since=NOW), NOW, True),
+        (BackupStatus(stopped_at=NOW), NOW, True),
+        (BackupStatus(directory="/b", **OLD), NOW, True),
+        (BackupStatus(**OLD), None, True),
+        (BackupStatus(is_off=True, **OLD), None, False),
+        (BackupStatus(is_embedded=True), None, False),
+    ],
+)
+def test_only_daily_backups_have_problems(status, since, needs_attention):
+    assert (status.problem_since, status.needs_attention) == (since, needs_attention)

@@ -73,6 +73,7 @@ from relay.store.backup.status import BackupStore
 from relay.store.catalog.event_types import EventTypeStore
 from relay.store.catalog.schemas import SchemaStore
 from relay.store.db.database import CommitMode, Database
+from relay.store.db.snapshots import SnapshotStore
 from relay.store.dead_letters.jobs import BulkJobStore
 from relay.store.dead_letters.listing import DeadLetters
 from relay.store.dead_letters.redrive import RedriveStore
@@ -364,6 +365,7 @@ def _deps(work: WorkerContext, pools: _Pools, vault: Vault, parts: _Parts) -> Se
         receipts=ReceiptReader(pools.api),
         history=History(pools.api),
         backups=BackupStore(pools.api),
+        snapshots=SnapshotStore(pools.api),
         notices=NoticeSetup(pools.api),
         search=EventSearch(pools.api),
         search_cursors=SearchCursors(vault),

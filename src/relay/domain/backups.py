@@ -13,7 +13,7 @@ from __future__ import annotations
 import math
 import re
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 from enum import StrEnum
 
@@ -84,22 +84,48 @@ def expired_files(files: Iterable[BackupFile]) -> list[BackupFile]:
     return sorted(files)[:-KEPT]
 
 
+@dataclass(frozen=True, slots=True)
+class Inventory:
+    """The backups that Relay last saw in a directory. While they are missing, it still describes them."""
+
+    directory: str | None
+    files: list[str]
+    is_on_other_disk: bool
+    missing_since: datetime | None = None
+
+
+def update_inventory(known: Inventory, found: Inventory, now: datetime) -> Inventory:
+    """Mark the known backups as missing if all are gone, until one returns or a full set replaces them.
+
+    Files on the database's disk do not replace those on another disk, which is probably still unmounted.
+    """
+    if found.directory != known.directory or not known.files or set(known.files) & set(found.files):
+        return found
+    if len(found.files) >= KEPT and (found.is_on_other_disk or not known.is_on_other_disk):
+        return found
+    return replace(known, missing_since=known.missing_since or now)
+
+
 class BackupState(StrEnum):
     """Whether backups protect the database."""
 
     RECENT = "recent"
     OVERDUE = "overdue"
     FAILING = "failing"
+    MISSING = "missing"
+    STOPPED = "stopped"
+    """Relay had a schedule, and was restarted without one."""
     NONE = "none"
     EXTERNAL = "external"
-    """The database is external and has no schedule, so other tools may back it up."""
+    """Other tools may back up the database: it is external and has no schedule, or the user turned backups off."""
 
 
 @dataclass(frozen=True, slots=True)
 class BackupStatus:
-    """An installation's backups. `age` is that of the last one, whether scheduled or manual.
+    """An installation's backups. `age` and `last_at` are those of the last one, whether scheduled or manual.
 
     `directory` is None without a schedule. `error` and `failing_since` are set while scheduled backups fail.
+    `is_off` means that the user chose to have no schedule.
     """
 
     is_embedded: bool = False
@@ -107,16 +133,40 @@ class BackupStatus:
     age: timedelta | None = None
     error: str | None = None
     failing_since: datetime | None = None
+    last_at: datetime | None = None
+    missing_since: datetime | None = None
+    stopped_at: datetime | None = None
+    is_off: bool = False
 
     @property
     def state(self) -> BackupState:
         if self.error is not None:
             return BackupState.FAILING
-        if not self.is_embedded and self.directory is None:
+        if self.missing_since is not None:
+            return BackupState.MISSING
+        if self.directory is None and self.stopped_at is not None:
+            return BackupState.STOPPED
+        if self.directory is None and (self.is_off or not self.is_embedded):
             return BackupState.EXTERNAL
         if self.age is None:
             return BackupState.NONE
         return BackupState.RECENT if self.age < OVERDUE else BackupState.OVERDUE
+
+    @property
+    def problem_since(self) -> datetime | None:
+        """When the current problem with daily backups began, or None if there is none."""
+        is_scheduled = self.directory is not None
+        return {
+            BackupState.FAILING: self.failing_since,
+            BackupState.MISSING: self.missing_since,
+            BackupState.STOPPED: self.stopped_at,
+            BackupState.OVERDUE: self.last_at + OVERDUE if is_scheduled and self.last_at else None,
+        }.get(self.state)
+
+    @property
+    def needs_attention(self) -> bool:
+        """Whether daily backups have a problem, or the only backups are old manual ones."""
+        return self.problem_since is not None or self.state is BackupState.OVERDUE
 
     @property
     def monitored_age(self) -> float:

@@ -30,6 +30,7 @@ from relay.store.auth.tenants import TenantStore
 from relay.store.backup.status import BackupStore
 from relay.store.catalog.event_types import EventTypeStore
 from relay.store.catalog.schemas import SchemaStore
+from relay.store.db.snapshots import SnapshotStore
 from relay.store.dead_letters.jobs import BulkJobStore
 from relay.store.dead_letters.listing import DeadLetters
 from relay.store.dead_letters.redrive import RedriveStore
@@ -103,6 +104,7 @@ class ServiceDeps:
     receipts: ReceiptReader
     history: History
     backups: BackupStore
+    snapshots: SnapshotStore
     notices: NoticeSetup
     search: EventSearch
     search_cursors: SearchCursors

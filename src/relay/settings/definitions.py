@@ -14,7 +14,7 @@ from dataclasses import dataclass, field, fields
 from enum import StrEnum
 from functools import cache
 from pathlib import Path
-from typing import Any, TypeVar, cast
+from typing import Any, Literal, TypeVar, cast
 
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.sso import Role
@@ -101,10 +101,11 @@ class Settings:
         "the bundled programs",
         "Directory of the PostgreSQL programs for the embedded server, backups and restores.",
     )
-    backup_dir: Path | None = optional(
-        parsers.PATH,
+    backup_dir: Path | Literal["off"] | None = optional(
+        parsers.PATH_OR_OFF,
         "no backups",
-        "Directory in which `relay up` writes a daily backup and keeps the last seven. Created if missing.",
+        "Directory in which `relay up` writes a daily backup and keeps the last seven. Created if missing. "
+        "To stop daily backups without a warning, set it to `off`.",
     )
     secret_keys: tuple[Secret, ...] | None = optional(
         parsers.SECRET_KEYS,

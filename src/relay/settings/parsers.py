@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_address, ip_network
 from pathlib import Path
-from typing import Generic, TypeVar
+from typing import Final, Generic, Literal, TypeVar
 from urllib.parse import SplitResult, urlsplit
 
 from relay.domain.auth.key_strength import MAX_LENGTH, MIN_LENGTH, is_strong_key
@@ -217,6 +217,11 @@ def _path(text: str) -> Path:
 
 
 PATH: SettingType[Path] = SettingType("a path", _path)
+
+OFF: Final = "off"
+PATH_OR_OFF: SettingType[Path | Literal["off"]] = SettingType(
+    "a path, or off", lambda text: OFF if text.lower() == OFF else _path(text)
+)
 
 
 def _iam_principal(text: str) -> str:

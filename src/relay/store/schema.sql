@@ -735,7 +735,13 @@ CREATE TABLE public.backup_status (
     error text,
     failing_since timestamp with time zone,
     files text[] DEFAULT '{}'::text[] NOT NULL,
-    claimed_at timestamp with time zone
+    claimed_at timestamp with time zone,
+    is_off boolean DEFAULT false NOT NULL,
+    stopped_at timestamp with time zone,
+    seen_directory text,
+    seen_files text[] DEFAULT '{}'::text[] NOT NULL,
+    seen_on_other_disk boolean DEFAULT false NOT NULL,
+    missing_since timestamp with time zone
 );
 
 CREATE TABLE public.commit_days (

@@ -1,9 +1,24 @@
-"""Describe the status of backups for the console and `relay doctor`."""
+"""Describe the status of backups for the console, `relay doctor` and notices."""
 
 from __future__ import annotations
 
 from relay.domain.backups import BackupState, BackupStatus
 from relay.wording.durations import format_duration
+
+_TITLES = {
+    BackupState.RECENT: "Backups work again",
+    BackupState.OVERDUE: "Backups are overdue",
+    BackupState.FAILING: "Backups are failing",
+    BackupState.MISSING: "Backups have vanished",
+    BackupState.STOPPED: "A restart switched off daily backups",
+    BackupState.NONE: "There is no backup yet",
+    BackupState.EXTERNAL: "Daily backups are off",
+}
+
+
+def backup_title(status: BackupStatus) -> str:
+    """Return a headline for a problem, or for the state in which it ended."""
+    return _TITLES[status.state]
 
 
 def describe_backups(status: BackupStatus) -> str:
@@ -15,6 +30,16 @@ def describe_backups(status: BackupStatus) -> str:
         last = "Relay has not backed up the database."
     if status.state is BackupState.FAILING:
         return f"{last} {status.error}"
+    if status.state is BackupState.MISSING:
+        return (
+            f"The earlier backups have vanished from {status.directory}. Check that its disk is mounted, because new "
+            f"backups still go there. {last} If you deleted them yourself, start Relay once with RELAY_BACKUP_DIR=off."
+        )
+    if status.state is BackupState.STOPPED:
+        return (
+            f"Daily backups stopped, because Relay was restarted without RELAY_BACKUP_DIR. {last} "
+            "Set it again, or set RELAY_BACKUP_DIR=off if you no longer want them."
+        )
     if status.state is BackupState.EXTERNAL:
         return f"{last} Backups by other tools are not shown."
     if status.directory is None:

@@ -43,6 +43,7 @@ from relay.store.backup.status import BackupStore
 from relay.store.catalog.event_types import EventTypeStore
 from relay.store.catalog.schemas import SchemaStore
 from relay.store.db.database import CommitMode, Database
+from relay.store.db.snapshots import SnapshotStore
 from relay.store.dead_letters.jobs import BulkJobStore
 from relay.store.dead_letters.listing import DeadLetters
 from relay.store.dead_letters.redrive import RedriveStore
@@ -320,6 +321,7 @@ class Harness:
                 receipts=receipts,
                 history=History(database),
                 backups=BackupStore(database),
+                snapshots=SnapshotStore(database),
                 notices=NoticeSetup(database),
                 search=EventSearch(database),
                 search_cursors=SearchCursors(vault),

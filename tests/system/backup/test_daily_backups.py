@@ -15,7 +15,8 @@ import pytest
 
 from relay.admin.backup.archive import Archive
 from relay.admin.backup.dump import Dump
-from relay.admin.backup.schedule import Schedule
+from relay.admin.backup.schedule import Schedule, daily_backups
+from relay.admin.doctor.backups import diagnose_backups
 from relay.app.installation import find_installation
 from relay.app.wiring.runtime import background_task, system_runtime
 from relay.domain.backups import next_file
@@ -24,9 +25,11 @@ from relay.process.errors import CannotRun
 from relay.settings import read
 from relay.store.backup.restores import record_restore
 from relay.store.backup.status import BackupStore
+from relay.store.db.snapshots import SnapshotStore
 from tests.support.installation import RELAY, START_SECONDS, Installation, Service, api, eventually, post
 from tests.support.processes import is_stopped
 from tests.support.servers.postgres import throwaway_directory
+from tests.support.snapshots import age_snapshots
 from tests.support.volumes import private_volume
 
 EVENT = b'{"type": "invoice.paid"}'
@@ -277,6 +280,57 @@ async def test_failure_is_a_warning_until_a_backup_succeeds(installation, schedu
     await schedule.check(datetime.now(UTC))
     status = await BackupStore(pool).status()
     assert (status.state, status.failing_since) == ("recent", None)
+
+
+async def test_unmounted_directory_is_reported_until_it_returns(schedule, pool, directory, week, tmp_path):
+    async def check():
+        await schedule.check(datetime.now(UTC) - timedelta(hours=2))
+        (finding,) = await diagnose_backups(pool, schedule.settings)
+        return (await BackupStore(pool).status()).state, finding.level
+
+    assert await check() == ("recent", "ok")
+    (below := tmp_path / "below the mount").mkdir()
+    for _ in range(2):  # The second time, the mount point has a backup from the first.
+        share = directory.rename(tmp_path / "share")
+        below.rename(directory)
+        assert [await check(), await check()] == [("missing", "warning")] * 2
+        assert len(files(directory)) == 1
+        directory.rename(below)
+        share.rename(directory)
+        assert (await check(), files(directory)) == (("recent", "ok"), week)
+
+
+@pytest.mark.usefixtures("week")
+async def test_restart_without_the_directory_is_a_problem_unless_backups_are_off(installation, pool):
+    for setting, state in ({}, "stopped"), ({}, "stopped"), ({"RELAY_BACKUP_DIR": "off"}, "external"), ({}, "external"):
+        warnings, settings = [], read(installation.environment | setting)
+        async with daily_backups(settings, container=False, log=print, warn=warnings.append):
+            assert ((await BackupStore(pool).status()).state, bool(warnings)) == (state, state == "stopped")
+
+
+@pytest.mark.usefixtures("week")
+async def test_doctor_warns_of_backups_on_the_embedded_databases_disk(schedule, pool, tmp_path):
+    (tmp_path / "data/pg/r1").mkdir(parents=True)
+    embedded = replace(schedule.settings, database_url=None, data_dir=tmp_path / "data")
+    for settings, levels in ((embedded, ["warning"]), (schedule.settings, [])):
+        assert [each.level for each in await diagnose_backups(pool, settings) if each.check == "backup disk"] == levels
+
+
+async def test_backups_own_snapshot_is_no_problem(installation, schedule, pool, monkeypatch):
+    """Nothing reads the pipe at first, so `pg_dump` stops in the middle of a table."""
+    await installation.fetch("create table filler as select gen_random_uuid() from generate_series(1, 100000)")
+    reader, writer = os.pipe()
+    with open(reader, "rb", buffering=0) as output, open(writer, "wb"):
+        dump = Dump(find_installation(schedule.settings), print)
+        async with background_task(dump.to_stream(writer), name="backup"):
+            await asyncio.wait_for(asyncio.to_thread(output.read, 1), START_SECONDS)
+            await age_snapshots(pool, monkeypatch)
+            held = await installation.fetch(
+                "select pid from pg_stat_activity where datname = current_database() and age(backend_xmin) >= 5000"
+            )
+            found = await SnapshotStore(pool).slowing()  # Another test's transaction may be old too.
+    assert held
+    assert found is None or found.pid not in [row["pid"] for row in held]
 
 
 async def test_stream_is_a_backup_and_counts_only_if_it_was_written(installation, pool, tmp_path):

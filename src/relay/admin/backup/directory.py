@@ -12,8 +12,18 @@ from relay.admin.backup.files import PARTIAL_SUFFIX, new_file
 from relay.domain import backups
 from relay.domain.backups import BackupFile, Claim, Series
 from relay.process.errors import CannotRun
+from relay.settings import Settings
+from relay.store.disk.volume import Volume
 
 _CLAIM_FORMAT = "%Y%m%dT%H%M%S.%f%z"
+
+
+def is_on_database_disk(directory: Path, settings: Settings) -> bool:
+    """Return whether the directory shares a file system with the embedded database. May block, or raise `OSError`."""
+    if settings.database_url is not None:
+        return False
+    clusters = Volume(settings.data_dir.expanduser() / "pg").clusters()
+    return any(each.stat().st_dev == directory.stat().st_dev for each in clusters)
 
 
 @dataclass(frozen=True, slots=True)

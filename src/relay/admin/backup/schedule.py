@@ -18,7 +18,7 @@ from datetime import UTC, datetime
 from functools import partial
 from pathlib import Path
 
-from relay.admin.backup.directory import SeriesDirectory
+from relay.admin.backup.directory import SeriesDirectory, is_on_database_disk
 from relay.admin.backup.dump import Dump, describe_obstacles, file_errors
 from relay.admin.backup.files import STALL_SECONDS, Headroom, in_thread, new_file_in_thread
 from relay.admin.backup.programs import configured_program, format_size
@@ -27,13 +27,15 @@ from relay.app.installation import KEY_FILE, Installation, database_errors, find
 from relay.app.local_database import LogMessage
 from relay.app.wiring.runtime import background_task, system_runtime
 from relay.domain import backups
-from relay.domain.backups import BackupFile, Claim
+from relay.domain.backups import BackupFile, BackupState, Claim, Inventory
 from relay.domain.runtime import Runtime
 from relay.portability.files import is_on_volume
 from relay.process.errors import CannotRun
 from relay.settings import Settings
+from relay.settings.parsers import OFF
 from relay.store.backup.status import BackupStore
 from relay.store.disk.volume import Volume
+from relay.wording.backups import describe_backups
 
 START_SECONDS = 3.0
 """The delay of the first check. It lets the dispatcher create partitions before a backup locks their tables."""
@@ -95,11 +97,11 @@ class Schedule:
     async def _update(self, installation: Installation, store: BackupStore, now: datetime) -> BackupFile | None:
         """Write and delete files as needed, and return the newest."""
         files = await self._claim(store, now)
-        newest = await self._record_newest(store, files)
+        newest = await self._record_files(store, files, now)
         if backups.is_due(newest, now):
             await self._write(installation, store, files, backups.next_file(files.series.id, newest, now))
             files = SeriesDirectory(self.directory, await store.series())
-            newest = await self._record_newest(store, files)
+            newest = await self._record_files(store, files, now)
             await in_thread(files.rotate)
         return newest
 
@@ -121,8 +123,17 @@ class Schedule:
         await in_thread(partial(files.write_claim, claim))
         return files
 
-    async def _record_newest(self, store: BackupStore, files: SeriesDirectory) -> BackupFile | None:
-        newest = max(await in_thread(files.backups), default=None)
+    async def _record_files(self, store: BackupStore, files: SeriesDirectory, now: datetime) -> BackupFile | None:
+        """Store which backups exist, and return the newest."""
+        present = await in_thread(files.backups)
+        shares_disk = await in_thread(partial(is_on_database_disk, self.directory, self.settings))
+        found = Inventory(str(self.directory), sorted(each.name for each in present), not shares_disk)
+        known = await store.inventory(files.series.id)
+        if (inventory := backups.update_inventory(known, found, now)) != known:
+            await store.record_inventory(files.series.id, inventory)
+            if inventory.missing_since is not None:
+                self.warn(f"The earlier backups have vanished from {self.directory}. Check that its disk is mounted.")
+        newest = max(present, default=None)
         await store.record_scheduled(files.series.id, None if newest is None else newest.at)
         return newest
 
@@ -157,7 +168,7 @@ async def daily_backups(
 
     It runs in a daemon thread, so that a directory that hangs cannot block ingest or the exit.
     """
-    directory = None if settings.backup_dir is None else settings.backup_dir.expanduser().absolute()
+    directory = settings.backup_dir.expanduser().absolute() if isinstance(settings.backup_dir, Path) else None
     await _register(settings, directory, warn)
     if directory is None:
         yield
@@ -190,6 +201,9 @@ async def _register(settings: Settings, directory: Path | None, warn: LogMessage
     try:
         async with find_installation(settings).database("relay up", 1, timeout=STATEMENT_SECONDS) as database:
             with database_errors():
-                await BackupStore(database).register(name, is_embedded=settings.database_url is None)
+                store = BackupStore(database)
+                await store.register(name, is_embedded=settings.database_url is None, is_off=settings.backup_dir == OFF)
+                if (status := await store.status()).state is BackupState.STOPPED:
+                    warn(describe_backups(status))
     except CannotRun as error:
         warn(f"The console may show an outdated backup status. {error}")

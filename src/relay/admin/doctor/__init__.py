@@ -37,6 +37,7 @@ from relay.admin.doctor.limits import diagnose_limits
 from relay.admin.doctor.notices import diagnose_notices
 from relay.admin.doctor.receivers import diagnose_receivers
 from relay.admin.doctor.running import RunningSettings, read_running_settings
+from relay.admin.doctor.sessions import diagnose_snapshots
 from relay.admin.doctor.size import diagnose_size
 from relay.admin.doctor.sources import diagnose_flows, diagnose_secret_copies, diagnose_sources
 from relay.admin.threads import DaemonThreadExecutor
@@ -52,7 +53,7 @@ __all__ = ["Finding", "Findings", "Level", "failure", "run_checks"]
 
 _DATABASE_CHECKS = (
     *("database", "role", "database clock", "connections", "schema", "keys", "quorum", "locks"),
-    *("size", "backups", "retention", "jobs", "sources", "email", "service settings"),
+    *("size", "backups", "snapshots", "retention", "jobs", "sources", "email", "service settings"),
 )
 
 
@@ -217,7 +218,8 @@ class _InstallationChecks:
             *await diagnose_emails(database),
             *await diagnose_notices(database),
             *size,
-            *await diagnose_backups(database, is_embedded=self._shell.database_url is None),
+            *await diagnose_backups(database, self._shell),
+            *await diagnose_snapshots(database),
             *await diagnose_backlog(database, retention_windows(effective)),
         )
 

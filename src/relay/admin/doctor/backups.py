@@ -2,23 +2,41 @@
 
 from __future__ import annotations
 
+import asyncio
 from dataclasses import replace
+from pathlib import Path
 
-from relay.admin.doctor.findings import Findings, ok, warning
+from relay.admin.backup.directory import is_on_database_disk
+from relay.admin.doctor.findings import CHECK_TIMEOUT_SECONDS, Findings, ok, warning
 from relay.app.installation import one_line
 from relay.domain.backups import BackupState
+from relay.settings import Settings
 from relay.store.backup.status import BackupStore
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
 from relay.wording.backups import describe_backups
 
 
-async def diagnose_backups(database: Database, *, is_embedded: bool) -> Findings:
+async def diagnose_backups(database: Database, settings: Settings) -> Findings:
     try:
         status = await BackupStore(database).status()
     except StoreUnavailable as error:
         return (warning("backups", f"Not checked. {one_line(error)}"),)
-    if is_embedded:  # The stored status lacks this until `relay up` has started.
+    if settings.database_url is None:  # The stored status lacks this until `relay up` has started.
         status = replace(status, is_embedded=True)
     finding = ok if status.state in (BackupState.RECENT, BackupState.EXTERNAL) else warning
-    return (finding("backups", describe_backups(status)),)
+    location = () if status.directory is None else await _diagnose_location(Path(status.directory), settings)
+    return (finding("backups", describe_backups(status)), *location)
+
+
+async def _diagnose_location(directory: Path, settings: Settings) -> Findings:
+    try:
+        async with asyncio.timeout(CHECK_TIMEOUT_SECONDS):
+            shares_disk = await asyncio.to_thread(is_on_database_disk, directory, settings)
+    except OSError as error:
+        return (warning("backup disk", f"Not checked. {directory}: {error.strerror or 'No response'}."),)
+    text = (
+        f"The backups in {directory} are on the same disk as the database, so one failure would lose both. "
+        "Set RELAY_BACKUP_DIR to another disk, or copy them to another machine."
+    )
+    return (warning("backup disk", text),) if shares_disk else ()

@@ -1,15 +1,19 @@
-"""Check the database's connection limit, and find locks that block Relay."""
+"""Check the database's connection limit, and find sessions that block or slow Relay."""
 
 from __future__ import annotations
 
 from relay.admin.doctor.findings import Finding, Findings, failure, ok, warning
 from relay.app.connections import check_connections, dispatcher_connections, gateway_connections, total_connections
+from relay.app.installation import one_line
 from relay.process.errors import CannotRun
 from relay.settings import Settings
 from relay.store.db.database import Database
+from relay.store.db.errors import StoreUnavailable
 from relay.store.db.inspection import DatabaseInspector, LockHolder
+from relay.store.db.snapshots import SnapshotStore
 from relay.store.maintenance.health import HealthStore
 from relay.store.replication.barrier import APPLICATION_NAME as BARRIER
+from relay.wording.snapshots import describe_snapshot
 
 MIN_LOCK_WAIT_SECONDS = 1.0
 """The shortest lock wait to report. Waits during normal operation are much shorter."""
@@ -52,6 +56,14 @@ async def diagnose_locks(database: Database, *, held_seconds: float = MIN_LOCK_W
     """Report the sessions that hold locks for which Relay's statements are waiting."""
     holders = await DatabaseInspector(database).lock_holders(held_seconds)
     return tuple(_lock_finding(holder) for holder in holders)
+
+
+async def diagnose_snapshots(database: Database) -> Findings:
+    try:
+        snapshot = await SnapshotStore(database).slowing()
+    except StoreUnavailable as error:
+        return (warning("snapshots", f"Not checked. {one_line(error)}"),)
+    return () if snapshot is None else (warning("snapshots", describe_snapshot(snapshot)),)
 
 
 def _lock_finding(holder: LockHolder) -> Finding:

@@ -8,9 +8,10 @@ from __future__ import annotations
 
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
+from dataclasses import astuple
 from datetime import datetime
 
-from relay.domain.backups import BackupStatus, Series
+from relay.domain.backups import BackupStatus, Inventory, Series
 from relay.store.db.calls import on
 from relay.store.db.database import Database, discard_connection
 
@@ -26,9 +27,9 @@ class BackupStore:
     async def status(self) -> BackupStatus:
         return await self._database.fetch_one("read_backup_status", into=BackupStatus) or BackupStatus()
 
-    async def register(self, directory: str | None, *, is_embedded: bool) -> str:
+    async def register(self, directory: str | None, *, is_embedded: bool, is_off: bool = False) -> str:
         """Store the configuration of `relay up`, and return the series that names this installation's files."""
-        await self._database.execute("register_backups", is_embedded, directory)
+        await self._database.execute("register_backups", is_embedded, directory, is_off)
         return (await self.series()).id
 
     async def series(self) -> Series:
@@ -50,6 +51,13 @@ class BackupStore:
     async def record_scheduled(self, series: str, at: datetime | None) -> None:
         """Store the time of the newest file, or None if the directory has none."""
         await self._database.execute("record_scheduled_backup", series, at)
+
+    async def inventory(self, series: str) -> Inventory:
+        (inventory,) = await self._database.fetch("read_backup_inventory", series, into=Inventory)
+        return inventory
+
+    async def record_inventory(self, series: str, inventory: Inventory) -> None:
+        await self._database.execute("record_backup_inventory", series, *astuple(inventory))
 
     async def record_error(self, error: str | None) -> None:
         """Store why backups fail, or None after a success. `failing_since` keeps the time of the first failure."""

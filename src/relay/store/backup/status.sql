@@ -2,10 +2,11 @@
 -- parameters:
 -- index:
 -- Ignore a manual backup's time in the future, which would hide the real age after the clock has jumped back.
-select b.is_embedded, b.directory, b.error, b.failing_since,
-       now() - greatest(case when b.scheduled_at > now() then now() else b.scheduled_at end,
-                        case when b.manual_at <= now() then b.manual_at end) as age
-from backup_status b
+select b.is_embedded, b.directory, b.error, b.failing_since, b.stopped_at, b.is_off, last_at, now() - last_at as age,
+       case when b.seen_directory = b.directory then b.missing_since end as missing_since
+from backup_status b,
+     greatest(case when b.scheduled_at > now() then now() else b.scheduled_at end,
+              case when b.manual_at <= now() then b.manual_at end) as last_at
 where b.lineage =
 -- include: backup_lineage
 ;
@@ -19,18 +20,22 @@ where b.lineage =
 ;
 
 -- name: register_backups
--- parameters: is embedded, directory
+-- parameters: is embedded, directory, is off
 -- index:
-insert into backup_status as b (is_embedded, directory, lineage) values ($1, $2,
+insert into backup_status as b (is_embedded, directory, is_off, lineage) values ($1, $2, $3,
 -- include: backup_lineage
 )
-on conflict (lineage) do update set is_embedded = $1, directory = $2, error = null, failing_since = null
-where (b.is_embedded, b.directory) is distinct from ($1, $2);
+on conflict (lineage) do update
+set is_embedded = $1, directory = $2, is_off = $3, error = null, failing_since = null,
+    stopped_at = case when b.directory is not null and $2 is null and not $3 then now() end,
+    seen_directory = case when not $3 then b.seen_directory end
+where (b.is_embedded, b.directory, b.is_off) is distinct from ($1, $2, $3);
 
 -- name: start_backup_series
 -- parameters:
 -- index:
-update backup_status set series = default, files = default, claimed_at = null, scheduled_at = null, manual_at = null
+update backup_status
+set series = default, files = default, claimed_at = null, scheduled_at = null, manual_at = null, seen_directory = null
 where lineage =
 -- include: backup_lineage
 ;
@@ -50,6 +55,18 @@ update backup_status set files = array_prepend($2::text, files[1:99]) where seri
 -- parameters: series, at
 -- index:
 update backup_status set scheduled_at = $2 where series = $1 and scheduled_at is distinct from $2;
+
+-- name: read_backup_inventory
+-- parameters: series
+-- index:
+select seen_directory as directory, seen_files as files, seen_on_other_disk as is_on_other_disk, missing_since
+from backup_status where series = $1;
+
+-- name: record_backup_inventory
+-- parameters: series, directory, files text[], is on another disk, missing since
+-- index:
+update backup_status set seen_directory = $2, seen_files = $3, seen_on_other_disk = $4, missing_since = $5
+where series = $1;
 
 -- name: record_backup_error
 -- parameters: error

@@ -49,6 +49,7 @@ async def _load(visit: PageVisit) -> Overview:
         await find_wrong_secrets(visit.client, MAX_SOURCES + 1),
         has_no_customer=signals.depth.dead > 0 and await _latest_names_no_customer(visit),
         backups=await visit.deps.services.backups.status() if visit.is_operator else None,
+        snapshot=await visit.deps.services.snapshots.slowing() if visit.is_operator else None,
         disk=await visit.deps.services.disk.status() if visit.is_operator else None,
     )
 

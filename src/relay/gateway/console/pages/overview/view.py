@@ -14,6 +14,7 @@ from urllib.parse import urlencode
 from relay.domain import ids
 from relay.domain.backups import BackupState, BackupStatus
 from relay.domain.disk import DiskState, DiskStatus
+from relay.domain.snapshots import OldSnapshot
 from relay.gateway.console.links import tenant_url
 from relay.gateway.console.pages.overview.disk import DiskCard, disk_card
 from relay.gateway.console.pages.overview.signals import (
@@ -29,7 +30,8 @@ from relay.gateway.ui.wording import FAILING, Status, endpoint_label
 from relay.services.signals.service import CustomersShown, InflowShown, LimitedBacklogShown, SignalsShown
 from relay.store.endpoints.health import EndpointSummary
 from relay.store.sources.wrong_secrets import SuspectSource
-from relay.wording.backups import describe_backups
+from relay.wording import snapshots
+from relay.wording.backups import backup_title, describe_backups
 from relay.wording.disk import REMEDY, TITLES
 from relay.wording.limits import DISABLED, PAUSED
 from relay.wording.signals import describe_customers, format_count, format_seconds, suggest_remedy
@@ -131,6 +133,7 @@ def overview(
     *,
     disk: DiskStatus | None = None,
     backups: BackupStatus | None = None,
+    snapshot: OldSnapshot | None = None,
     has_no_customer: bool = False,
 ) -> Overview:
     customers, processes = signals.customers, signals.processes
@@ -143,6 +146,7 @@ def overview(
         *_failure_alerts(customers, rows),
         *_dead_letter_alerts(signals, bool(with_vendor_dead_letters), has_no_customer),
         *_backup_alerts(backups),
+        *_snapshot_alerts(snapshot),
         *_secret_alerts(wrong_secrets),
         *_delay_alerts(commit, oldest, is_explained=any(each.pending for each in rows)),
     ]
@@ -223,8 +227,13 @@ def _disk_alerts(disk: DiskCard | None) -> Iterator[Alert]:
 
 
 def _backup_alerts(status: BackupStatus | None) -> Iterator[Alert]:
-    if status is not None and status.state in (BackupState.FAILING, BackupState.OVERDUE):
-        yield Alert("backups", "warn", f"Backups are {status.state}", _PROCESSES, describe_backups(status))
+    if status is not None and status.needs_attention:
+        yield Alert("backups", "warn", backup_title(status), _PROCESSES, describe_backups(status))
+
+
+def _snapshot_alerts(snapshot: OldSnapshot | None) -> Iterator[Alert]:
+    if snapshot is not None:
+        yield Alert("old-snapshot", "warn", snapshots.TITLE, _PROCESSES, snapshots.describe_snapshot(snapshot))
 
 
 def _process_alerts(signals: SignalsShown) -> Iterator[Alert]:
