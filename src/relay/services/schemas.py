@@ -172,6 +172,13 @@ async def get_schema(ctx: Context, event_type: str, version: str) -> bytes:
 
 
 @query()
+async def is_own_schema(ctx: Context, name: str) -> bool:
+    """Return whether the schema is the tenant's own, and not inherited from its organization."""
+    stored = await ctx.deps.schemas.read_own(ctx.tenant, read_name(name))
+    return stored is not None and stored.withdrawn_at is None
+
+
+@query()
 async def list_schemas(ctx: Context, params: SchemaQuery) -> SchemaPage:
     listing = paging.Paginator("schemas", paging.CursorCodec(_encode_name, _decode_name), (params.type,))
     after = SchemaName("", 0) if params.cursor is None else listing.read_cursor(params.cursor)

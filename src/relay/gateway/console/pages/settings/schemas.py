@@ -19,7 +19,7 @@ from relay.services.fields import PageQuery
 from relay.services.preview.models import Impact
 from relay.services.preview.proposal import Proposal
 from relay.services.preview.service import preview_changes, preview_schema
-from relay.services.schemas import get_schema, put_schema, read_name, withdraw_schema
+from relay.services.schemas import get_schema, is_own_schema, put_schema, read_name, withdraw_schema
 from relay.web.auth.caller import require_scope
 from relay.web.json_bodies import decode_json
 from relay.web.problems import ErrorCode, ProblemError, reject
@@ -54,14 +54,8 @@ async def show_schema(visit: PageVisit) -> Response:
         name=name,
         text=indented,
         url=f"{SCHEMAS}/{quote(name)}",
-        may_remove=visit.may_change and await _is_own(visit, name),
+        may_remove=visit.may_change and await is_own_schema(visit.client, name),
     )
-
-
-async def _is_own(visit: PageVisit, name: str) -> bool:
-    """Return whether the schema is the tenant's own, and not inherited from its organization."""
-    stored = await visit.client.deps.schemas.read_own(visit.caller.tenant, read_name(name))
-    return stored is not None and stored.withdrawn_at is None
 
 
 async def show_remove(visit: PageVisit) -> Response:
@@ -69,7 +63,7 @@ async def show_remove(visit: PageVisit) -> Response:
     name = visit.request.path_params["name"]
     event_type, _, version = name.rpartition("/")
     await get_schema(visit.client, event_type, version)
-    if not await _is_own(visit, name):
+    if not await is_own_schema(visit.client, name):
         raise reject(ErrorCode.NOT_FOUND, "This schema belongs to the organization. Delete it there.")
     impact = await load_impact(
         visit, lambda _: preview_changes(visit.client, Proposal(schemas={read_name(name): None}))
