@@ -19,12 +19,13 @@ TICKS = (
 
 
 def format_duration(milliseconds: float) -> str:
-    """Format a duration with one decimal and a suitable unit."""
+    """Format a duration in a suitable unit, such as "45.5 ms", "4.4 min" or "3 days"."""
     if milliseconds < _SECOND:
         return f"{milliseconds:.1f} ms"
-    for unit, name in ((_DAY, "d"), (_HOUR, "h"), (_MINUTE, "min")):
+    for unit, name in ((_DAY, "days"), (_HOUR, "hours"), (_MINUTE, "min")):
         if milliseconds >= 2 * unit:
-            return f"{milliseconds / unit:.1f} {name}"
+            amount = milliseconds / unit
+            return f"{round(amount, 1 if amount < 10 else 0):g} {name}"
     return f"{milliseconds / _SECOND:.1f} s"
 
 
@@ -42,7 +43,7 @@ def format_timestamp(text: str) -> str:
 
 
 def with_countdowns(text: str, times: Iterable[str | None], now: datetime) -> Iterator[tuple[str, str | None]]:
-    """Add the remaining time, such as ", in 5.0 min", wherever the text mentions one of the future `times`.
+    """Add the remaining time, such as ", in 5 min", wherever the text mentions one of the future `times`.
 
     Yield the text in parts. A countdown comes with its time, and any other part with None.
     """

@@ -3,7 +3,9 @@ from types import SimpleNamespace
 import pytest
 
 from relay.domain.delivery.lifecycle import DeadReason
+from relay.domain.durations import parse_duration
 from relay.gateway.ui import wording
+from relay.wording.durations import format_duration
 
 
 @pytest.mark.parametrize(
@@ -35,6 +37,24 @@ def test_endpoint_label_prefers_what_a_person_wrote(description, name, url, labe
 )
 def test_duration_uses_human_units(seconds, text):
     assert wording.duration(seconds) == text
+
+
+@pytest.mark.parametrize(
+    ("seconds", "text"),
+    [
+        (0, "0 seconds"),
+        (263_520.0, "3 days 1 hour 12 minutes"),
+        (60.1, "1 minute 0.1 seconds"),
+        (1e-05, "0.00001 seconds"),
+        (315_360_000, "3650 days"),
+    ],
+)
+def test_exact_duration_can_be_typed_back(seconds, text):
+    assert (wording.exact_duration(seconds), parse_duration(text)) == (text, seconds)
+
+
+def test_measured_durations_spell_out_hours_and_days():
+    assert [format_duration(hours * 3_600_000) for hours in (2.5, 72)] == ["2.5 hours", "3 days"]
 
 
 def test_every_dead_letter_reason_has_its_own_label():

@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 from datetime import datetime
+from decimal import Decimal
 from itertools import pairwise
 from typing import NamedTuple
 
@@ -37,6 +38,15 @@ ERASED = Status("Erased", "wait")
 """The status of an event whose payload was erased before it reached every endpoint."""
 
 FAILING = Status("Failing", "bad", "Deliveries to this endpoint are failing.")
+
+GENERIC_PROVIDERS = {
+    "standard": "It sends a webhook-signature or svix-signature header",
+    "hmac": "It signs requests in another way",
+    "basic": "It sends a username and password",
+    "api_key": "It sends a key in a header",
+    "token": "It sends no credential",
+}
+"""The providers that stand for no particular vendor, and the senders that each one suits."""
 
 _ENDPOINT_STATES = {
     "active": Status("Active", "good"),
@@ -102,6 +112,16 @@ def duration(seconds: float) -> str:
     (size, unit), (next_size, next_unit) = next(pair for pair in pairwise(_UNITS) if whole >= pair[0][0])
     first, second = whole // size, whole % size // next_size
     return f"{_amount(first, unit)} {_amount(second, next_unit)}" if second else _amount(first, unit)
+
+
+def exact_duration(seconds: float) -> str:
+    """Format a length of time without rounding, such as "3 days 1 hour 12 minutes"."""
+    rest, parts = Decimal(str(seconds)), []
+    for size, unit in _UNITS:
+        number, rest = divmod(rest, size) if size > 1 else (rest, rest)
+        if number:
+            parts.append(f"{number.normalize():f} {unit}{'' if number == 1 else 's'}")
+    return " ".join(parts) or "0 seconds"
 
 
 def _amount(number: float, unit: str) -> str:

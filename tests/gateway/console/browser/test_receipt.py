@@ -51,7 +51,7 @@ async def test_retry_countdown_runs_despite_wrong_browser_clock(visitor: Visitor
     await page.clock.install(time="2001-01-01T00:00:00Z")
     await page.route("**/live*", lambda _: None)  # Block live updates.
     await page.goto(f"/console/receipts/{receipt}")
-    minutes = re.compile(r"\d\.\d min")
+    minutes = re.compile(r"\d min")
 
     await expect(page.locator("[data-diagnosis]")).to_contain_text(minutes)
     await page.clock.fast_forward("02:00:00")

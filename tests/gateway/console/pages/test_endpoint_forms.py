@@ -160,7 +160,7 @@ async def test_slack_form_rejects_other_urls_without_showing_them(browser: Brows
 async def test_durations_are_shown_and_entered_with_units(harness: ConsoleHarness, browser: Browser) -> None:
     endpoint = await harness.relay.create(disable_after_seconds=432000, max_age_seconds=90061)
     shown = form_fields(await browser.get(f"{PATH}/{endpoint['id']}/edit"))
-    assert (shown["disable_after_seconds"], shown["max_age_seconds"]) == ("5 days", "90061 seconds")
+    assert (shown["disable_after_seconds"], shown["max_age_seconds"]) == ("5 days", "1 day 1 hour 1 minute 1 second")
     await edit(browser, endpoint, disable_after_seconds="1h 30 Minutes", timeout_seconds="1100ms")
     current = await get_endpoint(harness, endpoint)
     names = ("disable_after_seconds", "timeout_seconds", "max_age_seconds")

@@ -62,10 +62,10 @@ document.addEventListener("htmx:sseMessage", ({ target }) => {
 
 // The server sends a receipt only when it changes, so count down to the next attempt here. Measure the time elapsed
 // since the server's timestamp, because the local clock may be wrong.
-const UNITS = [[86400, "d"], [3600, "h"], [60, "min"]];
+const UNITS = [[86400, "days"], [3600, "hours"], [60, "min"]];
 const relativeTime = (seconds) => {
   const [unit, name] = UNITS.find(([each]) => seconds >= 2 * each) ?? [1, "s"];
-  return seconds <= 0 ? "now" : `in ${(seconds / unit).toFixed(unit === 1 ? 0 : 1)} ${name}`;
+  return seconds <= 0 ? "now" : `in ${Number((seconds / unit).toFixed(unit === 1 || seconds >= 10 * unit ? 0 : 1))} ${name}`;
 };
 const shownAt = new WeakMap();
 const countDown = () => {

@@ -13,7 +13,7 @@ from relay.domain.endpoints import handlers
 from relay.domain.endpoints.config import OPTIONS
 from relay.domain.endpoints.options import Option, format_value
 from relay.gateway.ui import credential_fields
-from relay.gateway.ui.wording import duration
+from relay.gateway.ui.wording import duration, exact_duration
 from relay.services.context import Client
 from relay.services.deps import ServiceDeps
 from relay.services.endpoints.service import get_endpoint_defaults, get_handler_defaults
@@ -85,7 +85,7 @@ def input_text(name: str, value: object) -> str:
     """Return a value as a user would type it. A duration has a unit, and is never rounded."""
     if not is_duration(name) or not isinstance(value, int | float):
         return format_value(value)
-    return duration(value) if parse_duration(duration(value)) == value else f"{format_value(value)} seconds"
+    return duration(value) if parse_duration(duration(value)) == value else exact_duration(value)
 
 
 def option_text(option: Option, value: object) -> str:
@@ -102,12 +102,21 @@ def retry_text(rule: Mapping[str, Any] | None) -> str:
         return (
             f"{rule['preset'].capitalize()}: {preset.max_attempts} attempts over {duration(sum(preset.schedule or ()))}"
         )
-    parts = (f"{label.lower()} {input_text(name, rule[name])}" for name, label in RETRY_LABELS.items() if name in rule)
+    parts = (
+        f"{label.lower()} {_summary_text(name, rule[name])}" for name, label in RETRY_LABELS.items() if name in rule
+    )
     text = ", ".join(parts).capitalize()
     if not is_complete(rule):
         return text
     _, seconds = planned_retries(DEFAULT.with_overrides(rule))
-    return f"{text} (ends after about {duration(seconds)})"
+    is_said = duration(seconds) == duration(rule.get("window_seconds", 0))
+    return text if is_said else f"{text} (ends after about {duration(seconds)})"
+
+
+def _summary_text(name: str, value: float) -> str:
+    """Like `input_text`, but shorten a duration that needs more than two units."""
+    text = input_text(name, value)
+    return f"about {duration(value)}" if is_duration(name) and value >= 3600 and text != duration(value) else text
 
 
 def default_values(
