@@ -124,3 +124,42 @@ async def test_the_secret_that_replaces_the_vendors_is_shown(harness, admin, pro
     page, _ = await edit(harness, admin, handler, sign_as_vendor=None)
     assert (await destination(harness.relay, handler)).secret.expose() in page.values("value")
     assert "whsec_vendors" not in page.markup
+
+
+async def test_the_picture_shows_each_known_warning_once(harness, admin):
+    await add_source(harness, "fine")
+    await harness.relay.create(source="fine")
+    source = await add_source(harness, "wrong")
+    handler = await harness.relay.create(source="wrong", filter={"data": {"object": {"currency": "eur"}}})
+    (warning,) = handler["warnings"]
+    assert list(await picture(admin)) == ["wrong", "fine"]
+    for path in (SOURCES, f"{SOURCES}/{source['id']}"):
+        page = await admin.get(path)
+        assert page.texts("data-warning") == [warning.replace("`", "")]
+        assert page.values("class").count("branch warn") == 1
+
+
+async def test_the_picture_says_that_hidden_endpoints_have_warnings(harness, admin):
+    await add_source(harness, "live")
+    for _ in range(ENDPOINTS_IN_LIST):
+        await harness.relay.create(source="live")
+    await harness.relay.create(ordering="key", latest_only=True)
+    assert (await admin.get(SOURCES)).texts("data-more-warnings")
+
+
+async def test_the_picture_shows_delays_and_debouncing(harness, admin):
+    await add_source(harness, "live")
+    await harness.relay.create(source="live")
+    await harness.relay.create(source="live", ordering="key", delay_seconds=7200, latest_only=True)
+    page = await admin.get(SOURCES)
+    (delay,) = page.texts("data-delay")
+    assert ("2 hours" in delay, len(page.texts("data-latest-only"))) == (True, 1)
+
+
+async def test_vendors_with_one_initial_have_different_monograms(harness, admin):
+    for name, provider in zip("abcde", ("stripe", "shopify", "slack", "github", "gitlab"), strict=True):
+        await add_source(harness, name, provider)
+    await add_source(harness, "mailgun", "token", type_from="body:kind")
+    page = await admin.get(SOURCES)
+    assert len(set(page.values("data-color"))) == 6
+    assert page.texts('class="monogram"') == ["St", "Sh", "Sl", "GH", "GL", "Ma"]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 
@@ -16,6 +17,8 @@ from relay.services.endpoints.models import EndpointShown
 from relay.services.sources.models import SourceShown
 
 _UNREACHABLE = wording.Status("Matches nothing", "warn")
+_WARNED = wording.Status("Has warnings", "warn")
+_COLORS = 8
 _TONES = ("bad", "warn", "wait", "good")
 
 
@@ -29,6 +32,7 @@ class FlowRow:
     status: wording.Status
     pending: int
     dead: int
+    warnings: list[str]
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,6 +44,22 @@ class FlowView:
     status: Status | None
     flow: FanOut
     rows: list[FlowRow]
+    color: int
+    """One of the colors in flow.css. The sources on a page take them in turn, oldest first."""
+
+    @property
+    def monogram(self) -> str:
+        """Two letters for the vendor, such as "St" or "GH", or for the source if it has no known vendor."""
+        is_generic = self.source.provider in wording.GENERIC_PROVIDERS
+        name = self.provider.title if self.provider and not is_generic else self.source.name.title()
+        initials = re.findall("[A-Z]", name)
+        return "".join(initials[:2]) if len(initials) > 1 else name[:2]
+
+    @property
+    def other_warnings(self) -> list[str]:
+        """The source's warnings that no row shows."""
+        shown = tuple(_prefix(each.endpoint) for each in self.rows)
+        return [text for text in self.source.warnings if not text.startswith(shown)]
 
     @property
     def tone(self) -> str:
@@ -53,16 +73,17 @@ async def load_flows(visit: PageVisit, sources: Sequence[SourceShown], *, limit:
     flows = await read_fan_outs(visit.client, sources, limit=limit)
     backlogs = await summarize_endpoints(visit.client, list({each.id for flow in flows for each in flow.endpoints}))
     views, now = [], visit.deps.runtime.now()
+    by_age = sorted(each.id for each in sources)
     for source, flow in zip(sources, flows, strict=True):
         provider = PROVIDERS.get(source.provider or "")
         status = source_status(source.model_dump(), now, is_unreceived=flow.is_unreceived) if provider else None
         rows = [
-            FlowRow(each, short_address(each), _types(each, source), _status(each, flow), backlog.pending, backlog.dead)
+            _row(each, source, flow, backlog.pending, backlog.dead)
             for each in flow.endpoints
             # An endpoint that was just deleted has no backlog.
             if (backlog := backlogs.get(each.id))
         ]
-        views.append(FlowView(source, provider, status, flow, rows))
+        views.append(FlowView(source, provider, status, flow, rows, by_age.index(source.id) % _COLORS))
     return sorted(views, key=_urgency)
 
 
@@ -71,9 +92,21 @@ def _types(endpoint: EndpointShown, source: SourceShown) -> list[str]:
     return [*filter(producer_of(source).can_send, endpoint.event_types)] or endpoint.event_types
 
 
-def _status(endpoint: EndpointShown, flow: FanOut) -> wording.Status:
-    is_unreachable = endpoint.state == "active" and endpoint.id in flow.unreachable
-    return _UNREACHABLE if is_unreachable else wording.endpoint_status(endpoint)
+def _row(endpoint: EndpointShown, source: SourceShown, flow: FanOut, pending: int, dead: int) -> FlowRow:
+    prefix = _prefix(endpoint)
+    from_source = (text.removeprefix(prefix) for text in source.warnings if text.startswith(prefix))
+    warnings = list(dict.fromkeys([*from_source, *endpoint.warnings]))
+    status = wording.endpoint_status(endpoint)
+    if endpoint.state == "active" and endpoint.id in flow.unreachable:
+        status = _UNREACHABLE
+    elif warnings and status.tone == "good":
+        status = _WARNED
+    return FlowRow(endpoint, short_address(endpoint), _types(endpoint, source), status, pending, dead, warnings)
+
+
+def _prefix(endpoint: EndpointShown) -> str:
+    """Return the start of a source's warnings about this endpoint. `relay doctor` prints the same warnings."""
+    return f"{endpoint.name}: "
 
 
 def _urgency(view: FlowView) -> tuple[int, str]:
