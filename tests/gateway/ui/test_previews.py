@@ -20,6 +20,7 @@ from relay.gateway.ui.previews import previews
         (b'{"id": 7, "note": "cut, sho', '"id": 7'),
         (rb'{"name": "Zo\u00eb\u202e\ud800"}', '"name": "Zoë[U+202E][U+D800]"'),
         (b"To=%2B15550100&Body=a+b", "To=+15550100 · Body=a b"),
+        (b"SmsSid=SM1&Body=Yes", "Body=Yes · SmsSid=SM1"),
         (b"plain\n text", "plain text"),
         (b"{}}]: 1,", "{}}]: 1,"),
         (b"\x00\xff", ""),

@@ -1,4 +1,4 @@
-"""Format a payload as indented JSON, raw text or hex.
+"""Format a payload as indented JSON, form fields, raw text or hex.
 
 Indenting changes only whitespace, so numbers and key order are preserved. Invisible characters are shown as code
 points. The output size is bounded.
@@ -11,6 +11,9 @@ import re
 import unicodedata
 from collections.abc import Iterator
 from dataclasses import dataclass
+
+from relay.domain.vendors.forms import FORM_HEADER, is_form, readable_content
+from relay.domain.vendors.request import VendorRequest
 
 MAX_TEXT_BYTES = 64 * 1024
 
@@ -29,7 +32,7 @@ _HARMLESS = "\t\n\r\u200c\u200d"
 class PayloadView:
     """A payload formatted for display. `size` is its length in bytes, and `shown` is how many bytes are displayed.
 
-    `pretty` is set for JSON, `raw` for any text, and `hex` for binary data.
+    `pretty` is set for JSON, `fields` for a form, `raw` for any text, and `hex` for binary data.
     """
 
     size: int
@@ -37,24 +40,38 @@ class PayloadView:
     pretty: str | None = None
     raw: str | None = None
     hex: str | None = None
+    fields: tuple[tuple[str, str], ...] = ()
 
     @property
     def is_whole(self) -> bool:
         return self.shown == self.size
 
 
-def shown(body: bytes, size: int = 0) -> PayloadView:
+def shown(body: bytes, size: int = 0, content_type: str = "") -> PayloadView:
     """Format a payload. Given its `size`, its first `MAX_TEXT_BYTES` are enough."""
     size = size or len(body)
     part = body[:MAX_TEXT_BYTES]
     text = decode(part, is_whole=len(part) == size)
+    fields = tuple(_form_fields(part, content_type)) if len(part) == size else ()
     if text is None:
         part = body[:MAX_HEX_BYTES]
-        return PayloadView(size, len(part), hex="\n".join(_hex(part)))
+        return PayloadView(size, len(part), hex="\n".join(_hex(part)), fields=fields)
     pretty = _pretty(text.removeprefix("\ufeff")) if len(part) == size else None
-    return PayloadView(
-        size, len(part), pretty=None if pretty is None else escape_controls(pretty), raw=escape_controls(text)
-    )
+    return PayloadView(size, len(part), pretty and escape_controls(pretty), escape_controls(text), fields=fields)
+
+
+def _form_fields(body: bytes, content_type: str) -> Iterator[tuple[str, str]]:
+    """Yield a form's names and values, decoded as they are for filters. Yield nothing for any other payload."""
+    if b"=" not in body or not is_form(VendorRequest("POST", "", [(b"content-type", content_type.encode())], body)):
+        return
+    content = readable_content(body, content_type, [FORM_HEADER])
+    if isinstance(content, dict):
+        for name, values in content.items():
+            for value in values if isinstance(values, list) else [values]:
+                text = f"File: {value['filename']}" if isinstance(value, dict) else str(value)
+                yield escape_controls(name), escape_controls(text)
+    elif content != body:  # GitHub and Slack wrap JSON in this one field.
+        yield "payload", escape_controls(_pretty(content.decode()) or content.decode())
 
 
 def escape_controls(text: str) -> str:

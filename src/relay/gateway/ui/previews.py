@@ -27,7 +27,9 @@ _MAX_DEPTH = 12
 
 _TOKEN = re.compile(r'"(?:[^"\\]|\\.)*"?|[\[\]{},:]|[^\s\[\]{},:"]+')
 _FORM = re.compile(r"[\w.%\[\]-]+=[^\s=]\S*")
-_IDENTIFYING = re.compile(r"(?:^|_)(?:id|number|email|name|title|ref|reference|amount|total)$|[a-z]Id$")
+_IDENTIFYING = re.compile(
+    r"(?:^|_)(?:id|number|email|name|title|ref|reference|amount|total)$|[a-z]Id$|^(?:From|To|Body)$"
+)
 _BOOKKEEPING = re.compile(r"(?:^|_)(?:type|object|version|timestamp|created|updated|at|url|node_id)$")
 _EMPTY = ('""', "null", "true", "false")
 

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from urllib.parse import urlsplit
+
 import pytest
 from playwright.async_api import Locator, Page, expect
 
-from tests.gateway.console.browser.conftest import Visitor, wait_until_live
+from tests.gateway.console.browser.conftest import Visitor, http_client, wait_until_live
 from tests.support.browser import PHONE, WITHOUT_SCRIPT, assert_accessible, assert_fits_viewport
 
 EVENTS = "/console/events"
@@ -122,3 +124,33 @@ async def test_resending_a_customers_event_returns_to_the_organizations_list(vis
     await expect(page.locator("[data-filter=type] summary")).to_contain_text("order.paid")
     await expect(page.locator(f'#event-panel [data-receipt="{receipt}"]')).to_be_visible()
     await customer.until(receipt, lambda each: each["ledger"]["generation"] == 1, "the resend")
+
+
+@pytest.mark.slow
+async def test_a_form_keeps_its_preview_at_every_width_and_its_fields_stay_text(visitor: Visitor, tenant) -> None:
+    source = tenant.call("POST", "/v1/sources", {"name": "sms", "provider": "token", "type_from": "body:kind"})
+    fields = {"kind": "a.type.that.is.long.enough.to.wrap", "Body": "<b>Müller</b> & Co", "<i>": "+1"}
+    async with http_client(tenant) as client:
+        (await client.post(urlsplit(source["ingest_url"]).path, data=fields)).raise_for_status()
+    _, page = await visitor.open_page(EVENTS, key=tenant.admin)
+    preview = page.locator("td.event-preview", has_text=fields["Body"])
+    for width in (390, 700, 1000, 1360):
+        await page.set_viewport_size({"width": width, "height": 900})
+        await expect(preview).to_be_in_viewport()
+        await assert_fits_viewport(page)
+    await page.locator("#results tbody tr").click()
+    await expect(page.locator("#payload-fields dt")).to_have_text([*fields])
+    await expect(page.locator("#payload-fields dd")).to_have_text([*fields.values()])
+    await expect(preview).to_be_in_viewport()
+
+
+@pytest.mark.slow
+async def test_a_row_stays_in_view_when_its_panel_opens_and_closes(visitor: Visitor, tenant) -> None:
+    tenant.call("POST", "/v1/events/batch", [{"type": "order.paid", "payload": number} for number in range(50)])
+    _, page = await visitor.open_page(EVENTS, DESKTOP, key=tenant.admin)
+    row = page.locator("#results tbody tr").nth(15)
+    await row.click()
+    await expect(page.locator("#event-panel [data-receipt]")).to_be_in_viewport()
+    await expect(row).to_be_in_viewport()
+    await page.keyboard.press("Escape")
+    await expect(row).to_be_in_viewport()

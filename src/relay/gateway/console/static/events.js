@@ -30,8 +30,11 @@
     loading.abort();
     const { signal } = loading = new AbortController();
     const receipt = selected(), link = linkOf(receipt);
+    // Rows are taller beside the panel, so scroll to keep the user's row in its place.
+    const anchor = link ?? results.querySelector("[aria-current]"), top = anchor?.getBoundingClientRect().top;
     markSelected();
     panel.hidden = !receipt;
+    if (anchor && hasRoom.matches) scrollBy(0, anchor.getBoundingClientRect().top - top);
     if (!receipt) return fill("", "");
     if (receipt === content.dataset.shows) return content.removeAttribute("aria-busy");
     if (!link) return location.reload();

@@ -194,7 +194,7 @@ def story(
         exchange=exchange(snapshot, selection.attempt),
         payload=None
         if is_update or snapshot.body is None
-        else payloads.shown(snapshot.body, snapshot.receipt.payload_bytes),
+        else payloads.shown(snapshot.body, snapshot.receipt.payload_bytes, snapshot.receipt.content_type),
         is_update=is_update,
     )
 
