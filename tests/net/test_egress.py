@@ -81,7 +81,13 @@ async def test_unpinned_address_is_not_dialed() -> None:
             url = server.url()
             target = check_url(PERMISSIVE_POLICY, url)
             assert isinstance(target, ParsedUrl)
-            _inject_route(harness.sender, url, UrlRoute(target, Origin()), dialed="127.0.0.1", checked="127.0.0.9")
+            _inject_route(
+                harness.sender,
+                url,
+                UrlRoute(target, Origin(), PERMISSIVE_POLICY),
+                dialed="127.0.0.1",
+                checked="127.0.0.9",
+            )
             result = await harness.post(url)
     assert (result.status_code, result.error_class) == (None, ErrorClass.REFUSED_ADDRESS)
     assert server.connections == 0
@@ -93,7 +99,9 @@ async def test_pinned_but_forbidden_address_is_not_dialed() -> None:
             url = server.url()
             target = check_url(PERMISSIVE_POLICY, url)
             assert isinstance(target, ParsedUrl)
-            _inject_route(harness.sender, url, UrlRoute(target, Origin()), dialed="127.0.0.1", checked="127.0.0.1")
+            _inject_route(
+                harness.sender, url, UrlRoute(target, Origin(), STRICT), dialed="127.0.0.1", checked="127.0.0.1"
+            )
             result = await harness.post(url)
     assert (result.status_code, result.error_class) == (None, ErrorClass.REFUSED_ADDRESS)
     assert server.connections == 0
@@ -104,7 +112,7 @@ def _inject_route(sender: HttpSender[int], url: str, route: UrlRoute, *, dialed:
     assert route.pin is not None
     pinned = pin(route.target, [dialed])
     route.pin = type(pinned)(pinned.url, pinned.path, pinned.connect_to, pinned.resolve, frozenset({checked}))
-    sender._routes._cache[url] = route
+    sender._routes._cache[url, False, False] = route
 
 
 @pytest.mark.parametrize("address", ["::1", "2600::1", "2600:0:0:1::", "2600:1:2:3:4:5:6:7", "2600:0:1:2:3:4:5:6"])
@@ -112,7 +120,7 @@ def test_pinned_address_format_matches_libcurl(address: str) -> None:
     """pycurl reports addresses in `inet_ntop` format. If `ipaddress` differed, a pin would reject its own address."""
     target = check_url(PERMISSIVE_POLICY, f"http://[{address}]/")
     assert isinstance(target, ParsedUrl)
-    pinned = UrlRoute(target, Origin()).pin
+    pinned = UrlRoute(target, Origin(), PERMISSIVE_POLICY).pin
     assert pinned is not None
     assert pinned.addresses == {socket.inet_ntop(socket.AF_INET6, socket.inet_pton(socket.AF_INET6, address))}
 

@@ -8,11 +8,12 @@ from __future__ import annotations
 
 import os
 import socket
+from dataclasses import replace
 
 import pycurl
 
 from relay.domain.delivery.request import ErrorClass
-from relay.domain.egress.policy import EgressPolicy, EgressRejection, EgressRejectionReason, check_address
+from relay.domain.egress.policy import EgressRejection, EgressRejectionReason, check_addresses
 from relay.net import errors
 from relay.net.multi import OnError
 from relay.net.proxy import authority, tunnel_failure
@@ -40,7 +41,6 @@ class ConnectionSetup:
         "_local_error",
         "_on_error",
         "_pin",
-        "_policy",
         "_proxy",
         "_proxy_pin",
         "_rejection",
@@ -52,8 +52,8 @@ class ConnectionSetup:
 
     _route: UrlRoute
 
-    def __init__(self, curl: pycurl.Curl, policy: EgressPolicy, proxy: ProxyRoute | None, on_error: OnError) -> None:
-        self._curl, self._policy, self._proxy, self._on_error = curl, policy, proxy, on_error
+    def __init__(self, curl: pycurl.Curl, proxy: ProxyRoute | None, on_error: OnError) -> None:
+        self._curl, self._proxy, self._on_error = curl, proxy, on_error
         self._pin: AddressPin | None = None
         self._proxy_pin: AddressPin | None = None
         self._tunnel_address = ""
@@ -194,6 +194,7 @@ class ConnectionSetup:
             return EgressRejection(
                 EgressRejectionReason.UNREADABLE_ADDRESS, "the connection address differs from the validated address"
             )
+        route = self._route
         if self._proxy_pin is not None:
-            return check_address(self._policy, self._tunnel_address, self._route.target.port)
-        return check_address(self._policy, ip, port)
+            return check_addresses(route.policy, route.target, [self._tunnel_address])
+        return check_addresses(route.policy, replace(route.target, port=port), [ip])

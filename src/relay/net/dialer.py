@@ -19,12 +19,12 @@ from dataclasses import dataclass, replace
 from relay.domain.delivery import results
 from relay.domain.delivery.request import ErrorClass
 from relay.domain.egress.addresses import parse_ip_address
-from relay.domain.egress.policy import EgressPolicy, EgressRejection, check_address, check_server
+from relay.domain.egress.policy import EgressPolicy, EgressRejection, ParsedUrl, check_server
 from relay.domain.endpoints.config import TlsOptions
 from relay.net import ca_bundle, errors
 from relay.net.limits import SendLimits
 from relay.net.multi import OnError
-from relay.net.proxy import ProxyAddress, allow_any_address, authority, tunnel_failure
+from relay.net.proxy import ProxyAddress, authority, tunnel_failure
 from relay.net.resolver import Resolution, Resolver
 from relay.portability.files import memory_file
 from relay.transports.connector import AnyProtocol, SendFailed
@@ -43,6 +43,7 @@ class Target:
     tls: TlsOptions | None
     standard_ports: Collection[int] = ()
     public_only: bool = False
+    uses_allowed_hosts: bool = False
 
 
 class Dialer:
@@ -85,20 +86,22 @@ class Dialer:
             raise SendFailed(result._replace(detail=detail)) from error
 
     async def _allowed_addresses(self, target: Target) -> Sequence[str]:
-        policy = replace(self.policy, public_only=target.public_only)
+        addresses = await self._resolve(self._require_allowed(target).host)
+        self._require_allowed(target, addresses)
+        return addresses
+
+    def _require_allowed(self, target: Target, addresses: Sequence[str] | None = None) -> ParsedUrl:
+        policy = replace(self.policy, public_only=target.public_only, for_customer=not target.uses_allowed_hosts)
         server = check_server(
             policy,
             authority(target.host, target.port),
             tls=target.tls is not None,
             standard_ports=target.standard_ports,
+            addresses=addresses,
         )
         if isinstance(server, EgressRejection):
             raise _failure(errors.rejection_class(server.reason), server.detail)
-        addresses = await self._resolve(server.host)
-        for address in addresses:
-            if rejection := check_address(policy, address, target.port):
-                raise _failure(errors.rejection_class(rejection.reason), rejection.detail)
-        return addresses
+        return server
 
     async def _resolve(self, host: str) -> Sequence[str]:
         """Return a host's unchecked addresses, IPv4 first."""
@@ -108,7 +111,6 @@ class Dialer:
             self._resolver = Resolver(
                 asyncio.get_running_loop(),
                 limits=self._limits.resolver,
-                check_addresses=allow_any_address,
                 clock=self._clock,
                 on_error=self._on_error,
             )

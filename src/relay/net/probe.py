@@ -18,7 +18,6 @@ from relay.domain.egress.policy import (
     EgressPolicy,
     EgressRejection,
     ParsedUrl,
-    check_address,
     check_addresses,
     check_url,
 )
@@ -26,7 +25,7 @@ from relay.domain.endpoints.config import TlsOptions
 from relay.net.ca_bundle import find
 from relay.net.limits import SendLimits
 from relay.net.multi import OnError
-from relay.net.proxy import ProxyAddress, allow_any_address, authority, tunnel_failure
+from relay.net.proxy import ProxyAddress, authority, tunnel_failure
 from relay.net.resolver import Resolution, Resolver
 from relay.portability.files import memory_file
 from relay.portability.tls import client_context
@@ -54,12 +53,14 @@ class ConnectivityProbe:
         self._bundle = find(limits.ca_file)
         self._default_context = self._trusting(None)
         resolver = partial(Resolver, asyncio.get_running_loop(), limits=limits.resolver, clock=clock, on_error=on_error)
-        self._resolver = resolver(check_addresses=partial(check_addresses, policy))
-        self._proxy_resolver = None if limits.proxy is None else resolver(check_addresses=allow_any_address)
+        self._resolver = resolver()
+        self._proxy_resolver = None if limits.proxy is None else resolver()
 
-    async def check(self, url: str, tls: TlsOptions | None = None, *, public_only: bool = False) -> str | None:
+    async def check(
+        self, url: str, tls: TlsOptions | None = None, *, public_only: bool = False, for_customer: bool = False
+    ) -> str | None:
         """Return why the URL is unreachable with an endpoint's options, or None if it is reachable."""
-        policy = replace(self._policy, public_only=True) if public_only else self._policy
+        policy = replace(self._policy, public_only=public_only, for_customer=for_customer)
         target = check_url(policy, url)
         if isinstance(target, EgressRejection):
             return target.detail
@@ -71,7 +72,7 @@ class ConnectivityProbe:
         try:
             async with asyncio.timeout(self._limits.connect_seconds):
                 addresses = await self._resolve(self._resolver, target.host)
-                if (rejection := check_addresses(policy, addresses)) is not None:
+                if (rejection := check_addresses(policy, target, addresses)) is not None:
                     return rejection.detail
                 return await self._connect(target, context, addresses)
         except _Unreachable as error:
@@ -102,7 +103,7 @@ class ConnectivityProbe:
         return context
 
     async def _resolve(self, resolver: Resolver, host: str) -> tuple[str, ...]:
-        """Return the allowed addresses of a hostname or IP address, or raise `_Unreachable`."""
+        """Return the addresses of a hostname or IP address, or raise `_Unreachable`."""
         with suppress(ValueError):  # The host is a hostname.
             return (str(ip_address(host)),)
         result = resolver.cached(host)
@@ -115,8 +116,6 @@ class ConnectivityProbe:
 
             resolver.resolve(host, on_result, self._limits.connect_seconds)
             result = await future
-        if result.rejection is not None:
-            raise _Unreachable(result.rejection.detail)
         if result.error is not None:
             raise _Unreachable(result.detail or str(result.error))
         return result.addresses
@@ -125,9 +124,6 @@ class ConnectivityProbe:
         """Try each address in turn. Return None after the first connection, or the last error message if all fail."""
         problem = "no address to connect to"
         for address in addresses:
-            rejection = check_address(self._policy, address, target.port)
-            if rejection is not None:
-                return rejection.detail
             try:
                 await self._handshake(target, context, address)
             except _Unreachable as error:

@@ -7,7 +7,6 @@ to bypass the egress policy. The policy does not apply to the proxy's own addres
 from __future__ import annotations
 
 from base64 import b64encode
-from collections.abc import Iterable
 from dataclasses import dataclass
 from urllib.parse import unquote_to_bytes, urlsplit
 
@@ -40,10 +39,6 @@ class ProxyAddress:
 
 def authority(host: str, port: int) -> str:
     return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
-
-
-def allow_any_address(_addresses: Iterable[str]) -> None:
-    """Accept every address of the proxy. A `Resolver` takes this in place of the egress policy's check."""
 
 
 def tunnel_failure(status: int) -> tuple[ErrorClass, str]:

@@ -1,8 +1,7 @@
-"""Resolve hostnames with c-ares and check the addresses against the egress policy.
+"""Resolve hostnames with c-ares. The caller checks the addresses, because tenants with different rules share them.
 
 There is one lookup per hostname at a time, with IPv4 and IPv6 queried in parallel. Results and failures are cached
-briefly. Only addresses that passed `check_addresses` are returned. Every caller gets a result within its timeout, even
-if other lookups hang or an unexpected exception occurs.
+briefly. Every caller gets a result within its timeout, even if other lookups hang or an unexpected exception occurs.
 
 libcurl's resolver is not used, because it has twenty threads and ten unresponsive hostnames can block them all. c-ares
 honors the hosts file and resolves `localhost` itself.
@@ -13,14 +12,13 @@ from __future__ import annotations
 import asyncio
 import socket
 from collections import OrderedDict
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from dataclasses import dataclass, field
 
 import pycares
 import pycares.errno as ares
 
 from relay.domain.delivery.request import ErrorClass
-from relay.domain.egress.policy import EgressRejection
 from relay.net.limits import ResolverLimits
 from relay.net.multi import OnError
 
@@ -32,19 +30,16 @@ TRIES = 4
 
 ADDRESSES_PER_FAMILY = 8
 
-AddressCheck = Callable[[Iterable[str]], EgressRejection | None]
-
 
 @dataclass(frozen=True, slots=True)
 class Resolution:
     """A lookup result, valid until `fresh_until` on the sender's clock.
 
-    Exactly one of `addresses` (allowed addresses in canonical form), `rejection` and `error` is set.
+    Exactly one of `addresses` (in canonical form) and `error` is set.
     """
 
     fresh_until: float
     addresses: tuple[str, ...] = ()
-    rejection: EgressRejection | None = None
     error: ErrorClass | None = None
     detail: str = ""
 
@@ -90,13 +85,11 @@ class Resolver:
         loop: asyncio.AbstractEventLoop,
         *,
         limits: ResolverLimits,
-        check_addresses: AddressCheck,
         clock: Callable[[], float],
         on_error: OnError,
     ) -> None:
         self._loop = loop
         self._limits = limits
-        self._check_addresses = check_addresses
         self._clock = clock
         self._on_error = on_error
         self._closed = False
@@ -218,11 +211,8 @@ class Resolver:
         if not lookup.addresses:
             error = next((each for each in lookup.errors if each != ares.ARES_ENODATA), ares.ARES_ENODATA)
             return self._failure(_class_of(error), _MESSAGES.get(error, "the hostname could not be resolved"))
-        rejection = self._check_addresses(lookup.addresses)
         limits = self._limits
         fresh_until = self._clock() + min(max(lookup.min_ttl, limits.min_ttl), limits.max_ttl)
-        if rejection is not None:
-            return Resolution(fresh_until, rejection=rejection)
         return Resolution(fresh_until, addresses=tuple(dict.fromkeys(lookup.addresses)))
 
     def _time_out(self, lookup: _Lookup, callback: OnResolved) -> None:

@@ -14,7 +14,8 @@ from ipaddress import ip_address
 from math import inf
 from typing import Any
 
-from relay.domain.egress.policy import EgressPolicy, EgressRejection, ParsedUrl, check_url
+from relay.domain.delivery.request import OutboundRequest
+from relay.domain.egress.policy import EgressPolicy, EgressRejection, ParsedUrl, check_addresses, check_url
 from relay.domain.egress.url import keep_literals
 from relay.net.connection_limiter import Origin
 from relay.net.proxy import ProxyAddress
@@ -22,6 +23,8 @@ from relay.net.resolver import Resolution
 
 MAX_CACHED_ROUTES = 4_096
 """A cached route takes about 2 KB, and checking a URL again takes only about 10 µs."""
+
+_RouteKey = tuple[str, bool, bool]
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,14 +62,15 @@ def _in_brackets(address: str) -> str:
 
 
 class UrlRoute:
-    """A URL that the egress policy allows.
+    """A URL that `policy` allows.
 
     `pin` has the addresses to connect to. It is None until the hostname is resolved, and is valid until `fresh_until`.
     """
 
-    __slots__ = ("_tunnel_failures", "fresh_until", "origin", "pin", "target")
+    __slots__ = ("_tunnel_failures", "fresh_until", "origin", "pin", "policy", "target")
 
-    def __init__(self, target: ParsedUrl, origin: Origin[Any]) -> None:
+    def __init__(self, target: ParsedUrl, origin: Origin[Any], policy: EgressPolicy) -> None:
+        self.policy = policy
         self.target = target
         self.origin = origin
         self.pin: AddressPin | None = None
@@ -76,10 +80,14 @@ class UrlRoute:
             self.pin = pin(target, [str(target.address)])
             self.fresh_until = inf
 
-    def update(self, resolution: Resolution) -> None:
+    def update(self, resolution: Resolution) -> EgressRejection | None:
+        """Pin the resolved addresses, unless the policy rejects one of them."""
         if self.pin is None or self.pin.addresses != frozenset(resolution.addresses):
+            if rejection := check_addresses(self.policy, self.target, resolution.addresses):
+                return rejection
             self.pin = pin(self.target, resolution.addresses)
         self.fresh_until = resolution.fresh_until
+        return None
 
     def tunnel_address(self) -> str:
         """Return the address to request from a proxy. CONNECT takes only one, so IPv4 is tried first."""
@@ -114,25 +122,34 @@ class ProxyRoute:
 
 
 class UrlRouteCache:
-    """A cache of the results of checking URLs against the egress policy."""
+    """A cache of the results of checking URLs against the egress policy.
+
+    Requests with different allowances have separate routes. A request needs a route even to reuse an open connection.
+    """
 
     def __init__(self, policy: EgressPolicy) -> None:
-        self._policy = policy
-        self._cache: OrderedDict[str, UrlRoute | EgressRejection] = OrderedDict()
+        self._policies = {
+            (public_only, uses_hosts): replace(policy, public_only=public_only, for_customer=not uses_hosts)
+            for public_only in (False, True)
+            for uses_hosts in (False, True)
+        }
+        self._cache: OrderedDict[_RouteKey, UrlRoute | EgressRejection] = OrderedDict()
         self._origins: dict[tuple[str, int], Origin[Any]] = {}
 
-    def find(self, url: str) -> UrlRoute | EgressRejection:
-        cached = self._cache.get(url)
-        return self._check_and_cache(url) if cached is None else cached
+    def find(self, request: OutboundRequest) -> UrlRoute | EgressRejection:
+        key = (request.url, request.public_only, request.uses_allowed_hosts)
+        cached = self._cache.get(key)
+        return self._check_and_cache(key) if cached is None else cached
 
-    def _check_and_cache(self, url: str) -> UrlRoute | EgressRejection:
-        target = check_url(self._policy, url)
+    def _check_and_cache(self, key: _RouteKey) -> UrlRoute | EgressRejection:
+        url, policy = key[0], self._policies[key[1:]]
+        target = check_url(policy, url)
         if isinstance(target, ParsedUrl):  # A stored URL has such characters only if the Svix-compatible API saved it.
             target = replace(target, path=keep_literals(target.path, url))
-        route = target if isinstance(target, EgressRejection) else UrlRoute(target, self._origin(target))
+        route = target if isinstance(target, EgressRejection) else UrlRoute(target, self._origin(target), policy)
         if len(self._cache) >= MAX_CACHED_ROUTES:
             self._cache.popitem(last=False)
-        self._cache[url] = route
+        self._cache[key] = route
         return route
 
     def _origin(self, target: ParsedUrl) -> Origin[Any]:

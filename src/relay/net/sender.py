@@ -12,23 +12,21 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack
-from dataclasses import replace
-from functools import lru_cache, partial
+from functools import partial
 from math import inf
 from typing import Generic, TypeVar
 
 import pycurl
 
 from relay.domain.delivery.request import ErrorClass, OutboundRequest, SendResult
-from relay.domain.egress.policy import EgressPolicy, EgressRejection, check_addresses
+from relay.domain.egress.policy import EgressPolicy, EgressRejection
 from relay.net import ca_bundle, errors, progress, tls_buffers
 from relay.net.connection_limiter import ConnectionLimiter
 from relay.net.limits import SendLimits
 from relay.net.multi import FinishedTransfer, MultiHandle, OnError
-from relay.net.proxy import allow_any_address
 from relay.net.request import UnsendableRequest
-from relay.net.resolver import AddressCheck, Resolution, Resolver
-from relay.net.route import MAX_CACHED_ROUTES, ProxyRoute, UrlRouteCache
+from relay.net.resolver import Resolution, Resolver
+from relay.net.route import ProxyRoute, UrlRouteCache
 from relay.net.transfer import Transfer, TransferContext
 from relay.portability.files import memory_file
 from relay.portability.resources import open_file_limit
@@ -66,12 +64,10 @@ class HttpSender(Generic[Token]):
         on_results: OnResults[Token],
         on_error: OnError | None = None,
     ) -> None:
-        self._policy = policy
         self._limits = limits
         self._clock = clock
         self._on_results = on_results
         self._on_error = on_error or self._report_to_loop
-        self._check_public = lru_cache(MAX_CACHED_ROUTES)(partial(check_addresses, replace(policy, public_only=True)))
         self._routes = UrlRouteCache(policy)
         self._proxy = None if limits.proxy is None else ProxyRoute(limits.proxy)
         self._live: dict[pycurl.Curl, Transfer[Token]] = {}
@@ -107,19 +103,15 @@ class HttpSender(Generic[Token]):
                 on_error=self._on_error,
             )
             resources.callback(self._multi.close)
-            self._resolver = self._open_resolver(resources, partial(check_addresses, self._policy))
+            self._resolver = self._open_resolver(resources)
             if self._proxy is not None:
-                self._proxy_resolver = self._open_resolver(resources, allow_any_address)
+                self._proxy_resolver = self._open_resolver(resources)
             self._resources = resources.pop_all()
-        self._context = TransferContext(
-            self._policy, self._limits, bundle, self._multi.on_new_socket, self._on_error, self._proxy
-        )
+        self._context = TransferContext(self._limits, bundle, self._multi.on_new_socket, self._on_error, self._proxy)
         self._open = True
 
-    def _open_resolver(self, resources: ExitStack, check: AddressCheck) -> Resolver:
-        resolver = Resolver(
-            self._loop, limits=self._limits.resolver, check_addresses=check, clock=self._clock, on_error=self._on_error
-        )
+    def _open_resolver(self, resources: ExitStack) -> Resolver:
+        resolver = Resolver(self._loop, limits=self._limits.resolver, clock=self._clock, on_error=self._on_error)
         resources.callback(resolver.close)
         return resolver
 
@@ -191,7 +183,7 @@ class HttpSender(Generic[Token]):
 
     def _create_transfer(self, token: Token, request: OutboundRequest, now: float) -> Transfer[Token] | None:
         """Return a transfer for the request. If its URL is not allowed, report that and return None."""
-        route = self._routes.find(request.url)
+        route = self._routes.find(request)
         if isinstance(route, EgressRejection):
             self._finish(token, SendResult(error_class=errors.rejection_class(route.reason), detail=route.detail))
             return None
@@ -268,21 +260,15 @@ class HttpSender(Generic[Token]):
 
     def _resolved(self, transfer: Transfer[Token], resolution: Resolution) -> None:
         now = self._clock()
-        if resolution.rejection is not None:
-            self._abort(transfer, errors.rejection_class(resolution.rejection.reason), resolution.rejection.detail, now)
-        elif resolution.error is not None:
+        if resolution.error is not None:
             self._abort(transfer, resolution.error, resolution.detail, now)
+        elif rejection := transfer.route.update(resolution):
+            self._abort(transfer, errors.rejection_class(rejection.reason), rejection.detail, now)
         else:
-            transfer.route.update(resolution)
             self._launch(transfer, now)
 
     def _launch(self, transfer: Transfer[Token], now: float) -> None:
         """Start a transfer, or queue it if no connection slot is free."""
-        # Endpoints share routes, DNS results and connections, so check the addresses that this request is pinned to.
-        pin = transfer.route.pin
-        if transfer.request.public_only and pin and (rejection := self._check_public(pin.addresses)):
-            self._abort(transfer, errors.rejection_class(rejection.reason), rejection.detail, now)
-            return
         if not self._limiter.has_capacity(transfer.route.origin):
             transfer.had_to_wait = True
             self._limiter.enqueue(transfer.route.origin, transfer)

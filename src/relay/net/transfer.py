@@ -16,7 +16,6 @@ from typing import Generic, TypeVar
 import pycurl
 
 from relay.domain.delivery.request import ErrorClass, OutboundRequest, PhaseTimings, SendResult
-from relay.domain.egress.policy import EgressPolicy
 from relay.net import errors, options, progress, response
 from relay.net.connection_setup import ConnectionSetup
 from relay.net.limits import SendLimits
@@ -36,7 +35,6 @@ MIN_UPLOAD_BUFFER, MAX_UPLOAD_BUFFER = 16 * 1024, 64 * 1024
 class TransferContext:
     """State shared by all of a sender's transfers."""
 
-    policy: EgressPolicy
     limits: SendLimits
     ca_bundle: Path
     on_new_socket: Callable[[int, int], int]
@@ -85,7 +83,7 @@ class Transfer(Generic[Token]):
     def __init__(self, context: TransferContext) -> None:
         self._context = context
         self.curl = pycurl.Curl()
-        self.setup = ConnectionSetup(self.curl, context.policy, context.proxy, context.on_error)
+        self.setup = ConnectionSetup(self.curl, context.proxy, context.on_error)
         self.socket_cache = progress.SocketCache(self.curl)
         self._header_lines: list[bytes] = []
         self._snippet = self._preamble = b""

@@ -12,7 +12,7 @@ from __future__ import annotations
 import logging
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from contextlib import asynccontextmanager, contextmanager, nullcontext
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Concatenate, Generic, ParamSpec, TypeVar
 from uuid import UUID
@@ -23,6 +23,7 @@ from relay.domain.auth.credentials import Scope
 from relay.domain.auth.portal import PER_MINUTE, PortalQuota
 from relay.domain.auth.references import ALL_TENANTS
 from relay.domain.auth.tenants import AllTenants
+from relay.domain.egress.policy import EgressPolicy
 from relay.domain.endpoints.portal import SESSION, CustomerAccess
 from relay.services.deps import ServiceDeps
 from relay.services.parsing import MAX_ECHOED_CHARACTERS, bad_filter
@@ -100,6 +101,11 @@ class Context:
     def author(self) -> AuditActor:
         caller = self.caller
         return AuditActor(caller.actor, caller.actors_tenant, self.new_id(), caller.user_name, self.client.is_planned)
+
+    @cached_property
+    def egress(self) -> EgressPolicy:
+        """The egress policy for URLs in the caller's tenant."""
+        return replace(self.deps.egress, for_customer=self.caller.customer is not None)
 
     @property
     def endpoints(self) -> EndpointStore:

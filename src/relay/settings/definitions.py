@@ -227,6 +227,14 @@ class Settings:
     allowed_ports: frozenset[int] | None = setting(
         parsers.PORTS, "443", "Ports allowed in endpoint URLs, or `*` for any.", when_private="*"
     )
+    egress_allow_hosts: frozenset[str] = setting(
+        parsers.HOSTS_AND_PORTS,
+        "",
+        (
+            "Your own servers, which may be private and may use plain HTTP. An entry must match a URL's host and port "
+            "exactly. It never applies to a customer's endpoint, a cloud metadata address or Relay's own ports."
+        ),
+    )
     egress_allow_cidrs: tuple[Network, ...] = setting(
         parsers.NETWORKS,
         "",

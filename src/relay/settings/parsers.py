@@ -209,6 +209,20 @@ NETWORKS: SettingType[tuple[Network, ...]] = SettingType(
 )
 
 
+def _host_and_port(text: str) -> str:
+    target = parse_url(f"http://{text}/")
+    if isinstance(target, EgressRejection) or target.path != "/" or not text.endswith(f":{target.port}"):
+        raise ValueError
+    return target.host_and_port
+
+
+HOSTS_AND_PORTS: SettingType[frozenset[str]] = SettingType(
+    "comma-separated host:port entries (web:8000, 127.0.0.1:3000, [::1]:3000)",
+    lambda text: frozenset(_parse_items(text, _host_and_port)),
+    lambda entries: ",".join(sorted(entries)),
+)
+
+
 def _path(text: str) -> Path:
     try:
         return Path(text).expanduser()

@@ -103,7 +103,14 @@ async def running_worker(shared_token, token_url, *, secret=SECRET, tls=None, li
 
     async def send(server, count=1, seconds=30.0, public_only=False):
         connect = partial(OAuth2Connector, tokens)
-        endpoint = SimpleNamespace(endpoint_id=1, organization="acme", retry=DEFAULT, test_retry=None, connect=connect)
+        endpoint = SimpleNamespace(
+            endpoint_id=1,
+            organization="acme",
+            retry=DEFAULT,
+            test_retry=None,
+            connect=connect,
+            uses_allowed_hosts=False,
+        )
         deliveries = [
             InFlightDelivery(claimed(), endpoint, requested_at=0, claimed_at=0, lease_seconds=60) for _ in range(count)
         ]

@@ -21,6 +21,7 @@ from relay.domain.egress.policy import (
 )
 
 PRODUCTION = EgressPolicy()
+NAMED = check_url(PRODUCTION, "https://example.com/")
 DEVELOPMENT = EgressPolicy(allow_private=True, require_https=False, allowed_ports=None)
 ALLOW_ALL_CIDRS = EgressPolicy(allow_cidrs=(ip_network("0.0.0.0/0"), ip_network("::/0")))
 
@@ -178,13 +179,13 @@ def test_allow_private_permits_own_address() -> None:
 
 def test_one_blocked_address_rejects_hostname() -> None:
     public, private = "8.8.8.8", "10.0.0.5"
-    assert check_addresses(PRODUCTION, [public, "2001:4860:4860::8888"]) is None
+    assert check_addresses(PRODUCTION, NAMED, [public, "2001:4860:4860::8888"]) is None
     for addresses in itertools.permutations([public, private, "1.1.1.1"]):
-        assert _reason(check_addresses(PRODUCTION, addresses)) is EgressRejectionReason.PRIVATE
+        assert _reason(check_addresses(PRODUCTION, NAMED, addresses)) is EgressRejectionReason.PRIVATE
 
 
 def test_hostname_without_addresses_is_rejected() -> None:
-    assert _reason(check_addresses(DEVELOPMENT, [])) is EgressRejectionReason.NO_ADDRESS
+    assert _reason(check_addresses(DEVELOPMENT, NAMED, [])) is EgressRejectionReason.NO_ADDRESS
 
 
 @settings(max_examples=50)

@@ -20,15 +20,18 @@ from relay.domain.egress.rejection import EgressRejection
 from relay.domain.egress.url import parse_url
 from relay.domain.endpoints.config import TlsOptions
 from relay.domain.endpoints.destination import Destination
+from relay.domain.telemetry.events import Process
 from relay.net import CaBundleNotFound
 from relay.net.probe import ConnectivityProbe
 from relay.process.errors import CannotRun
 from relay.settings import Origin, Settings
+from relay.settings.parsers import BIND
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
 from relay.store.db.inspection import DatabaseInspector, EndpointAddress
 from relay.store.encryption.vault import Vault
 from relay.store.endpoints.destinations import Destinations
+from relay.store.maintenance.service_settings import running_service_settings
 from relay.transports.interface import Platforms
 from relay.transports.registry import DRIVERS
 
@@ -40,6 +43,7 @@ MAX_ENDPOINTS = 200
 
 
 _EGRESS_SETTINGS = (
+    "RELAY_EGRESS_ALLOW_HOSTS",
     "RELAY_ALLOW_PRIVATE_ENDPOINTS",
     "RELAY_REQUIRE_HTTPS",
     "RELAY_ALLOWED_PORTS",
@@ -66,6 +70,7 @@ async def diagnose_receivers(
     """
     inspector = DatabaseInspector(database)
     try:
+        settings = await _with_dispatcher_binds(database, settings)
         if endpoint is None:
             found = await inspector.endpoints(MAX_ENDPOINTS + 1)
         else:
@@ -96,6 +101,14 @@ async def diagnose_receivers(
     return tuple(findings)
 
 
+async def _with_dispatcher_binds(database: Database, settings: Settings) -> Settings:
+    """Use the running dispatcher's listen addresses, because they decide what it blocks as Relay's own."""
+    published = (await running_service_settings(database)).get(Process.DISPATCHER.value, {})
+    if "bind" not in published:
+        return settings
+    return replace(settings, bind=BIND.parse(published["bind"]), metrics_bind=BIND.parse(published["metrics_bind"]))
+
+
 async def _tls_options(
     database: Database, vault: Vault, settings: Settings, endpoints: tuple[EndpointAddress, ...]
 ) -> dict[UUID, TlsOptions]:
@@ -120,8 +133,8 @@ def _egress_mismatch(rejected: tuple[EndpointAddress, ...]) -> Findings:
     subject = f"{len(rejected)} active endpoint{'s' if len(rejected) > 1 else ''} ({rejected[0].name}"
     text = (
         f"{subject}{', …' if len(rejected) > 1 else ''}) would be blocked by the outbound network settings in "
-        "this shell. If Relay runs with the same settings, deliveries to blocked endpoints become dead "
-        "letters with the reason `refused`. If Relay runs with other settings (as with `relay up --dev`), "
+        "this shell. If Relay runs with the same settings, deliveries to blocked endpoints are `refused`. "
+        "If Relay runs with other settings (as with `relay up --dev`), "
         f"export its values of {', '.join(_EGRESS_SETTINGS)} and run this check again."
     )
     return (warning("egress", text),)
@@ -167,7 +180,7 @@ def _request_url(endpoint: EndpointAddress, platforms: Platforms) -> str | None:
 async def _probe_endpoint(
     probe: ConnectivityProbe, endpoint: EndpointAddress, url: str, tls: TlsOptions | None
 ) -> Finding:
-    error = await probe.check(url, tls, public_only=endpoint.public_only)
+    error = await probe.check(url, tls, public_only=endpoint.public_only, for_customer=endpoint.is_customer)
     check = f"endpoint {endpoint.name}"
     if error is None:
         return ok(check, f"{_host_and_port(url)} is reachable (tenant {endpoint.tenant})")
@@ -182,5 +195,4 @@ def _host_and_port(url: str) -> str:
     target = parse_url(url)
     if isinstance(target, EgressRejection):
         return "The endpoint's URL"
-    host = f"[{target.host}]" if ":" in target.host else target.host
-    return f"{host}:{target.port}"
+    return target.host_and_port

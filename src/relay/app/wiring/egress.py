@@ -23,6 +23,8 @@ def egress_policy(settings: Settings) -> EgressPolicy:
         require_https=settings.require_https,
         allowed_ports=settings.allowed_ports,
         allow_cidrs=settings.egress_allow_cidrs,
+        allow_hosts=settings.egress_allow_hosts,
+        own_ports=frozenset({settings.bind.port, settings.metrics_bind.port}),
         own_addresses=frozenset(_own_addresses(settings.bind, settings.metrics_bind)),
         own_loopback_ports=frozenset(_own_loopback_ports(settings.bind, settings.metrics_bind)),
     )

@@ -26,6 +26,7 @@ _PUBLISHED = GATEWAY_SETTINGS | {
     "RELAY_REQUIRE_HTTPS",
     "RELAY_ALLOWED_PORTS",
     "RELAY_EGRESS_ALLOW_CIDRS",
+    "RELAY_EGRESS_ALLOW_HOSTS",
     "RELAY_EGRESS_PROXY",
     "RELAY_CA_FILE",
     "RELAY_HTTP_POOL",
@@ -55,8 +56,10 @@ async def publish_settings(database: Database, process: Process, work: WorkerCon
         for_notices = {"base_url": settings.public_url or local_url(bound_address(work.listener), scheme)}
     else:
         for_notices = {"base_url": settings.public_url or "", "sends_email": str(settings.smtp_url is not None)}
+    # The doctor needs these only for the egress policy. Its other checks use the ports of its own machine.
+    binds = {"bind": str(settings.bind), "metrics_bind": str(settings.metrics_bind)}
     try:
-        await save_service_settings(database, process.value, published_settings(settings) | for_notices)
+        await save_service_settings(database, process.value, published_settings(settings) | binds | for_notices)
     except StoreUnavailable as error:
         detail = f"`relay doctor` cannot see this service's settings: {one_line(error)}"
         logger.warning("settings_not_published", extra={"fields": {"detail": detail}})

@@ -54,6 +54,7 @@ class PoolEntry:
         return self._pool.clock()
 
     async def request(self, request: OutboundRequest) -> SendResult:
+        request.uses_allowed_hosts = self.endpoint.uses_allowed_hosts
         return await self._pool.request(request)
 
     async def access_token(self, *, user_agent: str, deadline: float) -> Secret:
@@ -78,7 +79,9 @@ class PoolEntry:
         self._require_usable()
         self._pool.reserve_connection(self)
         options = (self.endpoint.tls or TlsOptions()) if tls else None
-        target = Target(host, port, options, standard_ports, self.endpoint.public_only)
+        target = Target(
+            host, port, options, standard_ports, self.endpoint.public_only, self.endpoint.uses_allowed_hosts
+        )
         self._dialing += 1
         try:
             transport, connected = await self._pool.dialer.connect(protocol, target)

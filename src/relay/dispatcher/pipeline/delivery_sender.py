@@ -82,6 +82,8 @@ class DeliverySender:
     def submit(self, batch: Sequence[tuple[InFlightDelivery, Outgoing]]) -> None:
         """Start the deliveries without blocking. Raises `RuntimeError`, and sends nothing, if the sender is closed."""
         direct = [each for each in batch if each[0].endpoint.connect is None]
+        for delivery, request in cast("list[tuple[InFlightDelivery, OutboundRequest]]", direct):
+            request.uses_allowed_hosts = delivery.endpoint.uses_allowed_hosts
         self._sender.submit(cast("list[tuple[Requester, OutboundRequest]]", direct))
         if len(direct) == len(batch):
             return

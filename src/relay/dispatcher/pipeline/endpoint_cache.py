@@ -71,6 +71,10 @@ class CachedEndpoint:
     # For a handler, this replaces `retry` for its own test events.
     test_retry: RetryPolicy | None = None
 
+    @property
+    def uses_allowed_hosts(self) -> bool:
+        return self.organization is None and not self.public_only
+
 
 @dataclass(frozen=True, slots=True)
 class UnusableEndpoint:
@@ -150,6 +154,7 @@ class EndpointCache:
             return error
         tokens, is_svix = self._token_cache(found), found.signature is SignatureProfile.SVIX
         is_webhook = DRIVERS[found.transport].is_webhook
+        is_handler = is_webhook and found.test_retry is not None
         for_vendors = vendor_retry_on(found.retry_on, is_webhook=is_webhook)
         return CachedEndpoint(
             endpoint,
@@ -159,7 +164,7 @@ class EndpointCache:
             found.ack,
             found.retry,
             prepared,
-            _shared_status_rules(found.retry_on, found.success_statuses, is_svix),
+            _shared_status_rules(found.retry_on, found.success_statuses, is_svix, retries_blocked=is_handler),
             tokens,
             found.organization,
             found.adaptive_limit,
@@ -169,7 +174,7 @@ class EndpointCache:
             found.tls,
             found.public_only,
             found if found.had_script else None,
-            _shared_status_rules(for_vendors, found.success_statuses, is_svix),
+            _shared_status_rules(for_vendors, found.success_statuses, is_svix, retries_blocked=is_webhook),
             found.vendor_failing_limit,
             found.source,
             found.unmarked_period,

@@ -20,6 +20,7 @@ Every result matches exactly one row:
 | no status: a timeout | retryable | timed_out | no | retried |
 | no status: aborted by Relay, possibly sent | retryable | cut_short | unknown | retried as an internal failure |
 | blocked by the egress policy | permanent | refused | unknown | dead letter `refused` |
+| the same, for a handler or a vendor's event | retryable | refused | unknown | retried |
 | local error, nothing sent | deferred | local | unknown | handed back without using an attempt |
 | a queue: confirmed | success | accepted | yes | acked, or received if the endpoint acks explicitly |
 | a queue: throttled | retryable | throttled | yes | retried, and the endpoint is put on hold |
@@ -139,6 +140,8 @@ class StatusRules:
     retry_on: RetryOn = RetryOn.TRANSIENT
     success_statuses: tuple[int, ...] = ()
     honors_delivery_control: bool = False
+    # Whether to retry a delivery that the egress policy blocked, because its vendor will not send the event again.
+    retries_blocked: bool = False
 
 
 DEFAULT_STATUS_RULES = StatusRules()
@@ -364,7 +367,7 @@ def decide(  # noqa: PLR0913 - grouping the arguments would create an object for
         return Decision(classification.outcome_class, classification.reason, HandBack(HandBackReason.LOCAL), None)
     if classification is _CUT_SHORT:
         return _interrupted(internal_failure.delay_after_cut_short(retry, internal_failures, cut_short_tries))
-    if classification in _ALSO_RETRIED[rules.retry_on]:
+    if classification in _ALSO_RETRIED[rules.retry_on] or (classification is _REFUSED and rules.retries_blocked):
         classification = replace(classification, outcome_class=OutcomeClass.RETRYABLE)
     if rules.honors_delivery_control and classification is not _GONE and (control := _delivery_control(result)):
         return replace(_permanent_failure(_BY_CONTROL[control]), control=control)

@@ -93,6 +93,8 @@ class OutboundRequest:
     options: RequestOptions | None = None
     # Whether the operator's allowances for private networks are off, because a customer chose the URL.
     public_only: bool = False
+    # Whether RELAY_EGRESS_ALLOW_HOSTS applies. The dispatcher sets this as it sends, so no transport has to copy it.
+    uses_allowed_hosts: bool = False
 
 
 # This is a named tuple for speed.

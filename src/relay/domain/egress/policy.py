@@ -3,12 +3,16 @@
 A URL is checked when an endpoint is saved and again before each send. An address is checked after each DNS lookup and
 again when the socket is opened, which defeats DNS rebinding. Anything that cannot be parsed or classified is rejected.
 No setting allows multicast, broadcast or the unspecified address.
+
+`allow_hosts` lists exceptions to the other rules. An entry matches the URL's own host and port, never an address that
+another hostname resolves to.
 """
 
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass, replace
+from ipaddress import IPv4Address
 
 from relay.domain.egress.addresses import (
     Address,
@@ -49,6 +53,18 @@ NEVER_ALLOWED = frozenset(
 )
 """The address ranges that no setting can allow, because they do not identify a single receiver."""
 
+NEVER_ALLOWED_BY_HOST = NEVER_ALLOWED | {EgressRejectionReason.METADATA, EgressRejectionReason.TRANSITION}
+"""The address ranges that `allow_hosts` cannot allow. A transition address can stand for a metadata address."""
+
+_LOCALHOST = IPv4Address("127.0.0.1")
+
+_UNENCRYPTED = EgressRejection(
+    EgressRejectionReason.SCHEME,
+    "the connection must use TLS; set RELAY_REQUIRE_HTTPS=false to allow unencrypted connections",
+)
+_UNREADABLE_ADDRESS = EgressRejection(
+    EgressRejectionReason.UNREADABLE_ADDRESS, "the hostname resolves to an invalid address; check its DNS records"
+)
 _OWN_ADDRESS = EgressRejection(
     EgressRejectionReason.OWN_ADDRESS, "the address belongs to Relay itself; use the address of another server"
 )
@@ -68,12 +84,18 @@ class EgressPolicy:
     allowed_ports: frozenset[int] | None = frozenset({443})
     # Non-public ranges to allow. A cloud metadata service is allowed only if it is listed as a single address.
     allow_cidrs: tuple[Network, ...] = ()
-    # Relay's own addresses, which are rejected even if `allow_cidrs` includes them.
+    # Normalized `HOST:PORT` entries that may be private and unencrypted.
+    allow_hosts: frozenset[str] = frozenset()
+    # Relay's own addresses. Even a public one is rejected unless `allow_cidrs` or `allow_hosts` allows it.
     own_addresses: frozenset[Address] = frozenset()
+    # The ports that stay blocked on `own_addresses` in any case.
+    own_ports: frozenset[int] = frozenset()
     # Relay's own ports, which stay blocked on loopback even if `allow_cidrs` includes loopback.
     own_loopback_ports: frozenset[int] = frozenset()
     # For URLs that customers chose in the portal: `allow_cidrs` does not apply, and messages name no settings.
     public_only: bool = False
+    # For any URL in a customer's tenant: `allow_hosts` does not apply, and messages do not suggest it.
+    for_customer: bool = False
 
 
 def check_url(policy: EgressPolicy, url: str) -> ParsedUrl | EgressRejection:
@@ -85,52 +107,82 @@ def check_url(policy: EgressPolicy, url: str) -> ParsedUrl | EgressRejection:
     target = parse_url(url)
     if isinstance(target, EgressRejection):
         return target
-    return _check_scheme_and_port(policy, target) or _check_host(policy, target) or target
+    return _check_target(policy, target, _known_address(target), _check_scheme_and_port(policy, target)) or target
 
 
 def check_server(
-    policy: EgressPolicy, server: str, *, tls: bool, standard_ports: Collection[int]
+    policy: EgressPolicy,
+    server: str,
+    *,
+    tls: bool,
+    standard_ports: Collection[int],
+    addresses: Iterable[str] | None = None,
 ) -> ParsedUrl | EgressRejection:
-    """Check a broker's `HOST:PORT` like a URL. Its protocol's `standard_ports` are always allowed."""
-    if policy.require_https and not tls:
-        detail = "the connection must use TLS; set RELAY_REQUIRE_HTTPS=false to allow unencrypted connections"
-        return EgressRejection(EgressRejectionReason.SCHEME, detail)
+    """Check a broker's `HOST:PORT` like a URL, with its `addresses` if they are resolved.
+
+    Its protocol's `standard_ports` are always allowed.
+    """
     target = parse_url(f"https://{server}/")
     if isinstance(target, EgressRejection) or target.path != "/":
         return EgressRejection(EgressRejectionReason.HOST, "the server must be a valid hostname or address, and a port")
     if policy.allowed_ports is not None:
         policy = replace(policy, allowed_ports=policy.allowed_ports.union(standard_ports))
-    return check_url(policy, target.url)
+    by_url = _UNENCRYPTED if policy.require_https and not tls else _check_scheme_and_port(policy, target)
+    if addresses is None:
+        return _check_target(policy, target, _known_address(target), by_url) or target
+    return _check_resolved(policy, target, addresses, by_url) or target
 
 
 def check_address(policy: EgressPolicy, ip: str | bytes, port: int | None = None) -> EgressRejection | None:
     """Check an IP address (text or packed bytes) against the policy. Return the rejection, or None if it is allowed.
 
-    Pass `port` when you check just before connecting. Without it, a connection to one of Relay's own ports on loopback
-    is not detected.
+    This ignores `allow_hosts`, which needs the URL. Without `port`, Relay's own ports on loopback are not detected.
     """
     address = parse_ip_address(ip)
-    if address is None:
-        return EgressRejection(
-            EgressRejectionReason.UNREADABLE_ADDRESS,
-            "the hostname resolves to an invalid address; check its DNS records",
-        )
-    return _check_parsed_address(policy, address, port)
+    return _UNREADABLE_ADDRESS if address is None else _check_parsed_address(policy, address, port)
 
 
-def check_addresses(policy: EgressPolicy, addresses: Iterable[str | bytes]) -> EgressRejection | None:
-    """Check every address that a hostname resolved to, and return the first rejection.
+def check_addresses(policy: EgressPolicy, target: ParsedUrl, addresses: Iterable[str]) -> EgressRejection | None:
+    """Check a URL with every address that its host resolved to, and return the first rejection.
 
     One blocked address rejects the whole list. An empty list is also rejected.
     """
+    return _check_resolved(policy, target, addresses, _check_scheme_and_port(policy, target))
+
+
+def _check_resolved(
+    policy: EgressPolicy, target: ParsedUrl, addresses: Iterable[str], by_url: EgressRejection | None
+) -> EgressRejection | None:
     rejection: EgressRejection | None = EgressRejection(
         EgressRejectionReason.NO_ADDRESS, "the hostname has no address; add an A or AAAA record"
     )
-    for ip in addresses:
-        rejection = check_address(policy, ip)
+    for address in map(parse_ip_address, addresses):
+        rejection = _UNREADABLE_ADDRESS if address is None else _check_target(policy, target, address, by_url)
         if rejection is not None:
             return rejection
     return rejection
+
+
+def _check_target(
+    policy: EgressPolicy, target: ParsedUrl, address: Address | None, by_url: EgressRejection | None
+) -> EgressRejection | None:
+    """Apply the general rules, and then `allow_hosts`. `by_url` is the rejection of the scheme or port, if any."""
+    by_address = None if address is None else _check_parsed_address(policy, address, target.port)
+    rejection = by_url or by_address
+    if rejection is None or policy.for_customer or policy.public_only:
+        return rejection
+    is_listed = target.host_and_port in policy.allow_hosts
+    if address is not None:
+        special = classify(address)
+        if special is not None and special.reason in NEVER_ALLOWED_BY_HOST:
+            return (by_address or rejection) if is_listed else rejection
+        if _is_own_port(policy, address, target.port):
+            return _OWN_ADDRESS if is_listed else rejection
+    if is_listed:
+        return None
+    problem, _, other_remedy = rejection.detail.partition("; ")
+    remedy = f"for your own server, add {target.host_and_port} to RELAY_EGRESS_ALLOW_HOSTS"
+    return EgressRejection(rejection.reason, f"{problem}; {remedy}; otherwise, {other_remedy}")
 
 
 def _check_scheme_and_port(policy: EgressPolicy, target: ParsedUrl) -> EgressRejection | None:
@@ -145,12 +197,14 @@ def _check_scheme_and_port(policy: EgressPolicy, target: ParsedUrl) -> EgressRej
     return None
 
 
-def _check_host(policy: EgressPolicy, target: ParsedUrl) -> EgressRejection | None:
-    if target.address is not None:
-        return _check_parsed_address(policy, target.address, target.port)
-    if target.host == "localhost" or target.host.endswith(".localhost"):
-        return check_address(policy, "127.0.0.1", target.port)
-    return None
+def _known_address(target: ParsedUrl) -> Address | None:
+    return _LOCALHOST if target.host == "localhost" or target.host.endswith(".localhost") else target.address
+
+
+def _is_own_port(policy: EgressPolicy, address: Address, port: int | None) -> bool:
+    if address.is_loopback:
+        return port in policy.own_loopback_ports
+    return address in policy.own_addresses and port in policy.own_ports
 
 
 def _check_parsed_address(policy: EgressPolicy, address: Address, port: int | None) -> EgressRejection | None:
@@ -158,7 +212,9 @@ def _check_parsed_address(policy: EgressPolicy, address: Address, port: int | No
     if special is not None and special.reason in NEVER_ALLOWED:
         return _reject(special)
     if address in policy.own_addresses and not policy.allow_private:
-        return _OWN_ADDRESS
+        is_allowed = not policy.public_only and any(address in network for network in policy.allow_cidrs)
+        if not is_allowed or port is None or port in policy.own_ports:
+            return _OWN_ADDRESS
     if special is None or (policy.allow_private and special.reason in ALLOWED_IN_DEVELOPMENT):
         return None
     if policy.public_only:

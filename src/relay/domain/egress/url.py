@@ -56,6 +56,10 @@ class ParsedUrl:
     address: Address | None
     url: str
 
+    @property
+    def host_and_port(self) -> str:
+        return f"[{self.host}]:{self.port}" if ":" in self.host else f"{self.host}:{self.port}"
+
 
 class _Rejected(Exception):
     """An invalid URL. `parse_url` catches this exception and returns its `rejection`."""

@@ -255,7 +255,7 @@ def _default_channels(plan: Plan, tenant: TenantConfig, config: EndpointConfig) 
 def _read_new(ctx: Context, tenant: TenantConfig, fields: Fields) -> tuple[EndpointNew, EndpointConfig]:
     new = parse_body(EndpointNew, fields)
     new = with_defaults(for_own_endpoint(defaults_of(ctx.deps, tenant), new.event_types), new)
-    return new, validation.read_new(ctx.deps, new)
+    return new, validation.read_new(ctx, new)
 
 
 def _is_linked_to_vendor(endpoint: Endpoint) -> bool:

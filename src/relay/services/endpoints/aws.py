@@ -7,7 +7,7 @@ from typing import Any
 
 from pydantic import Field
 
-from relay.domain.delivery.request import ErrorClass
+from relay.domain.delivery.request import ErrorClass, OutboundRequest, SendResult
 from relay.domain.endpoints import portal
 from relay.domain.endpoints.config import EndpointConfig
 from relay.services.context import Context, query
@@ -86,7 +86,12 @@ async def _external_id(ctx: Context, *, by_customer: bool) -> str:
 async def _verify_role(ctx: Context, role: Role) -> None:
     runtime = ctx.deps.runtime
     deadline = runtime.monotonic() + VERIFICATION_SECONDS
-    attempt = Attempt(ctx.deps.send_request, runtime.monotonic, deadline, int(runtime.now().timestamp()))
+
+    async def send(request: OutboundRequest) -> SendResult:
+        request.uses_allowed_hosts = not ctx.egress.for_customer
+        return await ctx.deps.send_request(request)
+
+    attempt = Attempt(send, runtime.monotonic, deadline, int(runtime.now().timestamp()))
     try:
         await role.assume(attempt)
         is_protected = await role.requires_external_id(attempt)

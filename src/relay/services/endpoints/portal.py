@@ -23,8 +23,8 @@ from relay.web.problems import ErrorCode, FieldError, invalid, pointer, reject
 async def read_new(ctx: Context, new: EndpointNew) -> EndpointConfig:
     """Return the configuration of a new endpoint, within the rules for the caller."""
     if ctx.is_restricted:
-        validation.validate_url(ctx.deps, validation.requested_transport(new), new.url, public_only=True)
-    config = validation.read_new(ctx.deps, new)
+        validation.validate_url(ctx, validation.requested_transport(new), new.url, public_only=True)
+    config = validation.read_new(ctx, new)
     access.check_operator_fields(ctx, config)
     await transformation_rules.check_given(ctx, None, new.transformation)
     if ctx.customer_access is not None:
@@ -47,11 +47,11 @@ async def read_change(ctx: Context, endpoint: Endpoint, body: EndpointChange) ->
     if body.url is not None and body.url != current.url and MASK not in body.url:
         access.require_transport(allowed, current.transport, "url")
         if ctx.is_restricted:
-            validation.validate_url(ctx.deps, current.transport, body.url, public_only=True)
+            validation.validate_url(ctx, current.transport, body.url, public_only=True)
     # Accepting an unchanged secret would confirm a guess of the organization's password.
     for name in access.with_real_secrets(body):
         access.require_transport(allowed, current.transport, name)
-    change = validation.read_change(ctx.deps, current.transport, body)
+    change = validation.read_change(ctx, current.transport, body)
     await transformation_rules.check_given(ctx, current, body.transformation)
     await transformation_rules.check_takeover(ctx, endpoint, body.transformation)
     caps = await _load_caps(ctx) if ctx.is_restricted else None
@@ -132,7 +132,7 @@ def _check_same_format(expected: EndpointConfig, new: EndpointConfig, body: Endp
 def _check_public(ctx: Context, old: EndpointConfig | None, new: EndpointConfig) -> None:
     policy, urls = replace(ctx.deps.egress, public_only=True), portal.changed_urls(old, new)
     if "url" in urls:
-        validation.validate_url(ctx.deps, new.transport, new.url, public_only=True)
+        validation.validate_url(ctx, new.transport, new.url, public_only=True)
     if "token_url" in urls and isinstance(result := check_url(policy, urls["token_url"]), EgressRejection):
         raise reject(ErrorCode.URL_REFUSED, TOKEN_URL_PREFIX + result.detail, reason=str(result.reason))
     for name, field, value in access.plain_fields(new):

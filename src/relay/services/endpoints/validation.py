@@ -34,6 +34,7 @@ from relay.domain.endpoints.format_secrets import check_imported_secret
 from relay.domain.endpoints.own_format import check_format
 from relay.domain.endpoints.signing import InvalidSecret
 from relay.domain.vendors.options import InvalidOption
+from relay.services.context import Context
 from relay.services.deps import ServiceDeps
 from relay.services.endpoints import transformation_rules
 from relay.services.endpoints.credentials import check_authorization, read_declared, read_oauth2, read_tls, restore_url
@@ -49,19 +50,19 @@ _USERINFO = re.compile(r"[^/]*//[^?]*@")
 _USER_AGENT = re.compile(r"[!-~]([ -~]*[!-~])?")
 
 
-def read_new(deps: ServiceDeps, body: EndpointNew) -> EndpointConfig:
+def read_new(ctx: Context, body: EndpointNew) -> EndpointConfig:
     """Return the configuration for a new endpoint, generating a name if it has none."""
     transport, given = requested_transport(body), given_fields(body)
     _require_extra(DRIVERS[transport])
-    if errors := [*_limit_errors(deps, given), *_transport_errors(transport, body)]:
+    if errors := [*_limit_errors(ctx.deps, given), *_transport_errors(transport, body)]:
         raise invalid(errors)
     if _is_masked(transport, body.url):
         raise invalid_field("url", f"The URL contains the placeholder {MASK}. Send it in full.")
-    url, name_prefix = _read_url(deps, transport, body.url, body)
+    url, name_prefix = _read_url(ctx, transport, body.url, body)
     values: dict[str, Any] = {**DRIVERS[transport].defaults_for(url), **given}
-    in_flight = default_in_flight(deps, adaptive=values.get("adaptive_concurrency", False))
+    in_flight = default_in_flight(ctx.deps, adaptive=values.get("adaptive_concurrency", False))
     values |= {
-        "name": body.name or _generate_name(deps, name_prefix),
+        "name": body.name or _generate_name(ctx.deps, name_prefix),
         "url": url,
         "transport": transport,
         "max_in_flight": values.get("max_in_flight") or in_flight,
@@ -69,8 +70,8 @@ def read_new(deps: ServiceDeps, body: EndpointNew) -> EndpointConfig:
         "headers": _restored(body.headers, {}),
         "tls": read_tls(body.tls, None),
         "transformation": body.transformation and transformation_rules.merge(None, body.transformation),
-        "oauth2": read_oauth2(body.oauth2, None, deps.egress),
-        "credentials": read_declared(given_credentials(body), {}, deps.egress),
+        "oauth2": read_oauth2(body.oauth2, None, ctx.egress),
+        "credentials": read_declared(given_credentials(body), {}, ctx.egress),
     }
     config = _with_max_age(EndpointConfig(**values))
     _check_config(config)
@@ -117,7 +118,7 @@ def check_change(deps: ServiceDeps, body: EndpointChange) -> None:
         raise invalid(errors)
 
 
-def read_change(deps: ServiceDeps, transport: str, body: EndpointChange) -> ConfigChange:
+def read_change(ctx: Context, transport: str, body: EndpointChange) -> ConfigChange:
     """Return a function that applies the change to the endpoint's latest configuration."""
     changed = given_fields(body)
     if errors := _transport_errors(transport, body):
@@ -125,14 +126,12 @@ def read_change(deps: ServiceDeps, transport: str, body: EndpointChange) -> Conf
     if "source" in changed and body.source is None:
         changed.setdefault("sign_as_vendor", False)
     if body.url is not None and not _is_masked(transport, body.url):
-        changed["url"] = _read_url(deps, transport, body.url, body).url
-    return partial(_changed, deps=deps, body=body, changed=changed)
+        changed["url"] = _read_url(ctx, transport, body.url, body).url
+    return partial(_changed, ctx=ctx, body=body, changed=changed)
 
 
-def _changed(
-    newest: EndpointConfig, deps: ServiceDeps, body: EndpointChange, changed: Mapping[str, Any]
-) -> EndpointConfig:
-    values = {**changed, "credentials": read_declared(given_credentials(body), newest.credentials, deps.egress)}
+def _changed(newest: EndpointConfig, ctx: Context, body: EndpointChange, changed: Mapping[str, Any]) -> EndpointConfig:
+    values = {**changed, "credentials": read_declared(given_credentials(body), newest.credentials, ctx.egress)}
     if body.url == newest.url:
         values["url"] = newest.url  # Sending back a URL keeps its literals.
     elif body.url is not None and _is_masked(newest.transport, body.url):
@@ -146,11 +145,11 @@ def _changed(
     if "tls" in values:
         values["tls"] = read_tls(body.tls, newest.tls)
     if "oauth2" in values:
-        values["oauth2"] = read_oauth2(body.oauth2, newest.oauth2, deps.egress)
+        values["oauth2"] = read_oauth2(body.oauth2, newest.oauth2, ctx.egress)
     if "max_in_flight" in values:
         values["max_in_flight_is_explicit"] = True
-    elif "adaptive_concurrency" in values and has_default_in_flight(deps, newest):
-        values["max_in_flight"] = default_in_flight(deps, adaptive=values["adaptive_concurrency"])
+    elif "adaptive_concurrency" in values and has_default_in_flight(ctx.deps, newest):
+        values["max_in_flight"] = default_in_flight(ctx.deps, adaptive=values["adaptive_concurrency"])
     config = _with_max_age(replace(newest, **values))
     _check_config(config)
     return config
@@ -234,20 +233,20 @@ def _transport_errors(transport: str, body: EndpointNew | EndpointChange) -> lis
     return [FieldError(pointer(name), detail) for name, detail in option_errors(DRIVERS[transport], given)]
 
 
-def _read_url(deps: ServiceDeps, transport: str, text: str, body: EndpointNew | EndpointChange) -> ValidUrl:
-    valid = validate_url(deps, transport, text)
+def _read_url(ctx: Context, transport: str, text: str, body: EndpointNew | EndpointChange) -> ValidUrl:
+    valid = validate_url(ctx, transport, text)
     if body.keeps_url_literals and DRIVERS[transport].is_webhook:
         return valid._replace(url=keep_literals(valid.url, text))
     return valid
 
 
-def validate_url(deps: ServiceDeps, transport: str, url: str, *, public_only: bool = False) -> ValidUrl:
+def validate_url(ctx: Context, transport: str, url: str, *, public_only: bool = False) -> ValidUrl:
     driver = DRIVERS[transport]
     if driver.credentials and _USERINFO.match(url):
         detail = f"The URL contains a username or password. Put credentials in `{driver.credentials[0].name}` instead."
         raise reject(ErrorCode.URL_REFUSED, detail, reason=str(EgressRejectionReason.USERINFO))
-    policy = replace(deps.egress, public_only=True) if public_only else deps.egress
-    result = driver.validate_url(url, policy, deps.platforms)
+    policy = replace(ctx.egress, public_only=True) if public_only else ctx.egress
+    result = driver.validate_url(url, policy, ctx.deps.platforms)
     if isinstance(result, EgressRejection):
         raise reject(ErrorCode.URL_REFUSED, result.detail, reason=str(result.reason))
     return result

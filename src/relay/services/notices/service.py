@@ -206,7 +206,7 @@ def _read_url(ctx: Context, text: str) -> tuple[str, str | None]:
     """Return a URL as an endpoint stores it, and the token if the text is a chat's own webhook URL."""
     webhooks = filter(None, (each.split_webhook_url(text) for each in CHAT_TRANSPORTS.values()))
     url, token = next(webhooks, None) or (text, None)
-    return validate_url(ctx.deps, transport_for_url(url), url).url, token
+    return validate_url(ctx, transport_for_url(url), url).url, token
 
 
 async def _statuses(ctx: Context) -> list[RecipientStatus]:

@@ -55,7 +55,7 @@ _EARLIER_EVENTS = (
 
 def check_url(ctx: Context, url: str) -> str:
     """Return the URL as an endpoint stores it."""
-    return validation.validate_url(ctx.deps, DEFAULT_TRANSPORT, url, public_only=ctx.is_restricted).url
+    return validation.validate_url(ctx, DEFAULT_TRANSPORT, url, public_only=ctx.is_restricted).url
 
 
 async def create_first_endpoint(ctx: Context, source: SourceRow, url: str) -> SourceEndpoint:

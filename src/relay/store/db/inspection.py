@@ -37,6 +37,7 @@ class EndpointAddress:
     transport: str
     public_only: bool
     tenant: str
+    is_customer: bool = False
 
 
 @dataclass(frozen=True, slots=True)

@@ -70,7 +70,8 @@ limit $1;
 -- name: find_endpoints_to_probe
 -- parameters: name or null, id uuid or null
 -- index: endpoints_page or endpoints_pkey or endpoints_name or endpoints_every_name
-select e.id, e.name, e.url, coalesce(e.other_transport, e.transport::text) as transport, e.public_only, e.tenant
+select e.id, e.name, e.url, coalesce(e.other_transport, e.transport::text) as transport, e.public_only, e.tenant,
+       is_customer(e.tenant)
 from endpoints e
 where e.removed_at is null and not is_pulled(e.transport) and (e.name = $1 or e.id = $2)
 order by e.tenant, e.id;
