@@ -3,6 +3,7 @@
 from relay.app.wiring.notices import notice_stores
 from relay.app.wiring.runtime import system_runtime
 from relay.dispatcher.maintenance.notifier import Notifier
+from relay.domain.disk import MIB, DiskSpace, DiskStatus
 from relay.store.disk.forecast import DiskForecast
 from relay.store.maintenance.retention import DEFAULT_RETENTION
 
@@ -14,6 +15,8 @@ _TIMES = {
     "email_holds": "held_at",
     "email_recipients": "due_at refilled_at widespread_since widespread_until",
     "sources": "created_at",
+    "secrets": "created_at",
+    "rejections": "received_at",
 }
 _DOCUMENTS = {
     "email_recipients": "memory reported reported_dead_letters",
@@ -28,6 +31,15 @@ create or replace function pg_temp.shifted(document jsonb, by interval) returns 
                 else document end;
 end $$
 """
+
+
+class Disk:
+    """A volume whose space a test sets."""
+
+    available = 3000
+
+    async def status(self):
+        return DiskStatus(DiskSpace(6000 * MIB, (512 + self.available) * MIB), None)
 
 
 def create_notifier(harness, mailer=None, emit=lambda _: None, disk=None):

@@ -86,10 +86,10 @@ class SimulatedEndpoint:
         await self.harness.sql("select release_ordered(100)")
         claim = await claim_due(self.harness.queue, batch=batch, token=new_id(), lease_seconds=60.0)
         if claim.deliveries:
-            await self.harness.queue.record([self._attempt(each) for each in claim.deliveries])
+            await self.harness.queue.record([self.attempt(each) for each in claim.deliveries])
         return claim.deliveries
 
-    def _attempt(self, claimed):
+    def attempt(self, claimed):
         self.requests[claimed.id] += 1
         response = self.outage or (self.bad_status if claimed.type.endswith("bad") else 200)
         result = SendResult(status_code=response) if isinstance(response, int) else SendResult(error_class=response)

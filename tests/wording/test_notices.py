@@ -46,13 +46,13 @@ def test_longest_notices_fit_in_a_chat_message(number):
     reader = Reader("acct_" + "o" * 64, "o" * 100, "o" * 100, "https://relay.example.com/webhooks")
     names = {"tenant": "acct_" + "c" * 32, "customer": "c.@" * 700}
     endpoints = [
-        WatchedEndpoint(uuid4(), "n." * 31, description="d.@" * 700, last_error=error, **names)
+        WatchedEndpoint(uuid4(), "n." * 31, description="d.@" * 700, last_error=error, blocked_since=START, **names)
         for error in ("transformation_failed", "signing_failed", "refused_url", "tls_certificate") * 150
     ]
     rejection = max((each.message for each in Rejection), key=len)
     source = WatchedSource(uuid4(), "s." * 50, START, rejected=Rejected(9, START, START), rejection=rejection, **names)
     for kind, subjects in ((Kind.ENDPOINT_FAILING, endpoints), (Kind.SOURCE_REJECTING, [source] * 500)):
-        notice = write(reader, kind, *subjects[:number], affected=Affected(MAX_COUNTED, MAX_COUNTED))
+        notice = write(reader, kind, *subjects[:number], affected=Affected(MAX_COUNTED, MAX_COUNTED, START))
         assert len(notice.text) + len(notice.url) < MAX_CONTENT_LENGTH - 200
         assert max(map(len, notice.text.splitlines())) < 998
         assert number == 1 or f"{number} " in notice.text.splitlines()[0]
@@ -94,3 +94,9 @@ def test_widespread_failure_has_the_cause_the_counts_and_the_next_step(stage):
     text = write_widespread(TEAM, stage, failure, WORKING, 1234).text
     for fact in ("35 of 36", "0 of 36", "12:50", "tls_certificate", "1,234", "recover --since 2026-01-01T11:30:00Z"):
         assert fact in text
+
+
+@pytest.mark.parametrize(("reader", "customer"), [(TEAM, None), (TEAM, "Ada"), (CUSTOMER, "Ada")])
+def test_only_a_teams_own_blocked_endpoint_names_the_setting(reader, customer):
+    endpoint = WatchedEndpoint(uuid4(), "shop", reader.tenant, customer, last_error="refused_address")
+    assert ("RELAY_EGRESS_ALLOW_HOSTS" in write(reader, Kind.ENDPOINT_FAILING, endpoint).text) == (customer is None)

@@ -5,12 +5,20 @@ from datetime import UTC, datetime, timedelta
 from uuid import UUID
 
 import pytest
+from relay.domain.snapshots import OldSnapshot
 
 from relay.domain.auth.vendor_sources import Rejected
 from relay.domain.backups import BackupStatus
 from relay.domain.disk import MIB, DiskSpace, DiskStatus
 from relay.domain.notices.changes import Memory, RateLimit, retry_delay, review
-from relay.domain.notices.problems import Observer, has_operator_problem, needs_operator, remembered_subjects
+from relay.domain.notices.problems import (
+    Observer,
+    has_operator_problem,
+    needs_operator,
+    open_problems,
+    remembered_subjects,
+)
+from relay.domain.notices.rejections import FailingProducer, KeptMismatches, ProducerError
 from relay.domain.notices.subjects import (
     Backlog,
     DeadLetters,
@@ -43,11 +51,13 @@ class Listener:
         kinds = []
         while True:
             observer = Observer(self.memory, self.delay, self.held_at, at(minute), **self.options)
-            endpoints, sources, letters, installations = (
+            endpoints, sources, letters, installations, producers = (
                 tuple(each for each in subjects if isinstance(each, kind))
-                for kind in (WatchedEndpoint, WatchedSource, DeadLetters, Installation)
+                for kind in (WatchedEndpoint, WatchedSource, DeadLetters, Installation, FailingProducer)
             )
-            findings = [*observer.check_tenant(WatchedTenant("acct_a", endpoints, sources, *letters))]
+            findings = [
+                *observer.check_tenant(WatchedTenant("acct_a", endpoints, sources, *letters, producers=producers))
+            ]
             findings += [finding for each in installations for finding in observer.check_installation(each)]
             items, self.memory = review(findings, self.memory, at(minute), may_end=may_end)
             if not items:
@@ -132,9 +142,9 @@ def test_widespread_failure_does_not_hide_the_organizations_own_endpoint():
     assert Listener(held=10).hear(10, failing(0, disabled_at=at(5))) == ["endpoint_disabled"]
 
 
-def test_failure_from_before_a_resume_covers_other_trouble_only_if_it_was_reported():
+def test_failure_from_before_a_resume_covers_other_trouble_only_if_a_customer_heard_of_it():
     resumed = replace(failing(0), last_failed_at=None, dead_letters=letters(0), backlog=Backlog(at(0), is_growing=True))
-    unaware, aware = Listener(), Listener()
+    unaware, aware = Listener(), Listener(is_customer=True)
     assert unaware.hear(10, resumed) + unaware.hear(20, resumed) == ["dead_letters", "backlog_growing"]
     assert aware.hear(2, failing(0)) == ["endpoint_failing"]
     assert aware.hear(2 * DAY, resumed) + aware.hear(3 * DAY, resumed) == []
@@ -153,7 +163,8 @@ def test_failure_covers_its_dead_letters_retries_and_backlog():
     }
     kinds = [kind for minute in range(2, 3 * HOUR) for kind in listener.hear(minute, failing(0, **trouble))]
     recovered = replace(HEALTHY, **trouble | {"backlog": Backlog(at(0), is_growing=False)})
-    kinds += [kind for minute in (3 * HOUR, 4 * HOUR, 2 * DAY) for kind in listener.hear(minute, recovered)]
+    kinds += [kind for minute in range(3 * HOUR, 3 * HOUR + 30) for kind in listener.hear(minute, recovered)]
+    kinds += listener.hear(2 * DAY, replace(recovered, backlog=None))
     assert kinds + listener.hear(3 * DAY, HEALTHY) == ["endpoint_failing", "endpoint_recovered"]
     assert listener.hear(3 * DAY + 2, replace(HEALTHY, dead_letters=letters(3 * DAY))) == ["dead_letters"]
 
@@ -180,14 +191,19 @@ def test_event_that_fails_among_good_ones_is_not_the_endpoints_failure(dead_lett
     listener = Listener()
 
     def retried(minute):
-        return failing(minute - 10, fails_one_event=True, failing_event=FailingEvent(ID, at(0), at(minute - 10)))
+        return failing(minute - 10, fails_only_retries=True, failing_event=FailingEvent(ID, at(0), at(minute - 10)))
 
     kinds = [listener.hear(minute, retried(minute)) for minute in (HOUR, 2 * HOUR, 3 * HOUR)]
     kinds.append(listener.hear(5 * HOUR, replace(HEALTHY, dead_letters=dead_letters)))
     assert kinds == [[], ["event_failing"], [], [last]]
 
 
-def test_backlog_is_reported_only_if_it_keeps_growing():
+def test_shrinking_backlog_is_reported_after_an_hour():
+    listener, state = Listener(), replace(HEALTHY, backlog=Backlog(at(0), is_growing=False))
+    assert [minute for minute in range(2 * HOUR) if listener.hear(minute, state)] == [HOUR]
+
+
+def test_backlog_is_reported_early_only_if_it_keeps_growing():
     listener = Listener()
 
     def hear(minute, is_growing):
@@ -211,23 +227,36 @@ def source(accepted=None, rejected=None, **fields):
 @pytest.mark.parametrize(
     ("state", "first_minute"),
     [
-        (source(0, (2, 1, 2)), 2),
-        (source(None, (1, 1, 1)), 2),
-        (source(0, (1, 1, 1)), HOUR),
-        (source(1, (5, 0, 2)), HOUR + 1),
-        (source(3, (2, 1, 2)), None),
-        (source(None, (2, 1, 2), rejection=None), None),
+        (source(0, (3, 1, 2)), 2),
+        (source(0, (2, 1, 2)), None),
+        (source(0, (9, 1, 2), rejection_cause="signature_missing"), None),
+        (source(-2 * DAY, (9, -DAY, 0), rejection_cause="signature_missing"), 1),
+        (source(1, (5, 0, 2)), None),
+        (source(3, (3, 1, 2)), None),
+        (source(None, (3, 1, 2), rejection=None), None),
+        (source(3, (3, 1, 2), mismatches=KeptMismatches(3, at(1), at(2))), 2),
+        (source(0, (3, 1, 2), rejection_cause="signature_mismatch", keeps_rejected=True), None),
     ],
-    ids=["series", "first request", "stray", "accepted within the series", "accepted since", "fixed"],
+    ids=[
+        "series",
+        "strays",
+        "junk",
+        "a day of junk",
+        "accepted within",
+        "accepted since",
+        "fixed",
+        "kept",
+        "discarded",
+    ],
 )
-def test_source_is_reported_once_it_only_rejects(state, first_minute):
+def test_source_is_reported_for_lasting_rejections(state, first_minute):
     listener = Listener(delay=HOUR)
-    assert [minute for minute in range(2 * HOUR) if listener.hear(minute, state)] == [first_minute] * bool(first_minute)
+    assert [minute for minute in range(1, DAY) if listener.hear(minute, state)] == [first_minute] * bool(first_minute)
 
 
 def test_customer_keeps_its_delay_for_a_rejecting_source():
     listener = Listener(delay=HOUR, is_customer=True)
-    assert [listener.hear(minute, source(0, (2, 1, 2))) for minute in (HOUR, HOUR + 1)] == [[], ["source_rejecting"]]
+    assert [listener.hear(minute, source(0, (3, 1, 2))) for minute in (HOUR, HOUR + 1)] == [[], ["source_rejecting"]]
 
 
 def test_silence_is_reported_unless_rejections_explain_it():
@@ -258,6 +287,55 @@ def test_failing_backups_are_reported_and_recover():
     assert needs_operator(broken)
     assert (listener.hear(0, broken), has_operator_problem(listener.memory)) == (["backup_failing"], True)
     assert listener.hear(1, Installation(None, BackupStatus())) == ["backup_recovered"]
+
+
+def test_overdue_backup_gets_time_to_finish():
+    overdue = Installation(None, BackupStatus(directory="/b", age=timedelta(days=3), last_at=at(-3 * DAY)))
+    listener = Listener()
+    assert [listener.hear(minute, overdue) for minute in (0, HOUR)] == [[], ["backup_failing"]]
+
+
+@pytest.mark.parametrize(
+    ("state", "kind", "is_released"),
+    [
+        (failing(0, misses_events=True), "endpoint_failing", True),
+        (failing(0, misses_events=True, disabled_at=at(1)), "endpoint_disabled", True),
+        (replace(HEALTHY, dead_letters=letters(0), blocked_since=at(0)), "dead_letters", True),
+        (source(1, mismatches=KeptMismatches(3, at(0), at(9 * DAY))), "source_rejecting", False),
+        (FailingProducer(ID, "app", ProducerError.SCHEMA, "a", 9, at(0), at(9 * DAY)), "producer_failing", False),
+        (Installation(None, BackupStatus(), OldSnapshot(1, "", "", 10**6, None, None)), "old_snapshot", False),
+    ],
+)
+def test_only_a_team_gets_reminders_and_only_after_an_upgrade(state, kind, is_released):
+    team, *others = (
+        [each for minute in range(HOUR, 9 * DAY, HOUR) for each in listener.hear(minute, state)]
+        for listener in (Listener(), Listener(is_customer=True), Listener(is_upgrading=True))
+    )
+    assert (team, others) == ([kind] * 9, [[kind] * is_released] * 2)
+
+
+def test_lost_start_and_end_are_repeated_daily_until_they_arrive():
+    listener = Listener()
+    for start, state, kind in ((2, failing(0), "endpoint_failing"), (3 * DAY, HEALTHY, "endpoint_recovered")):
+        assert listener.hear(start, state) == [kind]
+        listener.memory = listener.memory.awaiting(listener.memory.reports, ID)
+        assert [listener.hear(start + wait, state) for wait in (DAY - 1, DAY)] == [[], [kind]]
+        listener.memory = listener.memory.awaiting(listener.memory.reports, ID).confirming({ID})
+        assert listener.hear(start + 2 * DAY, state) == []
+
+
+def test_new_cause_after_a_success_is_news_three_times_a_day():
+    listener = Listener()
+    assert [len(listener.hear(2 + n, failing(0, last_error=f"http_50{n}"))) for n in range(2)] == [1, 0]
+    heard = [len(listener.hear(10 * n + 2, failing(10 * n, last_error=f"http_50{n}"))) for n in range(1, 6)]
+    assert heard == [1, 1, 1, 0, 0]
+
+
+def test_failure_that_starts_to_block_is_news():
+    listener, blocked = Listener(), failing(0, dead_letters=letters(25), blocked_since=at(25))
+    assert [len(listener.hear(*each)) for each in ((2, failing(0)), (30, blocked), (40, blocked))] == [1, 1, 0]
+    (finding,) = open_problems(WatchedTenant("acct_a", (blocked,)), at(30))
+    assert finding.problem.is_blocking
 
 
 def test_retries_back_off():

@@ -23,6 +23,7 @@ def failure(minutes, is_reported=False):
         (failure(3), FAILING, 3, Stage.STARTED),
         (failure(3), WORKING, 60, Stage.STARTED),
         (failure(3, is_reported=True), FAILING, 60, None),
+        (failure(3, is_reported=True), FAILING, 24 * 60, Stage.CONTINUES),
         (failure(3, is_reported=True), WORKING, 12, None),
         (failure(3, is_reported=True), WORKING, 13, Stage.ENDED),
     ],

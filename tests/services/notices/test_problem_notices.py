@@ -2,8 +2,9 @@
 
 import asyncio
 import json
+import re
 from dataclasses import replace
-from datetime import timedelta
+from datetime import datetime, timedelta
 from urllib.parse import urlsplit
 
 import pytest
@@ -11,7 +12,6 @@ import pytest
 from relay.dispatcher.maintenance.notifier import TURN_SECONDS
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
-from relay.domain.disk import MIB, DiskSpace, DiskStatus
 from relay.domain.notices.changes import TEAM_LIMIT
 from relay.store.backup.status import BackupStore
 from relay.store.maintenance.service_settings import save_service_settings
@@ -23,21 +23,12 @@ from tests.store.timeouts import DEADLINE
 from tests.support.asgi import call
 from tests.support.credentials import bearer
 from tests.support.failing import exhaust, fail_script, succeed
-from tests.support.notices import create_notifier, pass_time
+from tests.support.notices import Disk, create_notifier, pass_time
 from tests.support.organizations import UIDS, create_organization
 from tests.support.pull import Consumer
 from tests.support.vendor_requests import signed_request, vendor_secret
 
 BASE_URL = "https://relay.example.com"
-
-
-class Disk:
-    """A volume whose space a test sets."""
-
-    available = 3000
-
-    async def status(self):
-        return DiskStatus(DiskSpace(6000 * MIB, (512 + self.available) * MIB), None)
 
 
 class Team:
@@ -263,18 +254,68 @@ async def create_stripe(harness, **fields):
     return send
 
 
-async def test_source_that_only_rejects(harness, team):
+async def test_source_that_only_rejects_and_keeps_nothing(harness, team):
     await team.subscribe()
-    send = await create_stripe(harness)
+    send = await create_stripe(harness, keep_rejected=False)
     for _ in range(3):
         assert [await send(), await send(secret="whsec_wrong")] == [200, 401]
         assert await team.hear(5) == []
     assert [await send(secret="whsec_wrong") for _ in range(2)] == [401, 401]
     assert await team.hear() == ["chat source_rejecting"]
-    assert all(fact in team.notice["text"] for fact in ("payments", "3 requests", "signature", "--retry"))
+    assert all(fact in team.notice["text"] for fact in ("payments", "3 requests", "signature"))
     await send()
     assert await team.hear() == ["chat source_accepting"]
+
+
+async def test_kept_mismatches_are_a_problem_until_they_are_gone(harness, team):
+    await team.subscribe()
+    send = await create_stripe(harness)
+    for _ in range(5):
+        assert [await send(secret="whsec_wrong"), await send()] == [401, 200]
+    assert await team.hear(2) == ["chat source_rejecting"]
     assert "--retry" in team.notice["text"]
+    await send()
+    assert await team.hear(60) == []
+    await harness.sql("delete from rejections")
+    assert await team.hear() == ["chat source_accepting"]
+
+
+async def test_newer_kinds_are_stored_where_the_previous_release_does_not_read(harness, team):
+    await team.subscribe()
+    await harness.sql("select record_producer_errors('acct_default', 'billing', 'schema', 'invoice.paid', 50)")
+    await harness.sql("update producer_errors set first_at = first_at - interval '5 minutes'")
+    assert [await team.hear(), await team.hear()] == [["chat producer_failing"], []]
+    assert await harness.count("email_recipients where memory -> 'reports' = '{}'") == 1
+    await harness.sql("delete from producer_errors")
+    assert await team.hear() == ["chat producer_recovered"]
+
+
+@pytest.mark.parametrize(("is_vendor", "shortest", "longest"), [(False, 20, 30), (True, 72 * 60, 74 * 60)])
+async def test_notice_has_the_end_of_the_retries(harness, team, is_vendor, shortest, longest):
+    await team.subscribe()
+    if is_vendor:
+        await (await create_stripe(harness))()
+    else:
+        await harness.create()
+        await harness.post_event()
+    await harness.attempt(DeliveryTransition.RETRY, OutcomeClass.RETRYABLE, status_code=500, reason="500")
+    assert await team.hear(2) == ["chat endpoint_failing"]
+    since, until = map(datetime.fromisoformat, re.findall(r"(\S+ \S+) UTC", team.notice["text"]))
+    assert shortest <= (until - since) / timedelta(minutes=1) <= longest
+
+
+async def test_dead_letter_gets_reminders_only_while_it_blocks(harness, team):
+    await team.subscribe()
+    await harness.create(ordering="key")
+    for key, result in (("a", exhaust), ("b", succeed)):
+        await harness.post_event(Relay_Ordering_Key=key)
+        await harness.sql("select release_ordered(100)")
+        await result(harness)
+    assert [await team.hear(2), await team.hear(25 * 60)] == [["chat dead_letters"], []]
+    await harness.post_event(Relay_Ordering_Key="a")
+    assert [await team.hear(days * 24 * 60) for days in (0, 1, 8)] == [["chat dead_letters"]] * 3
+    await harness.send("POST", "/v1/dead-letters/discard", {})
+    assert await team.hear() == ["chat dead_letters_cleared"]
 
 
 async def test_source_that_goes_silent(harness, team):

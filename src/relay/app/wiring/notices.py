@@ -12,6 +12,7 @@ from relay.portability.imports import LazyModule
 from relay.settings import Settings
 from relay.store.backup.status import BackupStore
 from relay.store.db.database import Database
+from relay.store.db.snapshots import SnapshotStore
 from relay.store.disk.forecast import DiskForecast
 from relay.store.notices.problems import ProblemStore
 from relay.store.notices.recipients import RecipientStore
@@ -25,7 +26,12 @@ else:
 
 def notice_stores(database: Database, disk: DiskForecast) -> NoticeStores:
     return NoticeStores(
-        RecipientStore(database), ProblemStore(database), NoticeSetup(database), BackupStore(database), disk
+        RecipientStore(database),
+        ProblemStore(database),
+        NoticeSetup(database),
+        BackupStore(database),
+        disk,
+        SnapshotStore(database),
     )
 
 
@@ -34,4 +40,4 @@ def create_notifier(settings: Settings, stores: NoticeStores, runtime: Runtime, 
     mailer = None
     if settings.smtp_url is not None and settings.email_from is not None:
         mailer = smtp.Mailer(smtp.SmtpServer.from_url(settings.smtp_url), settings.email_from, private_cas(settings))
-    return Notifier(stores, mailer, runtime, emit)
+    return Notifier(stores, mailer, runtime, emit, settings.retry)

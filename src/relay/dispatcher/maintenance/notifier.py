@@ -12,15 +12,17 @@ from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID
 
 from relay.dispatcher.maintenance.runner import MaintenanceLoop, Round
+from relay.domain.delivery.backoff import DEFAULT, RetryPolicy
 from relay.domain.notices.changes import Item, Memory, retry_delay, review
 from relay.domain.notices.notice import EmailFailed, EmailRejected, MailServerUnavailable, Notice
-from relay.domain.notices.problems import Observer, has_operator_problem, needs_operator, remembered_subjects
+from relay.domain.notices.problems import Observer, Topic, has_operator_problem, needs_operator, remembered_subjects
 from relay.domain.notices.subjects import Installation, WatchedEndpoint, WatchedTenant
 from relay.domain.notices.widespread import Stage, due_stage
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.customers import CustomerActivity
 from relay.domain.telemetry.events import EmailNotSent, EmailSent, Listener, Loop
 from relay.store.backup.status import BackupStore
+from relay.store.db.snapshots import SnapshotStore
 from relay.store.disk.forecast import DiskForecast
 from relay.store.notices.problems import ProblemStore, Suspect
 from relay.store.notices.recipients import Recipient, RecipientStore
@@ -49,13 +51,14 @@ class NoticeStores(NamedTuple):
     setup: NoticeSetup
     backups: BackupStore
     disk: DiskForecast
+    snapshots: SnapshotStore
 
 
 class _Due(NamedTuple):
-    """A notice if one is due, the number of things that it lists, and the recipient's memory afterward."""
+    """A notice if one is due, the keys of the problems that it lists, and the recipient's memory afterward."""
 
     notice: Notice | None
-    listed: int
+    keys: Sequence[str]
     memory: Memory
 
 
@@ -67,6 +70,7 @@ class Notifier:
     mailer: Mailer | None
     runtime: Runtime
     emit: Listener
+    retry: RetryPolicy = DEFAULT
 
     def loop(self) -> MaintenanceLoop:
         return MaintenanceLoop(Loop.NOTIFIER, self.step, INTERVAL_SECONDS, MAX_INTERVAL_SECONDS)
@@ -79,7 +83,8 @@ class Notifier:
         suspects = await stores.problems.suspects(operators)
         if not suspects:
             return Round()
-        check = _Check(self, operators, (await stores.setup.settings()).base_url, self.mailer)
+        base_url = (await stores.setup.settings()).base_url
+        check = _Check(self, operators, base_url, self.mailer, await stores.problems.is_upgrading())
         groups = {owner: list(group) for owner, group in groupby(suspects, attrgetter("owner"))}
         # Sending can take long, and an outage must be on record before another dispatcher blames customers for it.
         activity = {
@@ -94,7 +99,7 @@ class Notifier:
 
 
 async def _read_installation(stores: NoticeStores) -> Installation:
-    return Installation(await stores.disk.status(), await stores.backups.status())
+    return Installation(await stores.disk.status(), await stores.backups.status(), await stores.snapshots.slowing())
 
 
 @dataclass(slots=True)
@@ -105,6 +110,7 @@ class _Check:
     operators: Collection[str]
     base_url: str | None
     mailer: Mailer | None
+    is_upgrading: bool
 
     @property
     def has_mailer(self) -> bool:
@@ -140,32 +146,44 @@ class _Check:
         stores, memory, now = self.notifier.stores, recipient.memory, recipient.read_at
         # An end must not overtake a start that an endpoint has yet to receive.
         may_end, failure = not recipient.awaits_last_notice, recipient.widespread
-        if failure and (stage := due_stage(failure, activity, now)) and (may_end or stage is Stage.STARTED):
+        # An earlier release erases the time of the last notice, so there is no reminder while one runs.
+        stage = failure and due_stage(failure, activity, now, now if self.is_upgrading else memory.widespread_sent_at)
+        if failure and stage and (may_end or stage is not Stage.ENDED):
             undelivered = await stores.problems.count_customers_failures(tenant.id, others.recovery_start(failure))
-            return _Due(others.write_widespread(reader, stage, failure, activity, undelivered), 0, memory)
+            notice = others.write_widespread(reader, stage, failure, activity, undelivered)
+            return _Due(notice, (), replace(memory, widespread_sent_at=now))
         if recipient.is_rate_limited:
-            return _Due(None, 0, memory)
+            return _Due(None, (), memory)
         if recipient.is_test_due:
-            return _Due(others.write_test(reader, recipient.delay), 0, memory)
+            return _Due(others.write_test(reader, recipient.delay), (), memory)
+        memory = memory.confirming(recipient.arrived)
         observer = Observer(
-            memory, recipient.delay, recipient.held_at, now, recipient.is_customer, recipient.endpoint_id
+            memory,
+            recipient.delay,
+            recipient.held_at,
+            now,
+            recipient.is_customer,
+            recipient.endpoint_id,
+            self.is_upgrading,
         )
         findings = list(observer.check_tenant(tenant))
         if tenant.id in self.operators or has_operator_problem(memory):
             own = observer.check_installation(await _read_installation(stores))
             findings += [each if tenant.id in self.operators else replace(each, problem=None) for each in own]
         items, memory = review(findings, memory, now, may_end=may_end)
-        return _Due(await self._write(reader, items) if items else None, len(items), memory)
+        return _Due(await self._write(reader, items) if items else None, [each.finding.key for each in items], memory)
 
     async def _write(self, reader: Reader, items: Sequence[Item]) -> Notice:
         problems, subject = self.notifier.stores.problems, items[0].finding.subject
         if isinstance(subject, Installation):
             return others.write_installation(reader, items[0], subject)
         if isinstance(subject, WatchedTenant):
+            if items[0].finding.key == Topic.PRODUCERS:
+                return others.write_producers(reader, items[0], subject.producers)
             return others.write_unrouted(reader, items[0], *await problems.count_unrouted(subject.id))
         listed = [each.finding.subject for each in items[: lists.MAX_LISTED]]
-        affected = await problems.count_deliveries([each.id for each in listed if isinstance(each, WatchedEndpoint)])
-        return lists.write_list(reader, items, affected)
+        endpoints = [each.id for each in listed if isinstance(each, WatchedEndpoint)]
+        return lists.write_list(reader, items, await problems.count_deliveries(endpoints, self.notifier.retry))
 
     async def _send(self, recipient: Recipient, reader: Reader, due: _Due) -> bool:
         """Store the recipient's memory, and return whether a notice was tried."""
@@ -176,7 +194,7 @@ class _Check:
                 await store.remember(recipient, token, due.memory)
             return False
         if recipient.endpoint_id is not None:
-            return await store.publish(recipient, token, due.notice, due.memory)
+            return await store.publish(recipient, token, due.notice, due.memory, due.keys)
         if self.mailer is None:
             return False
         lease = await store.lease(recipient, token, timedelta(seconds=2 * self.mailer.timeout))
@@ -193,5 +211,5 @@ class _Check:
                 return False
         else:
             await store.record_sent(recipient, lease, due.notice.kind, due.memory)
-            emit(EmailSent(recipient.tenant, due.listed))
+            emit(EmailSent(recipient.tenant, len(due.keys)))
         return True

@@ -3,15 +3,17 @@
 Notices are not queued. Each reports a difference between the present problems and the recipient's memory of its earlier
 notices. A delayed notice is therefore never out of date, and only a reported problem is followed by its end.
 
+A problem is open while its condition holds. It is reported again each day if it has grown or its notice did not arrive.
 A problem that keeps returning must stay away for longer before it counts as ended, so flapping causes few notices.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 from typing import NamedTuple
+from uuid import UUID
 
 from relay.domain.notices.notice import Kind
 from relay.domain.notices.subjects import Subject
@@ -20,6 +22,11 @@ DEFAULT_NOTIFY_AFTER_SECONDS = 3_600
 TEAM_NOTIFY_AFTER_SECONDS = 120
 """The default delay for a tenant that is not a customer."""
 MAX_NOTIFY_AFTER_SECONDS = 30 * 86_400
+
+REMINDER_TIME = timedelta(days=1)
+
+MAX_NEWS = 3
+"""How often a problem's change of cause is reported within `REMINDER_TIME`."""
 
 RETURN_TIME = timedelta(days=1)
 """A problem has returned if it starts again within this time of its end."""
@@ -57,7 +64,10 @@ class Problem:
     """A problem that exists now. It is due once it has lasted for `delay`.
 
     With `needs_confirmation`, the delay counts only the time for which every check has found it. `latest` is the time
-    of its newest evidence. If it `is_worse` than its last notice said, it is reported again.
+    of its newest evidence. If it `is_worse` than its last notice said, it is reported again at once.
+
+    It gets a reminder if it `grew_at` a time after its last notice. A problem that holds up events grows all the time.
+    It is news if it starts again with another `cause`, or once a dead letter `is_blocking` later events.
     """
 
     kind: Kind
@@ -66,6 +76,9 @@ class Problem:
     needs_confirmation: bool = False
     latest: datetime | None = None
     is_worse: bool = False
+    grew_at: datetime | None = None
+    cause: str | None = None
+    is_blocking: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -84,7 +97,10 @@ class Finding:
 
 @dataclass(frozen=True, slots=True)
 class Report:
-    """The last notice about a problem's start, and its end. `since` is None if release 0.4.0 sent the notice."""
+    """The last notice about a problem's start, and its end. `since` is None if release 0.4.0 sent the notice.
+
+    `unconfirmed` is the receipt of a notice to an endpoint, until it arrives. `news` has the times of recent news.
+    """
 
     kind: Kind
     since: datetime | None
@@ -93,10 +109,21 @@ class Report:
     returns: int = 0
     over_since: datetime | None = None
     ended_at: datetime | None = None
+    cause: str | None = None
+    is_blocking: bool = False
+    news: tuple[datetime, ...] = ()
+    unconfirmed: UUID | None = None
 
     @property
     def settle_time(self) -> timedelta:
         return SETTLE_TIMES[min(self.returns, len(SETTLE_TIMES) - 1)]
+
+    def needs_reminder(self, now: datetime, grew_at: datetime | None = None) -> bool:
+        has_grown = grew_at is not None and grew_at > self.sent_at
+        return now >= self.sent_at + REMINDER_TIME and (has_grown or self.unconfirmed is not None)
+
+    def recent_news(self, now: datetime) -> tuple[datetime, ...]:
+        return tuple(each for each in self.news if now < each + REMINDER_TIME)
 
 
 @dataclass(frozen=True, slots=True)
@@ -105,10 +132,23 @@ class Memory:
 
     reports: Mapping[str, Report] = field(default_factory=dict)
     suspected: Mapping[str, datetime] = field(default_factory=dict)
+    widespread_sent_at: datetime | None = None
 
     def open_report(self, key: str) -> Report | None:
         report = self.reports.get(key)
         return report if report is not None and report.ended_at is None else None
+
+    def unfinished(self) -> set[str]:
+        """Return the keys of the problems whose end has yet to reach the recipient."""
+        return {key for key, each in self.reports.items() if each.ended_at is None or each.unconfirmed}
+
+    def awaiting(self, keys: Collection[str], receipt: UUID | None) -> Memory:
+        """Record the notice that carries these reports."""
+        changed = {key: replace(self.reports[key], unconfirmed=receipt) for key in keys}
+        return replace(self, reports={**self.reports, **changed})
+
+    def confirming(self, arrived: Collection[UUID]) -> Memory:
+        return self.awaiting([key for key, each in self.reports.items() if each.unconfirmed in arrived], None)
 
 
 class Item(NamedTuple):
@@ -144,8 +184,10 @@ def review(findings: Sequence[Finding], memory: Memory, now: datetime, *, may_en
             over_since = None if is_due else previous.over_since or (now if finding.is_over else None)
             reports[finding.key] = previous = replace(previous, over_since=over_since)
             if may_end and finding.is_over and over_since and now >= over_since + previous.settle_time:
-                due.append(Item(finding.end, finding, replace(previous, ended_at=now), previous))
-        if problem is not None and (previous is None or problem.is_worse):
+                due.append(Item(finding.end, finding, replace(previous, sent_at=now, ended_at=now), previous))
+        elif finding.is_over and (ended := reports.get(finding.key)) and ended.needs_reminder(now):
+            due.append(Item(finding.end, finding, replace(ended, sent_at=now), ended))
+        if problem is not None and (previous is None or _needs_repeating(problem, previous, now)):
             item = Item(problem.kind, finding, _start(problem, reports.get(finding.key), now), previous)
             if is_due:
                 due.append(item)
@@ -153,14 +195,28 @@ def review(findings: Sequence[Finding], memory: Memory, now: datetime, *, may_en
                 joining.append(item)
     kind = min((each.kind for each in due), key=list(Kind).index, default=None)
     items = [each for each in (*due, *joining) if each.kind is kind]
-    return Review(items, Memory(reports | {each.finding.key: each.report for each in items}, suspected))
+    reports |= {each.finding.key: each.report for each in items}
+    return Review(items, replace(memory, reports=reports, suspected=suspected))
+
+
+def _needs_repeating(problem: Problem, last: Report, now: datetime) -> bool:
+    has_news = _is_news(problem, last) and len(last.recent_news(now)) < MAX_NEWS
+    return problem.is_worse or has_news or last.needs_reminder(now, problem.grew_at)
+
+
+def _is_news(problem: Problem, last: Report) -> bool:
+    has_new_cause = problem.cause not in (None, last.cause) and problem.since > last.sent_at
+    return has_new_cause or (problem.is_blocking and not last.is_blocking)
 
 
 def _start(problem: Problem, last: Report | None, now: datetime) -> Report:
-    if last is not None and last.ended_at is None:
-        return replace(last, kind=problem.kind, sent_at=now, latest=problem.latest)
-    returns = last.returns + 1 if last and last.ended_at and now < last.ended_at + RETURN_TIME else 0
-    return Report(problem.kind, problem.since, now, problem.latest, returns)
+    new = Report(problem.kind, problem.since, now, problem.latest, cause=problem.cause, is_blocking=problem.is_blocking)
+    if last is None or (last.ended_at and now >= last.ended_at + RETURN_TIME):
+        return new
+    news = last.recent_news(now) + ((now,) if _is_news(problem, last) else ())
+    if last.ended_at is None:
+        return replace(new, since=last.since, returns=last.returns, news=news)
+    return replace(new, returns=last.returns + 1, news=news)
 
 
 def retry_delay(earlier_failures: int, *, is_rejected: bool) -> timedelta:

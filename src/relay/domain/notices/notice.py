@@ -13,6 +13,7 @@ class Kind(StrEnum):
     DISK_FULL = "disk_full"
     WIDESPREAD_FAILURE = "widespread_failure"
     SOURCE_REJECTING = "source_rejecting"
+    PRODUCER_FAILING = "producer_failing"
     ENDPOINT_DISABLED = "endpoint_disabled"
     ENDPOINT_FAILING = "endpoint_failing"
     DEAD_LETTERS = "dead_letters"
@@ -22,9 +23,11 @@ class Kind(StrEnum):
     EVENT_FAILING = "event_failing"
     DISK_LOW = "disk_low"
     BACKUP_FAILING = "backup_failing"
+    OLD_SNAPSHOT = "old_snapshot"
 
     WIDESPREAD_FAILURE_ENDED = "widespread_failure_ended"
     SOURCE_ACCEPTING = "source_accepting"
+    PRODUCER_RECOVERED = "producer_recovered"
     ENDPOINT_RECOVERED = "endpoint_recovered"
     DEAD_LETTERS_CLEARED = "dead_letters_cleared"
     UNROUTED_EVENTS_CLEARED = "unrouted_events_cleared"
@@ -33,6 +36,7 @@ class Kind(StrEnum):
     EVENT_FAILING_ENDED = "event_failing_ended"
     DISK_RECOVERED = "disk_recovered"
     BACKUP_RECOVERED = "backup_recovered"
+    OLD_SNAPSHOT_ENDED = "old_snapshot_ended"
 
 
 class Notice(NamedTuple):

@@ -1,7 +1,7 @@
 """Find the problems that a recipient should hear about.
 
 One cause gives one notice. The dead letters, retries and backlog of a failing endpoint are therefore part of its
-failure, and a source that rejects its requests is not also silent.
+failure, and a source that rejects its requests is not also silent. The reminders of that one problem cover the rest.
 """
 
 from __future__ import annotations
@@ -12,16 +12,15 @@ from datetime import datetime, timedelta
 from enum import StrEnum
 from uuid import UUID
 
+from relay.domain.backups import BackupState
 from relay.domain.disk import DiskState, DiskStatus
-from relay.domain.notices.changes import MEMORY_TIME, Finding, Memory, Problem
+from relay.domain.notices.changes import MEMORY_TIME, REMINDER_TIME, Finding, Memory, Problem
 from relay.domain.notices.notice import Kind
 from relay.domain.notices.subjects import DeadLetters, Installation, WatchedEndpoint, WatchedSource, WatchedTenant
+from relay.domain.vendors.outcomes import Rejection
 
 RECOVERY_TIME = timedelta(minutes=10)
 """The time after a widespread failure that an organization has to re-enable endpoints before they are reported."""
-
-REMINDER_TIME = timedelta(days=1)
-"""Further dead letters are reported at most this often."""
 
 FAILING_EVENT_TIME = timedelta(hours=2)
 
@@ -30,10 +29,25 @@ BACKLOG_WINDOW = timedelta(minutes=5)
 """A backlog of `BACKLOG_AGE` is growing if its arrivals exceed its departures within this window."""
 BACKLOG_TIME = BACKLOG_WINDOW + timedelta(minutes=1)
 """It must keep growing for this long, so that the window no longer includes an outage or a pause that has ended."""
+LONG_BACKLOG_TIME = timedelta(minutes=30)
+"""A shrinking backlog is a problem once it is this old, and is reported if it stays so for as long again."""
 
 REJECTING_TIME = timedelta(minutes=1)
-STRAY_TIME = timedelta(hours=1)
-"""A single rejected request counts as a stray until its source has accepted nothing for this long."""
+MIN_REJECTED = 3
+"""Fewer rejections in a row may be strays."""
+JUNK_TIME = timedelta(days=1)
+"""Requests that a scanner could have sent count only if a source gets nothing else for this long."""
+
+_MISMATCHES = (
+    Rejection.SECRET_MISSING,
+    Rejection.SECRET_UNREADABLE,
+    Rejection.SIGNATURE_MISMATCH,
+    Rejection.URL_SIGNATURE_MISMATCH,
+)
+_JUNK = (Rejection.METHOD_NOT_ALLOWED, Rejection.SIGNATURE_MISSING, Rejection.SIGNATURE_MALFORMED)
+
+BACKUP_TIME = timedelta(hours=1)
+"""How long an overdue backup may take after Relay was stopped for days."""
 
 DISK_MARGIN = 0.8
 """Low disk space has ended once this share of the available space would be enough."""
@@ -49,6 +63,8 @@ class Topic(StrEnum):
     REJECTING = "rejecting"
     SILENT = "silent"
     UNROUTED = "unrouted"
+    PRODUCERS = "producers"
+    SNAPSHOT = "snapshot"
     DISK = "disk"
     BACKUP = "backup"
 
@@ -58,23 +74,30 @@ class Topic(StrEnum):
 
 def remembered_subjects(memory: Memory) -> set[UUID]:
     """Return the endpoints and sources whose problems have yet to end."""
-    return {UUID(key.partition(":")[2]) for key in memory.reports if ":" in key and memory.open_report(key)}
+    return {UUID(key.partition(":")[2]) for key in memory.unfinished() if ":" in key}
 
 
 def has_operator_problem(memory: Memory) -> bool:
-    return any(map(memory.open_report, (Topic.DISK, Topic.BACKUP)))
+    return not memory.unfinished().isdisjoint((Topic.DISK, Topic.BACKUP, Topic.SNAPSHOT))
 
 
 def needs_operator(installation: Installation) -> bool:
     has_space = installation.disk is None or installation.disk.state is DiskState.OK
-    return not has_space or installation.backups.failing_since is not None
+    return not has_space or installation.backups.problem_since is not None or installation.snapshot is not None
+
+
+def open_problems(tenant: WatchedTenant, now: datetime) -> list[Finding]:
+    """Return a tenant's problems, whether or not they have lasted long enough for a notice."""
+    observer = Observer(Memory(), timedelta(), now - MEMORY_TIME, now)
+    return [each for each in observer.check_tenant(tenant) if each.problem is not None]
 
 
 @dataclass(frozen=True, slots=True)
 class Observer:
     """A recipient's view at one moment. If the recipient is an endpoint, that is `own_endpoint`.
 
-    `held_at` is the last time of a widespread failure in its organization.
+    `held_at` is the last time of a widespread failure in its organization. While Relay `is_upgrading`, an earlier
+    release shares the memory, and would end or forget any problem that it does not know.
     """
 
     memory: Memory
@@ -83,8 +106,20 @@ class Observer:
     now: datetime
     is_customer: bool = False
     own_endpoint: UUID | None = None
+    is_upgrading: bool = False
+
+    @property
+    def _hears_everything(self) -> bool:
+        return not (self.is_customer or self.is_upgrading)
 
     def check_tenant(self, tenant: WatchedTenant) -> Iterator[Finding]:
+        for finding in self._check_subjects(tenant):
+            if (problem := finding.problem) is None or self._hears_everything:
+                yield finding
+            else:  # There is no news, and only further dead letters get a reminder.
+                yield replace(finding, problem=replace(problem, grew_at=problem.latest, cause=None, is_blocking=False))
+
+    def _check_subjects(self, tenant: WatchedTenant) -> Iterator[Finding]:
         for endpoint in tenant.endpoints:
             if endpoint.id != self.own_endpoint:
                 yield self._check_endpoint(endpoint)
@@ -93,13 +128,26 @@ class Observer:
             yield from self._check_source(source)
         unrouted = Finding(Topic.UNROUTED, tenant, Kind.UNROUTED_EVENTS_CLEARED)
         yield from self._check_dead_letters(unrouted, Kind.UNROUTED_EVENTS, tenant.unrouted, self.now - MEMORY_TIME)
+        yield self._check_producers(tenant)
 
     def check_installation(self, installation: Installation) -> Iterator[Finding]:
         disk = Finding(Topic.DISK, installation, Kind.DISK_RECOVERED)
         yield disk if installation.disk is None else self._check_disk(disk, installation.disk)
-        since = installation.backups.failing_since
-        problem = None if since is None else Problem(Kind.BACKUP_FAILING, since)
-        yield Finding(Topic.BACKUP, installation, Kind.BACKUP_RECOVERED, problem, is_over=problem is None)
+
+        backups = installation.backups
+        finding = Finding(Topic.BACKUP, installation, Kind.BACKUP_RECOVERED, is_over=backups.problem_since is None)
+        if since := backups.problem_since if self._hears_everything else backups.failing_since:
+            problem = Problem(Kind.BACKUP_FAILING, since, grew_at=self.now)
+            if backups.state is BackupState.OVERDUE:
+                problem = replace(problem, delay=BACKUP_TIME, needs_confirmation=True)
+            finding = replace(finding, problem=problem)
+        yield finding
+
+        snapshot = installation.snapshot
+        finding = Finding(Topic.SNAPSHOT, installation, Kind.OLD_SNAPSHOT_ENDED, is_over=snapshot is None)
+        if snapshot is not None and snapshot.is_lasting and self._hears_everything:
+            finding = replace(finding, problem=Problem(Kind.OLD_SNAPSHOT, self.now, grew_at=self.now))
+        yield finding
 
     def _check_disk(self, finding: Finding, disk: DiskStatus) -> Finding:
         if disk.state is DiskState.OK:
@@ -111,29 +159,31 @@ class Observer:
             self.memory.open_report(finding.key),
         )
         is_worse = report is not None and (report.kind, kind) == (Kind.DISK_LOW, Kind.DISK_FULL)
-        return replace(finding, problem=Problem(kind, self.now, is_worse=is_worse))
+        return replace(finding, problem=Problem(kind, self.now, is_worse=is_worse, grew_at=self.now))
 
     def _check_endpoint(self, endpoint: WatchedEndpoint) -> Finding:
         finding = Finding(Topic.ENDPOINT.key(endpoint.id), endpoint, Kind.ENDPOINT_RECOVERED)
-        failing_since, disabled_at = endpoint.failing_since, endpoint.disabled_at
+        failing_since, failed_at, disabled_at = endpoint.failing_since, endpoint.last_failed_at, endpoint.disabled_at
+        report = self.memory.open_report(finding.key)
         if disabled_at is not None:
             if self._is_held(endpoint, disabled_at) and self.now < self.held_at + RECOVERY_TIME:
                 return finding
-            report = self.memory.open_report(finding.key)
-            since, is_worse = (
-                min(failing_since or disabled_at, disabled_at),
-                bool(report and report.latest != disabled_at),
-            )
-            return replace(
-                finding, problem=Problem(Kind.ENDPOINT_DISABLED, since, latest=disabled_at, is_worse=is_worse)
-            )
-        if failing_since is None:
+            since = min(failing_since or disabled_at, disabled_at)
+            is_worse = bool(report and report.latest != disabled_at)
+            problem = Problem(Kind.ENDPOINT_DISABLED, since, latest=disabled_at, is_worse=is_worse)
+        elif failing_since is None:
             return replace(finding, is_over=endpoint.is_ok)
+        elif endpoint.fails_only_retries:
+            return replace(finding, is_over=bool(report and failing_since > report.sent_at))
         # After a widespread failure, a working endpoint still counts as failing until its next attempt.
-        has_failed_again = endpoint.last_failed_at is not None and not self._is_held(endpoint, endpoint.last_failed_at)
-        if endpoint.can_fix and has_failed_again and not endpoint.fails_one_event:
-            return replace(finding, problem=Problem(Kind.ENDPOINT_FAILING, failing_since, self.delay))
-        return finding
+        elif endpoint.can_fix and failed_at is not None and not self._is_held(endpoint, failed_at):
+            is_blocking = endpoint.blocked_since is not None
+            problem = Problem(Kind.ENDPOINT_FAILING, failing_since, self.delay, is_blocking=is_blocking)
+        else:
+            return finding
+        letters = endpoint.dead_letters
+        grew_at = self.now if endpoint.misses_events else letters.last_at if letters else None
+        return replace(finding, problem=replace(problem, grew_at=grew_at, cause=endpoint.last_error))
 
     def _is_held(self, endpoint: WatchedEndpoint, failed_at: datetime) -> bool:
         """Return whether a widespread failure covers this one. Its notice is only about customers."""
@@ -141,14 +191,19 @@ class Observer:
 
     def _check_deliveries(self, endpoint: WatchedEndpoint) -> Iterator[Finding]:
         """Find the problems of an endpoint that works for most events."""
-        explained_until = self._explained_until(endpoint)
+        is_down, is_blocked = self._is_down(endpoint), endpoint.blocked_since is not None
+        explained_until = self.now + MEMORY_TIME if is_down else self._explained_until(endpoint)
         letters = Finding(Topic.DEAD_LETTERS.key(endpoint.id), endpoint, Kind.DEAD_LETTERS_CLEARED)
-        yield from self._check_dead_letters(letters, Kind.DEAD_LETTERS, endpoint.dead_letters, explained_until)
+        if is_blocked and not is_down and self._hears_everything and (dead := endpoint.dead_letters):
+            problem = Problem(Kind.DEAD_LETTERS, dead.first_at, self.delay, latest=dead.last_at)
+            yield replace(letters, problem=replace(problem, grew_at=self.now, is_blocking=True))
+        else:
+            yield from self._check_dead_letters(letters, Kind.DEAD_LETTERS, endpoint.dead_letters, explained_until)
 
         retried = Finding(Topic.FAILING_EVENT.key(endpoint.id), endpoint, Kind.EVENT_FAILING_ENDED)
         event, report = endpoint.failing_event, self.memory.open_report(retried.key)
         if event is not None and self.now >= event.since + FAILING_EVENT_TIME:
-            problem = Problem(Kind.EVENT_FAILING, event.since, self.delay)
+            problem = Problem(Kind.EVENT_FAILING, event.since, self.delay, grew_at=event.grew_at)
             yield replace(retried, problem=problem) if event.last_tried_at > explained_until else retried
         elif self.memory.open_report(letters.key) or not (
             report and endpoint.dead_letters and endpoint.dead_letters.last_at > max(report.sent_at, explained_until)
@@ -157,25 +212,28 @@ class Observer:
 
         backlog = endpoint.backlog
         waiting = Finding(Topic.BACKLOG.key(endpoint.id), endpoint, Kind.BACKLOG_CLEARED, is_over=backlog is None)
-        if backlog is not None and backlog.is_growing and self.now > explained_until:
-            delay = max(BACKLOG_TIME, self.delay - BACKLOG_AGE)
-            waiting = replace(
-                waiting, problem=Problem(Kind.BACKLOG_GROWING, backlog.since, delay, needs_confirmation=True)
-            )
+        is_explained = is_blocked or self.now <= explained_until
+        if backlog and not is_explained and (backlog.is_growing or self.now >= backlog.since + LONG_BACKLOG_TIME):
+            delay = max(BACKLOG_TIME if backlog.is_growing else LONG_BACKLOG_TIME, self.delay - BACKLOG_AGE)
+            problem = Problem(Kind.BACKLOG_GROWING, backlog.since, delay, needs_confirmation=True, grew_at=self.now)
+            waiting = replace(waiting, problem=problem)
         yield waiting
 
-    def _explained_until(self, endpoint: WatchedEndpoint) -> datetime:
-        """Return the time up to which an endpoint's trouble is part of a failure, or follows from a user's action."""
-        key = Topic.ENDPOINT.key(endpoint.id)
+    def _is_down(self, endpoint: WatchedEndpoint) -> bool:
+        """Return whether all of an endpoint's trouble is part of a failure, or follows from a user's action."""
         # A resumed endpoint is not reported as failing until its next attempt, which may never come.
-        is_known = endpoint.last_failed_at is not None or self.memory.open_report(key) is not None
-        if not endpoint.is_active or (endpoint.failing_since is not None and is_known and not endpoint.fails_one_event):
-            return self.now + MEMORY_TIME
+        was_reported = self.is_customer and self.memory.open_report(Topic.ENDPOINT.key(endpoint.id)) is not None
+        is_failing = endpoint.failing_since is not None and (endpoint.last_failed_at is not None or was_reported)
+        return not endpoint.is_active or (is_failing and not endpoint.fails_only_retries)
+
+    def _explained_until(self, endpoint: WatchedEndpoint) -> datetime:
+        """Return the time up to which the notices about an earlier failure cover an endpoint's trouble."""
         times = [self.now - MEMORY_TIME]
         if endpoint.customer is not None:
             times.append(self.held_at)
-        if report := self.memory.reports.get(key):
-            times.append(report.ended_at or report.sent_at + REMINDER_TIME)
+        if report := self.memory.reports.get(Topic.ENDPOINT.key(endpoint.id)):
+            is_overdue = self._hears_everything and self.now >= report.sent_at + REMINDER_TIME
+            times.append(report.ended_at or (report.sent_at if is_overdue else report.sent_at + REMINDER_TIME))
         return max(times)
 
     def _check_dead_letters(
@@ -184,28 +242,47 @@ class Observer:
         if letters is None:
             yield replace(finding, is_over=True)
         elif letters.last_at > explained_until:
-            report = self.memory.open_report(finding.key)
-            is_worse = bool(report and letters.last_at > report.sent_at and self.now >= report.sent_at + REMINDER_TIME)
-            problem = Problem(kind, letters.first_at, self.delay, latest=letters.last_at, is_worse=is_worse)
+            problem = Problem(kind, letters.first_at, self.delay, latest=letters.last_at, grew_at=letters.last_at)
             yield replace(finding, problem=problem)
-        elif (
-            letters.last_at > self.now - MEMORY_TIME
-        ):  # Older ones are forgotten, so that their expiry is no good news.
+        # Older ones are forgotten, so that their expiry is no good news.
+        elif letters.last_at > self.now - MEMORY_TIME:
             yield finding
 
+    @property
+    def _rejecting_delay(self) -> timedelta:
+        return self.delay if self.is_customer else min(self.delay, REJECTING_TIME)
+
+    def _check_producers(self, tenant: WatchedTenant) -> Finding:
+        finding = Finding(Topic.PRODUCERS, tenant, Kind.PRODUCER_RECOVERED, is_over=not tenant.producers)
+        if not (tenant.producers and self._hears_everything):
+            return finding
+        since, newest = max((each.first_at, each.id) for each in tenant.producers)
+        grew_at = max(each.last_at for each in tenant.producers)
+        problem = Problem(Kind.PRODUCER_FAILING, since, self._rejecting_delay, grew_at=grew_at, cause=str(newest))
+        return replace(finding, problem=problem)
+
+    def _check_rejections(self, source: WatchedSource, quiet_since: datetime) -> Finding:
+        """Report kept mismatches. Other rejections count only while the source accepts nothing."""
+        finding = Finding(Topic.REJECTING.key(source.id), source, Kind.SOURCE_ACCEPTING)
+        rejected, cause = source.rejected, source.rejection_cause
+        if self._hears_everything and source.mismatches is not None:
+            since, until = source.mismatches.first_at, source.mismatches.last_at
+        elif (
+            rejected is None
+            or rejected.until < quiet_since
+            or (self._hears_everything and source.keeps_rejected and cause in _MISMATCHES)
+        ):
+            return replace(finding, is_over=True)
+        else:
+            since, until = rejected.since, rejected.until
+            is_series = rejected.count >= MIN_REJECTED and since > quiet_since and until > self.now - MEMORY_TIME
+            if not is_series or source.rejection is None or (cause in _JUNK and until < since + JUNK_TIME):
+                return finding
+        return replace(finding, problem=Problem(Kind.SOURCE_REJECTING, since, self._rejecting_delay, grew_at=until))
+
     def _check_source(self, source: WatchedSource) -> Iterator[Finding]:
-        accepted_at, rejected = source.accepted_at, source.rejected
-        quiet_since = accepted_at or source.created_at
-        rejecting = Finding(Topic.REJECTING.key(source.id), source, Kind.SOURCE_ACCEPTING)
-        if rejected is None or rejected.until < quiet_since:
-            rejecting = replace(rejecting, is_over=True)
-        elif source.rejection is not None and rejected.until > self.now - MEMORY_TIME:
-            # Gateways count in batches, so a series can include an accepted request. Only its last one is certain.
-            is_series = rejected.count > 1 and rejected.since > quiet_since
-            if is_series or accepted_at is None or self.now >= accepted_at + STRAY_TIME:
-                since = rejected.since if is_series else rejected.until
-                delay = self.delay if self.is_customer else min(self.delay, REJECTING_TIME)
-                rejecting = replace(rejecting, problem=Problem(Kind.SOURCE_REJECTING, since, delay))
+        quiet_since = source.accepted_at or source.created_at
+        rejecting = self._check_rejections(source, quiet_since)
         yield rejecting
 
         if source.expect_every_seconds is not None:
@@ -213,5 +290,7 @@ class Observer:
             report, limit = self.memory.open_report(silent.key), timedelta(seconds=source.expect_every_seconds)
             if self.now < quiet_since + limit:
                 yield replace(silent, is_over=bool(report and report.since and quiet_since > report.since))
+            elif rejecting.problem and source.rejected and source.rejected.until > quiet_since:
+                yield silent
             else:
-                yield silent if rejecting.problem else replace(silent, problem=Problem(Kind.SOURCE_SILENT, quiet_since))
+                yield replace(silent, problem=Problem(Kind.SOURCE_SILENT, quiet_since))

@@ -9,6 +9,8 @@ from uuid import UUID
 from relay.domain.auth.vendor_sources import Rejected
 from relay.domain.backups import BackupStatus
 from relay.domain.disk import DiskStatus
+from relay.domain.notices.rejections import FailingProducer, KeptMismatches
+from relay.domain.snapshots import OldSnapshot
 
 MAX_COUNTED = 100_000
 """A notice's counts stop here."""
@@ -16,10 +18,14 @@ MAX_COUNTED = 100_000
 
 @dataclass(frozen=True, slots=True)
 class Affected:
-    """The numbers of events that wait to be delivered, and of dead letters."""
+    """The numbers of events that wait to be delivered, and of dead letters.
+
+    `retries_until` is about when the oldest failing event gets its last attempt.
+    """
 
     waiting: int = 0
     dead: int = 0
+    retries_until: datetime | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,11 +38,12 @@ class DeadLetters:
 
 @dataclass(frozen=True, slots=True)
 class FailingEvent:
-    """An endpoint's oldest delivery that is being retried."""
+    """An endpoint's oldest delivery that is being retried. The newest such delivery first failed at `grew_at`."""
 
     receipt_id: UUID
     since: datetime
     last_tried_at: datetime
+    grew_at: datetime | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,7 +60,8 @@ class WatchedEndpoint:
 
     `can_fix` is false if its failure is for another tenant to fix. `disabled_at` is set only if Relay disabled it.
     `last_failed_at` is set only if it is active, and has failed since it last succeeded or was resumed. With
-    `fails_one_event`, those failures are all retries of an event that had failed before.
+    `fails_only_retries`, those failures are all retries of events that had failed before. It `misses_events` if some
+    wait, or if it skips them. `blocked_since` is the time of a dead letter that blocks later events.
     """
 
     id: UUID
@@ -68,7 +76,9 @@ class WatchedEndpoint:
     failing_since: datetime | None = None
     last_failed_at: datetime | None = None
     last_error: str | None = None
-    fails_one_event: bool = False
+    fails_only_retries: bool = False
+    misses_events: bool = False
+    blocked_since: datetime | None = None
     disabled_at: datetime | None = None
     dead_letters: DeadLetters | None = None
     failing_event: FailingEvent | None = None
@@ -92,6 +102,9 @@ class WatchedSource:
     rejected: Rejected | None = None
     rejection: str | None = None
     has_kept_requests: bool = False
+    rejection_cause: str | None = None
+    keeps_rejected: bool = False
+    mismatches: KeptMismatches | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -102,14 +115,16 @@ class WatchedTenant:
     endpoints: tuple[WatchedEndpoint, ...] = ()
     sources: tuple[WatchedSource, ...] = ()
     unrouted: DeadLetters | None = None
+    producers: tuple[FailingProducer, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
 class Installation:
-    """The disk and the backups. `disk` is None in a process that cannot see the embedded database's volume."""
+    """The operator's concerns. `disk` is None in a process that cannot see the embedded database's volume."""
 
     disk: DiskStatus | None
     backups: BackupStatus
+    snapshot: OldSnapshot | None = None
 
 
 Subject = WatchedEndpoint | WatchedSource | WatchedTenant | Installation

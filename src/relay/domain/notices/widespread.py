@@ -1,7 +1,7 @@
 """Decide when to tell an organization that a widespread failure has started or ended.
 
 Each recipient gets both notices, in that order, even if the mail server was down for the whole failure. A failure that
-returns before its end was reported counts as the same failure.
+returns before its end was reported counts as the same failure. While it lasts, there is a daily reminder.
 """
 
 from __future__ import annotations
@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 from enum import Enum, auto
 
+from relay.domain.notices.changes import REMINDER_TIME
 from relay.domain.telemetry.customers import CustomerActivity
 
 MIN_DURATION = timedelta(minutes=3)
@@ -20,9 +21,10 @@ QUIET_TIME = timedelta(minutes=10)
 
 
 class Stage(Enum):
-    """The two notices about a widespread failure."""
+    """The notices about a widespread failure."""
 
     STARTED = auto()
+    CONTINUES = auto()
     ENDED = auto()
 
 
@@ -36,8 +38,12 @@ class WidespreadFailure:
     is_reported: bool
 
 
-def due_stage(failure: WidespreadFailure, current: CustomerActivity, now: datetime) -> Stage | None:
-    """Return the notice that is due, if any."""
+def due_stage(
+    failure: WidespreadFailure, current: CustomerActivity, now: datetime, sent_at: datetime | None = None
+) -> Stage | None:
+    """Return the notice that is due, if any. `sent_at` is the time of the last one, if that is known."""
     if not failure.is_reported:
         return Stage.STARTED if failure.until - failure.since >= MIN_DURATION else None
-    return Stage.ENDED if not current.is_widespread and now - failure.until >= QUIET_TIME else None
+    if current.is_widespread:
+        return Stage.CONTINUES if now >= max(sent_at or failure.since, failure.since) + REMINDER_TIME else None
+    return Stage.ENDED if now - failure.until >= QUIET_TIME else None

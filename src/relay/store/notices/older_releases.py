@@ -1,13 +1,13 @@
 """Share a recipient's memory with release 0.4.0, which emails about endpoints and dead letters from its own columns.
 
 Those columns decide whether an endpoint's failure has been reported, so neither release repeats the other's email.
-Remove this module when support for upgrades from 0.4.0 ends.
+Release 0.5.0 shares the memory, but cannot read newer kinds. Remove this module when upgrades from those two end.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import replace
+from dataclasses import asdict, replace
 from datetime import datetime
 from uuid import UUID
 
@@ -32,6 +32,13 @@ def read_memory(memory: Memory, failures: Reported, dead_letters: Reported, now:
         if dead_at is not None and dead_at > now - MEMORY_TIME and memory.open_report(key) is None:
             reports[key] = Report(Kind.DEAD_LETTERS, None, dead_at, dead_at)
     return replace(memory, reports=reports)
+
+
+def stored_form(memory: Memory) -> dict[str, object]:
+    """Move the newer kinds to a field that 0.5.0 ignores. The statement `available_recipients` moves them back."""
+    stored = asdict(memory)
+    newer = {key: stored["reports"].pop(key) for key in (Topic.PRODUCERS, Topic.SNAPSHOT) if key in memory.reports}
+    return stored | {"newer_reports": newer}
 
 
 def write_memory(memory: Memory) -> tuple[Reported, Reported]:

@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
-from datetime import datetime
+from datetime import datetime, timedelta
 from typing import NamedTuple
 from uuid import UUID
 
+import asyncpg
 import msgspec
 
+from relay.domain.delivery.backoff import RetryPolicy, planned_retries
+from relay.domain.delivery.vendor_retries import VENDOR_MARK, event_policy, with_vendor_policy
 from relay.domain.notices.changes import MEMORY_TIME
 from relay.domain.notices.problems import BACKLOG_AGE, BACKLOG_WINDOW
 from relay.domain.notices.subjects import MAX_COUNTED, Affected, WatchedTenant
@@ -54,13 +58,16 @@ class ProblemStore:
                 )
         return tenants
 
+    async def is_upgrading(self) -> bool:
+        return bool(await self._database.fetch_value("has_older_notifiers"))
+
     async def operators(self) -> list[str]:
         """Return the tenants that hear about the disk and the backups."""
         return list(await self._database.fetch_value("operators_tenants"))
 
-    async def count_deliveries(self, endpoints: Sequence[UUID]) -> dict[UUID, Affected]:
+    async def count_deliveries(self, endpoints: Sequence[UUID], retry: RetryPolicy) -> dict[UUID, Affected]:
         rows = await self._database.fetch("count_affected_deliveries", list(endpoints), MAX_COUNTED)
-        return {row["id"]: Affected(row["waiting"], row["dead"]) for row in rows}
+        return {row["id"]: Affected(row["waiting"], row["dead"], _retries_until(row, retry)) for row in rows}
 
     async def count_unrouted(self, tenant: str) -> tuple[int, int]:
         """Return the number of unrouted events, and how many of the latest named no customer."""
@@ -69,3 +76,15 @@ class ProblemStore:
 
     async def count_customers_failures(self, organization: str, since: datetime) -> int:
         return int(await self._database.fetch_value("count_customers_failures", organization, since, MAX_COUNTED))
+
+
+def _retries_until(row: asyncpg.Record, default: RetryPolicy) -> datetime | None:
+    if row["failing_since"] is None:
+        return None
+    try:
+        policy = with_vendor_policy(default, json.loads(row["retry"] or "{}"))
+        _, seconds = planned_retries(event_policy(policy, [VENDOR_MARK] if row["is_vendor_event"] else []))
+    except (AttributeError, KeyError, TypeError):  # The dispatcher reports an unusable `retry`.
+        return None
+    until: datetime = row["failing_since"] + timedelta(seconds=seconds)
+    return min(until, row["expires_at"] or until)

@@ -5,29 +5,8 @@
 -- index: endpoint_state_failing or endpoint_state_failing_since, disabled_periods_open, endpoints_pkey, tenants_pkey, endpoints_notified
 -- Return the tenants that have recipients and may be due a notice, with the endpoints and sources to check. An
 -- organization is included while any of its customers is failing, and comes before them.
-with recursive unrouted (tenant, at) as (
-    (select r.tenant, r.unrouted_at from receipts r where r.unrouted_at is not null
-     order by r.tenant desc, r.unrouted_at desc limit 1)
-    union all
-    select n.* from unrouted p cross join lateral (
-        select r.tenant, r.unrouted_at from receipts r where r.unrouted_at is not null and r.tenant < p.tenant
-        order by r.tenant desc, r.unrouted_at desc limit 1
-    ) n
-), suspects (tenant, subject) as (
-    select x.tenant, x.endpoint_id from suspect_endpoints(now() - $1::interval, now() - $2::interval) x
-    union
-    select (select t.parent from tenants t where t.id = e.tenant), null from (
-        select s.endpoint_id from endpoint_state s where s.failing_since is not null
-        union all select p.endpoint_id from disabled_periods p where p.enabled_at is null and p.cause <> 'manual'
-    ) f
-    cross join lateral (select e0.tenant from endpoints e0 where e0.id = f.endpoint_id offset 0) e
-    union
-    select source_owner(s), s.id from sources s
-    where s.removed_at is null and s.provider is not null and (
-        (s.rejected ->> 'until')::timestamptz > greatest(last_accepted_at(s), now() - $1::interval)
-        or coalesce(last_accepted_at(s), s.created_at) + s.expect_every_seconds * interval '1 second' <= now())
-    union
-    select u.tenant, null from unrouted u where u.at > now() - $1::interval
+with suspects (tenant, subject) as (
+    select x.tenant, x.subject from suspect_subjects($1::interval, $2::interval) x
     union
     select r.tenant, null from email_recipients r where r.is_test_due or has_open_problems(r)
     union
@@ -57,13 +36,16 @@ select jsonb_build_object(
             'id', s.id, 'name', source_name(s.name), 'created_at', s.created_at, 'tenant', s.tenant,
             'customer', (select c.name from tenants c where c.id = s.tenant and c.kind = 'customer'),
             'accepted_at', last_accepted_at(s.whole), 'expect_every_seconds', s.expect_every_seconds,
-            'rejected', s.rejected,
+            'rejected', s.rejected, 'rejection_cause', s.last_rejection ->> 'cause', 'mismatches', kept_mismatches(s.whole),
+            'keeps_rejected', s.keep_rejected is not false
+                              and ((s.not_kept ->> 'until')::timestamptz >= (s.rejected ->> 'since')::timestamptz) is not true,
             'rejection', case when s.last_rejection ->> 'cause' <> 'secret_missing' or s.secret_id is null
                               then s.last_rejection ->> 'detail' end,
             'has_kept_requests', exists (select from rejections j where j.source_id = s.id and j.retried_at is null))
         from unnest(x.ids) as v (id)
         cross join lateral (select s0 as whole, s0.* from sources s0 where s0.id = v.id offset 0) s
         where s.removed_at is null and source_owner(s.whole) = t.id order by s.name),
+    'producers', case when t.parent is null then failing_producers(t.id) else '[]' end,
     'unrouted', (
         select jsonb_build_object('first_at', min(r.unrouted_at), 'last_at', max(r.unrouted_at)) from receipts r
         where r.tenant = t.id and r.unrouted_at is not null and t.parent is null having min(r.unrouted_at) is not null)
@@ -71,6 +53,11 @@ select jsonb_build_object(
 from unnest($1::text[]) as w (id)
 cross join lateral (select t0 as whole, t0.id, t0.parent from tenants t0 where t0.id = w.id offset 0) t
 left join subjects x on x.viewer = t.id;
+
+-- name: has_older_notifiers
+-- parameters:
+-- index:
+select (oldest_running_schema() < release_schema('0.6.0')) is true;
 
 -- name: operators_tenants
 -- parameters:
@@ -82,7 +69,8 @@ where k.revoked_at is null and (k.expires_at is null or k.expires_at > now()) an
 -- name: count_affected_deliveries
 -- parameters: endpoints uuid[], limit
 -- index: deliveries_leased
--- Count each endpoint's waiting deliveries and dead letters, up to the limit.
+-- Count each endpoint's waiting deliveries and dead letters, up to the limit. Add what decides the retries of its oldest
+-- failing event.
 select v.id, (
     select count(*) from (
         select from deliveries d where d.endpoint_id = v.id and d.status = 'in_flight'
@@ -93,8 +81,11 @@ select v.id, (
     select count(*) from (
         select from deliveries d where d.endpoint_id = v.id and d.status = 'dead' and d.discarded_at is null limit $2
     ) l
-) as dead
-from unnest($1::uuid[]) as v (id);
+) as dead, e.retry::text, f.since as failing_since, is_vendor_event(f.journal_day, f.receipt_id) as is_vendor_event,
+f.since + e.max_age_seconds * interval '1 second' as expires_at
+from unnest($1::uuid[]) as v (id)
+left join lateral (select e0.retry, e0.max_age_seconds from endpoints e0 where e0.id = v.id offset 0) e on true
+left join lateral jsonb_to_record(oldest_failing_event(v.id)) as f (since timestamptz, journal_day date, receipt_id uuid) on true;
 
 -- name: count_unrouted_events
 -- parameters: tenant, limit

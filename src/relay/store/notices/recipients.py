@@ -46,6 +46,7 @@ class Recipient:
     notify_after_seconds: int | None
     held_at: datetime
     stored_memory: Memory
+    arrived: frozenset[UUID]
     reported: Reported
     reported_dead_letters: Reported
     failures: int
@@ -109,10 +110,12 @@ class RecipientStore:
             if lease := await _lease(connection, recipient, token, timedelta()):
                 await _record_memory(connection, lease, memory)
 
-    async def publish(self, recipient: Recipient, token: UUID, notice: Notice, memory: Memory) -> bool:
+    async def publish(
+        self, recipient: Recipient, token: UUID, notice: Notice, memory: Memory, keys: Sequence[str]
+    ) -> bool:
         """Store a notice for an endpoint together with its memory, so that a crash cannot lose or repeat it.
 
-        Return False if another dispatcher has changed the recipient since it was read.
+        `keys` are its reports. Return False if another dispatcher has changed the recipient since it was read.
         """
         async with self._database.transaction() as connection:
             if lease := await _lease(connection, recipient, token, timedelta()):
@@ -120,7 +123,7 @@ class RecipientStore:
                 receipt = await on(connection).fetch_value(
                     "append_notice", lease.tenant, recipient.endpoint_id, payload
                 )
-                await _record_sent(connection, recipient, lease, notice.kind, memory, receipt)
+                await _record_sent(connection, recipient, lease, notice.kind, memory.awaiting(keys, receipt), receipt)
         return lease is not None
 
     async def lease(self, recipient: Recipient, token: UUID, duration: timedelta) -> Lease | None:
@@ -149,7 +152,8 @@ async def _lease(connection: Connection, recipient: Recipient, token: UUID, dura
 
 
 async def _record_memory(connection: Connection, lease: Lease, memory: Memory) -> None:
-    await on(connection).execute("record_memory", *lease, *map(_json, (memory, *older_releases.write_memory(memory))))
+    columns = older_releases.stored_form(memory), *older_releases.write_memory(memory)
+    await on(connection).execute("record_memory", *lease, *map(_json, columns))
 
 
 async def _record_sent(

@@ -45,7 +45,15 @@ select jsonb_build_object(
     'address', a.address, 'endpoint_id', a.endpoint_id, 'read_at', now(),
     'notify_after_seconds', coalesce(t.notify_after_seconds, o.notify_after_seconds),
     'held_at', coalesce((select h.held_at from email_holds h where h.tenant = o.id), 'epoch'),
-    'stored_memory', coalesce(r.memory, '{}'), 'reported', coalesce(r.reported, '{}'),
+    'stored_memory', coalesce(jsonb_set(r.memory, '{reports}', (r.memory -> 'reports') || (r.memory -> 'newer_reports')),
+                              r.memory, '{}'),
+    'arrived', array(
+        select d.receipt_id from unnest(deliveries_of(array(
+            select distinct (u #>> '{}')::uuid from jsonb_path_query(r.memory, '$.*.*.unconfirmed ? (@ != null)') u
+        ))) as v (id)
+        cross join lateral (select d0.receipt_id, d0.status from deliveries d0 where d0.id = v.id offset 0) d
+        where d.status = 'delivered'),
+    'reported', coalesce(r.reported, '{}'),
     'reported_dead_letters', coalesce(r.reported_dead_letters, '{}'),
     'failures', coalesce(r.failures, 0), 'lease_token', r.lease_token,
     'is_test_due', coalesce(

@@ -43,7 +43,7 @@ _WORDING = {
     Kind.ENDPOINT_FAILING: _Wording(
         "is failing",
         "are failing",
-        "Check that the receiver is reachable and responds with a 2xx status. The command then resends its events.",
+        "Check that the receiver is reachable and responds with a 2xx status. The command resends any dead letters.",
         "Check that your server is reachable and responds with a 2xx status.",
     ),
     Kind.ENDPOINT_DISABLED: _Wording(
@@ -69,21 +69,19 @@ _WORDING = {
     Kind.EVENT_FAILING: _Wording(
         "has an event that keeps failing",
         "have events that keep failing",
-        "Other events succeed, so check how the receiver handles this one. Relay is still retrying it.",
+        "Other events succeed, so check how the receiver handles this one.",
         "Other events succeed, so check how your server handles this one. Your webhook settings show its attempts.",
     ),
     Kind.EVENT_FAILING_ENDED: _Wording("has no more events that keep failing", "have no more events that keep failing"),
     Kind.BACKLOG_GROWING: _Wording(
-        "has a growing backlog",
-        "have a growing backlog",
-        "Events arrive faster than they leave. Check the receiver's speed, and the endpoint's rate limit and "
+        "has a long backlog",
+        "have a long backlog",
+        "Events are late, but still queued. Check the receiver's speed, and the endpoint's rate limit and "
         "concurrency. For a pull endpoint, check that its consumer is running.",
     ),
     Kind.BACKLOG_CLEARED: _Wording("has caught up with its backlog", "have caught up with their backlogs"),
-    Kind.SOURCE_REJECTING: _Wording(
-        "is rejecting every request", "are rejecting every request", page="settings/sources"
-    ),
-    Kind.SOURCE_ACCEPTING: _Wording("accepts events again", "accept events again", page="settings/sources"),
+    Kind.SOURCE_REJECTING: _Wording("is rejecting requests", "are rejecting requests", page="settings/sources"),
+    Kind.SOURCE_ACCEPTING: _Wording("no longer rejects requests", "no longer reject requests", page="settings/sources"),
     Kind.SOURCE_SILENT: _Wording(
         "has gone silent",
         "have gone silent",
@@ -101,6 +99,10 @@ _WORDING = {
     ),
 }
 _NOT_ALLOWED = "The sender's settings block this URL, so nothing is sent. The delivery's last error has the reason."
+_ALLOW_HOST = (
+    "Relay's settings block this URL. If it is your own server, add its host and port to RELAY_EGRESS_ALLOW_HOSTS and "
+    "restart Relay."
+)
 _UNSENT_ADVICE: Mapping[str | None, str] = {
     DeadReason.TRANSFORMATION_FAILED: "An event is not sent if its transformation fails. Fix the script, then resend.",
     SIGNING_FAILED: "An event is not sent without its vendor's signature. The delivery's last error names the remedy.",
@@ -187,7 +189,7 @@ def _endpoint_name(reader: Reader, endpoint: WatchedEndpoint) -> str:
 
 def _endpoint_entry(reader: Reader, item: Item, endpoint: WatchedEndpoint, affected: Affected) -> _Entry:
     kind, since, reference = item.kind, item.report.since, ids.write(ids.ENDPOINT, endpoint.id)
-    facts = [*_endpoint_facts(item, endpoint), _describe_counts(affected)]
+    facts = [*_endpoint_facts(item, endpoint), _describe_counts(affected), *_outlook(item, endpoint, affected)]
     facts += [f"ID: {reference}"] if reader.is_customer else []
     url, command, advice = reader.link(f"endpoints/{reference}", endpoint.tenant), None, ""
     was_disabled = item.previous is not None and item.previous.kind is Kind.ENDPOINT_DISABLED
@@ -198,6 +200,8 @@ def _endpoint_entry(reader: Reader, item: Item, endpoint: WatchedEndpoint, affec
             advice = "Deliveries succeed again. The command resends any events that failed or were skipped."
         elif kind is Kind.ENDPOINT_FAILING:
             advice = _UNSENT_ADVICE.get(endpoint.last_error, "")
+            if advice == _NOT_ALLOWED and endpoint.customer is None:
+                advice = _ALLOW_HOST
     elif kind is Kind.DEAD_LETTERS:
         command = f"events resend --state dead --endpoint {reference}"
         url = reader.link("dead-letters", endpoint.tenant, consumer=endpoint.name)
@@ -226,6 +230,25 @@ def _endpoint_facts(item: Item, endpoint: WatchedEndpoint) -> Iterator[str]:
         yield f"Event {receipt} has been failing since {minute(problem.since)}."
     else:
         yield f"The oldest event has waited since {minute(problem.since)}."
+        yield f"The backlog is {'not ' if endpoint.backlog and endpoint.backlog.is_growing else ''}shrinking."
+
+
+def _outlook(item: Item, endpoint: WatchedEndpoint, affected: Affected) -> Iterator[str]:
+    """Say whether the events arrive without anyone's help."""
+    until = affected.retries_until
+    if endpoint.blocked_since is not None:
+        yield "A dead letter blocks later events until you resend or discard it."
+    if item.kind is Kind.ENDPOINT_DISABLED:
+        yield "Nothing is being retried."
+    elif item.kind in (Kind.ENDPOINT_FAILING, Kind.EVENT_FAILING, Kind.BACKLOG_GROWING):
+        if until is not None and until > item.report.sent_at:
+            yield f"Still retrying the oldest event, until about {minute(until)}."
+        elif until is not None:
+            yield "Still retrying, but the oldest event's next attempt may be its last."
+        elif affected.waiting and endpoint.blocked_since is None:
+            yield "Still trying the waiting events."
+        if affected.dead:
+            yield "Dead letters are no longer retried."
 
 
 def _describe_past(item: Item) -> Iterator[str]:
@@ -243,15 +266,18 @@ def _source_entry(reader: Reader, item: Item, source: WatchedSource) -> _Entry:
     command, advice = None, ""
     if problem is None:
         facts = list(_describe_past(item))
+    elif item.kind is Kind.SOURCE_REJECTING and (kept := source.mismatches):
+        facts = [f"It has kept {count(kept.count, 'unverified request')} since {minute(kept.first_at)}."]
+        facts += [f"The latest rejection: {source.rejection}"] if source.rejection else []
     elif item.kind is Kind.SOURCE_REJECTING and source.rejected is not None:
-        number = source.rejected.count if problem.since == source.rejected.since else 1
-        facts = [f"It has rejected {count(number, 'request')} since {minute(problem.since)}.", source.rejection or ""]
+        requests = count(source.rejected.count, "request")
+        facts = [f"It has rejected {requests} since {minute(problem.since)}.", source.rejection or ""]
     else:
         limit = format_seconds(source.expect_every_seconds or 0)
         facts = [f"It has had no event since {minute(problem.since)}, and expects one every {limit}."]
         command = f"sources show {reference}"
     if item.kind in (Kind.SOURCE_REJECTING, Kind.SOURCE_ACCEPTING):
-        if not source.has_kept_requests:
+        if not (source.has_kept_requests or source.mismatches):
             advice = "Relay has no rejected requests to retry. If events are missing, resend them from the vendor."
         else:
             command = f"sources rejections {reference} --retry"

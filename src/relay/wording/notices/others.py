@@ -2,19 +2,31 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from datetime import datetime, timedelta
 
 from relay.domain.endpoints.error_labels import error_label
 from relay.domain.notices.changes import Item
 from relay.domain.notices.notice import Kind, Notice
+from relay.domain.notices.rejections import FailingProducer, ProducerError
 from relay.domain.notices.subjects import Installation
 from relay.domain.notices.widespread import Stage, WidespreadFailure
 from relay.domain.telemetry.customers import CustomerActivity
-from relay.wording import disk, no_customer
+from relay.wording import backups, disk, no_customer, snapshots
 from relay.wording.notices.reader import Reader, count, minute, one_line, since_option
 from relay.wording.signals import format_seconds, suggest_remedy
 
-_MAX_ERROR_LENGTH = 400
+_MAX_FACTS_LENGTH = 900
+_MAX_PRODUCERS = 3
+_PRODUCER_ADVICE = {
+    ProducerError.SCHEMA: (
+        "Relay responds with 422, and does not store or retry these events. Fix the producer or the schema, then have "
+        "the producer send them again."
+    ),
+    ProducerError.NO_CHANNELS: (
+        "Every matching endpoint has channels, so these events reached nobody. Have the producer set their channels."
+    ),
+}
 
 _DETECTION_MARGIN = timedelta(hours=1)
 """How far a suggested recovery reaches back, because the first failures come before the failure is widespread."""
@@ -22,9 +34,10 @@ _DETECTION_MARGIN = timedelta(hours=1)
 
 def write_test(reader: Reader, delay: timedelta) -> Notice:
     wait = format_seconds(delay.total_seconds())
+    reminder = "" if reader.is_customer else "a daily reminder while it grows or blocks events, "
     text = (
         f"Notices arrive here. You get one when a problem starts, such as an endpoint that has failed for {wait}, "
-        "and one when it ends. There is nothing to do now."
+        f"{reminder}and one when it ends. There is nothing to do now."
     )
     return reader.notice(Kind.TEST, "This is a test notice", text, url=reader.link(""))
 
@@ -51,19 +64,38 @@ def write_unrouted(reader: Reader, item: Item, events: int, without_customer: in
     )
 
 
+def write_producers(reader: Reader, item: Item, producers: Sequence[FailingProducer]) -> Notice:
+    if not producers:
+        text = "No event has failed for a while. Check that the producers have sent the failed events again."
+        return reader.notice(item.kind, "Producers' events no longer fail", text, url=reader.link(""))
+    listed = sorted(producers, key=lambda each: each.first_at, reverse=True)[:_MAX_PRODUCERS]
+    facts = [_describe_producer(reader, each) for each in listed]
+    if omitted := len(producers) - len(listed):
+        facts.append(f"And {omitted:,} more.")
+    advice = dict.fromkeys(_PRODUCER_ADVICE[each.cause] for each in listed)
+    return reader.notice(item.kind, "A producer's events keep failing", *facts, *advice, url=reader.link(""))
+
+
+def _describe_producer(reader: Reader, producer: FailingProducer) -> str:
+    start = f"{reader.name(producer.name, by_customer=True)}: {count(producer.count, 'event')}"
+    if producer.cause is ProducerError.NO_CHANNELS:
+        return f"{start} had no channels since {minute(producer.first_at)}."
+    latest = reader.name(producer.event_type, by_customer=False)
+    return f"{start} failed their schema since {minute(producer.first_at)}. The latest has the type {latest}."
+
+
 def write_installation(reader: Reader, item: Item, installation: Installation) -> Notice:
     kind, url, since = item.kind, reader.link(""), minute(item.report.since or item.report.sent_at)
-    age = installation.backups.age
-    last = "There is no backup." if age is None else f"The last backup is {format_seconds(age.total_seconds())} old."
-    if kind is Kind.BACKUP_FAILING:
-        facts = f"They have failed since {since}. {last} Events are still delivered, but newer ones are in no backup."
-        error = one_line(installation.backups.error or "")[:_MAX_ERROR_LENGTH]
-        advice = "Check that RELAY_BACKUP_DIR is writable and has space. Relay keeps retrying."
-        return reader.notice(kind, "Backups are failing", facts, error, advice, url=url)
-    if kind is Kind.BACKUP_RECOVERED:
+    if kind in (Kind.BACKUP_FAILING, Kind.BACKUP_RECOVERED):
+        facts = one_line(backups.describe_backups(installation.backups))[:_MAX_FACTS_LENGTH]
+        effect = f"The problem began at {since}. It does not affect deliveries."
+        return reader.notice(kind, backups.backup_title(installation.backups), facts, effect, url=url)
+    if kind is Kind.OLD_SNAPSHOT and installation.snapshot is not None:
         return reader.notice(
-            kind, "Backups work again", f"They had failed since {since}. {last} Daily backups continue.", url=url
+            kind, snapshots.TITLE, one_line(snapshots.describe_snapshot(installation.snapshot)), url=url
         )
+    if kind is Kind.OLD_SNAPSHOT_ENDED:
+        return reader.notice(kind, snapshots.END_TITLE, f"Relay had reported it at {since}.", url=url)
     assert installation.disk is not None, "only a process that sees the disk reports it"
     available = disk.format_space(installation.disk.space.available)
     space = f"{available} is available for new events."
@@ -75,7 +107,7 @@ def write_installation(reader: Reader, item: Item, installation: Installation) -
         return reader.notice(
             kind, "The disk has enough space again", f"It had been low since {since}. {space}", advice, url=url
         )
-    found = f"Relay noticed this at {minute(item.report.sent_at)}."
+    found = f"Space has been short since {since}."
     effect = (
         "Every new event gets 503. Deliveries continue."
         if kind is Kind.DISK_FULL
@@ -95,8 +127,10 @@ def write_widespread(
     if not current.is_widespread:
         facts += [f"Widespread until: {minute(failure.until)}", f"Now: {_describe_customers(current)}"]
     facts.append(f"Undelivered: {count(undelivered, 'event')}")
-    if stage is Stage.STARTED:
-        kind, headline = Kind.WIDESPREAD_FAILURE, "A widespread webhook failure has started"
+    if stage is not Stage.ENDED:
+        verb = "has started" if stage is Stage.STARTED else "continues"
+        kind, headline = Kind.WIDESPREAD_FAILURE, f"A widespread webhook failure {verb}"
+        facts.append("Relay retries each event until its endpoint's retry schedule ends.")
         advice = f"{suggest_remedy(failure.peak.shared_symptom)}. `relay doctor` shows the current state."
         when = "Once the cause is fixed"
     else:

@@ -1,10 +1,14 @@
 -- Return the delivery to an endpoint that has been failing for longest and is still retried, or null.
 --
 -- Such a delivery is among the oldest, so only the start of the backlog and the first hundred leased ones are checked.
+-- If that many are failing, their number is assumed to grow.
 create or replace function oldest_failing_event(p_endpoint uuid) returns jsonb language plpgsql stable as $$ begin
     return (
         select jsonb_build_object('receipt_id', d.receipt_id, 'since', d.generation_started_at,
-                                  'last_tried_at', coalesce(d.claimed_at, d.generation_started_at))
+                                  'last_tried_at', coalesce(d.claimed_at, d.generation_started_at),
+                                  'grew_at', case when count(*) over () >= 100 then now()
+                                                  else max(d.generation_started_at) over () end,
+                                  'journal_day', d.journal_day)
         from (select b.id, b.last_error, b.generation_started_at from oldest_backlog(p_endpoint, 100) b
               union all
               (select l.id, l.last_error, l.generation_started_at from deliveries_to(p_endpoint, 'in_flight') l

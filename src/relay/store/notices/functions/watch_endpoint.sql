@@ -5,12 +5,12 @@
 create or replace function watch_endpoint(e endpoints, p_viewer tenants, p_backlog_age interval, p_window interval)
 returns jsonb language plpgsql stable as $$
 declare
-    -- Longer than a first attempt and its record take, unless a receiver has an unusual timeout.
-    attempt_time constant interval := interval '2 minutes';
     is_own boolean := e.tenant = p_viewer.id;
     s endpoint_state;
+    only_retries boolean;
 begin
     select * into s from state_of(e.id);
+    only_retries := fails_only_retries(s);
     return jsonb_build_object(
         'id', e.id, 'name', e.name, 'tenant', e.tenant, 'url', e.url, 'description', e.description,
         'customer', (select t.name from tenants t where t.id = e.tenant and t.kind = 'customer'),
@@ -20,9 +20,10 @@ begin
         'last_failed_at', case when e.status = 'active' and s.failing_since is not null
                                then greatest(s.failing_since, s.last_failed_at,
                                              case when is_unsent_error(s.last_error) then now() end) end,
-        'fails_one_event', s.outage_since is null and not is_unsent_error(s.last_error) and exists (
-            select from deliveries d
-            where d.id = s.failed_delivery and d.generation_started_at < unhealthy_since(s) - attempt_time),
+        'fails_only_retries', only_retries,
+        'fails_one_event', only_retries,  -- Release 0.5.0 reads this name.
+        'misses_events', e.status = 'disabled' and e.when_disabled = 'skip' or exists (select from oldest_backlog(e.id, 1)),
+        'blocked_since', case when e.ordering <> 'none' then blocked_since(e.id) end,
         'disabled_at', (select p.disabled_at from disabled_periods p
                         where is_own and p.endpoint_id = e.id and p.enabled_at is null and p.cause <> 'manual'),
         'dead_letters', dead_letter_times(e, p_viewer.id),

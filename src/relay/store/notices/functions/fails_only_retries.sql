@@ -1,0 +1,28 @@
+-- Return whether a failing endpoint has only failed retries of a few bad events, which is no outage.
+--
+-- Those are events that had their first attempt before its last success. A receiver that Relay cannot reach is down.
+create or replace function fails_only_retries(s endpoint_state) returns boolean language plpgsql stable as $$
+declare
+    too_many constant integer := 100;
+    -- Longer than a first attempt and its record take, unless a receiver has an unusual timeout.
+    attempt_time constant interval := interval '2 minutes';
+    worked_at timestamptz;
+begin
+    if unhealthy_since(s) is null or is_unsent_error(s.last_error) or not is_connected(s.last_error) then
+        return false;
+    end if;
+    worked_at := greatest(unhealthy_since(s) - attempt_time, (
+        select case when not ended_unsent(d) and d.claimed_at < unhealthy_since(s) then d.claimed_at end
+        from deliveries d where d.endpoint_id = any (array[s.endpoint_id]) and d.status = 'delivered'
+        order by d.endpoint_id desc, d.id desc limit 1));
+    return (
+        select count(*) between 1 and too_many - 1
+               and bool_and(coalesce(t.generation_started_at, time_in_id(t.id)) <= worked_at)
+        from (
+            select d.id, d.receipt_id, d.generation_started_at from deliveries d
+            where d.endpoint_id = s.endpoint_id and d.claimed_at > worked_at
+              and (d.attempts > 1 or d.attempts = 1 and d.status in ('pending', 'dead'))
+            order by d.claimed_at desc limit too_many
+        ) t
+        where not is_test_receipt(t.receipt_id));
+end $$;

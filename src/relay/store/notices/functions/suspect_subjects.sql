@@ -1,0 +1,30 @@
+-- Return the tenants that may have a problem, each with an endpoint, a source or null. The planner inlines this function.
+create or replace function suspect_subjects(p_max_age interval, p_backlog_age interval)
+returns table (tenant text, subject uuid) language sql stable as $$
+    with recursive unrouted (tenant, at) as (
+        (select r.tenant, r.unrouted_at from receipts r where r.unrouted_at is not null
+         order by r.tenant desc, r.unrouted_at desc limit 1)
+        union all
+        select n.* from unrouted p cross join lateral (
+            select r.tenant, r.unrouted_at from receipts r where r.unrouted_at is not null and r.tenant < p.tenant
+            order by r.tenant desc, r.unrouted_at desc limit 1
+        ) n
+    )
+    select x.tenant, x.endpoint_id from suspect_endpoints(now() - p_max_age, now() - p_backlog_age) x
+    union
+    select (select t.parent from tenants t where t.id = e.tenant), null from (
+        select s.endpoint_id from endpoint_state s where s.failing_since is not null
+        union all select p.endpoint_id from disabled_periods p where p.enabled_at is null and p.cause <> 'manual'
+    ) f
+    cross join lateral (select e0.tenant from endpoints e0 where e0.id = f.endpoint_id offset 0) e
+    union
+    select source_owner(s), s.id from sources s
+    where s.removed_at is null and s.provider is not null and (
+        (s.rejected ->> 'until')::timestamptz > greatest(last_accepted_at(s), now() - p_max_age)
+        or s.last_rejection is not null and kept_mismatches(s) is not null
+        or coalesce(last_accepted_at(s), s.created_at) + s.expect_every_seconds * interval '1 second' <= now())
+    union
+    select u.tenant, null from unrouted u where u.at > now() - p_max_age
+    union
+    select p.tenant, null from producer_errors p where is_failing_producer(p)
+$$;
