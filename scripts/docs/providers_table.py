@@ -22,7 +22,8 @@ def _row(provider: Provider) -> str:
     event_id = " or ".join(f"`{each}`" for each in provider.ids) or fallback
     facts = f"{provider.retries} | {provider.checked}" if provider.checked else "Depends on the vendor | Not a vendor"
     secret = provider.secret_name or "the URL"
-    return f"| `{provider.name}` | {secret} | {event_type} | {event_id} | {facts} | {_handler(provider)} |"
+    handler = ". ".join(filter(None, (_handler(provider), provider.reply_help)))
+    return f"| `{provider.name}` | {secret} | {event_type} | {event_id} | {facts} | {handler} |"
 
 
 def _handler(provider: Provider) -> str:

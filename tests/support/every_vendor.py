@@ -71,7 +71,10 @@ def _headers(provider, seed, url, body, now):
         "razorpay": {"x-razorpay-signature": mac().hex(), "x-razorpay-event-id": EVENT_ID},
         "segment": {"x-signature": mac(algorithm="sha1").hex()},
         "sentry": {"sentry-hook-signature": mac().hex(), "sentry-hook-resource": "issue", "request-id": EVENT_ID},
-        "square": {"x-square-hmacsha256-signature": _base64(mac(url + body))},
+        "square": {
+            "x-square-hmacsha256-signature": _base64(mac(url + body)),
+            "x-square-signature": _base64(mac(url + body, algorithm="sha1")),
+        },
         "tailscale": {"tailscale-webhook-signature": f"t={now},v1={dotted}"},
         "telnyx": {"telnyx-signature-ed25519": _base64(sign(b"%d|%b" % (now, body))), "telnyx-timestamp": str(now)},
         "twitch": {

@@ -22,7 +22,7 @@ from relay.process.prefork import ForkedWorkers
 from relay.process.roles import Role, shutdown_timeouts
 from relay.process.sockets import bound_address, listen, local_url
 from relay.process.worker_pool import OnWarning, OnWorkerExit, WorkerPool, WorkerSpec
-from relay.settings import Settings, check_database
+from relay.settings import BindAddress, Settings, check_database
 from relay.web.server.tls import tls_from_settings
 
 # The parent keeps its own copy of most of what it imports, and it rarely needs these modules.
@@ -58,6 +58,12 @@ def bind_sockets(roles: Iterable[Role], settings: Settings) -> dict[Role, socket
             listener.close()
         raise CannotRun("\n".join(errors))
     return bound
+
+
+def warn_if_ipv6_only(address: BindAddress, warn: OnWarning) -> None:
+    """Warn about a gateway at `[::]`, which means both address families in many other servers."""
+    if address.host == "::":
+        warn(f"RELAY_BIND={address} accepts only IPv6. To accept IPv4 too, set RELAY_BIND=*:{address.port}.")
 
 
 def worker_count(role: Role, settings: Settings) -> int:
@@ -112,6 +118,8 @@ async def run_service(
     else:
         check_database(settings)
     listener = bind_socket(role, settings)
+    if role is Role.GATEWAY:
+        warn_if_ipv6_only(bound_address(listener), warn)
     url = local_url(bound_address(listener), url_scheme(role, settings))
     async with worker_pool(
         role, settings, environment, listener=listener, forked=forked, warn=warn, force_stop=force_stop

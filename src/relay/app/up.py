@@ -21,7 +21,7 @@ from relay.app.installation import database_errors, find_installation
 from relay.app.local_database import LogMessage, local_database
 from relay.app.migration import migrate_database
 from relay.app.receiver_secrets import SECRETS_FILE
-from relay.app.service import bind_sockets, url_scheme, worker_pool
+from relay.app.service import bind_sockets, url_scheme, warn_if_ipv6_only, worker_pool
 from relay.app.volume import check_not_external, protect_secrets, record_external_database
 from relay.app.wiring.broker import broker_address
 from relay.portability.imports import LazyModule
@@ -103,6 +103,7 @@ async def run_local_stack(  # noqa: PLR0913 - All but two are keyword arguments.
         listeners = bind_sockets(local_roles(receiver=receiver), settings)
         for listener in listeners.values():
             stack.enter_context(listener)
+        warn_if_ipv6_only(bound_address(listeners[Role.GATEWAY]), warn)
         urls = {role: local_url(bound_address(each), url_scheme(role, settings)) for role, each in listeners.items()}
         database_supervisor = await stack.enter_async_context(_database(settings, replicas, log, warn))
         has_credential = await _prepare_database(settings, log, key_directory=data_dir if container else None)

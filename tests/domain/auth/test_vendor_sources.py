@@ -33,6 +33,11 @@ def test_vendor_source_holds_its_name_in_its_tenant_until_it_is_deleted():
     assert not CREDENTIALS.with_changes(2, CredentialChanges(sources={SOURCE.id: None})).has_source("acct_a", "code")
 
 
+def test_token_key_is_decrypted_if_it_is_readable():
+    keys = [replace(SOURCE, token_key_ciphertext=each).token_key for each in (b"new", b"lost", None)]
+    assert keys == [Secret("new"), None, None]
+
+
 def test_broken_source_has_no_options_or_secrets():
     broken = replace(SOURCE, provider="future", decrypt={}.get)
     assert (broken.options, broken.secrets(0), SOURCE.options.type_prefix) == (None, [], "github")

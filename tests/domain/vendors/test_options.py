@@ -19,7 +19,16 @@ from relay.domain.vendors.providers import PROVIDERS
 from tests.support.vendor_requests import HMAC_OPTIONS
 
 PRIVATE_HEADERS = (
-    *("Authorization", "Cookie", "X-Api-Key", "X-Sign-Key", "X-Original-URI", "Connection", "Host", "ce-id"),
+    *(
+        "Proxy-Authorization",
+        "Cookie",
+        "Cf-Access-Token",
+        "X-Event-Key",
+        "X-Original-URI",
+        "Connection",
+        "Host",
+        "ce-id",
+    ),
     *("Relay-Tenant", "Relay_Tenant", "Relay-Script-Params", "Svix-Id", "Content-Type", "traceparent", "a b", 1),
     *("X-Gitlab-Token", "X-Vercel-Proxy-Signature", "Relay-Signature"),
 )
@@ -104,6 +113,7 @@ def test_invalid_hmac_options(option, values):
     ("provider", "options", "field"),
     [
         ("strype", {}, "provider"),
+        ("token", {"forward_headers": ["X-Pass"], "subject_from": "header:x-pass"}, "subject_from"),
         ("hmac", {}, "hmac"),
         ("hmac", {"hmac": {"header": "A", "algorithm": "ed25519"}}, "hmac.key_encoding"),
         ("api_key", {"secret_header": "a b"}, "secret_header"),

@@ -10,13 +10,13 @@ import pytest
 
 from relay.domain.auth.secret import Secret
 from relay.domain.vendors.capture import MAX_BYTES, original_of_test
-from relay.domain.vendors.header_names import usual_spelling
 from relay.domain.vendors.options import InvalidOption, parse_options
 from relay.domain.vendors.original import original_as_headers, without_signatures
 from relay.domain.vendors.outcomes import VendorEvent
 from relay.domain.vendors.providers import PROVIDERS
 from relay.domain.vendors.request import VendorRequest
 from relay.domain.vendors.signing import CannotSign, SigningSource, sign_as_vendor
+from relay.domain.vendors.spelling import usual_spelling
 from relay.domain.vendors.timestamps import format_timestamp
 from tests.domain.vendors.sending import NOW, send, sign, with_headers
 from tests.support.every_vendor import EVENT_ID, PUBLIC_KEYS, secret_of, vendor_request

@@ -93,7 +93,7 @@ async def test_invalid_fields_are_named(harness):
         ({**STRIPE, "secret": "sk_live"}, "/secret"),
         ({**STRIPE, "type_prefix": "relay"}, "/type_prefix"),
         ({**STRIPE, "id_from": "body:\0"}, "/id_from"),
-        ({**STRIPE, "forward_headers": ["Authorization"]}, "/forward_headers"),
+        ({**STRIPE, "forward_headers": ["Cookie"]}, "/forward_headers"),
         ({"provider": "strip"}, "/provider"),
         ({"provider": "token", "secret": SECRET}, "/secret"),
         ({"provider": "hmac"}, "/hmac"),

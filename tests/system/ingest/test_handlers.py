@@ -28,6 +28,7 @@ class Echo(BaseHTTPRequestHandler):
     def do_POST(self):
         body = self.rfile.read(int(self.headers["content-length"]))
         headers = {name.lower(): ", ".join(self.headers.get_all(name)) for name in self.headers}
+        self.server.names = set(self.headers)
         self.server.requests.append(SignedRequest(f"http://{headers['host']}{self.path}", headers, body))
         self.send_response(self.server.statuses.pop(0) if self.server.statuses else 200)
         self.end_headers()

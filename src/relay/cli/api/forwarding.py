@@ -31,7 +31,6 @@ from relay.domain.endpoints.own_format import FORMAT_FIELDS, headers_from_script
 from relay.domain.endpoints.signing import create_signer, signed_endpoint_id
 from relay.domain.events.envelope import JournalPosition
 from relay.domain.events.routing import subscribes
-from relay.domain.vendors.header_names import usual_spelling
 from relay.transports.http.request import prepare
 
 PATH = "/v1/listen"
@@ -52,10 +51,11 @@ class Response(NamedTuple):
     status: int
     body: str | None = None
     is_truncated: bool = False
+    location: str | None = None
 
 
 class VendorParts(NamedTuple):
-    """The parts of a request that its vendor decides. Header names are lowercase."""
+    """The parts of a request that its vendor decides."""
 
     url: str
     body: bytes
@@ -180,12 +180,15 @@ class Forwarder:
         if self._relay_signer and profile is not SignatureProfile.RELAY:
             headers += self._relay_signer.headers(now, delivery.id, delivery.type, request.body)
         merged = httpx.Headers(headers, encoding="utf-8")
-        vendors = {usual_spelling(name): value for name, value in vendor.headers.items()} if vendor else {}
-        for overrides in (vendors, self._headers):
+        for overrides in (vendor.headers if vendor else {}, self._headers):
             merged.update(httpx.Headers(overrides, encoding="utf-8"))
         url = httpx.URL((vendor or request).url, userinfo=httpx.URL(request.url).userinfo)
+        extensions = {}
+        if url.host.endswith(".localhost"):  # These names are loopback (RFC 6761), but not every resolver knows that.
+            merged.setdefault("Host", url.netloc.decode())
+            url, extensions = url.copy_with(host="localhost"), {"sni_hostname": url.raw_host.decode()}
         with self._http.stream(
-            "POST", url, headers=merged, content=request.body, timeout=request.timeout_seconds
+            "POST", url, headers=merged, content=request.body, timeout=request.timeout_seconds, extensions=extensions
         ) as response:
             return Response(response.status_code) if response.is_success else _read_failure(response)
 
@@ -205,7 +208,8 @@ def _read_failure(response: httpx.Response) -> Response:
                 break
     except httpx.HTTPError:
         is_truncated = True
-    return Response(response.status_code, body[:MAX_BODY_BYTES].decode(errors="replace"), is_truncated)
+    location = response.headers.get("location") if response.is_redirect else None
+    return Response(response.status_code, body[:MAX_BODY_BYTES].decode(errors="replace"), is_truncated, location)
 
 
 def _destination(url: str, signature: SignatureProfile, secret: Secret) -> Destination:

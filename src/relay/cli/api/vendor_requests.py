@@ -16,6 +16,7 @@ from relay.cli.api.forwarding import PATH, VendorParts, despite_outages
 from relay.domain.auth.secret import Secret
 from relay.domain.vendors.options import InvalidOption, parse_options
 from relay.domain.vendors.signing import CannotSign, sign_as_vendor
+from relay.domain.vendors.spelling import by_lowercase, usual_spelling
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,7 +61,9 @@ class VendorSigner:
             if error.problem is None or error.problem["code"] != "invalid":
                 raise
             raise CannotSign(error.problem["detail"]) from error
-        return VendorParts(signed["url"], b64decode(signed["payload_base64"]), signed["headers"])
+        spellings = by_lowercase(signed.get("header_names", ()))  # Relay 0.5.0 has no such field.
+        headers = {spellings.get(name) or usual_spelling(name): value for name, value in signed["headers"].items()}
+        return VendorParts(signed["url"], b64decode(signed["payload_base64"]), headers)
 
     def _locally(self, event: Mapping[str, Any], vendor: Mapping[str, Any]) -> VendorParts:
         options = parse_options(vendor["provider"], vendor["options"])
@@ -78,4 +81,10 @@ class VendorSigner:
             now=time.time(),
             headers=[("content-type", event["content_type"])],
         )
-        return VendorParts(signed.url, signed.body, dict(signed.headers + signed.authentication))
+        if options.token_headers:
+            names = ", ".join(sorted(options.token_headers))
+            self.note(
+                f"Withholding {names}. Use --source with an admin key and no secret, or pass your own with --header."
+            )
+        headers = {signed.spellings[name]: value for name, value in signed.headers + signed.authentication}
+        return VendorParts(signed.url, signed.body, headers)

@@ -141,7 +141,7 @@ def _describe_duplicate(duplicate: Document) -> str:
 def _next_steps(source: Document, setup: Setup, has_rejections: bool) -> Iterator[str]:
     provider = setup.provider
     if not source["last_event"]:
-        yield provider.url_help
+        yield provider.setup_help
     if provider.needs_secret and not source["has_secret"]:
         command = suggest("sources", "update", source["name"], "--secret-file", "FILE")
         yield f"{provider.secret_help}\nEvents get 503 until you run `{command}`."

@@ -128,6 +128,12 @@ class VendorSource:
     """Whether a customer's own key has created, changed or rotated the source."""
     created_since_0_5: bool = False
     """Whether 0.5.0 or a later release created the source. An older one keeps its event types and size limit."""
+    token_key_ciphertext: bytes | None = None
+
+    @cached_property
+    def token_key(self) -> Secret | None:
+        """The key that encrypts the token headers of the source's events, unless it is absent or unreadable."""
+        return self.decrypt(self.token_key_ciphertext) if self.token_key_ciphertext else None
 
     @cached_property
     def restricted(self) -> VendorSource:

@@ -1,7 +1,7 @@
 """Describe a verified request, so that `signing` can repeat it for a handler.
 
 Every header is kept, except cookies, a proxy's headers, possible passwords, and values that contain the source's secret
-or its URL's token.
+or its URL's token. Only the names of those are kept.
 """
 
 from __future__ import annotations
@@ -15,16 +15,23 @@ from collections.abc import Collection, Sequence
 from msgspec.structs import replace
 
 from relay.domain.auth.secret import Secret
+from relay.domain.delivery.headers import is_reserved
 from relay.domain.vendors.header_names import HeaderKind, header_kind
 from relay.domain.vendors.keys import STANDARD_PREFIX, fingerprint
 from relay.domain.vendors.options import VendorOptions
 from relay.domain.vendors.original import BodySignature, Original
 from relay.domain.vendors.request import VendorRequest
 from relay.domain.vendors.schemes import MAX_SIGNATURE_HEADER_BYTES, Scheme
+from relay.domain.vendors.spelling import by_lowercase, usual_spelling
+from relay.domain.vendors.tokens import read_tokens
 
 MAX_HEADERS = 48
 MAX_BYTES = 6_144
 """The bounds for one event's kept headers. Many servers reject a request whose headers exceed 8 KiB."""
+
+MAX_WITHHELD = 64
+_MAX_NAME_LENGTH = 64
+_OF_EVERY_REQUEST = frozenset({"accept-encoding", "connection", "content-length", "content-type", "host"})
 
 _MIN_SEARCHED_LENGTH = 8
 """A shorter secret would occur in other text by accident, so only a whole value is compared with it."""
@@ -101,13 +108,28 @@ def _capture_headers(
             (proofs if kind is HeaderKind.PROOF or (name not in declared and _JWT.match(value)) else headers).append(
                 (name, value)
             )
+    passed = {*dict(headers), *dict(proofs), *skipped, *read_tokens(options, request)}
     return Original(
         options.provider.name,
         tuple(headers),
         has_omitted_headers=len(headers) + len(proofs) < len(found),
         proofs=tuple(proofs),
         body_sha256=hashlib.sha256(request.body).digest() if proofs else b"",
+        spellings=_unusual_spellings(request, passed.difference(options.spellings)),
+        withheld=_withheld(request, passed),
     )
+
+
+def _unusual_spellings(request: VendorRequest, names: Collection[str]) -> tuple[str, ...]:
+    arrived = by_lowercase(each.decode("latin-1") for each in request.header_names) if names else {}
+    return tuple(spelled for name, spelled in arrived.items() if name in names and spelled != usual_spelling(name))
+
+
+def _withheld(request: VendorRequest, passed: set[str]) -> tuple[str, ...]:
+    """Return the other names, apart from those that Relay sets itself. The bound drops connection headers first."""
+    names = [name for name in request.lowercase_names() - passed - _OF_EVERY_REQUEST if not is_reserved(name)]
+    names.sort(key=lambda name: (header_kind(name) is HeaderKind.CONNECTION, name))
+    return tuple(name[:_MAX_NAME_LENGTH] for name in names[:MAX_WITHHELD])
 
 
 def _find_body_signatures(original: Original, body: bytes, secret: str) -> dict[str, BodySignature]:

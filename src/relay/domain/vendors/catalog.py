@@ -125,7 +125,7 @@ CATALOG = (
         types=("body:type",),
         has_unique_bodies=True,
     ),
-    _vendor("GoCardless", Hmac("webhook-signature"), has_unique_bodies=True),
+    _vendor("GoCardless", Hmac("webhook-signature"), spellings=("Webhook-Signature",), has_unique_bodies=True),
     _vendor(
         "HubSpot",
         HubSpotHmac(
@@ -195,11 +195,13 @@ CATALOG = (
         retries="A retry has a new ID, so it can become a second event",
         types=("header:sentry-hook-resource body:action", "header:sentry-hook-resource"),
         ids=("header:request-id",),
+        spellings=("Request-ID",),
         forward_headers=("sentry-hook-resource",),
     ),
     _vendor(
         "Square",
         Hmac("x-square-hmacsha256-signature", "{url}{body}", encoding="base64"),
+        also_signs=(Hmac("x-square-signature", "{url}{body}", "sha1", "base64"),),
         secret_name="signature key",
         checked="Test vector",
         types=("body:type",),

@@ -72,10 +72,3 @@ def header_kind(name: str) -> HeaderKind:
 def header_key(name: str) -> str:
     """Return the name as CGI and WSGI receivers compare it. They cannot tell an underscore or a dot from a hyphen."""
     return name.lower().replace("_", "-").replace(".", "-")
-
-
-def usual_spelling(name: str) -> str:
-    """Restore the usual case of a name, for handlers that compare it exactly. Relay receives names in lowercase."""
-    if name.startswith(("ce-", "svix-", "webhook-", "x-zm-")):
-        return name
-    return "-".join(map(str.capitalize, name.split("-"))).replace("Github", "GitHub").replace("Hubspot", "HubSpot")

@@ -9,6 +9,7 @@ import re
 from collections.abc import Mapping, Sequence
 from copy import deepcopy
 from dataclasses import dataclass, field, replace
+from difflib import get_close_matches
 from typing import Any
 
 from relay.domain.auth.secret import Secret
@@ -33,6 +34,7 @@ from relay.domain.vendors.schemes import (
     Hmac,
     Scheme,
 )
+from relay.domain.vendors.spelling import known_spellings
 
 OPTION_NAMES = (*(each.name for each in FIELDS), "forward_headers", "hmac")
 SCHEME_OPTIONS = {"hmac": "hmac", "secret_header": "api_key"}
@@ -78,6 +80,9 @@ class VendorOptions:
     types: tuple[tuple[TypeFrom | str, ...], ...]
     ids: tuple[TypeFrom, ...]
     forward_headers: tuple[str, ...]
+    # Those of `forward_headers` that hold a credential. They are encrypted, and only handlers get them.
+    token_headers: frozenset[str]
+    spellings: Mapping[str, str] = field(compare=False)
     # The headers that the source knows to be the vendor's, whatever their names suggest.
     declared_headers: Mapping[str, HeaderKind] = field(hash=False)
     challenge: Challenge | None
@@ -100,7 +105,16 @@ class VendorOptions:
 
 def find_provider(name: str) -> Provider:
     """Return the provider with this name, or raise `InvalidOption`."""
-    return PROVIDERS[check_choice("provider", name, tuple(PROVIDERS))]
+    if name in PROVIDERS:
+        return PROVIDERS[name]
+    similar = get_close_matches(name[:64].lower(), PROVIDERS, n=1, cutoff=0.8)
+    raise InvalidOption(
+        "provider",
+        f"unknown provider{f' (did you mean {similar[0]}?)' if similar else ''}. For an unlisted vendor, "
+        "use standard (Standard Webhooks or Svix), hmac (a signature in a header), basic (a password), "
+        "api_key (a key in a header) or token (only a secret URL), and set type_prefix to the vendor's name. "
+        f"The listed vendors are {', '.join(sorted(each.name for each in PROVIDERS.values() if each.checked))}",
+    )
 
 
 def parse_options(provider_name: str, options: Mapping[str, Any], *, has_former_types: bool = False) -> VendorOptions:
@@ -108,15 +122,17 @@ def parse_options(provider_name: str, options: Mapping[str, Any], *, has_former_
     provider = find_provider(provider_name)
     given = _given(options, OPTION_NAMES, "")
     schemes = _parse_schemes(provider, given)
-    signature_headers = [scheme.header for scheme in schemes]
+    forwarded = _parse_forwarded(given.get("forward_headers", provider.forward_headers), schemes)
+    scheme_headers = [scheme.header for scheme in schemes]
+    tokens = frozenset(name for name in forwarded if header_kind(name) is HeaderKind.SECRET).difference(scheme_headers)
+    private_headers = [*scheme_headers, *tokens]
     entries = provider.former_types if has_former_types and provider.former_types is not None else provider.types
     types = tuple(tuple(map(_type_part, entry.split())) for entry in entries)
     if "type_from" in given:
-        types = ((_parse_place("type_from", given["type_from"], signature_headers),),)
+        types = ((_parse_place("type_from", given["type_from"], private_headers),),)
     ids = tuple(map(parse_type_from, provider.ids))
     if "id_from" in given:
-        ids = (_parse_place("id_from", given["id_from"], signature_headers),)
-    forwarded = _parse_forwarded(given.get("forward_headers", provider.forward_headers), schemes)
+        ids = (_parse_place("id_from", given["id_from"], private_headers),)
     places = [*ids, *(part for entry in types for part in entry)]
     return VendorOptions(
         provider=provider,
@@ -125,12 +141,14 @@ def parse_options(provider_name: str, options: Mapping[str, Any], *, has_former_
         types=types,
         ids=ids,
         forward_headers=forwarded,
-        declared_headers=_declare_headers(schemes, places, forwarded),
-        challenge=_parse_challenge(provider, given, signature_headers),
-        subject_from=_parse_any_place("subject_from", given, signature_headers),
-        ordering_key_from=_parse_any_place("ordering_key_from", given, signature_headers),
+        token_headers=tokens,
+        declared_headers=_declare_headers(schemes, places, forwarded) | dict.fromkeys(tokens, HeaderKind.SECRET),
+        challenge=_parse_challenge(provider, given, scheme_headers),
+        subject_from=_parse_any_place("subject_from", given, private_headers),
+        ordering_key_from=_parse_any_place("ordering_key_from", given, private_headers),
         max_payload_bytes=_check_size(given.get("max_payload_bytes")),
         keep_rejected=_check_boolean("keep_rejected", given.get("keep_rejected")),
+        spellings=known_spellings(provider, given),
         _overrides=deepcopy(given),
     )
 
@@ -197,11 +215,9 @@ def _parse_schemes(provider: Provider, given: Mapping[str, Any]) -> tuple[Scheme
     return (parse_hmac(given.get("hmac")),) if provider.name == "hmac" else provider.schemes
 
 
-def _parse_challenge(
-    provider: Provider, given: Mapping[str, Any], signature_headers: Sequence[str]
-) -> Challenge | None:
+def _parse_challenge(provider: Provider, given: Mapping[str, Any], private_headers: Sequence[str]) -> Challenge | None:
     option = "challenge_response"
-    place = _parse_any_place("challenge", {"challenge": provider.challenge, **given}, signature_headers)
+    place = _parse_any_place("challenge", {"challenge": provider.challenge, **given}, private_headers)
     match = _CHALLENGE_RESPONSE.fullmatch(_text(option, given.get(option, provider.challenge_response)))
     if match is None:
         raise InvalidOption(option, "use text, json:FIELD or header:NAME, such as json:challenge")
@@ -215,25 +231,25 @@ def _type_part(text: str) -> TypeFrom | str:
     return parse_type_from(text) if ":" in text else text
 
 
-def _parse_place(option: str, value: object, signature_headers: Sequence[str]) -> TypeFrom:
+def _parse_place(option: str, value: object, private_headers: Sequence[str]) -> TypeFrom:
     if not isinstance(value, str) or len(value) > MAX_TYPE_FROM_LENGTH:
         raise InvalidOption(option, f"use header:NAME or body:FIELD, with at most {MAX_TYPE_FROM_LENGTH} characters")
     try:
         place = parse_type_from(value)
     except InvalidTypeFrom as error:
         raise InvalidOption(option, str(error)) from None
-    if isinstance(place, TypeHeader) and place.name in signature_headers:
+    if isinstance(place, TypeHeader) and place.name in private_headers:
         raise InvalidOption(option, f"use another header: {place.name} holds a credential")
     return place
 
 
-def _parse_any_place(option: str, given: Mapping[str, Any], signature_headers: Sequence[str]) -> Place | None:
+def _parse_any_place(option: str, given: Mapping[str, Any], private_headers: Sequence[str]) -> Place | None:
     value = given.get(option)
     if value is None:
         return None
     if isinstance(value, str):
         if value.startswith(("header:", "body:")):
-            return _parse_place(option, value, signature_headers)
+            return _parse_place(option, value, private_headers)
         if match := _QUERY_PLACE.fullmatch(value):
             return QueryParameter(match[1])
     raise InvalidOption(option, "use header:NAME, body:FIELD or query:NAME, such as body:data.id")
@@ -291,10 +307,20 @@ def _parse_forwarded(value: object, schemes: Sequence[Scheme]) -> tuple[str, ...
     names = tuple(dict.fromkeys(check_header_name(option, each) for each in value))
     passwords = [each.header for each in schemes if isinstance(each, Password)]
     for name in names:
-        if name not in passwords and (_is_signature(name) or any(name == each.header for each in schemes)):
+        if name in passwords:
+            raise InvalidOption(option, f"remove {name}: it holds the source's secret, which handlers already get")
+        if (
+            _is_signature(name)
+            or header_kind(name) is HeaderKind.SECRET
+            or any(name == each.header for each in schemes)
+        ):
             continue
-        if name in passwords or CREDENTIAL_NAME.search(name) or _OTHER_CREDENTIAL.search(name):
-            raise InvalidOption(option, f"remove {name}: headers that can hold a credential are never forwarded")
+        if CREDENTIAL_NAME.search(name) or _OTHER_CREDENTIAL.search(name):
+            is_passed = header_kind(name) in (HeaderKind.ORDINARY, HeaderKind.PROOF)
+            cause = (
+                "only handlers can get it, and they do" if is_passed else "it can hold a user's or proxy's credential"
+            )
+            raise InvalidOption(option, f"remove {name}: {cause}")
         # CGI and WSGI receivers cannot tell an underscore from a hyphen.
         hyphenated = name.replace("_", "-")
         if is_reserved(hyphenated) or hyphenated in _SET_BY_RELAY:

@@ -55,6 +55,11 @@ class Original(Struct, frozen=True, omit_defaults=True):
     # For a list of secrets: each one's fingerprint, and whether it signed.
     accounts: tuple[tuple[str, bool], ...] = ()
     is_test: bool = False
+    # The names that arrived in a spelling that Relay would not choose.
+    spellings: tuple[str, ...] = ()
+    # The lowercase names of the headers that were not kept.
+    withheld: tuple[str, ...] = ()
+    encrypted_tokens: bytes = b""
 
 
 _decode = msgspec.json.Decoder(Original).decode
@@ -69,9 +74,17 @@ def find_original(forwarded: Iterable[tuple[str, str]]) -> Original | None:
     return next((_decode(value) for name, value in forwarded if name == HEADER and value), None)
 
 
+def withheld_headers(forwarded: Headers) -> list[str]:
+    """Return the names of the vendor's headers that an event's handlers do not get."""
+    original = find_original(forwarded)
+    return sorted(set(original.withheld).difference(dict(forwarded))) if original else []
+
+
 def without_signatures(forwarded: Iterable[tuple[str, str]]) -> Headers:
-    """Return an event's stored headers without anything that was derived from a vendor's key."""
+    """Return an event's stored headers without its tokens, or anything that was derived from a vendor's key."""
     stored = tuple(forwarded)
     original = find_original(stored)
     others = tuple(each for each in stored if each[0] != HEADER)
-    return others + original_as_headers(original and msgspec.structs.replace(original, proofs=(), accounts=()))
+    return others + original_as_headers(
+        original and msgspec.structs.replace(original, proofs=(), accounts=(), encrypted_tokens=b"")
+    )

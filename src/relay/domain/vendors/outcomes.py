@@ -6,6 +6,7 @@ from enum import StrEnum
 
 from msgspec import Struct
 
+from relay.domain.auth.secret import Secret
 from relay.domain.vendors.original import Original
 
 
@@ -102,6 +103,8 @@ class VendorEvent(Struct, frozen=True):
     subject: str | None = None
     ordering_key: str | None = None
     original: Original | None = None
+    # The token headers, which are encrypted before they join `original`.
+    tokens: dict[str, Secret] = {}
 
     @property
     def id(self) -> str | None:

@@ -46,6 +46,10 @@ class Provider:
     # Whether two events always differ in their bodies, so that the body's hash can replace a missing ID.
     has_unique_bodies: bool = False
     forward_headers: tuple[str, ...] = ()
+    # The vendor's spellings of header names that other vendors spell differently.
+    spellings: tuple[str, ...] = ()
+    # If the vendor acts on a handler's response: sentences that say what is lost, and what to use instead.
+    reply_help: str = ""
     # The defaults of the options with these names.
     challenge: str | None = None
     challenge_response: str = "text"
@@ -57,6 +61,10 @@ class Provider:
     # Whether the vendor also sends that handshake with a wrong signature, and expects a 401.
     tests_verification: bool = False
     success: Reply = _EMPTY
+
+    @property
+    def setup_help(self) -> str:
+        return f"{self.url_help} {self.reply_help}".rstrip()
 
     @property
     def needs_secret(self) -> bool:

@@ -113,6 +113,10 @@ _DECLARATIONS = (
         checked="Library",
         retries="3 times in about 6 minutes, and only events",
         url_help="Once the secret is set, paste the URL as the request URL in your Slack app's Event Subscriptions.",
+        reply_help=(
+            "Your handler's reply to a slash command does not reach Slack, so post it to the response_url. "
+            "Modals that return errors cannot go through Relay."
+        ),
         secret_name="signing secret",
         secret_help="Copy the signing secret from your Slack app's Basic Information page.",
         schemes=(
@@ -132,6 +136,10 @@ _DECLARATIONS = (
         checked="Library",
         retries="Not after a 503, unless you append `#rc=5&rp=all` to the URL",
         url_help="In the Twilio Console, paste the URL as a messaging webhook or status callback, with HTTP POST.",
+        reply_help=(
+            "Your handler's TwiML reply to an SMS does not reach Twilio, so send it with Twilio's Messages API. "
+            "Voice calls cannot go through Relay."
+        ),
         secret_name="auth token",
         secret_help="Copy the account's primary auth token from the Twilio Console, or the webhook's shared key.",
         schemes=(TwilioHmac("x-twilio-signature"),),

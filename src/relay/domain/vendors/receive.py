@@ -30,6 +30,7 @@ from relay.domain.vendors.options import VendorOptions
 from relay.domain.vendors.outcomes import Outcome, Rejection, Reply, VendorEvent
 from relay.domain.vendors.request import VendorRequest
 from relay.domain.vendors.schemes import MAX_SIGNATURE_HEADER_BYTES, Scheme
+from relay.domain.vendors.tokens import read_tokens
 
 UNKNOWN_TYPE = "unknown"
 MAX_FORWARDED_VALUE_LENGTH = 512
@@ -137,6 +138,7 @@ def read_event(options: VendorOptions, request: VendorRequest) -> VendorEvent:
         hook,
         subject=read_subject(options, request),
         ordering_key=nearest_ordering_key(read_value(request, place)) if place else None,
+        tokens=read_tokens(options, request),
     )
 
 
@@ -178,7 +180,8 @@ def _read_hook(options: VendorOptions, request: VendorRequest) -> str:
 def _read_forwarded(options: VendorOptions, request: VendorRequest) -> tuple[tuple[str, str], ...]:
     forwarded = []
     for name in options.forward_headers:
-        if options.declared_headers.get(name) is not HeaderKind.PROOF and (raw := request.header(name).strip()):
+        is_private = options.declared_headers.get(name) in (HeaderKind.PROOF, HeaderKind.SECRET)
+        if not is_private and (raw := request.header(name).strip()):
             value = encode_header_value(raw.decode(errors="replace"))
             if len(value) <= MAX_FORWARDED_VALUE_LENGTH:
                 forwarded.append((name, value))

@@ -65,11 +65,13 @@ class KeptRequest(Struct, frozen=True):
     target: str
     headers: list[tuple[bytes, bytes]]
     body: bytes
+    header_names: tuple[bytes, ...] = ()
 
     @property
     def size(self) -> int:
         """An upper bound for the stored size, which includes framing and an authentication tag."""
         headers = sum([len(name) + len(value) + 12 for name, value in self.headers])
+        headers += sum([len(name) + 2 for name in self.header_names])
         return len((self.origin + self.target).encode()) + headers + len(self.body) + 128
 
 

@@ -48,11 +48,31 @@ class VendorRequest:
     """A request to an ingest URL. `headers` are as in ASGI.
 
     `url` includes the query. It must be the whole public URL if the provider signs it.
+    `header_names` has the names as they were spelled, as far as that is known.
     """
 
-    __slots__ = ("_compressed", "_containers", "_content", "_form", "_headers", "body", "is_encoded", "method", "url")
+    __slots__ = (
+        "_compressed",
+        "_containers",
+        "_content",
+        "_form",
+        "_headers",
+        "body",
+        "header_names",
+        "is_encoded",
+        "method",
+        "url",
+    )
 
-    def __init__(self, method: str, url: str, headers: Sequence[tuple[bytes, bytes]], body: bytes) -> None:
+    def __init__(
+        self,
+        method: str,
+        url: str,
+        headers: Sequence[tuple[bytes, bytes]],
+        body: bytes,
+        header_names: Sequence[bytes] = (),
+    ) -> None:
+        self.header_names = header_names
         self.method = method
         self.url = url
         self.body = self._content = body
@@ -75,7 +95,7 @@ class VendorRequest:
             return encoded
         if body is self.body:
             return self
-        readable = VendorRequest(self.method, self.url, list(self._headers.items()), body)
+        readable = VendorRequest(self.method, self.url, list(self._headers.items()), body, self.header_names)
         readable._compressed = self.body
         return readable
 
@@ -90,6 +110,9 @@ class VendorRequest:
     def header(self, name: str) -> bytes:
         """Return the header with this lowercase name. It is empty if absent."""
         return self._headers.get(name.encode(), b"")
+
+    def lowercase_names(self) -> set[str]:
+        return {name.decode("latin-1") for name in self._headers}
 
     def text_headers(self) -> Iterator[tuple[str, str]]:
         """Yield the headers whose values are UTF-8 without control characters."""

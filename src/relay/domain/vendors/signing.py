@@ -24,6 +24,8 @@ from relay.domain.vendors.original import Headers, Original, find_original
 from relay.domain.vendors.passwords import PlainSecret
 from relay.domain.vendors.request import VendorRequest
 from relay.domain.vendors.schemes import USUAL_LAYOUT, Hmac, Scheme
+from relay.domain.vendors.spelling import by_lowercase, usual_spelling
+from relay.domain.vendors.tokens import decrypt_tokens
 
 HEADERS_OMITTED = ("relay-headers-omitted", "true")
 
@@ -57,6 +59,7 @@ class SigningSource:
     replaced_at: datetime | None = None
     # Whether the handler's own secret is an earlier source's, and this source has none that can replace it.
     has_orphaned_copy: bool = False
+    token_key: Secret | None = None
 
     @property
     def secrets(self) -> list[Secret]:
@@ -73,6 +76,8 @@ class SignedRequest(NamedTuple):
     headers: Headers
     # The names of the headers whose values must not be shown.
     private: frozenset[str]
+    # How to spell each name.
+    spellings: dict[str, str]
 
 
 def sign_as_vendor(  # noqa: PLR0913 - the parts of a request, by keyword
@@ -86,11 +91,12 @@ def sign_as_vendor(  # noqa: PLR0913 - the parts of a request, by keyword
     now: float,
     headers: Iterable[tuple[str, str]] = (),
     body_sha256: bytes | None = None,
+    token_key: Secret | None = None,
 ) -> SignedRequest:
     """Return the vendor's request for a stored event, or raise `CannotSign`.
 
     `secrets` are the source's, newest first. `headers` are the others that will be sent, including `Content-Type`.
-    `body_sha256` saves hashing the body again.
+    `body_sha256` saves hashing the body again. `token_key` decrypts the event's token headers.
     """
     original = find_original(forwarded) or Original(options.provider.name)
     if original.provider != options.provider.name:
@@ -99,7 +105,8 @@ def sign_as_vendor(  # noqa: PLR0913 - the parts of a request, by keyword
     schemes = _select_schemes(options, original, keys[0], [*dict(forwarded), *dict(original.headers)]) if keys else []
     url = _with_query(url, dict(forwarded).get(QUERY_HEADER, ""))
     passed = dict.fromkeys(_id_headers(options, original, schemes), encode_header_id(event_id))
-    passed |= vendor_headers(forwarded) | dict(original.headers)
+    tokens = _tokens(original, token_key)
+    passed |= vendor_headers(forwarded) | dict(original.headers) | tokens
     if original.has_omitted_headers:
         passed.update([HEADERS_OMITTED])
     sent = {"host": urlsplit(url).netloc, "content-length": str(len(body))}
@@ -117,11 +124,28 @@ def sign_as_vendor(  # noqa: PLR0913 - the parts of a request, by keyword
         schemes = _passed_on(options, original, proofs)
         authentication = {each.header: proofs[each.header] for each in schemes}
     covered = [name for each in schemes for name in each.signed_headers]
-    private = frozenset(authentication).difference(covered).union(proofs)
+    private = frozenset(authentication).difference(covered).union(proofs, tokens)
     passed |= proofs
     authentication = {name: passed[name] for name in covered if name in passed} | authentication
     others = tuple(each for each in passed.items() if each[0] not in authentication)
-    return SignedRequest(url, body, tuple(authentication.items()), others, private)
+    known, arrived = options.spellings, by_lowercase(original.spellings)
+    spellings = {name: known.get(name) or arrived.get(name) or usual_spelling(name) for name in passed | authentication}
+    return SignedRequest(url, body, tuple(authentication.items()), others, private, spellings)
+
+
+def _tokens(original: Original, key: Secret | None) -> dict[str, str]:
+    if not original.encrypted_tokens:
+        return {}
+    if key is None:
+        raise CannotSign(
+            "the token headers cannot be decrypted for this endpoint; check RELAY_SECRET_KEYS, "
+            "or turn off sign_as_vendor",
+            is_temporary=True,
+        )
+    tokens = decrypt_tokens(original.encrypted_tokens, key)
+    if tokens is None:
+        raise CannotSign("the key of the event's token headers is lost; turn off sign_as_vendor to send it")
+    return tokens
 
 
 def _select_secrets(options: VendorOptions, original: Original, secrets: Sequence[Secret]) -> list[str]:

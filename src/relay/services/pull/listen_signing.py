@@ -13,6 +13,7 @@ from pydantic import Field, field_validator
 from relay.domain import ids
 from relay.domain.auth.audit import AuditAction
 from relay.domain.events.source_test import TEST_MARK
+from relay.domain.vendors.original import find_original
 from relay.domain.vendors.passwords import Password
 from relay.domain.vendors.signing import CannotSign, sign_as_vendor
 from relay.services.context import Context, command
@@ -52,6 +53,9 @@ class EventSigned(ResponseModel):
     url: str = Field(description="The URL with the vendor's query.", examples=[_EXAMPLE_URL])
     payload_base64: PayloadText
     headers: dict[str, str] = Field(examples=[{"stripe-signature": "t=1767225600,v1=5257a869"}])
+    header_names: list[str] = Field(
+        description="The names of `headers` as a handler gets them.", examples=[["Stripe-Signature"]]
+    )
 
 
 @command(on_full_disk=True)
@@ -76,13 +80,20 @@ async def sign_event(ctx: Context, given: EventToSign) -> EventSigned:
             body=event.payload,
             now=ctx.deps.runtime.now().timestamp(),
             headers=[("content-type", event.content_type)],
+            token_key=vendor.token_key,
         )
     except CannotSign as error:
         raise invalid_field(None, f"Relay cannot sign the event: {error}.") from None
     headers = dict(signed.headers + signed.authentication)
-    if any(isinstance(each, Password) and each.header in headers for each in vendor.options.schemes):
+    original = find_original(event.from_vendor)
+    has_password = any(isinstance(each, Password) and each.header in headers for each in vendor.options.schemes)
+    if has_password or (original and original.encrypted_tokens):
         ctx.deps.disk.require_space_for_repair(ctx.caller.actors_tenant, ctx.caller.actor)
         await vendor.audit(ctx, AuditAction.SOURCE_READ_SECRET, receipt_id=given.receipt_id)
     return EventSigned(
-        receipt_id=given.receipt_id, url=signed.url, payload_base64=b64encode(signed.body).decode(), headers=headers
+        receipt_id=given.receipt_id,
+        url=signed.url,
+        payload_base64=b64encode(signed.body).decode(),
+        headers=headers,
+        header_names=list(signed.spellings.values()),
     )

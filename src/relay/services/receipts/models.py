@@ -394,5 +394,10 @@ class DeliveryDetail(ResponseModel):
     last_error: str | None
     redriven_at: Timestamp | None
     discarded_at: Timestamp | None
+    withheld_headers: list[str] = Field(
+        default_factory=list,
+        description="For a handler: the lowercase names of the vendor's headers that Relay withheld, up to 64.",
+        examples=[["x-request-id"]],
+    )
     attempts: list[AttemptShown]
     incomplete: bool = Field(False, description="Whether `attempts` omits the oldest ones, because there are too many.")

@@ -15,6 +15,7 @@ from relay.domain.egress.masking import mask_echoes, mask_error, mask_tokens
 from relay.domain.endpoints.config import EndpointState
 from relay.domain.events import receipt
 from relay.domain.events.receipt import Boundary, TimelineWhat
+from relay.domain.vendors.original import withheld_headers
 from relay.services.receipts.models import (
     AttemptShown,
     AttemptTransformation,
@@ -97,6 +98,7 @@ def show_delivery(
         type=event and event.type,
         test=event is not None and event.is_test,
         attempt_count=view.attempts,
+        withheld_headers=withheld_headers(event.forwarded) if event and event.is_for_handler else [],
         attempts=list(map(_attempt, attempts, requests, transformations)),
         incomplete=incomplete,
     )

@@ -43,7 +43,9 @@ class VendorSettings(SourceRotation):
         None, description="Where a vendor's requests carry the ID for deduplication, in the form of `type_from`."
     )
     forward_headers: Annotated[list[Text], Field(max_length=MAX_FORWARD_HEADERS)] | None = Field(
-        None, description="The vendor's headers to send on to endpoints. They replace the provider's defaults."
+        None,
+        description="The vendor's headers to send on to endpoints. They replace the provider's defaults. "
+        "Only handlers get a signature or token.",
     )
     type_prefix: Text | None = Field(
         None, description="The first part of a vendor's event types. Defaults to the provider."

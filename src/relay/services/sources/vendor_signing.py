@@ -31,6 +31,7 @@ class Vendor:
     is_controlled: bool
     has_inherited_scheme: bool
     unmarked_period: UnmarkedPeriod | None
+    token_key: Secret | None
 
     @property
     def lacks_secret(self) -> bool:
@@ -69,7 +70,7 @@ async def find_vendor(ctx: Context, name: str) -> Vendor | None:
         is_controlled = controls_secret(ctx, is_customers=stored.is_customers and all(map(stored.matches, secrets)))
     is_inherited = bool(stored and stored.has_inherited_scheme)
     period = await ctx.sources.unmarked_period(ctx.tenant, name)
-    return Vendor(source.id, name, source.options, secrets, is_controlled, is_inherited, period)
+    return Vendor(source.id, name, source.options, secrets, is_controlled, is_inherited, period, source.token_key)
 
 
 async def linked_endpoints(ctx: Context, source: str) -> list[Endpoint]:

@@ -68,6 +68,7 @@ class _Source(msgspec.Struct):
     previous_sha256: str | None
     previous_secret_id: UUID | None
     previous_ciphertext: str | None
+    token_key_ciphertext: str | None = None
 
 
 class _Tenant(msgspec.Struct):
@@ -204,6 +205,7 @@ def _vendor_source(source_id: UUID, row: _Source, vault: Vault, requested_at: fl
         decrypt,
         row.by_customer,
         row.created_since_0_5,
+        _bytes(row.token_key_ciphertext),
     )
 
 

@@ -109,7 +109,7 @@ from endpoints e where e.removed_at is null and (e.config_secret_id = any ($1::u
 ))
 union all
 select 'source', s.id, s.tenant, source_name(s.name), false, false
-from sources s where s.removed_at is null and s.secret_id = any ($1::uuid[])
+from sources s where s.removed_at is null and (s.secret_id = any ($1::uuid[]) or s.id = any ($1::uuid[]))
 union all
 select 'source', s.id, s.tenant, source_name(s.name), true, false
 from sources s where s.removed_at is null and s.previous_secret_id = any ($1::uuid[]) and s.previous_secret_expires_at > now()

@@ -32,7 +32,7 @@ from relay.store.endpoints.handlers import HandlerStore
 from relay.store.endpoints.rows import decrypt_credentials, read_config
 from relay.store.endpoints.tokens import SharedToken
 from relay.store.endpoints.transformations import read_script
-from relay.store.sources.source_rows import read_period
+from relay.store.sources.source_rows import read_period, readable_secret
 
 _SECRET_CACHE_SIZE = 50_000
 
@@ -89,6 +89,7 @@ class Destinations:
                 row["is_removed"],
                 replaced_at=row["replaced_at"],
                 has_orphaned_copy=row["has_orphaned_copy"],
+                token_key=readable_secret(self._vault, row["token_key_ciphertext"]),
             )
             for row in rows
         }

@@ -18,6 +18,8 @@ select h.id, h.source, s.provider, s.options::text, s.removed_at is not null as 
        (select c.ciphertext from secrets c
         where c.id = s.secret_id and (not e.public_only or s.customer_owns_from <= now())
           and not (s.scheme_by_customer and s.customer_owns_from is null and is_restricted_customer(e.tenant))),
+       (select k.ciphertext from secrets k
+        where k.id = s.id and (not e.public_only or s.customer_owns_from <= now())) as token_key_ciphertext,
        (select p.ciphertext from secrets p
         where p.id = s.previous_secret_id and s.previous_secret_expires_at > now()
           and (s.customer_owns_from > now() and is_restricted_customer(e.tenant)) is not true) as previous_ciphertext

@@ -198,6 +198,7 @@ class DeliveryEvent:
     is_erased: bool
     is_test: bool
     endpoint_updated_at: datetime
+    is_for_handler: bool
 
 
 @dataclass(frozen=True, slots=True)

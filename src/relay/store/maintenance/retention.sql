@@ -112,7 +112,7 @@ returning e.id;
 -- A removed source keeps them for its handlers, until a new source of its name has a secret to compare them with.
 -- If that differs, they stay until the new source is 30 days old, so that its owner can still claim the earlier events.
 with obsolete as materialized (
-    select s.id from sources s
+    select s.id, s.removed_at from sources s
     where (s.previous_secret_expires_at < now() - $2::double precision * interval '1 second'
            or ((s.secret_id is not null or s.previous_secret_id is not null)
                and s.removed_at < now() - $2::double precision * interval '1 second'))
@@ -126,6 +126,8 @@ with obsolete as materialized (
           offset 0))
     limit $1
     for no key update skip locked
+), token_keys as (
+    delete from secrets k where k.id = any (array(select o.id from obsolete o where o.removed_at is not null))
 )
 update sources s
 set previous_secret_id = null, previous_secret_sha256 = null, previous_secret_expires_at = null,

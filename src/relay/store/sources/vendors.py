@@ -24,6 +24,7 @@ from relay.store.auth.credentials import AdminKeyRequired, CredentialStore, NoSu
 from relay.store.db.calls import Connection, on
 from relay.store.db.errors import NameTaken
 from relay.store.encryption.keys import store_secret
+from relay.store.encryption.vault import new_key
 from relay.store.sources.source_rows import SourceRow, VendorRow, readable_secret
 from relay.store.sources.sources import SourceStore
 
@@ -161,6 +162,18 @@ class VendorStore:
         if same := [each["id"] for each in removed if vendor.matches(readable_secret(vault, each["ciphertext"]))]:
             await on(connection).execute("continue_sources", same)
 
+    async def _provide_token_key(self, connection: Connection, source: SourceRow, vendor: VendorRow) -> None:
+        """Give a source a readable key if it needs one. It inherits a deleted namesake's, to read its events."""
+        removed = await on(connection).fetch("list_removed_namesakes", self._tenant, source.name)
+        rows = await on(connection).fetch("token_keys", [source.id, *(each["id"] for each in removed)])
+        vault = self._credentials.vault
+        keys = {row["id"]: key for row in rows if (key := readable_secret(vault, row["ciphertext"]))}
+        if source.id in keys or not (rows or parse_options(vendor.provider, vendor.overrides).token_headers):
+            return
+        await on(connection).execute("delete_token_key", source.id)
+        await store_secret(connection, vault, source.id, next(iter(keys.values()), new_key()))
+        await on(connection).execute("keep_token_key", source.id)
+
     async def _audited(
         self,
         connection: Connection,
@@ -172,6 +185,7 @@ class VendorStore:
         """Record a change in the audit log, and return the changed source."""
         source, vendor = await self._get(connection, source_id)
         await self._continue_removed(connection, VendorSecret(source.name, vendor.provider, vendor.secret))
+        await self._provide_token_key(connection, source, vendor)
         subject = ids.write(ids.SOURCE, source_id)
         await self._credentials.audit(connection, self._tenant, action, subject, source.name, details, changes=changes)
         # The entry's trigger may have set `by_customer`.

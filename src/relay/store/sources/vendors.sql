@@ -36,6 +36,23 @@ select s.id, (select c.ciphertext from secrets c where c.id = s.secret_id)
 from sources s where s.tenant = $1 and s.name in ($2, $2 || ':' || $1) and s.removed_at is not null
 order by s.removed_at desc limit 10;
 
+-- name: token_keys
+-- parameters: source ids uuid[]
+-- index: secrets_pkey
+-- The key of a source's token headers is the secret that has the source's ID.
+select k.id, k.ciphertext from secrets k where k.id = any ($1::uuid[]) order by array_position($1, k.id);
+
+-- name: delete_token_key
+-- parameters: source id
+-- index: secrets_pkey
+delete from secrets k where k.id = $1;
+
+-- name: keep_token_key
+-- parameters: source id
+-- index: secrets_pkey
+-- Like a rejection's key, it never ages, so that no release prunes it as unused.
+update secrets k set created_at = 'infinity' where k.id = $1;
+
 -- name: source_replaced_at
 -- parameters: tenant, name
 -- index:

@@ -23,7 +23,7 @@ from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.signing import STANDARD_PROFILES, Headers, Signer
 from relay.domain.endpoints.source_link import VENDOR_PROFILES
 from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX
-from relay.domain.vendors.header_names import header_key, usual_spelling
+from relay.domain.vendors.header_names import header_key
 from relay.domain.vendors.passwords import Password
 from relay.domain.vendors.signing import CannotSign, SignedRequest, SigningSource, sign_as_vendor
 from relay.transports.redaction import Redactor, find_credentials
@@ -115,6 +115,7 @@ class Handler:
             now=timestamp,
             headers=headers,
             body_sha256=claimed.payload_sha256,
+            token_key=source.token_key,
         )
         if self.has_oauth2 and "authorization" in dict(signed.authentication).keys() - self._password_headers():
             raise CannotSign("both its signature and OAuth2 need Authorization; remove oauth2", is_temporary=True)
@@ -143,7 +144,7 @@ class Handler:
         for name, value in vendors.items():
             if name in signatures or header_key(name) not in fixed:
                 is_hidden = self.source.is_masked and name in signed.private
-                headers[header_key(name)] = (usual_spelling(name), MASK if is_hidden else value)
+                headers[header_key(name)] = (signed.spellings[name], MASK if is_hidden else value)
         return HandlerRequest(
             url=signed.url,
             display_url=own.display_url,

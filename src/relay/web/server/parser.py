@@ -8,6 +8,7 @@ from urllib.parse import unquote
 import httptools
 from starlette.types import Scope
 
+from relay.domain.auth.vendor_sources import INGEST_PATH
 from relay.web.problems import ErrorCode, Problem, ProblemError, reject
 from relay.web.server.exchange import Exchange
 
@@ -29,10 +30,17 @@ _MAX_PIECES = 64
 
 _REQUEST_BYTES = 2048
 _HEADER_BYTES = 160
-"""The memory of the objects that represent a request and a header, apart from their text."""
+_NAME_BYTES = 56
+"""The memory of the objects that represent a request, a header and its spelling, apart from their text."""
 
 _PROBES = (b"/healthz", b"/readyz", b"/metrics")
 """The paths that need no `Host`, with any prefix. Handwritten health checks often omit or repeat it."""
+
+HEADER_NAMES = "relay.header_names"
+"""The scope's key for the header names as they were spelled. Only a request to an ingest URL has it."""
+
+_INGEST_PATH = INGEST_PATH.encode()
+_MAX_PREFIX_BYTES = 1024
 
 _FRAMING = (b"content-length", b"transfer-encoding")
 _NOT_HTTP = Problem(ErrorCode.MALFORMED, "The request is not valid HTTP.")
@@ -64,6 +72,7 @@ class RequestParser:
         self._parser = self._new_parser()
         self._target = b""
         self._headers: list[tuple[bytes, bytes]] = []
+        self._names: list[bytes] | None = None
         self._expects_continue = False
         self._overhead_bytes = self._hosts = self._fields = self._pieces = 0
         self._is_resuming = False
@@ -103,7 +112,7 @@ class RequestParser:
         if hasattr(self, "_parser"):
             del self._parser, self._start_request
         vars(self).pop("_exchange", None)
-        self._target, self._headers, self.unparsed = b"", [], b""
+        self._target, self._headers, self._names, self.unparsed = b"", [], None, b""
 
     def on_message_begin(self) -> None:
         if not self._is_resuming:
@@ -112,6 +121,7 @@ class RequestParser:
 
     def on_url(self, part: bytes) -> None:
         self._target += part
+        self._names = [] if self._target.find(_INGEST_PATH, 0, _MAX_PREFIX_BYTES) >= 0 else None
 
     def on_header(self, name: bytes, value: bytes) -> None:
         """Store a header without surrounding whitespace, and ignore trailers (RFC 9110, sections 5.5 and 6.5.1)."""
@@ -121,6 +131,9 @@ class RequestParser:
         if not self.in_head:
             return
         self.allocated += _HEADER_BYTES
+        if self._names is not None:
+            self._names.append(name)
+            self.allocated += _NAME_BYTES + len(name)
         name = name.lower()
         value = value.rstrip(b" \t")
         if name == b"host":
@@ -154,6 +167,8 @@ class RequestParser:
             "query_string": url.query or b"",
             "headers": self._headers,
         }
+        if self._names is not None:
+            request[HEADER_NAMES], self._names = self._names, None
         keep_alive = version != "1.0" and parser.should_keep_alive()
         self._exchange = self._start_request(request, keep_alive, self._expects_continue and version != "1.0")
 

@@ -267,3 +267,15 @@ def test_own_format_says_which_option_it_needs(shell, send, handler, add_endpoin
     listen(shell, handler, receipt, *options)
     listen(shell, handler, receipt, *options, "--signature", "stripe")
     assert [len(each.values("x-sig")) for each in handler.requests] == [0, 0, 1, 0]
+
+
+def test_a_redirect_shows_its_target(shell, send):
+    redirect = b"HTTP/1.1 307 Temporary Redirect\r\nLocation: /sign-in\r\nContent-Length: 0\r\n\r\n"
+    with ScriptedServer(responding(redirect)) as server:
+        assert records(listen(shell, server, send()))[-1]["location"] == "/sign-in"
+
+
+def test_a_name_under_localhost_is_loopback(shell, send, handler):
+    host = f"shop.localhost:{handler.port}"
+    assert shell.run("listen", "--forward-to", f"http://{host}/", "--receipt", send()).returncode == 0
+    assert handler.requests[0].values("host") == [host]

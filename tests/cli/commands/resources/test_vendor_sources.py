@@ -213,14 +213,14 @@ async def test_rejections_are_listed_retried_and_discarded(shell):
     assert sources(shell, "rejections typo") == {"data": [], "not_kept": None}
 
 
-def test_forward_to_prints_the_url_and_an_endpoints_own_secret(shell):
+def test_forward_to_prints_the_url_and_no_second_secret(shell):
     arguments = ("sources", "create", "shop", "--provider", "shopify", "--forward-to")
     assert "--forward-to" in only_line(
         shell.run("sources", "create", "x", "--auth", "hmac", "--forward-to", URL).stderr
     )
     output = run_on_terminal(shell, *arguments, URL, columns=60)
     assert sources(shell, "show shop")["ingest_url"] in output
-    assert "whsec_" in output
+    assert "whsec_" not in output
     shell.run_json("endpoints", "remove", "shop", "--yes")
 
 

@@ -217,6 +217,13 @@ async def test_changes_apply_at_once_despite_the_cache(harness):
     assert await harness.count("journal") == 3
 
 
+async def test_appended_path_is_explained(harness):
+    vendor = await Vendor.create(harness, "token")
+    await vendor.store.rotate(vendor.id, Secret("new"), 0)
+    assert (await call(vendor.app, "POST", "/in/new/messages-upsert")).status == 404
+    assert (await vendor.last("rejection"))["cause"] == "path_appended"
+
+
 async def test_replaced_url_is_explained(harness):
     vendor = await Vendor.create(harness, "token")
     await vendor.send()

@@ -164,6 +164,7 @@ def _show(delivery: dict[str, Any], streams: Streams) -> None:
         shown["waiting_for_event"] = f"{awaited['event_id']} ({awaited['receipt_id']})"
     if is_unsent(delivery):
         shown["ended_at"] = shown.pop("acked_at")
+    shown["withheld_headers"] = ", ".join(delivery.get("withheld_headers", ())) or None
     omitted = ("status", "canceled", "attempts", "incomplete", "history_omitted")
     fields = {name: value for name, value in shown.items() if name not in omitted and value is not None}
     show(

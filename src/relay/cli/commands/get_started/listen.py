@@ -295,11 +295,13 @@ class _Session:
         except httpx.HTTPError as failure:
             error = str(failure) or type(failure).__name__
         duration_ms = round((time.monotonic() - started) * 1000)
-        status, body, is_truncated = response or (None, None, False)
+        status, body, is_truncated, location = response or (None, None, False, None)
         record = {name: event[name] for name in ("receipt_id", "event_id", "type")}
         record |= {"status": status, "error": error, "duration_ms": duration_ms, "signature": profile}
         record |= {"response_body": body, "response_truncated": is_truncated, "signed_as_vendor": bool(vendor)}
-        cells = (time.strftime("%H:%M:%S"), event["type"], event["receipt_id"], error or status, f"{duration_ms} ms")
+        record["location"] = location
+        result = error or (f"{status} to {location}" if location else status)
+        cells = (time.strftime("%H:%M:%S"), event["type"], event["receipt_id"], result, f"{duration_ms} ms")
         lines = ["  ".join(map(str, cells)), *(_body_lines(response) if response else ())]
         self._streams.status(record, "\n".join(map(printable, lines)))
         return status is not None and httpx.codes.is_success(status)

@@ -31,6 +31,7 @@ from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import show_fields
 from relay.domain.auth.credentials import Proof
+from relay.domain.vendors.options import InvalidOption, find_provider
 from relay.domain.vendors.providers import PROVIDERS
 from relay.domain.vendors.setup import ENDPOINTS_CHECKED, Document, Setup, review_setup
 
@@ -48,6 +49,16 @@ type_from_option = click.option(
     metavar="header:NAME|body:FIELD",
     help="Where the source's requests carry the event type, such as header:X-GitHub-Event or body:event.type.",
 )
+
+
+class _ProviderChoice(click.Choice):  # type: ignore[type-arg]  # It is not generic in every supported click.
+    """A provider's name. The error says what to use for any other vendor."""
+
+    def convert(self, value: str, param: click.Parameter | None, ctx: click.Context | None) -> str:
+        try:
+            return find_provider(value).name
+        except InvalidOption as error:
+            self.fail(f"{error}.".replace("type_prefix", "--type-prefix"), param, ctx)
 
 
 @click.group("sources", Group, epilog=example("relay sources list"))
@@ -135,7 +146,7 @@ def _print(streams: Streams, relay: ApiClient, source: Document) -> None:
 @click.argument("name")
 @click.option(
     "--provider",
-    type=click.Choice(list(PROVIDERS)),
+    type=_ProviderChoice(list(PROVIDERS)),
     metavar="NAME",
     help=f"Receive a vendor's webhooks at a new URL. One of {', '.join(PROVIDERS)}.",
 )
@@ -209,7 +220,7 @@ def _print_verification(streams: Streams, endpoint: Document) -> None:
     else:
         enable = suggest("endpoints", "update", endpoint["id"], "--sign-as-vendor")
         streams.line(f"\nThe requests lack the vendor's signature. After Relay is fully upgraded, run `{enable}`.")
-    if endpoint["secret"] is not None:
+    if endpoint["secret"] is not None and not endpoint.get("sign_as_vendor"):
         streams.line(f"You need this secret only to verify the endpoint's own signature ({endpoint['signature']}):")
         streams.line(endpoint["secret"])
 

@@ -24,11 +24,12 @@ from relay.domain.events.subject import subject_digest
 from relay.domain.telemetry.events import IdempotentReplay
 from relay.domain.vendors.capture import original_of_test
 from relay.domain.vendors.compression import ExpandsTooFar
-from relay.domain.vendors.original import original_as_headers
+from relay.domain.vendors.original import Original, original_as_headers
 from relay.domain.vendors.outcomes import Outcome, Rejection, VendorEvent
 from relay.domain.vendors.receive import read_event, receive
 from relay.domain.vendors.rejections import RETRIED_HEADER
 from relay.domain.vendors.request import VendorRequest
+from relay.domain.vendors.tokens import NONCE_BYTES, encrypt_tokens
 from relay.gateway.ingest.append.groups import KEY_REUSED
 from relay.gateway.ingest.append.problems import STALE
 from relay.gateway.ingest.append.submission import NOT_VALIDATED, Replayed, Submission
@@ -46,7 +47,7 @@ from relay.gateway.ingest.routes.handler import IngestDeps
 from relay.gateway.ingest.routes.responses import receipt_of
 from relay.gateway.ingest.routes.tracing import RequestTracer
 from relay.gateway.ingest.vendors.activity import ActivityRecorder
-from relay.gateway.ingest.vendors.responses import UNSUPPORTED_SOURCE
+from relay.gateway.ingest.vendors.responses import TOKEN_KEY_UNREADABLE, UNSUPPORTED_SOURCE
 from relay.services.publisher import EventAccepted
 from relay.store.journal.append import Journal
 from relay.web.auth.caller import CUSTOMER_CHANGED, REVOKED
@@ -99,6 +100,8 @@ class VendorEvents:
         secrets = source.secrets(self._deps.runtime.monotonic())
         outcome = receive(source.options, secrets, source.verify_token, sent, at.timestamp())
         if outcome is Rejection.SECRET_MISSING and source.revision.secret_id is not None:
+            return Rejection.SECRET_UNREADABLE
+        if isinstance(outcome, VendorEvent) and outcome.tokens and source.token_key is None:
             return Rejection.SECRET_UNREADABLE
         return outcome
 
@@ -178,6 +181,14 @@ class VendorEvents:
             )
         return None if is_lost else LastDuplicate(self._deps.runtime.now(), envelope.type, first, first_type)
 
+    def _with_tokens(self, source: VendorSource, event: VendorEvent) -> Original | None:
+        if not (event.tokens and event.original):
+            return event.original
+        if source.token_key is None:
+            raise ProblemError(TOKEN_KEY_UNREADABLE)
+        nonce = self._deps.runtime.entropy(NONCE_BYTES)
+        return replace(event.original, encrypted_tokens=encrypt_tokens(event.tokens, source.token_key, nonce))
+
     def _posted_event(self, arrival: Arrival, source: VendorSource, event: VendorEvent) -> PostedEvent:
         try:
             content_type = read_any_content_type({CONTENT_TYPE: arrival.headers.get(CONTENT_TYPE, b"")})
@@ -187,9 +198,8 @@ class VendorEvents:
         context = read_trace_context(arrival.headers)
         if arrival.trace is not None:
             context = arrival.trace.forwarded_context(context)
-        forwarded = with_ordering_key(context + event.forwarded, event.ordering_key) + original_as_headers(
-            event.original
-        )
+        forwarded = with_ordering_key(context + event.forwarded, event.ordering_key)
+        forwarded += original_as_headers(self._with_tokens(source, event))
         if (limit := self.size_limit(source)) > self._deps.max_payload_bytes:
             forwarded += size_limit_as_headers(limit)
         if arrival.rejected_at is not None:

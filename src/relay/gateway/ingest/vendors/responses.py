@@ -18,6 +18,12 @@ EXPIRED_URL = Problem(
     "A rotation replaced this ingest URL. Paste the new one at the vendor.",
     {"cause": "url_expired"},
 )
+PATH_APPENDED = Problem(
+    ErrorCode.NOT_FOUND,
+    "The request added a path to the ingest URL. Turn that off at the vendor, or end the URL there with ?path= "
+    "to make the addition a query parameter.",
+    {"cause": "path_appended"},
+)
 INCOMPLETE = Problem(
     ErrorCode.BODY_TIMEOUT,
     "The connection closed before Relay had the whole request. The sender gave up, or too many requests were waiting.",
@@ -25,6 +31,7 @@ INCOMPLETE = Problem(
 UNSUPPORTED_SOURCE = Problem(
     ErrorCode.SOURCE_NOT_READY, "This gateway does not support the source's provider or options. Upgrade it."
 )
+TOKEN_KEY_UNREADABLE = Problem(ErrorCode.SOURCE_NOT_READY, Rejection.SECRET_UNREADABLE.message)
 
 _CODES = {
     400: ErrorCode.MALFORMED,

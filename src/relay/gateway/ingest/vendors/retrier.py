@@ -90,7 +90,8 @@ class RejectionRetrier:
         raise ProblemError(STALE)
 
     def _verify(self, source: VendorSource, origin: str, kept: KeptRequest, at: datetime) -> Outcome:
-        outcome = self._events.verify(source, VendorRequest("POST", origin + kept.target, kept.headers, kept.body), at)
+        sent = VendorRequest("POST", origin + kept.target, kept.headers, kept.body, kept.header_names)
+        outcome = self._events.verify(source, sent, at)
         if isinstance(outcome, Problem):
             raise ProblemError(outcome)
         return outcome

@@ -50,6 +50,7 @@ from relay.web.outages import outage_problem
 from relay.web.problems import ErrorCode, Problem, ProblemError
 from relay.web.public_url import base_url
 from relay.web.responses import HttpResponse
+from relay.web.server.parser import HEADER_NAMES
 
 _SUCCESS = {name: responses.reply_response(provider.success) for name, provider in PROVIDERS.items()}
 
@@ -102,11 +103,13 @@ class VendorHandler(IngestHandler):
         arrived: float,
         trace: RequestTracer | None,
     ) -> HttpResponse:
-        token, request = scope["path"].removeprefix(INGEST_PATH).removesuffix("/"), None
+        token, slash, suffix = scope["path"].removeprefix(INGEST_PATH).removesuffix("/").partition("/")
+        request = None
         try:
             request = _Request(headers, arrived, trace, await self._cache.cached(), token=token)
             request.source = request.credentials.vendor_source(token, arrived)
             source = request.source or self._find_source(request, await self._cache.latest_paced())
+            _reject_suffix(slash + suffix)
             request.owner = request.credentials.owner_of(source)
             if request_body.account is not None:
                 request_body.account.assign(request.owner)
@@ -126,7 +129,13 @@ class VendorHandler(IngestHandler):
     ) -> VendorRequest:
         """Read the request, and wait for its turn if it is large."""
         limit, body.spool = self._events.size_limit(source), upload
-        with_body = partial(VendorRequest, scope["method"], _url(scope, source), scope["headers"])
+        with_body = partial(
+            VendorRequest,
+            scope["method"],
+            _url(scope, source),
+            scope["headers"],
+            header_names=scope.get(HEADER_NAMES, ()),
+        )
         try:
             sent = with_body(await self._body_reader.read(body, limit, partial(self._latest_limit, request)))
             if limit > LARGE_BYTES and sent.header("content-encoding"):
@@ -231,9 +240,16 @@ class VendorHandler(IngestHandler):
     async def _keep(self, scope: Scope, request: _Request, source: VendorSource, body: bytes, cause: Rejection) -> None:
         if source.options is None or not is_worth_keeping(source.options, scope["method"], cause):
             return
-        kept = KeptRequest(base_url(scope), _target(scope), needed_headers(source.options, scope["headers"]), body)
+        headers = needed_headers(source.options, scope["headers"])
+        kept = KeptRequest(base_url(scope), _target(scope), headers, body, tuple(scope.get(HEADER_NAMES, ())))
         arrived_at = self._runtime.now() - timedelta(seconds=self._runtime.monotonic() - request.arrived)
         await self._keeper.keep(source, cause, kept, arrived_at, self._events.size_limit(source))
+
+
+def _reject_suffix(suffix: str) -> None:
+    """Reject a path after the token. A handler that routes by it would not get it."""
+    if suffix:
+        raise ProblemError(responses.PATH_APPENDED)
 
 
 def _is_visit(scope: Scope) -> bool:

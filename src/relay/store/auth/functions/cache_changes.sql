@@ -73,6 +73,7 @@ begin
     when 'secrets' then
         insert into cache_changes (counter, tenant, source_id)
         select 'credentials', s.tenant, s.id from sources s where s.secret_id = new.id
+        union select 'credentials', s.tenant, s.id from sources s where s.id = new.id
         union select 'credentials', s.tenant, s.id from sources s where s.previous_secret_id = new.id;
     when 'schemas' then
         insert into cache_changes (counter, tenant, event_type)

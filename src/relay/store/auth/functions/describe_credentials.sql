@@ -32,6 +32,7 @@ begin
                encode(coalesce(s0.secret_sha256, sha256(convert_to(s0.url_token, 'UTF8'))), 'hex') as sha256,
                encode(s0.previous_secret_sha256, 'hex') as previous_sha256,
                (select encode(c.ciphertext, 'hex') from secrets c where c.id = s0.secret_id) as ciphertext,
+               (select encode(c.ciphertext, 'hex') from secrets c where c.id = s0.id) as token_key_ciphertext,
                (select encode(c.ciphertext, 'hex') from secrets c
                 where c.id = s0.previous_secret_id and s0.previous_secret_expires_at > clock_timestamp()
                ) as previous_ciphertext,

@@ -85,7 +85,17 @@ language plpgsql immutable as $$ begin
             or r #>> '{options,hmac,signed_text}' ~ '\{(url|header:[^{}]*)\}')),
         ('0.5.0', 'a signature in forward_headers', (
             r #>> '{options,forward_headers}' ~* 'sign|hmac|\msig\M'
-            or lower(r #>> '{options,forward_headers}')::jsonb ? lower(r #>> '{options,hmac,header}')));
+            or lower(r #>> '{options,forward_headers}')::jsonb ? lower(r #>> '{options,hmac,header}'))),
+        -- These are the names that header_names.py classifies as secrets.
+        ('0.6.0', 'a token in forward_headers', exists (
+            select from jsonb_path_query(r, '$.options.forward_headers[*]') as h (item),
+                        translate(lower(h.item #>> '{}'), '_', '-') as n (name)
+            where n.name ~ 'auth(?!or\M)|credential|jwt|key|pass|secret|session|token'
+              and n.name !~ '(idempotency-(key|token)|event-key|key-?(id|identifier)|authorization-digest)$'
+              and n.name !~ '-(algo|algorithm|method|settings|timestamp|type|version)$'
+              and (n.name ~ '(key|secret|token)$'
+                   or n.name !~ 'signature|hmac(?!.*(key|secret))|\m(checksum|digest|hash|md5|sig|sign)\M')
+              and lower(h.item #>> '{}') is distinct from lower(r #>> '{options,hmac,header}')));
     end if;
     if t = 'schemas' or t is null then return query values
         ('0.3.0', 'withdrawn schemas', r ->> 'withdrawn_at' is not null);

@@ -38,7 +38,7 @@ begin
         delete from sources s
         where s.id = any (array(select s0.id from sources s0 where s0.tenant = p_tenant limit p_batch)) returning s.*
     )
-    select array(select unnest(array[d.secret_id, d.previous_secret_id]) from deleted d) into unused;
+    select array(select unnest(array[d.id, d.secret_id, d.previous_secret_id]) from deleted d) into unused;
     delete from secrets s where s.id = any (unused);
     update tenants t set name = t.id, uid = null, metadata = '{}', endpoint_defaults = null, events_per_second = null,
         notification_emails = '{}', payload_retention_seconds = null

@@ -1,0 +1,44 @@
+"""Read and encrypt the token headers that a source's `forward_headers` names.
+
+Each source has its own key, which is stored like any other secret. Re-encryption therefore never rewrites an event.
+"""
+
+from __future__ import annotations
+
+from base64 import urlsafe_b64decode
+from collections.abc import Mapping
+
+import msgspec
+from cryptography.exceptions import InvalidTag
+from cryptography.hazmat.primitives.ciphers.aead import AESGCM
+
+from relay.domain.auth.secret import Secret
+from relay.domain.vendors.options import VendorOptions
+from relay.domain.vendors.request import VendorRequest
+
+NONCE_BYTES = 12
+MAX_BYTES = 4_096
+"""The bound for one event's tokens together. A token that does not fit is withheld."""
+
+
+def read_tokens(options: VendorOptions, request: VendorRequest) -> dict[str, Secret]:
+    tokens, bytes_left = {}, MAX_BYTES
+    for name, value in request.text_headers() if options.token_headers else ():
+        if name in options.token_headers and (size := len(value.encode())) <= bytes_left:
+            tokens[name] = Secret(value)
+            bytes_left -= size
+    return tokens
+
+
+def encrypt_tokens(tokens: Mapping[str, Secret], key: Secret, nonce: bytes) -> bytes:
+    plaintext = msgspec.json.encode({name: value.expose() for name, value in tokens.items()})
+    return nonce + AESGCM(urlsafe_b64decode(key.expose())).encrypt(nonce, plaintext, None)
+
+
+def decrypt_tokens(stored: bytes, key: Secret) -> dict[str, str] | None:
+    """Return the headers, or None if another key encrypted them."""
+    try:
+        plaintext = AESGCM(urlsafe_b64decode(key.expose())).decrypt(stored[:NONCE_BYTES], stored[NONCE_BYTES:], None)
+    except InvalidTag:
+        return None
+    return msgspec.json.decode(plaintext, type=dict[str, str])
