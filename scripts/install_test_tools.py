@@ -115,6 +115,8 @@ KUBERNETES_VALIDATE = "kubernetes-validate==1.37.0"
 SQLALCHEMY_2_0 = "sqlalchemy==2.0.59"
 SVIX_SDK_1 = "svix==1.99.1"
 OLDEST_SVIX_SDK = "svix==1.40.0"
+GITHUB_OPENAPI = "@octokit/openapi@24.0.0"
+ASYNCSSH = "asyncssh==2.25.0"
 STEP_SECONDS = 600.0
 
 
@@ -243,6 +245,20 @@ def install_handlers(target: Path) -> None:
     npm("install", "--prefix", target.resolve(), "--no-save", "--no-package-lock", *HANDLER_NPM_PACKAGES)
 
 
+def download_github_description(target: Path) -> None:
+    """Keep GitHub.com's OpenAPI description. The package also has hundreds of megabytes for other editions."""
+    with tempfile.TemporaryDirectory() as scratch:
+        npm("pack", "--pack-destination", scratch, GITHUB_OPENAPI)
+        (archive,) = Path(scratch).iterdir()
+        run("tar", "-xzf", archive, "-C", target, "--strip-components=2", "package/generated/api.github.com.json")
+
+
+def install_ssh(target: Path) -> None:
+    """Install OpenSSH's client, and a server library that needs neither root nor a user account."""
+    unpack_debian(["openssh-client"], target)
+    run(sys.executable, "-m", "pip", "install", "--no-deps", "--target", target / "python", ASYNCSSH)
+
+
 def install_generators(target: Path) -> None:
     """Download the client generators and their clients' libraries. Tests use the Go module cache as their proxy."""
     go = partial(run, "go", "-C", target, GOMODCACHE=str(target / "go"), GOFLAGS="-modcacherw")
@@ -268,6 +284,7 @@ INSTALLERS: dict[str, Callable[[Path], None]] = {
     "elasticmq": partial(download_jars, ["org.elasticmq:elasticmq-server_2.13:1.6.12"]),
     "etcd": partial(unpack_debian, ["etcd-server"]),
     "generators": install_generators,
+    "github": download_github_description,
     "handlers": install_handlers,
     "helm": partial(install_conda, ["kubernetes-helm=4.2.0"]),
     "kafka": partial(download_jars, KAFKA),
@@ -278,6 +295,7 @@ INSTALLERS: dict[str, Callable[[Path], None]] = {
     "postgresql": partial(install_conda, ["postgresql=18"]),
     "rabbitmq": partial(install_conda, ["rabbitmq-server=4.2.5"]),
     "sqlalchemy": install_sqlalchemy,
+    "ssh": install_ssh,
     "svix": install_svix,
     "typescript": install_typescript,
     "vendors": install_vendors,
