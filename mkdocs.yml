@@ -32,6 +32,7 @@ nav:
   - Publishing:
       - guides/publishing.md
       - guides/vendor-webhooks.md
+      - guides/github-catch-up.md
       - guides/python-client.md
       - guides/typescript-client.md
       - guides/any-language.md

@@ -13,7 +13,7 @@ from relay.process.worker_pool import KILL_TIMEOUT_SECONDS
 from relay.settings import read
 from tests.support.containers import PROGRAMS
 from tests.support.doc_blocks import block
-from tests.support.systemd_units import COMMAND, DIRECTORY, NAMES, command, environment, unit
+from tests.support.systemd_units import CATCH_UP, COMMAND, DIRECTORY, NAMES, command, environment, unit
 
 PAGE = "docs/tutorials/send-webhooks.md"
 TIMEOUT_SECONDS = 30.0
@@ -30,19 +30,18 @@ def _analyze(*args: str | Path) -> subprocess.CompletedProcess[str]:
 
 
 def test_every_unit_is_tested() -> None:
-    assert {path.stem for path in DIRECTORY.iterdir()} == set(NAMES)
+    assert {path.stem for path in DIRECTORY.iterdir()} == {*NAMES, CATCH_UP}
 
 
 @pytest.mark.requires_tool("systemd-analyze")
 def test_systemd_accepts_units(tmp_path: Path) -> None:
-    for name in NAMES:
-        text = (DIRECTORY / f"{name}.service").read_text()
-        (tmp_path / f"{name}.service").write_text(text.replace(COMMAND, str(PROGRAMS / "relay")))
+    for path in DIRECTORY.iterdir():
+        (tmp_path / path.name).write_text(path.read_text().replace(COMMAND, str(PROGRAMS / "relay")))
     result = _analyze("verify", "--man=no", *sorted(tmp_path.iterdir()))
     assert (result.returncode, result.stdout, result.stderr) == (0, "", "")
 
 
-@each_unit
+@pytest.mark.parametrize("name", [*NAMES, CATCH_UP])
 @pytest.mark.requires_tool("systemd-analyze")
 def test_unit_has_low_exposure_score(name: str) -> None:
     result = _analyze("security", "--offline=true", f"--threshold={EXPOSURE_IN_TENTHS}", DIRECTORY / f"{name}.service")

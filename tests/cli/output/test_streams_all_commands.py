@@ -331,6 +331,9 @@ IMPORT_COMMAND = "admin import svix"
 OUTBOX_COMMAND = "admin outbox"
 """It needs an application's database, so tests/system/clients/test_forward_outbox.py tests its output."""
 
+CATCH_UP_COMMAND = "sources catch-up"
+"""It needs GitHub's API, so tests/system/ingest/test_catch_up.py tests its output."""
+
 READ_ONLY = {
     *("events list", "events show", "deliveries list", "deliveries show", "customers list", "customers show"),
     *("keys show", "admin completion", "notices list"),
@@ -372,7 +375,14 @@ def test_every_command_is_classified() -> None:
     done = {
         name
         for name in every
-        for line in (*WRITE_COMMANDS, *LOCAL_WRITE_COMMANDS, *BACKUP_COMMANDS, IMPORT_COMMAND, OUTBOX_COMMAND)
+        for line in (
+            *WRITE_COMMANDS,
+            *LOCAL_WRITE_COMMANDS,
+            *BACKUP_COMMANDS,
+            IMPORT_COMMAND,
+            OUTBOX_COMMAND,
+            CATCH_UP_COMMAND,
+        )
         if f"{line} ".startswith(f"{name} ")
     }
     load_tests = {name for name in every if name.startswith("admin loadtest ")}

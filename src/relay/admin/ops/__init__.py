@@ -18,6 +18,7 @@ _PATTERNS = (
     f"{_RULES}/*.yml",
     "grafana/dashboards/*.json",
     "systemd/*.service",
+    "systemd/*.timer",
     "shards/*.sql",
     "kubernetes/*.yaml",
     f"{_CHART}/*.yaml",

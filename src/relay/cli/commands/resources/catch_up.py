@@ -1,0 +1,248 @@
+"""`relay sources catch-up`: have GitHub redeliver the events that did not reach a source."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import closing
+from datetime import UTC, datetime, timedelta
+from itertools import count
+
+import click
+import httpx
+
+from relay.api_client import ApiClient, is_loopback_url
+from relay.cli.api.command import api_command
+from relay.cli.api.lookup import find_resource
+from relay.cli.input.durations import Seconds
+from relay.cli.input.files import read_file, read_pem
+from relay.cli.input.listen_options import split_lists, with_prefixes
+from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP
+from relay.cli.input.settings import read_settings
+from relay.cli.output.escaping import printable
+from relay.cli.output.progress import StatusLine
+from relay.cli.output.streams import Streams
+from relay.cli.output.suggestions import suggest
+from relay.command_errors import CommandFailed
+from relay.domain.events.routing import InvalidPattern, check_pattern
+from relay.domain.files.text import decode_secret
+from relay.domain.vendors.catch_up import GITHUB_HISTORY, Selection, deduplication_window, points_to
+from relay.domain.vendors.setup import Document, review_setup
+from relay.tools.catch_up.github import API_URL, APP_HOOK, GitHub, app_tokens
+from relay.tools.catch_up.run import CatchUp, Redelivery, Result, having
+from relay.wording.impact import count_events
+
+_NAME = r"\.*[A-Za-z0-9_-][A-Za-z0-9_.-]*"
+_MAX_ROWS = 50
+_START_ALLOWANCE = timedelta(minutes=1)
+"""An age such as `8d` is a little older by the time that it is checked."""
+
+
+@api_command(
+    None,
+    "catch-up",
+    "relay sources catch-up code --repo acme/shop --token-file token.txt",
+    "relay sources catch-up code --org acme --token-file token.txt --since 2h --type push --dry-run",
+    "relay sources catch-up code --app-id 12345 --key-file app.pem",
+)
+@click.argument("source", metavar="ID|NAME")
+@click.option("--repo", metavar="OWNER/REPO", help="The repository that has the webhook.")
+@click.option("--org", metavar="ORG", help="The organization that has the webhook.")
+@click.option("--app-id", metavar="ID", help="The GitHub App that has the webhook.")
+@click.option(
+    "--token-file",
+    "--key-file",
+    "secret_file",
+    required=True,
+    type=click.Path(allow_dash=True),
+    metavar="FILE|-",
+    help="A token with write access to webhooks, or the App's private key. Relay's server never gets it.",
+)
+@click.option("--since", type=TIMESTAMP, metavar="WHEN", help=f"The start of the period: {TIME_FORMATS}. Default: 3d.")
+@click.option("--type", "types", multiple=True, metavar="PATTERN", help="Such as push or issues.opened. Repeatable.")
+@click.option("--dry-run", is_flag=True, help="List the missed events, and redeliver none.")
+@click.option("--after-restore", is_flag=True, help="Also redeliver lost events that got a 2xx. Requires --since.")
+@click.option("--ignore-receipts", is_flag=True, help="Also redeliver events that another webhook has delivered.")
+@click.option(
+    "--api-url", default=API_URL, show_default=True, metavar="URL", help="For Enterprise Server: https://HOST/api/v3."
+)
+@click.option(
+    "--timeout",
+    type=Seconds(min=0, max=3600),
+    default=30,
+    show_default=True,
+    help="How long to wait for each batch of redeliveries to arrive.",
+)
+def command(  # noqa: PLR0913 - one argument per option
+    relay: ApiClient,
+    streams: Streams,
+    source: str,
+    *,
+    repo: str | None,
+    org: str | None,
+    app_id: str | None,
+    secret_file: str,
+    since: str | None,
+    types: tuple[str, ...],
+    dry_run: bool,
+    after_restore: bool,
+    ignore_receipts: bool,
+    api_url: str,
+    timeout: float,
+) -> None:
+    """Have GitHub redeliver the events that did not reach Relay.
+
+    GitHub never retries, so run this after an outage, or from a timer. It is safe to repeat, and a read key is enough.
+    It requests one event a second, oldest first, and exits with 1 if any event is still missing.
+    """
+    path, start, names = _hooks_path(repo, org, app_id), _start(since, after_restore), _type_names(types)
+    _check_api_url(api_url)
+    token = _read_credential(secret_file, app_id, streams)
+    found = find_resource(relay, "source", source)
+    if found.get("provider") != "github":
+        raise CommandFailed(f"{found['name']} is not a GitHub source. Resend its events from the sender.")
+    prefix = found["type_prefix"] or "github"
+    selection = Selection(start, prefix, with_prefixes(names, [prefix]), after_restore)
+    with closing(GitHub(api_url, token, streams.note)) as github:
+        run = CatchUp(relay, github, found, _find_hooks(github, path, found, streams), ignore_receipts=ignore_receipts)
+        missed = run.find(selection)
+        if since and start < datetime.now(UTC) - GITHUB_HISTORY - _START_ALLOWANCE:
+            streams.warn("GitHub lists only the last three days, or seven on Enterprise Server.")
+        if total := len(having(missed, Result.NOT_REQUESTED)):
+            streams.warn(*_warnings(relay, found, selection))
+        status, numbers, errors = StatusLine(streams), count(1), []
+        try:
+            if not dry_run:
+                run.redeliver(missed, timeout, lambda: status.show(f"Requested {next(numbers):,} of {total:,}"))
+                streams.mark_done("the catch-up finished")
+        except CommandFailed as error:
+            errors.append(str(error))
+        finally:
+            status.show("")
+        _print(streams, found, start, missed, dry_run)
+    if not dry_run and (errors := [*errors, *_failures(found, missed)]):
+        raise CommandFailed("\n".join(errors))
+
+
+def _hooks_path(repo: str | None, org: str | None, app_id: str | None) -> str:
+    if sum(each is not None for each in (repo, org, app_id)) != 1:
+        raise click.UsageError("Use exactly one of --repo, --org and --app-id.")
+    if repo is not None and not re.fullmatch(f"{_NAME}/{_NAME}", repo):
+        raise click.UsageError("--repo: Use OWNER/REPO, such as acme/shop.")
+    if org is not None and not re.fullmatch(_NAME, org):
+        raise click.UsageError("--org: Use the organization's name, such as acme.")
+    if app_id is not None and not re.fullmatch(_NAME, app_id):
+        raise click.UsageError("--app-id: Use the App ID or client ID from the App's settings.")
+    return APP_HOOK if app_id else f"/repos/{repo}/hooks" if repo else f"/orgs/{org}/hooks"
+
+
+def _start(since: str | None, after_restore: bool) -> datetime:
+    settings = read_settings(("retain_delivered_days", "idempotency_retention_secs"))  # They are validated together.
+    now, window = datetime.now(UTC), deduplication_window(settings.retain_delivered_days)
+    if since is None:
+        if after_restore:
+            raise click.UsageError("--after-restore requires --since. Use the time of the backup.")
+        return now - min(GITHUB_HISTORY, window)
+    start = datetime.fromisoformat(since)
+    if start > now:
+        raise click.UsageError("--since is in the future. Use a time before the outage.")
+    if start < now - window - _START_ALLOWANCE:
+        raise click.UsageError(f"--since: Relay cannot recognize duplicates that old. Use at most {window.days}d.")
+    return max(start, now - window)
+
+
+def _type_names(types: Sequence[str]) -> list[str]:
+    try:
+        return [check_pattern(each) for each in split_lists(types, "--type")]
+    except InvalidPattern as error:
+        raise click.UsageError(f"--type: {error}.") from error
+
+
+def _check_api_url(text: str) -> None:
+    try:
+        url = httpx.URL(text)
+        is_safe = url.scheme in (("http", "https") if is_loopback_url(text) else ("https",))
+        is_valid = url.host.encode("idna") and not (url.userinfo or url.query) and 0 <= (url.port or 0) < 2**16
+    except (httpx.InvalidURL, ValueError) as error:
+        raise click.UsageError(f"--api-url is not a URL ({error}).") from error
+    if not (is_safe and is_valid):
+        raise click.UsageError("--api-url: Use an HTTPS URL, such as https://github.example.com/api/v3.")
+
+
+def _read_credential(file: str, app_id: str | None, streams: Streams) -> Callable[[], str]:
+    if app_id:
+        return app_tokens(app_id, read_pem(file, streams))
+    token = read_file(file, decode_secret, streams)
+    if not re.fullmatch("[!-~]+", token):
+        raise click.UsageError("--token-file: The token is empty or has invalid characters. Copy it again.")
+    return lambda: token
+
+
+def _find_hooks(github: GitHub, path: str, source: Document, streams: Streams) -> list[str]:
+    if not (url := source["ingest_url"]):
+        raise CommandFailed("This API key cannot see the source's URL. Use one of the organization's keys.")
+    hooks = {name: each for name, each in github.hooks(path).items() if points_to(each.config.url, url)}
+    if not hooks:
+        show = suggest("sources", "show", source["name"])
+        raise CommandFailed(f"No webhook at {path} points to {source['name']}. Give it the URL from `{show}`.")
+    for name, hook in hooks.items():
+        if not hook.active:
+            streams.warn(f"The webhook {name} is inactive, so GitHub neither sends nor lists new events.")
+    return list(hooks)
+
+
+def _warnings(relay: ApiClient, source: Document, selection: Selection) -> Iterator[str]:
+    debounced = [each for each in relay.pages("/v1/endpoints") if each.get("latest_only")]
+    for each in review_setup(source, {"data": debounced, "next_cursor": None}).subscribers:
+        yield f"{each['name']} uses `latest_only`, so a recovered event can replace a newer one."
+    if selection.after_restore:
+        yield "Handlers may get these events again, and erased payloads come back. Repeat your erasures afterward."
+        if selection.since < datetime.fromisoformat(source["created_at"]):
+            yield "--since is before the source was created, so it covers events that were sent to an earlier URL."
+
+
+def _print(streams: Streams, source: Document, since: datetime, missed: Sequence[Redelivery], dry_run: bool) -> None:
+    events = list(map(_document, missed))
+    recovered, total = len(having(missed, Result.RECOVERED)), count_events(len(missed), "missed ")
+    summary = f"Found {total}" if dry_run or not missed else f"Recovered {recovered:,} of {total}"
+    rows = [
+        "  {delivered_at}  {guid}  {type}  ".format_map(each) + (each["error"] or each["result"].replace("_", " "))
+        for each in events
+        if each["result"] is not Result.RECOVERED
+    ]
+    lines = [f"{summary} since {_timestamp(since)}.", *rows[:_MAX_ROWS]]
+    if len(rows) > _MAX_ROWS:
+        lines.append(f"  and {len(rows) - _MAX_ROWS:,} more, which --json lists")
+    report = {"source": source["name"], "since": _timestamp(since), "dry_run": dry_run}
+    report |= {"missed": len(missed), "recovered": recovered, "events": events}
+    streams.result(report, "\n".join(map(printable, lines)))
+
+
+def _document(redelivery: Redelivery) -> Document:
+    original = redelivery.event.original
+    return {
+        "id": str(original.id),  # JavaScript would round a 64-bit number.
+        "guid": original.guid,
+        "hook": redelivery.event.hook,
+        "type": original.type,
+        "delivered_at": _timestamp(original.delivered_at),
+        "status_code": redelivery.event.attempts[0].status_code,
+        "result": redelivery.result,
+        "error": redelivery.error,
+    }
+
+
+def _timestamp(time: datetime) -> str:
+    return f"{time.astimezone(UTC):%Y-%m-%dT%H:%M:%SZ}"
+
+
+def _failures(source: Document, missed: Sequence[Redelivery]) -> Iterator[str]:
+    show = suggest("sources", "show", source["name"])
+    advice = {
+        Result.NOT_ARRIVED: f"had not arrived at the last check. See `{show}` and GitHub's Recent Deliveries.",
+        Result.TOO_LARGE: "got 413. Raise the size limit of the source or your proxy, then choose Redeliver in GitHub.",
+        Result.REJECTED: "could not be redelivered. The output has GitHub's reasons.",
+    }
+    for result, text in advice.items():
+        if events := having(missed, result):
+            yield f"{count_events(len(events))} {text}"

@@ -1,0 +1,93 @@
+"""Select the events that GitHub should redeliver.
+
+GitHub lists one row per attempt, and an event's attempts share a GUID. An event is missed if no attempt got a 2xx.
+A missing receipt is not enough, because the webhook may have pointed straight at the handler until recently.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterable, Sequence
+from datetime import datetime, timedelta
+from typing import Annotated
+
+from msgspec import Meta, Struct
+
+from relay.domain.auth.vendor_sources import INGEST_PATH
+from relay.domain.events.idempotency import VENDOR_KEY_SECONDS
+from relay.domain.events.routing import matching_patterns
+
+GITHUB_HISTORY = timedelta(days=3)
+
+
+class Attempt(Struct, frozen=True):
+    """A row in a webhook's list of deliveries."""
+
+    id: int
+    guid: str
+    delivered_at: Annotated[datetime, Meta(tz=True)]
+    redelivery: bool
+    status_code: int
+    event: str
+    action: str | None = None
+
+    @property
+    def succeeded(self) -> bool:
+        return 200 <= self.status_code < 300
+
+    @property
+    def type(self) -> str:
+        return f"{self.event}.{self.action}" if self.action else self.event
+
+
+class MissedEvent(Struct, frozen=True):
+    """One webhook's attempts to send an event, newest first. `hook` is the webhook's path in GitHub's API."""
+
+    hook: str
+    original: Attempt
+    attempts: tuple[Attempt, ...]
+
+    @property
+    def is_too_large(self) -> bool:
+        return self.attempts[0].status_code == 413
+
+
+class Selection(Struct, frozen=True):
+    """The events to consider. Without `patterns`, every type counts. After a restore, a 2xx proves nothing."""
+
+    since: datetime
+    type_prefix: str
+    patterns: Sequence[str] = ()
+    after_restore: bool = False
+
+    def includes(self, attempt: Attempt) -> bool:
+        matching = matching_patterns(f"{self.type_prefix}.{attempt.type}")
+        return attempt.delivered_at >= self.since and (
+            not self.patterns or any(each in self.patterns for each in matching)
+        )
+
+
+def select_missed(hook: str, attempts: Iterable[Attempt], selection: Selection) -> list[MissedEvent]:
+    """Return a webhook's missed events, given its attempts from newest to oldest.
+
+    The original attempt must be in the period. Otherwise each failed redelivery would keep its event in it forever.
+    """
+    by_guid: defaultdict[str, list[Attempt]] = defaultdict(list)
+    for attempt in attempts:
+        by_guid[attempt.guid].append(attempt)
+    missed = []
+    for group in by_guid.values():
+        original = next((each for each in group if not each.redelivery and selection.includes(each)), None)
+        if original and (selection.after_restore or not any(each.succeeded for each in group)):
+            missed.append(MissedEvent(hook, original, tuple(group)))
+    return missed
+
+
+def deduplication_window(retain_delivered_days: int) -> timedelta:
+    return min(timedelta(seconds=VENDOR_KEY_SECONDS), timedelta(days=retain_delivered_days))
+
+
+def points_to(hook_url: str, ingest_url: str) -> bool:
+    """Compare only the ingest paths, because the host and prefix depend on how a client reaches Relay."""
+    path = INGEST_PATH + ingest_url.rpartition(INGEST_PATH)[2]
+    return hook_url.partition("#")[0].partition("?")[0].removesuffix("/").endswith(path)

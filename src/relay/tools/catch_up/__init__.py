@@ -1,0 +1,1 @@
+"""Have GitHub redeliver the events that did not reach Relay."""

@@ -1,0 +1,248 @@
+"""`relay sources catch-up`, with a real Relay and a stand-in for GitHub."""
+
+import json
+import subprocess
+import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
+from datetime import UTC, datetime
+from types import SimpleNamespace
+
+import pytest
+from joserfc.jwk import RSAKey
+
+from relay.command_errors import CommandFailed
+from relay.domain.vendors.catch_up import Selection, select_missed
+from relay.tools.catch_up.github import GitHub
+from tests.cli.in_process import run_in_process
+from tests.support import systemd_units
+from tests.support.doc_blocks import block
+from tests.support.installation import RELAY, eventually
+from tests.support.seccomp import filtered
+from tests.support.servers.github import APP, APP_ID, ORG, REPO, TOKEN, GitHubStub
+from tests.support.vendor_requests import source_fields
+from tests.system.ingest.test_vendor_events import DEADLINE, add_endpoint, client, new_key, running
+
+__all__ = ["client", "running"]
+
+COMMAND = block("docs/guides/github-catch-up.md", "relay sources catch-up").text.strip()
+AFTER_RESTORE = block("docs/operations/backup.md", "relay sources catch-up").text
+FOR_ORG = "relay sources catch-up code --org acme --token-file github-token"
+FOR_APP = f"relay sources catch-up code --app-id {APP_ID} --key-file app.pem"
+
+
+@pytest.fixture
+def github():
+    with GitHubStub() as stub:
+        yield stub
+
+
+@pytest.fixture
+def source(client, github, receiver):
+    fields = {"name": "code", "forward_to": receiver.url(), **source_fields("github")}
+    created = client.post("/v1/sources", json=fields).raise_for_status().json()
+    github.hooks[REPO] = created["ingest_url"]
+    return created
+
+
+@pytest.fixture
+def run(running, client, github, source, tmp_path, monkeypatch):
+    """Return a function that runs a command with a read key, against the stand-in."""
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "github-token").write_text(f"{TOKEN}\n")
+    (tmp_path / "api-key").write_text(new_key(client, name="reader", scopes=["read"]).removeprefix("Bearer "))
+    environment = {"RELAY_URL": running.gateway.url, **systemd_units.environment(systemd_units.CATCH_UP, tmp_path)}
+
+    def run(options="", *, command=COMMAND, code=0, **settings):
+        args = [*command.split()[1:], "--api-url", github.api_url, *options.split()]
+        out, err = tmp_path / "out", tmp_path / "err"
+        with (tmp_path / "in").open("w+") as stdin, out.open("w") as stdout, err.open("w") as stderr:
+            status = run_in_process(args, environment | settings, stdin.fileno(), stdout.fileno(), stderr.fileno())
+        done = SimpleNamespace(out=out.read_text(), err=err.read_text())
+        assert status == code, done
+        assert TOKEN not in done.out + done.err
+        assert "Traceback" not in done.err
+        if done.out.startswith("{"):
+            done.events = json.loads(done.out)["events"]
+            done.results = [each["result"] for each in done.events]
+            done.guids = [each["guid"] for each in done.events]
+        return done
+
+    return run
+
+
+async def test_restart_under_traffic_loses_and_repeats_nothing(running, client, github, source, receiver, run):
+    github.hooks[REPO] = receiver.url()
+    sent = [github.send() for _ in range(3)]
+    github.hooks[REPO] = source["ingest_url"]
+    sent += [github.send(), github.send(listed_as=504)]
+    with ThreadPoolExecutor(1) as pool:
+        stopped = pool.submit(running.gateway.stop)
+        while github.rows[0][1]["status_code"] != 0 and not stopped.done():
+            sent.append(github.send())
+        assert stopped.result() == 0
+    sent += [github.send() for _ in range(3)]
+    run(code=1)
+    assert github.redelivered == []
+    running.gateway.start()
+    assert running.gateway.started
+    sent.append(github.send())
+    missed = [row for _, row in github.rows[::-1] if row["status_code"] not in (200, 504)]
+    github.failures["POST"] = [None, (429, "Slow down", "Retry-After: 1")]
+
+    first, second = run(), run()
+
+    assert [(each["id"], each["result"]) for each in first.events] == [(str(row["id"]), "recovered") for row in missed]
+    assert (github.redelivered, second.events) == (first.guids, [])
+
+    async def is_drained():
+        return not client.get("/v1/receipts?state=open").json()["data"]
+
+    await eventually(is_drained, DEADLINE, "every event is delivered")
+    assert sorted(json.loads(each)["guid"] for each in receiver.bodies()) == sorted(sent)
+
+
+@pytest.mark.parametrize(("hook", "command"), [(ORG, FOR_ORG), (APP, FOR_APP)])
+def test_organization_and_app(github, source, run, tmp_path, hook, command):
+    github.app_key = RSAKey.generate_key(2048)
+    (tmp_path / "app.pem").write_bytes(github.app_key.as_pem(private=True))
+    github.hooks[hook] = source["ingest_url"]
+    github.record(0, hook)
+    assert run(command=command).results == ["recovered"]
+
+
+@pytest.mark.requires_tool("systemd-analyze")
+@pytest.mark.usefixtures("run")
+def test_command_of_the_systemd_unit_runs_under_its_filter(running, github, tmp_path):
+    (tmp_path / "github").write_text(TOKEN)
+    line = " ".join(systemd_units.command(systemd_units.CATCH_UP))
+    guid = github.record(0)
+    args = line.replace("$ARGUMENTS", f"code --repo acme/shop --api-url {github.api_url}").replace("%d", ".").split()
+    environment = {"RELAY_URL": running.gateway.url, **systemd_units.environment(systemd_units.CATCH_UP, tmp_path)}
+    subprocess.run([*filtered(systemd_units.CATCH_UP), RELAY, *args], env=environment, timeout=DEADLINE, check=True)
+    assert github.redelivered == [guid]
+
+
+def test_dry_run_pages_only_through_the_period(github, run, receiver):
+    github.hooks = {f"{REPO}{number}": receiver.url() for number in range(100)} | github.hooks
+    for _ in range(300):
+        github.record(0, event="issues", hours_ago=3)
+    wanted = github.record(302, event="issues", action="opened")
+    for _ in range(210):
+        github.record(0)
+    assert run("--since 2h --type issues --dry-run").guids == [wanted]
+    assert [each.line.split()[0] for each in github.requests] == ["GET"] * (2 + 3)
+
+
+def test_token_does_not_follow_a_link_or_redirect(github, run, receiver):
+    for _ in range(101):
+        github.record(0)
+    github.link_url = receiver.url()
+    run(code=1)
+    github.failures["GET"] = [(301, "Moved", f"Location: {receiver.url()}")]
+    run(code=1)
+    assert (receiver.received(), github.redelivered) == ([], [])
+
+
+def test_bad_token_or_missing_webhook_fails(github, run, tmp_path):
+    github.record(0)
+    (tmp_path / "bad").write_text("expired")
+    assert "401" in run("--token-file bad", code=1).err
+    github.failures["POST"] = [(403, "Resource not accessible by personal access token")]
+    assert run(code=1).results == ["not_requested"]
+    github.hooks[REPO] += "x"
+    run(code=1)
+    assert github.redelivered == []
+
+
+def test_invalid_options_send_nothing(github, run, tmp_path):
+    (tmp_path / "empty").touch()
+    (tmp_path / "app.pem").write_bytes(RSAKey.generate_key(2048).as_pem(private=False))
+    for options in (
+        *("--org acme", "--repo acme", "--repo acme/..", "--since 9d", "--since 2999-01-01", "--after-restore"),
+        *("--type a*b", "--token-file empty", "--token-file app.pem", f"--api-url ftp://127.0.0.1:{github.port}"),
+    ):
+        run(options, code=2)
+    run("--since 2d", code=2, RELAY_RETAIN_DELIVERED_DAYS="1")
+    run(command=FOR_APP, code=2)
+    run("--key-file github-token", command=FOR_APP, code=2)
+    assert github.requests == []
+
+
+def test_oversized_and_rejected_events_are_reported(github, run):
+    oversized, _, last = (github.record(status) for status in (413, 0, 0))
+    github.failures["POST"] = [(422, "Too old")]
+    assert run(code=1).results == ["too_large", "rejected", "recovered"]
+    assert github.redelivered == [last]
+    assert oversized in run("--dry-run --text").out
+
+
+def test_stops_early_but_blocked_events_do_not_starve_the_rest(github, run):
+    github.blocked = {github.record(0) for _ in range(4)}
+    github.record(0)
+    assert run("--timeout 0", code=1).results == ["not_arrived"] * 4 + ["not_requested"]
+    assert run("--timeout 0", code=1).results == ["not_arrived"] * 4 + ["recovered"]
+
+
+def test_next_run_continues_after_a_long_rate_limit(github, run):
+    guids = [github.record(0), github.record(0)]
+    reset = f"X-RateLimit-Reset: {int(time.time()) + 3600}"
+    github.failures["POST"] = [None, (403, "API rate limit exceeded", "X-RateLimit-Remaining: 0", reset)]
+    assert run(code=1).results == ["recovered", "not_requested"]
+    run()
+    assert github.redelivered == guids
+
+
+def test_client_paces_requests_and_bounds_its_retries(github, receiver):
+    github.hooks[REPO] = receiver.url()
+    github.record(0)
+    waits, notes, since = [], [], datetime.fromtimestamp(0, UTC)
+    github.failures["GET"] = [
+        (403, "Slow down", "Retry-After: 7"),
+        (403, "You have exceeded a secondary rate limit"),
+        (403, "Exceeded", "X-RateLimit-Remaining: 0", "X-RateLimit-Reset: 1"),
+    ]
+    with closing(GitHub(github.api_url, lambda: TOKEN, notes.append, waits.append)) as api:
+        (event,) = select_missed(REPO, api.attempts(REPO, since), Selection(since, "github"))
+        api.redeliver(event)
+        assert waits == [7, 60, 1]
+        github.failures["POST"] = [(429, "Slow down")] * 4
+        with pytest.raises(CommandFailed):
+            api.redeliver(event)
+    assert waits[3:] == [1, 60, 60, 60]
+
+
+def test_only_a_restore_repeats_events_that_got_a_2xx(github, run):
+    github.record(200, hours_ago=30)
+    github.send()
+    lost = github.record(200)
+    assert run().guids == []
+    github.blocked = {lost}
+    assert run("--ignore-receipts --timeout 0", command=AFTER_RESTORE, code=1).results == ["recovered", "not_arrived"]
+    github.blocked = set()
+    assert run(command=AFTER_RESTORE).guids == [lost]
+    assert run(command=AFTER_RESTORE).guids == []
+
+
+@pytest.mark.parametrize("other", [f"{REPO}0", ORG])
+def test_another_webhooks_receipt_does_not_hide_a_missed_event(client, github, source, run, other):
+    github.hooks[other] = source["ingest_url"]
+    if other == ORG:
+        github.send(guid=github.send(other))
+    guid = github.record(0, guid=github.send(other))
+    assert (run().results, run().results) == (["recovered"], [])
+    assert len(client.get("/v1/receipts", params={"event_id": guid}).json()["data"]) == 2
+
+
+def test_source_with_its_own_ids(client, github, source, run):
+    client.patch(f"/v1/sources/{source['id']}", json={"id_from": "header:x-github-event"}).raise_for_status()
+    github.record(0)
+    assert run().results == ["recovered"]
+
+
+def test_warns_about_latest_only_subscribers(client, github, run, receiver):
+    for name, pattern in (("deployer", "github.*"), ("ledger", "invoice.*")):
+        add_endpoint(client, receiver.url(), name=name, event_types=[pattern], ordering="key", latest_only=True)
+    github.record(0)
+    warnings = run("--dry-run").err
+    assert ("deployer" in warnings, "ledger" in warnings) == (True, False)
