@@ -33,6 +33,7 @@ nav:
       - guides/publishing.md
       - guides/vendor-webhooks.md
       - guides/github-catch-up.md
+      - guides/handler-behind-nat.md
       - guides/python-client.md
       - guides/typescript-client.md
       - guides/any-language.md
