@@ -37,7 +37,7 @@ class EndpointAddress:
     transport: str
     public_only: bool
     tenant: str
-    is_customer: bool = False
+    is_customer: bool
 
 
 @dataclass(frozen=True, slots=True)

@@ -61,7 +61,8 @@ order by waiting_for desc, 1;
 -- name: endpoints_to_probe
 -- parameters: max
 -- index: endpoints_page
-select e.id, e.name, e.url, coalesce(e.other_transport, e.transport::text) as transport, e.public_only, e.tenant
+select e.id, e.name, e.url, coalesce(e.other_transport, e.transport::text) as transport, e.public_only, e.tenant,
+       false as is_customer
 from endpoints e
 where e.removed_at is null and e.status = 'active' and not is_pulled(e.transport) and not is_customer(e.tenant)
 order by e.tenant, e.id desc
