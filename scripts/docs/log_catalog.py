@@ -134,6 +134,8 @@ DIRECT_EVENTS: dict[str, tuple[str, str]] = {
     "exception_ignored": ("error", "An exception occurred where it cannot be raised, such as in a destructor."),
     "library_message": ("set by the library", "A `message` from a library, the event loop or Python."),
     "log_line_failed": ("error", "A log record could not be formatted. `detail` names its logger."),
+    "handlers_blocked": ("warning", "The egress settings block some handlers. `detail` has the entries to add."),
+    "early_retry_failed": ("warning", "Deliveries that are no longer blocked wait for their next scheduled retry."),
     "timeouts_cut": ("warning", "Some endpoints' timeouts were shortened to fit within the lease."),
     "http_pool_lowered": ("info", "The open file limit allows only `connections`, fewer than `RELAY_HTTP_POOL`."),
     "http_pool_exceeds_memory": ("warning", "`RELAY_HTTP_POOL` applies, but is too high for the memory limit."),

@@ -29,7 +29,7 @@ _DESCRIPTIONS = {
         "a resolved address that cannot be parsed or was not validated before connecting"
     ),
     EgressRejectionReason.OWN_ADDRESS: (
-        "an address that Relay itself listens on; if loopback is allowed, only its own ports"
+        "an address that Relay itself listens on; if a setting allows the address, only its own ports"
     ),
 }
 """Descriptions of the reasons that are not defined by address ranges."""

@@ -77,6 +77,26 @@ async def test_public_only_request_cannot_use_an_allowed_network_or_its_open_con
             assert (await harness.send(public_only)).status_code == 200
 
 
+@pytest.mark.parametrize("proxied", [False, True])
+async def test_allowed_host_shares_no_lookup_or_connection_with_other_requests(proxied):
+    with (
+        ScriptedServer(responding(OK)) as server,
+        ScriptedServer(responding(OK)) as other,
+        ScriptedServer(tunneling(server.port)) as proxy,
+        ScriptedDns(lambda *_: Records(["127.0.0.1"], ttl=60)) as dns,
+    ):
+        policy = replace(ONE_ADDRESS, allow_cidrs=(), allow_hosts=frozenset({f"web.test:{server.port}"}))
+        customers = request(server.url(host="web.test"))
+        own = replace(customers, uses_allowed_hosts=True)
+        urls = [other.url(host="web.test"), server.url(host="a.web.test"), server.url(host="alias.test"), server.url()]
+        limits = through(proxy.port) if proxied else LONG_TIMEOUTS
+        async with sending(policy=policy, limits=limits, dns=dns.address) as harness:
+            for blocked in (customers, replace(own, public_only=True), *(replace(own, url=url) for url in urls)):
+                results = [await harness.send(each) for each in (blocked, own, blocked)]
+                assert [each.error_class for each in results] == ["refused_address", None, "refused_address"]
+    assert (len(server.requests), other.connections) == (6, 0)
+
+
 async def test_forbidden_target_never_reaches_the_proxy():
     with (
         ScriptedServer(tunneling()) as proxy,

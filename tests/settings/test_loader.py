@@ -109,6 +109,10 @@ def test_unknown_name_suggests_nearest_setting(misspelled: str, suggestion: str)
 @pytest.mark.parametrize(
     ("name", "text", "item"),
     [
+        *[
+            ("RELAY_EGRESS_ALLOW_HOSTS", f"web:80,{entry}", repr(entry))
+            for entry in ("web", "*.web:80", "web:*", "http://web:80", "web:80/a:80", "10.0.0.0/8", "[::80]")
+        ],
         ("RELAY_EGRESS_ALLOW_CIDRS", "10.0.0.0/8,fo", "'fo'"),
         ("RELAY_EGRESS_ALLOW_CIDRS", "10.1.2.3/8, fd00::/8", "'10.1.2.3/8'"),
         ("RELAY_ALLOWED_PORTS", "443,https", "'https'"),

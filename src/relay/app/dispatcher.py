@@ -16,6 +16,7 @@ from functools import partial
 from starlette.types import ASGIApp
 
 from relay import __version__, broker
+from relay.app.blocked_handlers import check_blocked_handlers
 from relay.app.connections import check_connections, dispatcher_connections
 from relay.app.installation import Installation, check_quorum, check_ready, find_installation
 from relay.app.wiring.broker import broker_address
@@ -136,7 +137,11 @@ async def run_dispatcher(work: WorkerContext, on_created: Callable[[Dispatcher],
             )
             on_created(dispatcher)
             try:
-                async with telemetry_tasks(work.log_writer, spans, stats, runtime, emit), track_backlog(disk, runtime):
+                async with (
+                    telemetry_tasks(work.log_writer, spans, stats, runtime, emit),
+                    track_backlog(disk, runtime),
+                    check_blocked_handlers(pools.records, _dialer(work.settings, runtime)),
+                ):
                     broker_error = None if work.settings.broker_url is None else dispatcher.broker_error
                     http = dispatcher_http(metrics.exposition, work.stop.is_set, broker_error)
                     await _run(dispatcher, http, work)

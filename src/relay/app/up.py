@@ -24,6 +24,8 @@ from relay.app.receiver_secrets import SECRETS_FILE
 from relay.app.service import bind_sockets, url_scheme, warn_if_ipv6_only, worker_pool
 from relay.app.volume import check_not_external, protect_secrets, record_external_database
 from relay.app.wiring.broker import broker_address
+from relay.app.wiring.egress import describe_blocked_handlers, egress_policy
+from relay.domain.egress.policy import EgressRejection, check_url
 from relay.portability.imports import LazyModule
 from relay.process.errors import CannotRun
 from relay.process.prefork import ForkedWorkers
@@ -33,6 +35,7 @@ from relay.process.worker_pool import WorkerPool
 from relay.settings import Settings
 from relay.store.auth.credentials import CredentialStore
 from relay.store.db.migrate import migrations
+from relay.store.endpoints.blocked import possibly_blocked_endpoints
 from relay.web.auth.origin import is_for_other_machines
 
 if TYPE_CHECKING:
@@ -57,6 +60,7 @@ class LocalStack:
     requires_auth: bool
     pools: tuple[WorkerPool | InProcessWorker, ...]
     database_supervisor: asyncio.Task[None] | None
+    warnings: tuple[str, ...] = ()
 
     async def watch(self) -> None:
         """Block until canceled. If a task that supervises the workers or the database fails, raise its exception."""
@@ -109,6 +113,7 @@ async def run_local_stack(  # noqa: PLR0913 - All but two are keyword arguments.
         has_credential = await _prepare_database(settings, log, key_directory=data_dir if container else None)
         if container and settings.database_url is not None:
             record_external_database(data_dir, warn)
+        warnings = await _blocked_handler_warnings(settings)
         pools: list[WorkerPool | InProcessWorker] = []
         environment = {**environment, **_worker_overrides(settings, data_dir, urls[Role.GATEWAY])}
         for role in local_roles(receiver=receiver, single_process=single_process):
@@ -129,6 +134,7 @@ async def run_local_stack(  # noqa: PLR0913 - All but two are keyword arguments.
             requires_auth=has_credential or is_for_other_machines(settings.public_url),
             pools=tuple(pools),
             database_supervisor=database_supervisor,
+            warnings=tuple(warnings),
         )
 
 
@@ -161,6 +167,16 @@ def _database(
 def _worker_overrides(settings: Settings, data_dir: Path, gateway_url: str) -> dict[str, str]:
     secrets_file = settings.testkit_secrets_file or data_dir / SECRETS_FILE
     return {"RELAY_URL": gateway_url, "RELAY_TESTKIT_SECRETS_FILE": str(secrets_file)}
+
+
+async def _blocked_handler_warnings(settings: Settings) -> list[str]:
+    """Check the handlers' URLs without waiting for DNS. The dispatcher also logs those whose addresses are blocked."""
+    async with find_installation(settings).database("relay up", 1) as database:
+        with database_errors():
+            handlers = [each for each in await possibly_blocked_endpoints(database) if each.is_own_handler]
+    policy = egress_policy(settings)
+    results = [(each.name, check_url(policy, each.url)) for each in handlers]
+    return describe_blocked_handlers([(name, each) for name, each in results if isinstance(each, EgressRejection)])
 
 
 async def _prepare_database(settings: Settings, log: LogMessage, *, key_directory: Path | None) -> bool:

@@ -86,7 +86,7 @@ class Dialer:
             raise SendFailed(result._replace(detail=detail)) from error
 
     async def _allowed_addresses(self, target: Target) -> Sequence[str]:
-        addresses = await self._resolve(self._require_allowed(target).host)
+        addresses = await self.resolve(self._require_allowed(target).host)
         self._require_allowed(target, addresses)
         return addresses
 
@@ -103,7 +103,7 @@ class Dialer:
             raise _failure(errors.rejection_class(server.reason), server.detail)
         return server
 
-    async def _resolve(self, host: str) -> Sequence[str]:
+    async def resolve(self, host: str) -> Sequence[str]:
         """Return a host's unchecked addresses, IPv4 first."""
         if parse_ip_address(host) is not None:
             return [host]
@@ -138,7 +138,7 @@ class Dialer:
 
     async def _tunnel(self, proxy: ProxyAddress, address: str, port: int) -> socket.socket:
         try:
-            connected = await self._open_first(await self._resolve(proxy.host), proxy.port, None)
+            connected = await self._open_first(await self.resolve(proxy.host), proxy.port, None)
         except SendFailed as error:
             raise _failure(ErrorClass.LOCAL, f"the egress proxy is unreachable: {error}") from error
         try:

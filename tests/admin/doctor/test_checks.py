@@ -42,6 +42,7 @@ from relay.store.encryption.vault import Vault, new_key
 from relay.store.endpoints.config import EndpointStore
 from relay.store.maintenance.health import DISPATCHER, HealthStore
 from relay.store.maintenance.retention import DEFAULT_RETENTION, Retention
+from relay.store.maintenance.service_settings import save_service_settings
 from relay.transports.registry import transport_for_url
 from tests.cli.scripted_api import scripted
 from tests.store.db.test_errors import guest_dsn
@@ -655,6 +656,18 @@ async def test_public_only_endpoint_cannot_use_the_allowed_networks(database: Da
             await connection.execute("update endpoints set public_only = true")
         (blocked,) = await diagnose_receivers(database, read(settings), "ledger")
     assert (allowed["ledger"].level, blocked.level) == (Level.OK, Level.FAULT)
+
+
+async def test_allowed_host_is_checked_against_the_running_dispatchers_own_ports(database: Database) -> None:
+    async with listening() as (_, port), database.connection() as dispatcher:
+        entry = f"{LOOPBACK}:{port}"
+        shell = {"RELAY_ALLOW_PRIVATE_ENDPOINTS": "false", "RELAY_EGRESS_ALLOW_HOSTS": entry, "RELAY_BIND": entry}
+        stopped = await check_endpoints(database, {"ledger": f"http://{entry}/"}, **shell)
+        await save_service_settings(database, "dispatcher", dict.fromkeys(("bind", "metrics_bind"), f"{LOOPBACK}:0"))
+        async with dispatcher.transaction():
+            await dispatcher.execute("set local application_name = 'relay dispatcher'")
+            (running,) = await diagnose_receivers(database, read(shell), "ledger")
+    assert (stopped["ledger"].level, running.level) == (Level.FAULT, Level.OK)
 
 
 async def relay_is_running() -> bool:

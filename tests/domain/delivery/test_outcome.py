@@ -17,6 +17,7 @@ from relay.domain.delivery.outcome import (
     OutcomeReason,
     Received,
     Retry,
+    StatusRules,
     after_config_change,
     classify,
     classify_result,
@@ -91,6 +92,23 @@ def test_every_status_has_expected_reason() -> None:
         OutcomeReason.THROTTLED: [429],
         OutcomeReason.SERVER_ERROR: [*range(500, 600)],
     }
+
+
+@pytest.mark.parametrize("error", [ErrorClass.REFUSED_URL, ErrorClass.REFUSED_ADDRESS])
+def test_blocked_handler_is_retried_without_counting_toward_its_breaker(error: ErrorClass) -> None:
+    result, rules = SendResult(error_class=error), StatusRules(retries_blocked=True)
+    decision = decide(
+        result,
+        ack=AckMode.RESPONSE,
+        retry=DEFAULT,
+        generation_attempt=1,
+        generation_age=0,
+        draw=0.5,
+        now=NOW,
+        rules=rules,
+    )
+    assert isinstance(decision.verdict, Retry)
+    assert decision.endpoint_feedback is None
 
 
 def test_only_5xx_counts_as_no_response() -> None:

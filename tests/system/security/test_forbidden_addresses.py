@@ -21,6 +21,7 @@ from tests.support.installation import (
     add_endpoint,
     api,
     eventually,
+    free_port,
     metrics,
     post,
 )
@@ -120,8 +121,11 @@ def endpoint_uuid(endpoint: str) -> str:
 
 
 @pytest.fixture(scope="module")
-def strict(request: pytest.FixtureRequest) -> Iterator[StrictRelay]:
-    for installation in shared_installation(request, STRICT):
+def strict(request: pytest.FixtureRequest, trap: ConnectionTrap) -> Iterator[StrictRelay]:
+    # These entries share only a host or only a port with the trap's URLs, so they must allow none of them.
+    other = free_port()
+    entries = f"127.0.0.1:{other},[::1]:{other},localhost:{other},listed.localhost:{trap.port}"
+    for installation in shared_installation(request, STRICT | {"RELAY_EGRESS_ALLOW_HOSTS": entries}):
         yield StrictRelay(installation, installation.gateway(), installation.dispatcher())
 
 

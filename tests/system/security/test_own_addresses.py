@@ -42,7 +42,7 @@ async def dead_letter_reason(installation: Installation, endpoint: str, url: str
 
 
 @pytest.mark.isolated
-async def test_own_address_is_rejected_even_inside_an_allowed_range(
+async def test_own_port_is_rejected_even_inside_an_allowed_range(
     installation: Installation,
 ) -> None:
     own = OWN_ADDRESS
@@ -55,11 +55,9 @@ async def test_own_address_is_rejected_even_inside_an_allowed_range(
     dispatcher = installation.dispatcher(metrics_bind=bind)
     assert dispatcher.url == f"http://{bind}", "the dispatcher does not listen on the expected address"
     assert try_create(gateway, f"http://{bind}/metrics") == (422, "own_address")
-    assert try_create(gateway, f"http://[::ffff:{own}]:{free_port()}/") == (422, "own_address"), (
-        "other ports on the same address must be rejected too"
-    )
     endpoint = add_endpoint(gateway, PLACEHOLDER_URL, event_types=["ring.closed"])
     assert await dead_letter_reason(installation, endpoint["id"], f"http://{bind}/metrics") == OWN_ADDRESS_ERROR
+    assert try_create(gateway, f"http://[::ffff:{own}]:{free_port()}/") == (201, ""), "other ports are allowed"
 
 
 async def test_own_port_is_rejected_when_loopback_is_allowed(installation: Installation, receiver: Receiver) -> None:

@@ -7,14 +7,16 @@ Both use this module, so the same settings give the same results.
 from __future__ import annotations
 
 import socket
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from ipaddress import ip_address
 
-from relay.domain.egress.policy import Address, EgressPolicy
+from relay.domain.egress.policy import Address, EgressPolicy, EgressRejection
 from relay.portability.network import interface_addresses
 from relay.settings import BindAddress, Settings
 from relay.transports.aws.hosts import HostVariant
 from relay.transports.interface import Platforms
+
+MAX_NAMED_HANDLERS = 5
 
 
 def egress_policy(settings: Settings) -> EgressPolicy:
@@ -28,6 +30,25 @@ def egress_policy(settings: Settings) -> EgressPolicy:
         own_addresses=frozenset(_own_addresses(settings.bind, settings.metrics_bind)),
         own_loopback_ports=frozenset(_own_loopback_ports(settings.bind, settings.metrics_bind)),
     )
+
+
+def describe_blocked_handlers(blocked: Sequence[tuple[str, EgressRejection]]) -> list[str]:
+    """Return the startup warnings for handlers' names and rejections, with one warning for each remedy."""
+    entries = ",".join(sorted({each.missing_entry for _, each in blocked if each.missing_entry}))
+    add_entries = f"Restart with RELAY_EGRESS_ALLOW_HOSTS={entries}, and keep any entries that it already has."
+    by_remedy: dict[str, list[str]] = {}
+    for name, rejection in blocked:
+        remedy = add_entries if rejection.missing_entry else f"The reason: {rejection.detail}."
+        by_remedy.setdefault(remedy, []).append(name)
+    return [
+        f"Relay's settings block these handlers, so their events wait for retries: {_shortened(names)}. {remedy}"
+        for remedy, names in by_remedy.items()
+    ]
+
+
+def _shortened(names: Sequence[str]) -> str:
+    omitted = len(names) - MAX_NAMED_HANDLERS
+    return ", ".join(names[:MAX_NAMED_HANDLERS]) + (f" and {omitted} more" if omitted > 0 else "")
 
 
 def platform_settings(settings: Settings) -> Platforms:

@@ -37,6 +37,7 @@ def print_welcome(stack: LocalStack, streams: Streams, *, public_url: str, cli_u
                 "data_dir": None if stack.data_dir is None else str(stack.data_dir),
                 "first_endpoint": endpoint,
                 "first_event": event,
+                "warnings": list(stack.warnings),
             }
         )
         return
@@ -64,4 +65,6 @@ def print_welcome(stack: LocalStack, streams: Streams, *, public_url: str, cli_u
         streams.line(endpoint)
     show(streams, Text("\nSend your first event:\n", style="bold"))
     streams.line(event)
+    for warning in stack.warnings:
+        streams.line(f"\nWarning: {warning}")
     streams.line("")

@@ -182,7 +182,7 @@ def _check_target(
         return None
     problem, _, other_remedy = rejection.detail.partition("; ")
     remedy = f"for your own server, add {target.host_and_port} to RELAY_EGRESS_ALLOW_HOSTS"
-    return EgressRejection(rejection.reason, f"{problem}; {remedy}; otherwise, {other_remedy}")
+    return EgressRejection(rejection.reason, f"{problem}; {remedy}; otherwise, {other_remedy}", target.host_and_port)
 
 
 def _check_scheme_and_port(policy: EgressPolicy, target: ParsedUrl) -> EgressRejection | None:

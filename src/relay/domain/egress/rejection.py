@@ -43,3 +43,5 @@ class EgressRejection:
 
     reason: EgressRejectionReason
     detail: str
+    # The entry of RELAY_EGRESS_ALLOW_HOSTS that would allow the destination, if any.
+    missing_entry: str | None = None

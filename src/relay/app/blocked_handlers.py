@@ -1,0 +1,71 @@
+"""Apply a dispatcher's egress settings when it starts: log the blocked handlers, and retry what is allowed again."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from collections.abc import AsyncIterator, Sequence
+from contextlib import asynccontextmanager, closing
+from dataclasses import replace
+
+from relay.app.installation import one_line
+from relay.app.wiring.egress import describe_blocked_handlers
+from relay.domain.egress.policy import EgressRejection, check_addresses, check_url
+from relay.net.dialer import Dialer
+from relay.store.db.database import Database
+from relay.store.db.errors import StoreUnavailable
+from relay.store.endpoints.blocked import EndpointToCheck, possibly_blocked_endpoints, retry_blocked_deliveries
+from relay.transports.connector import SendFailed
+
+logger = logging.getLogger("relay")
+
+CONCURRENT_LOOKUPS = 16
+
+
+@asynccontextmanager
+async def check_blocked_handlers(database: Database, dialer: Dialer) -> AsyncIterator[None]:
+    """Run the check beside the block, so that slow DNS delays neither the start nor the shutdown."""
+    # Read these before any delivery, because a success clears an endpoint's last error.
+    endpoints = await possibly_blocked_endpoints(database)
+    task = asyncio.create_task(_check_all(database, dialer, endpoints))
+    try:
+        yield
+    finally:
+        task.cancel()
+        await asyncio.wait([task])
+        if not task.cancelled():
+            task.result()
+
+
+async def _check_all(database: Database, dialer: Dialer, endpoints: Sequence[EndpointToCheck]) -> None:
+    blocked = []
+    with closing(dialer):
+        for start in range(0, len(endpoints), CONCURRENT_LOOKUPS):
+            batch = endpoints[start : start + CONCURRENT_LOOKUPS]
+            rejections = await asyncio.gather(*(_check(dialer, each) for each in batch))
+            for endpoint, rejection in zip(batch, rejections, strict=True):
+                if rejection is None:
+                    await _retry(database, endpoint)
+                elif endpoint.is_own_handler:
+                    blocked.append((endpoint.name, rejection))
+    for detail in describe_blocked_handlers(blocked):
+        logger.warning("handlers_blocked", extra={"fields": {"detail": detail}})
+
+
+async def _check(dialer: Dialer, endpoint: EndpointToCheck) -> EgressRejection | None:
+    policy = replace(dialer.policy, public_only=endpoint.public_only, for_customer=endpoint.is_customer)
+    target = check_url(policy, endpoint.url)
+    if isinstance(target, EgressRejection):
+        return target
+    try:
+        return check_addresses(policy, target, await dialer.resolve(target.host))
+    except SendFailed:
+        return None  # The next attempt reports the failed lookup.
+
+
+async def _retry(database: Database, endpoint: EndpointToCheck) -> None:
+    try:
+        await retry_blocked_deliveries(database, endpoint.id)
+    except StoreUnavailable as error:
+        detail = f"Any blocked deliveries of {endpoint.name} wait for their next retry: {one_line(error)}"
+        logger.warning("early_retry_failed", extra={"fields": {"detail": detail}})

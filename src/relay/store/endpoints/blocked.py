@@ -1,0 +1,40 @@
+"""Find the endpoints that the egress policy may block, and retry their deliveries once it allows them."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from uuid import UUID
+
+from relay.store.db.database import Database
+
+
+@dataclass(frozen=True, slots=True)
+class EndpointToCheck:
+    """One of the team's handlers, or an endpoint whose last attempt was blocked."""
+
+    id: UUID
+    name: str
+    url: str
+    public_only: bool
+    is_customer: bool
+    is_handler: bool
+
+    @property
+    def is_own_handler(self) -> bool:
+        return self.is_handler and not (self.is_customer or self.public_only)
+
+
+async def possibly_blocked_endpoints(database: Database) -> list[EndpointToCheck]:
+    found: list[EndpointToCheck] = []
+    after = UUID(int=0)
+    while page := await database.fetch("possibly_blocked_endpoints", after=after, into=EndpointToCheck):
+        found += page
+        after = page[-1].id
+    return found
+
+
+async def retry_blocked_deliveries(database: Database, endpoint_id: UUID) -> None:
+    """Make the deliveries due now whose last attempt was blocked."""
+    after: UUID | None = UUID(int=0)
+    while after is not None:
+        after = await database.fetch_value("retry_blocked_deliveries", endpoint=endpoint_id, after=after)

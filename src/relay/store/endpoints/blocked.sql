@@ -1,0 +1,33 @@
+-- Endpoints that the egress policy may block. A dispatcher checks them when it starts.
+
+-- name: possibly_blocked_endpoints
+-- parameters: after
+-- index: endpoints_pkey
+-- Return a page of the team's own handlers, and of the endpoints whose last attempt was blocked.
+select e.id, e.name, e.url, e.public_only, is_customer(e.tenant), e.has_vendor_source as is_handler
+from endpoints e
+where e.id > $after
+  and case when e.removed_at is null and e.transport = 'http' and e.status <> 'disabled'
+           then e.has_vendor_source and not is_customer(e.tenant)
+                or (select s.last_error in ('refused_url', 'refused_address') from state_of(e.id) s) end
+order by e.id limit 500;
+
+-- name: retry_blocked_deliveries
+-- parameters: endpoint, after
+-- index: deliveries_to_unscheduled, deliveries_pkey
+-- End the backoff of the blocked deliveries in one page of an endpoint's backlog. Return the page's last id.
+with page as materialized (
+    select d.id from deliveries_to($endpoint, 'pending') d where d.id > $after order by d.endpoint_id, d.id limit 500
+), blocked as materialized (
+    select d.id from page p
+    cross join lateral (
+        select d0.id from deliveries d0
+        where d0.id = p.id
+          and (d0.status = 'pending' and d0.generation_attempts > 0 and d0.last_error ~ '^refused_(url|address)'
+               and d0.due_at > now() and d0.due_at < parked_at()) is true
+        for no key update skip locked
+    ) d
+), retried as (
+    update deliveries d set due_at = now() where d.id = any (array(select b.id from blocked b))
+)
+select p.id from page p order by p.id desc limit 1;
