@@ -102,7 +102,7 @@ services:
     networks: [inner, receivers]
     stop_grace_period: 40s
     healthcheck:
-      test: [CMD, python, -I, /opt/relay/healthy.py, "8080", /readyz]
+      test: [CMD, python, -I, /opt/relay/healthy.py, "8080", "/readyz?for=intake"]
       interval: 5s
       timeout: 5s
       start_period: 60s

@@ -16,10 +16,12 @@ async def check_readiness(deps: ServiceDeps, *, ingest_only: bool = False) -> Re
     if deps.is_leaving():
         checks["gateway"] = "this process is stopping"
     confirmed, of = deps.barrier.durability
-    ready = all(result == OK for result in checks.values())
     durability, warnings = DurabilityShown(confirmed=confirmed, of=of), list(deps.readiness.warnings)
-    # A full disk is only a warning, because pull consumers, acknowledgments and the console still need the gateway.
     with suppress(StoreUnavailable):  # The database check reports a volume that is gone.
         if (disk := deps.disk.cached_status()) is not None and disk.state is not DiskState.OK:
             warnings.append(f"{TITLES[disk.state]}.")
+            # Load balancers must keep the gateway, because pull consumers and the console still need it.
+            if disk.state is DiskState.FULL and not ingest_only:
+                checks["disk"] = TITLES[disk.state].lower()
+    ready = all(result == OK for result in checks.values())
     return ReadinessShown(ready=ready, checks=checks, durability=durability, warnings=warnings or None)

@@ -17,8 +17,8 @@ from relay.web.problems import ErrorCode, reject
 router = APIRouter(tags=["health"])
 
 _FOR = (
-    "Set to `intake` for load balancer health checks. Relay then checks only whether it can accept events, not "
-    "whether it can deliver them."
+    "Set to `intake` for load balancer health checks. Relay then checks only the database and the quorum, so the "
+    "console stays reachable while deliveries stall or a full disk rejects events."
 )
 _METRICS = {"schema": {"type": "string"}, "example": "idempotent_replays_total 0.0\n"}
 _NOT_READY = {

@@ -4,6 +4,7 @@ import os
 from collections import Counter
 from dataclasses import replace
 from urllib.parse import urlsplit
+from uuid import uuid4
 
 import pytest
 
@@ -12,6 +13,7 @@ from relay.domain.delivery.attempt import OMITTED_SNIPPET
 from relay.domain.disk import MAX_REPAIRS
 from relay.store.disk.forecast import BACKLOG_SECONDS, DiskForecast
 from relay.store.jobs.steps import StepFailed
+from relay.store.maintenance.health import DISPATCHER, HealthStore
 from relay.store.maintenance.retention import DEFAULT_RETENTION
 from relay.store.recoveries.steps import RecoveryTaskSteps
 from relay.store.recoveries.task import RecoveryLimits
@@ -60,6 +62,16 @@ async def test_warning_comes_first_and_deliveries_continue(harness, browser, vol
 
     volume.leave(101)
     await relay.post_event()
+
+
+async def test_full_disk_fails_only_the_monitors_check(harness, volume):
+    relay = harness.relay
+    await HealthStore(relay.database).record_heartbeat(uuid4(), DISPATCHER)
+    for free, status in ((150, 200), (99, 503), (101, 200)):
+        volume.leave(free)
+        replies = [await relay.get(path) for path in ("/readyz", "/readyz?for=intake", "/healthz")]
+        assert [each.status for each in replies] == [status, 200, 200]
+        assert ("disk" in replies[0].json()["checks"]) == (status == 503)
 
 
 async def test_only_a_duplicate_gets_its_usual_response(harness, volume):
