@@ -183,6 +183,25 @@ async def test_endpoints_result_is_that_of_its_latest_notice(harness, attempt, r
         await attempt(harness)
     (recipient,) = (await read(harness))["data"]
     assert (recipient["last_result"], recipient["detail"] is None) == (result, result == "delivered")
+    response = recipient["last_response"]
+    shown = response and (response["status_code"], response["snippet"], bool(response["advice"]))
+    assert shown == {"delivered": (200, "thanks", True), "failed": (500, "thanks", False)}.get(result)
+    assert (await harness.send("POST", f"{NOTICES}/test")).json()["data"][0]["last_response"] is None
+
+
+async def test_new_recipient_learns_what_it_will_not_hear_about(harness, organization):
+    async def gaps(target):
+        text = " ".join((await add(harness, target))["not_covered"])
+        return {word for word in ("backups", "customer", "recipient", "/readyz") if word in text}
+
+    await harness.credentials.tenant("acct_ops")
+    operator = await harness.credentials.key("operator", "admin", tenant="acct_ops")
+    assert await gaps(URL) == {"backups", "customer", "recipient", "/readyz"}
+    assert await gaps(f"{URL}/2") == {"backups", "customer", "/readyz"}
+    harness.default_headers.append(("Relay-Tenant", "ada"))
+    assert await gaps(URL) == {"recipient"}
+    harness.default_headers[:] = [bearer(operator.secret)]
+    assert await gaps(EMAIL) == {"/readyz"}
 
 
 @pytest.mark.parametrize(

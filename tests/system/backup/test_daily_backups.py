@@ -320,7 +320,7 @@ async def test_backups_own_snapshot_is_no_problem(installation, schedule, pool, 
     """Nothing reads the pipe at first, so `pg_dump` stops in the middle of a table."""
     await installation.fetch("create table filler as select gen_random_uuid() from generate_series(1, 100000)")
     reader, writer = os.pipe()
-    with open(reader, "rb", buffering=0) as output, open(writer, "wb"):
+    with os.fdopen(reader, "rb", buffering=0) as output, os.fdopen(writer, "wb"):
         dump = Dump(find_installation(schedule.settings), print)
         async with background_task(dump.to_stream(writer), name="backup"):
             await asyncio.wait_for(asyncio.to_thread(output.read, 1), START_SECONDS)

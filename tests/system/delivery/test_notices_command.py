@@ -1,9 +1,12 @@
 """Turn on notices with one command. The testkit receiver stands in for Slack."""
 
 import json
+import shlex
 
 import httpx
 
+from tests.cli.scripted_api import scripted
+from tests.support.doc_blocks import block
 from tests.support.installation import NO_CA_CONTEXT, START_SECONDS
 
 
@@ -27,3 +30,29 @@ def test_admin_key_adds_a_slack_webhook_and_learns_whether_the_test_arrived(inst
         assert add()[0] == 1
     notices = json.loads(installation.run("notices", "list").stdout)
     assert (len(notices["data"]), notices["notify_after_seconds"]) == (1, 300)
+
+
+def test_guides_script_sends_teams_an_adaptive_card(installation, tmp_path):
+    page, script, bodies = "docs/guides/notices.md", tmp_path / "teams.js", []
+    script.write_text(block(page, "function handler").text)
+    installation.environment["RELAY_URL"] = installation.up("--single-process").url
+
+    def respond(call):
+        bodies.append(call.body)
+        return 202, {"run": 1}
+
+    with scripted(respond) as teams:
+        url = f"{teams.url}/workflows/1/triggers/manual/paths/invoke?api-version=1&sp=%2Ftriggers%2Fmanual%2Frun&sig=s"
+        words = {"$TEAMS_URL": url, "teams.js": str(script)}
+        for line in block(page, "relay endpoints add").text.splitlines():
+            done = installation.run(*(words.get(word, word) for word in shlex.split(line)[1:]))
+            assert done.returncode == 0, done.stderr
+    response = json.loads(done.stdout)["last_response"]
+    assert (response["status_code"], json.loads(response["snippet"])) == (202, {"run": 1})
+    (message,) = bodies
+    (card,) = message["attachments"]
+    assert (message["type"], card["contentType"]) == ("message", "application/vnd.microsoft.card.adaptive")
+    title, first, *_ = card["content"]["body"]
+    assert (card["content"]["type"], title["text"][:7]) == ("AdaptiveCard", "[Relay]")
+    assert first["inlines"][0]["text"]
+    assert "/console" in card["content"]["actions"][0]["url"]

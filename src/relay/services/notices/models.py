@@ -46,6 +46,14 @@ class NoticeTest(RequestModel):
     target: _Target | None = Field(None, description=f"{_EXISTING} By default, every recipient gets a test.")
 
 
+class NoticeResponse(ResponseModel):
+    """A recipient's HTTP response to a notice."""
+
+    status_code: int = Field(examples=[200])
+    snippet: str | None = Field(description="The start of the response body.", examples=["ok"])
+    advice: str | None = Field(description="What to check, if a 2xx status does not prove that the notice appeared.")
+
+
 class NoticeRecipient(ResponseModel):
     """An email address, or an endpoint that subscribes to `relay.notice`."""
 
@@ -59,6 +67,7 @@ class NoticeRecipient(ResponseModel):
     )
     last_sent_at: Timestamp | None
     last_receipt_id: ReceiptText | None = Field(description="The event of an endpoint's latest notice.")
+    last_response: NoticeResponse | None = Field(None, description="An endpoint's response to its latest notice.")
     detail: str | None = Field(description="Why the recipient is not active, or its latest notice has not arrived.")
 
 
@@ -75,6 +84,7 @@ class RecipientAdded(NoticeRecipient):
     """A recipient that was added, or that already existed."""
 
     secret: str | None = Field(description="A new endpoint's generated signing secret or public key. It is shown once.")
+    not_covered: list[str] = Field([], description="The problems that this recipient will not hear about.")
     warnings: list[str]
 
 

@@ -14,6 +14,7 @@ from pydantic import SecretStr
 from relay.domain import ids
 from relay.domain.auth.portal import PortalQuota
 from relay.domain.auth.tenants import TenantConfig
+from relay.domain.egress.masking import mask_echoes
 from relay.domain.endpoints.config import Endpoint, EndpointState
 from relay.domain.endpoints.destination import Destination
 from relay.domain.events.operational import NOTICE_TYPE
@@ -27,8 +28,10 @@ from relay.services.endpoints.models import EndpointChange, EndpointNew, Endpoin
 from relay.services.endpoints.secret_changes import rotate_secret
 from relay.services.endpoints.secret_models import SecretGiven
 from relay.services.endpoints.validation import validate_url
+from relay.services.notices.coverage import list_gaps
 from relay.services.notices.models import (
     NoticeRecipient,
+    NoticeResponse,
     NoticeResult,
     NoticesShown,
     NoticeTest,
@@ -52,6 +55,16 @@ _NOBODY = "Nobody would be notified if something failed, because no recipient ca
 _NO_MAIL_SERVER = "Relay has no mail server. Set RELAY_SMTP_URL and RELAY_EMAIL_FROM, and restart the dispatcher."
 _NOT_SENT_YET = "No dispatcher has sent the test yet."
 _BAD_TARGET = "Use a webhook URL, or an ASCII email address such as ops@example.com."
+_CHECK_IT_APPEARED = (
+    "Check that the notice appeared. A chat with its own format, such as Teams, may respond with a success but show "
+    "nothing until the endpoint has a transformation."
+)
+
+
+class _Outcome(NamedTuple):
+    result: NoticeResult | None
+    detail: str | None = None
+    response: NoticeResponse | None = None
 
 
 class _Subscribed(NamedTuple):
@@ -96,7 +109,9 @@ async def add_recipient(ctx: Context, new: RecipientNew) -> RecipientAdded:
     if new.notify_after_seconds is not None:
         change = parse_body(TenantChange, {"notify_after_seconds": new.notify_after_seconds})
         await tenants.change_tenant(ctx.client, ctx.tenant, change)
-    return RecipientAdded(**dict(await _find(ctx, address)), secret=secret, warnings=warnings)
+    added = await _find(ctx, address)
+    gaps = await list_gaps(ctx, added, await _show(ctx, await _statuses(ctx)))
+    return RecipientAdded(**dict(added), secret=secret, not_covered=gaps, warnings=warnings)
 
 
 @command()
@@ -122,7 +137,7 @@ async def send_test_notice(ctx: Context, test: NoticeTest) -> NoticeTested:
     await ctx.deps.audit.record_notice_test(ctx.author, ctx.tenant)  # First, so that none is sent unrecorded.
     for each in selected:
         if each.state == "active" and await ctx.deps.notices.request_test(ctx.tenant, each.id):
-            each.last_result, each.detail = "pending", _NOT_SENT_YET
+            each.last_result, each.detail, each.last_response = "pending", _NOT_SENT_YET, None
             if each.endpoint_id:  # The test should not wait for an open circuit breaker.
                 await endpoints.probe_endpoint(ctx.client, ids.parse(ids.ENDPOINT, each.endpoint_id))
     return NoticeTested(data=selected)
@@ -242,7 +257,8 @@ async def _show(ctx: Context, statuses: Sequence[RecipientStatus]) -> list[Notic
 async def _recipient(
     ctx: Context, status: RecipientStatus, endpoint: EndpointShown | None, *, has_mail_server: bool
 ) -> NoticeRecipient:
-    result, detail = await _last_result(ctx, status)
+    is_chat = endpoint is not None and endpoint.transport in CHAT_TRANSPORTS
+    result, detail, response = await _last_result(ctx, status, is_chat=is_chat)
     state: RecipientState = "active"
     if endpoint is None and not has_mail_server:
         state, detail = "no_mail_server", _NO_MAIL_SERVER
@@ -259,29 +275,44 @@ async def _recipient(
         last_result=result,
         last_sent_at=timestamps.write_optional(status.last_sent_at),
         last_receipt_id=ids.write(ids.RECEIPT, status.last_receipt_id) if status.last_receipt_id else None,
+        last_response=response,
         detail=detail,
     )
 
 
-async def _last_result(ctx: Context, status: RecipientStatus) -> tuple[NoticeResult | None, str | None]:
+async def _last_result(ctx: Context, status: RecipientStatus, *, is_chat: bool) -> _Outcome:
     if status.last_error:
         # The error may name the installation's mail server, which a customer should not see.
-        return "failed", status.last_error if ctx.customer_access is None else "The notice could not be sent."
+        return _Outcome("failed", status.last_error if ctx.customer_access is None else "The notice could not be sent.")
     if status.is_test_due:
         until = timestamps.write_optional(status.limited_until)
-        return (
+        return _Outcome(
             "pending",
             f"This recipient got many notices, so the test waits until {until}." if until else _NOT_SENT_YET,
         )
     if status.last_receipt_id is None:
-        return "delivered" if status.last_sent_at else None, None
+        return _Outcome("delivered" if status.last_sent_at else None)
     try:
         receipt = await get_receipt(ctx.client, status.last_receipt_id)
     except ProblemError as error:
         if error.problem.code is not ErrorCode.NOT_FOUND:
             raise
-        return None, None  # The event has expired.
-    if any(each.state == "delivered" for each in receipt.deliveries):
-        return "delivered", None
+        return _Outcome(None)  # The event has expired.
+    is_delivered = any(each.state == "delivered" for each in receipt.deliveries)
+    # A chat's own transport recognizes a refusal in the body.
+    advice = _CHECK_IT_APPEARED if is_delivered and not is_chat else None
+    own = next((each for each in receipt.deliveries if each.endpoint_id == status.address), None)
+    response = None if own is None else await _last_response(ctx, UUID(own.id), advice)
+    if is_delivered:
+        return _Outcome("delivered", None, response)
     is_pending = any(each.state in ("scheduled", "pending") for each in receipt.deliveries)
-    return "pending" if is_pending else "failed", receipt.diagnosis.text
+    return _Outcome("pending" if is_pending else "failed", receipt.diagnosis.text, response)
+
+
+async def _last_response(ctx: Context, delivery_id: UUID, advice: str | None) -> NoticeResponse | None:
+    delivery = await ctx.deps.receipts.delivery(ctx.tenant, delivery_id)
+    attempts = [] if delivery is None else await ctx.deps.receipts.attempts(delivery, 1)
+    if not attempts or (last := attempts[0]).status_code is None:
+        return None
+    snippet = last.snippet and mask_echoes(last.snippet, last.display_url or "")
+    return NoticeResponse(status_code=last.status_code, snippet=snippet, advice=advice)

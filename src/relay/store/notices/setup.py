@@ -59,6 +59,9 @@ class NoticeSetup:
         """List the organizations, and the standard tenants with endpoints, whose notices nobody can get."""
         return [row["id"] for row in await self._database.fetch("list_unnotified_tenants", sends_email, limit)]
 
+    async def hears_about_installation(self, tenant: str) -> bool:
+        return tenant in await self._database.fetch_value("operators_tenants")
+
     async def settings(self) -> NoticeSettings:
         (settings,) = await self._database.fetch("read_notice_settings", into=NoticeSettings)
         return settings

@@ -1,6 +1,7 @@
 """Tests for the page that turns on notices."""
 
 from tests.gateway.api.harness import URL
+from tests.support.failing import succeed
 from tests.support.organizations import create_organization
 
 PAGE = "/console/settings/notices"
@@ -12,6 +13,7 @@ async def test_form_adds_and_tests_a_recipient_and_ends_the_overviews_hint(harne
     assert HINT in (await admin.get(OVERVIEW)).markup
     added = await admin.post(PAGE, {"target": URL})
     assert added.values("data-result") == ["pending"]
+    assert added.values("data-not-covered") == ["3"]
     assert "whsec_" in added.markup
     assert "whsec_" not in (await admin.get(PAGE)).markup
     assert HINT not in (await admin.get(OVERVIEW)).markup
@@ -20,6 +22,17 @@ async def test_form_adds_and_tests_a_recipient_and_ends_the_overviews_hint(harne
     assert [row[0] for row in await harness.relay.sql("select is_test_due from email_recipients")] == [True]
     await admin.post(f"{PAGE}/remove", {"target": added.values("data-recipient")[0]})
     assert (await admin.get(PAGE)).values("data-recipient") == []
+
+
+async def test_page_shows_the_recipients_response(harness, admin):
+    (endpoint,) = (await admin.post(PAGE, {"target": URL})).values("data-recipient")
+    await harness.relay.send("POST", f"/v1/endpoints/{endpoint}/test")
+    await harness.relay.sql(
+        "update email_recipients set is_test_due = false, last_receipt_id = (select id from receipts)"
+    )
+    await succeed(harness.relay)
+    page = await admin.get(PAGE)
+    assert (page.values("data-response"), "thanks" in page.markup) == (["200"], True)
 
 
 async def test_rejected_target_stays_in_the_form(admin):

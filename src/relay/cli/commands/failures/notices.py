@@ -127,6 +127,10 @@ def _show_added(added: Json, streams: Streams) -> None:
     if added["secret"]:
         show(streams, key_values([("id", added["endpoint_id"]), ("url", added["url"]), ("secret", added["secret"])]))
         streams.line("Copy the secret now. Your receiver verifies Relay's signature with it.")
+    if gaps := added.get("not_covered"):
+        streams.line("It will not hear about:")
+        for each in gaps:
+            streams.line(printable(f"  - {each}"))
 
 
 def _test(relay: ApiClient, streams: Streams, target: str | None, timeout: float) -> list[Json]:
@@ -155,6 +159,17 @@ def _result(recipient: Json) -> str:
     return str(recipient["last_result"]) if recipient["state"] == "active" else "failed"
 
 
+def _show_success(recipient: Json, streams: Streams) -> None:
+    if (response := recipient.get("last_response")) is None:
+        outcome = "was delivered to" if recipient["endpoint_id"] else "was accepted by the mail server for"
+        streams.line(printable(f"The test notice {outcome} {recipient['name']}."))
+        return
+    body = " ".join((response["snippet"] or "").split()) or "(no body)"
+    streams.line(printable(f"{recipient['name']} responded to the test notice: {response['status_code']} {body}"))
+    if response["advice"]:
+        streams.line(printable(response["advice"]))
+
+
 def _report(streams: Streams, tested: Sequence[Json]) -> None:
     failures = []
     for each in tested:
@@ -162,7 +177,6 @@ def _report(streams: Streams, tested: Sequence[Json]) -> None:
             outcome = "has not reached {} yet" if _result(each) == "pending" else "did not reach {}"
             failures.append(f"The test notice {outcome.format(each['name'])}. {each['detail'] or ''}".strip())
         elif not streams.json:
-            outcome = "was delivered to" if each["endpoint_id"] else "was accepted by the mail server for"
-            streams.line(printable(f"The test notice {outcome} {each['name']}."))
+            _show_success(each, streams)
     if failures:
         raise CommandFailed("\n".join([*failures, f"To try again, run `{suggest('notices', 'test')}`."]))
