@@ -4,6 +4,8 @@ from urllib.parse import urlsplit
 
 import pytest
 
+from relay.domain.delivery.lifecycle import DeliveryTransition
+from relay.domain.delivery.outcome import OutcomeClass
 from relay.gateway.console.pages.vendors.routes import ENDPOINTS_IN_LIST
 from relay.services.endpoints.fan_out import MAX_EXAMINED
 from tests.gateway.api.harness import JSON
@@ -163,3 +165,20 @@ async def test_vendors_with_one_initial_have_different_monograms(harness, admin)
     page = await admin.get(SOURCES)
     assert len(set(page.values("data-color"))) == 6
     assert page.texts('class="monogram"') == ["St", "Sh", "Sl", "GH", "GL", "Ma"]
+
+
+async def test_a_handlers_request_names_the_withheld_headers(harness, admin):
+    url = urlsplit((await add_source(harness, "drive", "token", type_from="body:kind"))["ingest_url"])
+    await harness.relay.create(source="drive", sign_as_vendor=True)
+    await call(harness.app, "POST", url.path, headers=[JSON, ("x-goog-channel-token", "hunter2")], body=b"{}")
+    await harness.relay.attempt(DeliveryTransition.ACK, OutcomeClass.SUCCESS)
+    (receipt,) = (await admin.get("/console/events")).values("data-receipt")
+    page = await admin.get(f"/console/receipts/{receipt}")
+    assert page.texts("data-withheld") == ["x-goog-channel-token"]
+    assert "hunter2" not in page.markup
+
+
+@pytest.mark.parametrize(("provider", "count"), [("twilio", 1), ("stripe", 0)])
+async def test_a_sources_page_says_if_replies_are_dropped(harness, admin, provider, count):
+    source = await add_source(harness, "live", provider)
+    assert len((await admin.get(f"{SOURCES}/{source['id']}")).texts("data-reply-help")) == count

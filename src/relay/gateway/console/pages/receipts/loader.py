@@ -117,6 +117,8 @@ class ReceiptSnapshot:
     attempts: Mapping[str, list[AttemptShown]]
     endpoints: Mapping[str, EndpointShown]
     body: bytes | None
+    withheld_headers: Mapping[str, list[str]]
+    """The names of the vendor's headers that a handler does not get, by delivery id."""
 
     def label(self, delivery: DeliveryShown) -> str:
         return endpoint_label(delivery, self.endpoints)
@@ -168,7 +170,8 @@ async def _load_details(
         asyncio.gather(*(if_found(get_delivery(client, UUID(each))) for each in drawn)),
     )
     attempts = {each.id: each.attempts for each in details if each is not None}
-    return ReceiptSnapshot(receipt, explained.explanations, listing, attempts, endpoints, body)
+    withheld = {each.id: each.withheld_headers for each in details if each is not None}
+    return ReceiptSnapshot(receipt, explained.explanations, listing, attempts, endpoints, body, withheld)
 
 
 async def _load_body(client: Client, receipt: ReceiptShown, *, is_wanted: bool) -> bytes | None:
