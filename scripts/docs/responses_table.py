@@ -26,7 +26,7 @@ _ACTIONS = {
     OutcomeReason.BROKEN_OFF: "retried",
     OutcomeReason.TIMED_OUT: "retried",
     OutcomeReason.CUT_SHORT: "retried; Relay canceled the attempt or lost the process that made it",
-    OutcomeReason.REFUSED: "dead-lettered as `refused`; the egress policy does not allow the address",
+    OutcomeReason.REFUSED: "dead-lettered as `refused` by the egress policy; a vendor's event is retried instead",
     OutcomeReason.INVALID_MESSAGE: "dead-lettered as `permanent_failure`, regardless of `retry_on`",
     OutcomeReason.UNSENDABLE: "dead-lettered as `permanent_failure`; nothing was sent",
     OutcomeReason.LOCAL: (

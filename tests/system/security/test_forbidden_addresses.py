@@ -191,7 +191,7 @@ async def test_delivery_redrive_and_test_event_never_connect(
 
 async def test_blocked_delivery_names_the_range_but_not_the_address(strict: StrictRelay, trap: ConnectionTrap) -> None:
     before = strict.blocked_count()
-    (endpoint,) = await strict.create_unchecked([trap.url("127.1.2.3")], "trap.reported")
+    (endpoint,) = await strict.create_unchecked([trap.url("localhost")], "trap.reported")
     delivery = post(strict.gateway, b"{}", relay_event_type="trap.reported").json()["deliveries"][0]
     await strict.wait_until_dead([endpoint], 1)
     await strict.wait_for_blocked_count(before + 1)
@@ -201,4 +201,4 @@ async def test_blocked_delivery_names_the_range_but_not_the_address(strict: Stri
     assert (view["status"], view["reason"], dead_letter["reason"]) == ("dead", "refused", "refused")
     assert view["last_error"].startswith("refused_address")
     assert "127.0.0.0/8" in view["last_error"]
-    assert "127.1.2.3" not in view["last_error"] + dead_letter["last_error"]
+    assert "127.0.0.1" not in view["last_error"] + dead_letter["last_error"]
