@@ -5,7 +5,7 @@ from msgspec.structs import replace
 
 from relay.domain.auth.secret import Secret
 from relay.domain.vendors.capture import MAX_WITHHELD, original_of_test
-from relay.domain.vendors.options import parse_options
+from relay.domain.vendors.options import find_provider, parse_options
 from relay.domain.vendors.original import original_as_headers, withheld_headers, without_signatures
 from relay.domain.vendors.receive import read_event
 from relay.domain.vendors.request import VendorRequest
@@ -71,3 +71,9 @@ def test_a_token_needs_its_key():
         with pytest.raises(CannotSign) as caught:
             sign(options, stored, key)
         assert caught.value.is_temporary == (key is None)
+
+
+def test_setup_names_the_way_to_reply():
+    slack, stripe = find_provider("slack"), find_provider("stripe")
+    assert "response_url" in slack.setup_help
+    assert stripe.setup_help == stripe.url_help

@@ -101,3 +101,14 @@ async def test_the_upgrade_gate_recognizes_the_same_tokens(installation):
         options = {"hmac": {"header": "x-auth"}, "forward_headers": [name]}
         is_gated = await installation.value(gate, json.dumps({"options": options}))
         assert is_gated == bool(parse_options("hmac", options).token_headers), name
+
+
+@pytest.mark.slow
+async def test_events_are_kept_until_a_lost_token_key_is_replaced(installation, call, echo):
+    source = connect(call, "api_key", echo.url, forward_headers=[NAME], secret="the-right-key")
+    await installation.fetch("update secrets set ciphertext = 'lost' where id in (select id from sources)")
+    call("POST", "keys", name="reloads-credentials", scopes=["read"])
+    assert send(source, authorization="the-right-key") == 503
+    call("PATCH", f"sources/{source['id']}", secret="the-right-key")
+    call("POST", f"sources/{source['id']}/rejections/retry")
+    assert (await echo.take(1))[0].headers[NAME.lower()] == TOKEN
