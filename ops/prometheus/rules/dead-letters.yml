@@ -53,6 +53,15 @@ groups:
             queue. A subscription is missing, or an event type is new or misspelled.
           runbook: docs/operations.md#relaynoroute
 
+      - alert: RelaySchemaRejections
+        expr: sum by (installation) (increase(gateway_rejects_total{reason="schema"}[1h])) >= 5
+        labels:
+          severity: warn
+        annotations:
+          summary: Events keep failing their schema
+          description: Relay rejected several events in the last hour. The overview names the producer.
+          runbook: docs/operations.md#relayschemarejections
+
       - alert: RelayAddressRefused
         expr: sum by (installation, consumer) (relay:dlq_inflow:15m{reason="refused"}) > 0
         labels:

@@ -271,6 +271,24 @@ tests:
         eval_time: 30m
         exp_alerts: []
 
+  - name: a stray schema rejection, and then many
+    interval: 1m
+    input_series:
+      - series: 'gateway_rejects_total{job="relay-gateway", instance="g:9091", installation="compose", reason="schema"}'
+        values: '0x5 1x15 2+1x20'
+    alert_rule_test:
+      - alertname: RelaySchemaRejections
+        eval_time: 20m
+        exp_alerts: []
+      - alertname: RelaySchemaRejections
+        eval_time: 35m
+        exp_alerts:
+          - exp_labels: {severity: warn, installation: compose}
+            exp_annotations:
+              summary: Events keep failing their schema
+              description: Relay rejected several events in the last hour. The overview names the producer.
+              runbook: docs/operations.md#relayschemarejections
+
   - name: there are no metrics
     interval: 15s
     input_series:
@@ -287,5 +305,8 @@ tests:
         eval_time: 20m
         exp_alerts: []
       - alertname: RelayAddressRefused
+        eval_time: 20m
+        exp_alerts: []
+      - alertname: RelaySchemaRejections
         eval_time: 20m
         exp_alerts: []
