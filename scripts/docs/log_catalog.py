@@ -28,6 +28,7 @@ FIELDS: dict[str, str] = {
     "receipt_id": "The event's receipt ID.",
     "event_id": "The event ID that the sender supplied.",
     "event_type": "The event's type.",
+    "source": "The API key or source that sent the event.",
     "tenant": "The tenant that owns the event or endpoint.",
     "consumer": "The endpoint's name.",
     "trace_id": "The event's trace ID, if it has one.",

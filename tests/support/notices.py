@@ -13,6 +13,7 @@ _TIMES = {
     "deliveries": "dead_at generation_started_at claimed_at",
     "receipts": "unrouted_at",
     "email_holds": "held_at",
+    "producer_errors": "first_at last_at",
     "email_recipients": "due_at refilled_at widespread_since widespread_until",
     "sources": "created_at",
     "secrets": "created_at",

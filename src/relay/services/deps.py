@@ -12,6 +12,7 @@ from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.delivery.request import OutboundRequest, SendResult
 from relay.domain.egress.policy import EgressPolicy
 from relay.domain.events.envelope import JournalPosition
+from relay.domain.notices.summary import ProblemSummary
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener
 from relay.sandbox.pool import ValidatorPool
@@ -43,7 +44,7 @@ from relay.store.erasure.payloads import ErasureStore
 from relay.store.history.export import ExportReader
 from relay.store.history.listing import History
 from relay.store.history.receipts import ReceiptReader
-from relay.store.history.signals import SignalStore
+from relay.store.history.signals import SignalsSnapshot, SignalStore
 from relay.store.journal.feed import JournalFeed
 from relay.store.journal.matching import StoredEvents
 from relay.store.maintenance.health import HealthStore
@@ -195,7 +196,11 @@ class ServiceDeps:
         return PreviewTurns(self.runtime)
 
     @cached_property
-    def signals_cache(self) -> SignalsCache:
+    def problems_cache(self) -> SignalsCache[ProblemSummary]:
+        return SignalsCache(self.signals.problems, self.runtime)
+
+    @cached_property
+    def signals_cache(self) -> SignalsCache[SignalsSnapshot]:
         return SignalsCache(self.signals, self.runtime)
 
     @cached_property

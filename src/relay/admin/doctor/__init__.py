@@ -35,11 +35,12 @@ from relay.admin.doctor.findings import (
 from relay.admin.doctor.gateway import GatewayDiagnosis, diagnose_gateway
 from relay.admin.doctor.limits import diagnose_limits
 from relay.admin.doctor.notices import diagnose_notices
+from relay.admin.doctor.problems import diagnose_problems
 from relay.admin.doctor.receivers import diagnose_receivers
 from relay.admin.doctor.running import RunningSettings, read_running_settings
 from relay.admin.doctor.sessions import diagnose_snapshots
 from relay.admin.doctor.size import diagnose_size
-from relay.admin.doctor.sources import diagnose_flows, diagnose_secret_copies, diagnose_sources
+from relay.admin.doctor.sources import diagnose_flows, diagnose_secret_copies
 from relay.admin.threads import DaemonThreadExecutor
 from relay.app.installation import find_installation
 from relay.app.wiring.embedded import SERVICE_SETTINGS_ADVICE, NoDatabase, names_a_server
@@ -212,7 +213,7 @@ class _InstallationChecks:
             *await diagnose_failing(database),
             *receivers,
             *limits,
-            *await diagnose_sources(database),
+            *await diagnose_problems(database),
             *await diagnose_flows(database),
             *await diagnose_secret_copies(database, vault),
             *await diagnose_emails(database),

@@ -13,6 +13,7 @@ from relay.admin.doctor.api import MAX_TENANTS, ApiFailed, ApiReader, Json
 from relay.admin.doctor.backlog import MAX_LISTED
 from relay.admin.doctor.findings import Finding, Findings, failure, ok, skipped, warning, with_timeout
 from relay.admin.doctor.limits import limit_findings
+from relay.admin.doctor.problems import problem_findings
 from relay.domain import ids
 from relay.domain.telemetry.customers import CustomerActivity
 from relay.store.db.inspection import FailingEndpoint
@@ -63,6 +64,7 @@ async def _diagnose_all(api: ApiReader) -> Findings:
         *await _run_check(_diagnose_breakers(api, [*signals.values()]), _BREAKERS_SECONDS),
         *await _run_check(sources.diagnose_flows_through_api(api, tenants.items), _SOURCES_SECONDS),
         *await notices.diagnose_notices_through_api(api, tenants.items),
+        *problem_findings([*signals.values()]),
         *_backlog_findings([*signals.values()]),
         *_signal_findings(signals),
     ]

@@ -1,4 +1,4 @@
-"""Warn about sources that probably have a wrong or missing secret, and about subscriptions that get nothing."""
+"""Warn about subscriptions that get nothing, and about endpoints that copy a vendor's secret."""
 
 from __future__ import annotations
 
@@ -9,7 +9,6 @@ from relay.admin.doctor.api import ApiReader, Json
 from relay.admin.doctor.backlog import MAX_LISTED
 from relay.admin.doctor.findings import Finding, Findings, failure, skipped, warning
 from relay.app.installation import one_line
-from relay.domain import ids
 from relay.domain.endpoints.flow import Flow, Subscriber, link_warnings
 from relay.domain.endpoints.operational import OperationalEvents, subscription_warnings
 from relay.domain.vendors.setup import read_subscriber
@@ -18,21 +17,10 @@ from relay.store.db.errors import StoreUnavailable
 from relay.store.encryption.vault import Vault
 from relay.store.endpoints.flow import FlowReader
 from relay.store.endpoints.secret_copies import SecretCopies
-from relay.store.sources.wrong_secrets import SuspectSource, find_wrong_secrets
 
 _CHECK = "sources"
 _MAX_TENANTS = 200
 _COMPARE_SECONDS = 5.0
-
-
-async def diagnose_sources(database: Database) -> Findings:
-    try:
-        findings = [*map(_describe, await find_wrong_secrets(database, None, MAX_LISTED + 1))]
-    except StoreUnavailable as error:
-        return (failure(_CHECK, one_line(error)),)
-    if len(findings) > MAX_LISTED:
-        findings[MAX_LISTED:] = [warning(_CHECK, "More sources rejected requests. Fix these, then check again.")]
-    return tuple(findings)
 
 
 async def diagnose_flows(database: Database) -> Findings:
@@ -113,13 +101,3 @@ def _finding(tenant: str, text: str) -> Finding:
 def _shortened(findings: Sequence[Finding]) -> Findings:
     more = warning(_CHECK, "More sources or endpoints have warnings. Fix these, then check again.")
     return (*findings[:MAX_LISTED], more) if len(findings) > MAX_LISTED else tuple(findings)
-
-
-def _describe(source: SuspectSource) -> Finding:
-    target = f"{ids.write(ids.SOURCE, source.id)} --tenant {source.tenant}"
-    return warning(
-        _CHECK,
-        f"{source.tenant_name} / {source.name} rejected requests, probably because of a wrong or missing secret. "
-        f"If it is still wrong, run `relay sources update {target} --secret-file FILE`. "
-        f"Retry them before they expire with `relay sources rejections {target} --retry`.",
-    )

@@ -21,7 +21,7 @@ from relay.wording.signals import Json
 MAX_CONSUMERS = 5
 """The maximum number of endpoints listed with their new dead letters. The screen does not scroll."""
 
-MAX_BACKLOGS = 2
+MAX_BACKLOGS, MAX_PROBLEMS = 2, 3
 
 _SIGNAL_NAMES = ("commit_latency", "oldest_open_receipt", "dead_letter_inflow")
 _COLUMNS = ("signal", "status", "now", "normal", "warning", "critical")
@@ -48,6 +48,7 @@ class SignalsView:
         if self.values is None:
             yield escaped_text(f"! Signals unavailable: {self.missing}", "yellow")
         else:
+            yield from _problems(self.values)
             yield from _limited_backlogs(self.values.get("limited_backlogs", []))
             if customers := self.values.get("customers"):
                 yield _customers(customers)
@@ -80,8 +81,16 @@ def follow_signals(api: ApiClient) -> Iterator[SignalsView]:
 def _parse_signals(response: object) -> SignalsView:
     if not (isinstance(response, dict) and all(name in response for name in _SIGNAL_NAMES)):
         return SignalsView(missing="Unexpected response. Check RELAY_URL.")
-    names = (*_SIGNAL_NAMES, "customers", "customers_unmeasured", "limited_backlogs")
+    names = (*_SIGNAL_NAMES, "customers", "customers_unmeasured", "limited_backlogs", "problems", "problems_incomplete")
     return SignalsView({name: response[name] for name in names if response.get(name)})
+
+
+def _problems(signals: Json) -> Iterator[RenderableType]:
+    problems = signals.get("problems", [])
+    for each in problems[:MAX_PROBLEMS]:
+        yield escaped_text(f"! {each['title']}", "bold yellow")
+    if problems[MAX_PROBLEMS:] or "problems_incomplete" in signals:
+        yield escaped_text("  Check for more problems: relay doctor")
 
 
 def _limited_backlogs(backlogs: list[Json]) -> Iterator[RenderableType]:

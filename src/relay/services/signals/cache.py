@@ -7,24 +7,32 @@ than 30 seconds.
 from __future__ import annotations
 
 import asyncio
+from typing import Generic, Protocol, TypeVar
 
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.maintenance import poll_delay
-from relay.store.history.signals import SignalsSnapshot, SignalStore
 
 MIN_CACHE_SECONDS, MAX_CACHE_SECONDS = 1.0, 30.0
 
+_T_co = TypeVar("_T_co", covariant=True)
 
-class SignalsCache:
+
+class TenantReader(Protocol[_T_co]):
+    """A query about one tenant."""
+
+    async def read(self, tenant: str) -> _T_co: ...
+
+
+class SignalsCache(Generic[_T_co]):
     """The signals cache of one process."""
 
-    def __init__(self, signals: SignalStore, runtime: Runtime) -> None:
+    def __init__(self, signals: TenantReader[_T_co], runtime: Runtime) -> None:
         self._signals = signals
         self._runtime = runtime
-        self._reads: dict[str, asyncio.Task[SignalsSnapshot]] = {}
+        self._reads: dict[str, asyncio.Task[_T_co]] = {}
         self._until: dict[str, float] = {}
 
-    async def get(self, tenant: str) -> SignalsSnapshot:
+    async def get(self, tenant: str) -> _T_co:
         """Return the tenant's health signals from the cache, or query them. Raises `StoreUnavailable`."""
         task = self._reads.get(tenant)
         if task is None or (task.done() and self._runtime.monotonic() >= self._until.get(tenant, 0.0)):
@@ -33,7 +41,7 @@ class SignalsCache:
             task.add_done_callback(_retrieve_exception)
         return await asyncio.shield(task)
 
-    async def _read(self, tenant: str) -> SignalsSnapshot:
+    async def _read(self, tenant: str) -> _T_co:
         began = self._runtime.monotonic()
         read = await self._signals.read(tenant)
         now = self._runtime.monotonic()
@@ -47,7 +55,7 @@ class SignalsCache:
             self._until.pop(tenant, None)
 
 
-def _retrieve_exception(task: asyncio.Task[SignalsSnapshot]) -> None:
+def _retrieve_exception(task: asyncio.Task[object]) -> None:
     """Mark the exception as retrieved, so that asyncio does not log it if every caller was canceled."""
     if not task.cancelled():
         task.exception()

@@ -2,25 +2,31 @@
 
 from __future__ import annotations
 
+import asyncio
+from collections.abc import Sequence
 from dataclasses import asdict
 
 from pydantic import BaseModel, Field
 
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeadReason
+from relay.domain.notices.summary import GROUPED_KINDS, ProblemSummary
 from relay.domain.telemetry.maintenance import BacklogLimit
 from relay.domain.telemetry.signals import DEAD_LETTERS, NormalRange, SignalVerdict, Thresholds, worst
 from relay.services.context import Context, query
 from relay.services.fields import EXAMPLE_ENDPOINT, EXAMPLE_RECEIPT, EndpointText, ReceiptText, Timestamp
 from relay.services.response_model import ResponseModel
+from relay.services.signals.problems import OpenProblemShown
+from relay.store.db.errors import StoreUnavailable
 from relay.store.endpoints.health import EndpointSummary
 from relay.store.history.customer_totals import CustomerTotals
 from relay.store.history.signals import DeadLetterInflow, SignalsSnapshot
 from relay.store.history.workload import MAX_COUNTED, BlockedEndpoints, EndpointRef
 from relay.store.queue.limited_backlogs import LimitedBacklog
-from relay.store.sources.wrong_secrets import SuspectSource
 from relay.web import timestamps
 from relay.wording.limits import DISABLED, describe_bottleneck
+
+PROBLEMS_SECONDS = 3.0
 
 _VERDICT = (
     "The signal's status, based on the warning and critical thresholds in `marks`. `unknown` if there is no data."
@@ -280,9 +286,17 @@ class SignalsShown(ResponseModel):
         description="Up to 100 backlogs, largest first. An organization always sees its customers' too.",
         examples=[[]],
     )
+    problems: list[OpenProblemShown] = Field(
+        default=[],
+        description="Up to 100 open problems that this tenant can fix, whether or not anyone receives its notices.",
+        examples=[[]],
+    )
+    problems_incomplete: bool = Field(
+        default=False, description="Whether `problems` may omit some, because there are many or the check failed."
+    )
 
     @classmethod
-    def of(cls, read: SignalsSnapshot) -> SignalsShown:
+    def of(cls, read: SignalsSnapshot, summary: ProblemSummary) -> SignalsShown:
         commit, oldest, receipt = read.commit, read.oldest_open, read.oldest_receipt
         return cls(
             at=timestamps.write(read.at),
@@ -325,6 +339,8 @@ class SignalsShown(ResponseModel):
             open_breaker_count=read.queues.open_breakers,
             processes=ProcessesShown(gateways=read.gateways, dispatchers=read.dispatchers),
             limited_backlogs=[_limited_backlog(each) for each in read.limited_backlogs],
+            problems=[OpenProblemShown.of(each) for each in summary.problems],
+            problems_incomplete=not summary.is_complete,
         )
 
 
@@ -341,14 +357,10 @@ async def find_vendor_dead_letters(ctx: Context, limit: int) -> list[str]:
 
 
 @query()
-async def find_wrong_secrets(ctx: Context, limit: int) -> list[SuspectSource]:
-    """Return the sources of the tenant and its customers whose kept rejections probably met a wrong secret."""
-    return await ctx.deps.rejections.wrong_secrets(ctx.tenant, limit)
-
-
-@query()
-async def find_troubled_endpoints(ctx: Context, limit: int) -> list[EndpointSummary]:
-    """Summarize the endpoints that are failing, are disabled with a backlog, have new dead letters or hit a limit.
+async def find_troubled_endpoints(
+    ctx: Context, problems: Sequence[OpenProblemShown], limit: int
+) -> list[EndpointSummary]:
+    """Summarize the endpoints that are in `problems`, are failing or blocked, or have new dead letters.
 
     An organization's customers are included. At most `limit` endpoints of each kind are returned.
     """
@@ -357,7 +369,10 @@ async def find_troubled_endpoints(ctx: Context, limit: int) -> list[EndpointSumm
     failing = queues.failing or [each.endpoint for each in queues.with_open_breaker]
     disabled = [each.endpoint for each in queues.gates[DISABLED].first] if DISABLED in queues.gates else []
     limited = [ids.parse(ids.ENDPOINT, each.notice.endpoint_id) for each in read.limited_backlogs]
-    endpoints = [*failing[:limit], *disabled[:limit], *limited[:limit]]
+    reported = [
+        ids.parse(ids.ENDPOINT, each.subject_id) for each in problems if each.subject_id and each.kind in GROUPED_KINDS
+    ]
+    endpoints = [*reported[:limit], *failing[:limit], *disabled[:limit], *limited[:limit]]
     names = [each.consumer for each in read.inflow if each.consumer and each.letters][:limit]
     return await ctx.deps.endpoints_health.summaries(ctx.tenant, names, endpoints) if names or endpoints else []
 
@@ -365,4 +380,13 @@ async def find_troubled_endpoints(ctx: Context, limit: int) -> list[EndpointSumm
 @query()
 async def read_signals(ctx: Context, params: SignalsQuery) -> SignalsShown:
     read = await ctx.deps.signals_cache.get(ctx.tenant)
-    return SignalsShown.of(read.including_customers() if params.include_customers else read)
+    return SignalsShown.of(read.including_customers() if params.include_customers else read, await _read_problems(ctx))
+
+
+async def _read_problems(ctx: Context) -> ProblemSummary:
+    """The search is slowest in a large outage, and must not hide the other signals then. It continues for the cache."""
+    try:
+        async with asyncio.timeout(PROBLEMS_SECONDS):
+            return await ctx.deps.problems_cache.get(ctx.tenant)
+    except (StoreUnavailable, TimeoutError):
+        return ProblemSummary((), is_complete=False)

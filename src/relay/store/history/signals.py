@@ -19,6 +19,7 @@ from relay.store.db.database import Database
 from relay.store.history.customer_totals import CustomerTotals, read_customer_totals
 from relay.store.history.workload import MAX_CONSUMERS, EndpointQueueSummary, OpenReceipt, QueueDepth, read_workload
 from relay.store.maintenance.health import DEFAULT_DEADLINES, PRESENT_SECONDS, DeliveryDeadlines
+from relay.store.notices.summary import ProblemReader
 from relay.store.queue.limited_backlogs import LimitedBacklog, read_limited_backlogs
 from relay.store.stats.attempts import AttemptStatsStore
 from relay.store.stats.customers import CustomerHealthReader
@@ -107,6 +108,7 @@ class SignalStore:
         self._database = database
         self._deadlines = deadlines
         self.attempts = AttemptStatsStore(database)
+        self.problems = ProblemReader(database)
         self.customers = CustomerHealthReader(database)
 
     async def read(self, tenant: str) -> SignalsSnapshot:

@@ -43,7 +43,8 @@ where c.at < date_bin('10 seconds', now(), 'epoch') - interval '20 seconds';
 -- index: endpoints_page or endpoints_name or endpoints_every_name, endpoint_state_pkey, deliveries_pending
 -- Return the worst delivery lag, the endpoints with due deliveries that each limit blocks, and the endpoints
 -- whose circuit breaker is not closed. Paused and disabled endpoints are reported separately. `failing` starts with
--- each tenant's most recently failing endpoint, so that one tenant cannot fill it.
+-- each tenant's most recently failing endpoint, so that one tenant cannot fill it. A source's test at an inactive
+-- endpoint is no backlog.
 with endpoint_queue as materialized (
     select e.id, e.name, e.tenant, s.breaker <> 'closed' as has_open_breaker, b.blocked_by,
            case when e.status = 'active' then unhealthy_since(s) end as failing_since,
@@ -52,7 +53,10 @@ with endpoint_queue as materialized (
     from endpoints_of($1) e
     cross join lateral state_of(e.id) s
     left join lateral (
-        select d.due_at from deliveries d where d.status = 'pending' and d.endpoint_id = e.id order by d.due_at limit 1
+        select d.due_at from deliveries d
+        where d.status = 'pending' and d.endpoint_id = e.id
+          and (e.status = 'active' or not carries_source_test(d.journal_day, d.receipt_id))
+        order by d.due_at limit 1
     ) f on true
     left join lateral (
         select coalesce(case when e.status = 'disabled' then 'disabled' end, blocking_limit(e, s, true, now()),

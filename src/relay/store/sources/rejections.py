@@ -24,7 +24,6 @@ from relay.store.disk.guard import UNGUARDED
 from relay.store.encryption.keys import store_secret
 from relay.store.encryption.vault import Vault
 from relay.store.sources.source_rows import SourceRow, readable_secret
-from relay.store.sources.wrong_secrets import SuspectSource, find_wrong_secrets
 
 _CLOCK_SKEW = timedelta(seconds=2)
 
@@ -139,9 +138,6 @@ class RejectionStore:
             rows = await on(connection).fetch("list_rejections", *scope, *after, limit)
             total: int = await on(connection).fetch_value("count_rejections", *scope)
         return [RejectionRow(Position(at, row_id), cause, size) for row_id, at, cause, size in rows], total
-
-    async def wrong_secrets(self, tenant: str, limit: int) -> list[SuspectSource]:
-        return await find_wrong_secrets(self._database, tenant, limit)
 
     async def audit_retry(self, source: SourceRow, author: AuditActor) -> None:
         async with self._database.transaction() as connection:

@@ -49,7 +49,9 @@ def alert_links(document: dict[str, Any]) -> list[tuple[str, str]]:
 
 def test_outage_comes_first_and_slow_commits_are_only_a_warning():
     document = signals(customers=CUSTOMERS, customers_unmeasured=True)
-    document["commit_latency"]["verdict"] = "page"
+    document["commit_latency"] |= {"verdict": "page", "p99_seconds": 0.08}
+    assert ("warn", "#commit") not in alert_links(document)
+    document["commit_latency"]["p99_seconds"] = 2
     document["oldest_open_receipt"]["tenant"] = "acct_ada"
     first, *others = alert_links(document)
     assert (first, others[-1]) == (("bad", "/console/recoveries"), ("warn", "#commit"))
@@ -71,7 +73,7 @@ def test_missing_or_stale_customer_totals_cause_a_warning(changes):
 
 def test_two_slow_events_cause_no_alert():
     document = signals()
-    document["commit_latency"] |= {"verdict": "page", "events": 2}
+    document["commit_latency"] |= {"verdict": "page", "events": 2, "p99_seconds": 2}
     assert "#commit" not in [url for _, url in alert_links(document)]
     assert view_of(document).commit.state.tone == "wait"
 

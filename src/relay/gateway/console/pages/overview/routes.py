@@ -9,7 +9,7 @@ from starlette.routing import Route
 
 from relay.gateway.console.charts import RANGE, load_charts
 from relay.gateway.console.feeds import ServerSentEvent
-from relay.gateway.console.pages.overview.view import MAX_ROWS, MAX_SOURCES, Overview, overview
+from relay.gateway.console.pages.overview.view import MAX_ROWS, Overview, overview
 from relay.gateway.console.pages.start.progress import is_first_run
 from relay.gateway.console.pages.start.routes import show_start
 from relay.gateway.console.rendering import render
@@ -21,7 +21,6 @@ from relay.services.signals.service import (
     SignalsQuery,
     find_troubled_endpoints,
     find_vendor_dead_letters,
-    find_wrong_secrets,
     read_signals,
 )
 
@@ -44,9 +43,8 @@ async def _load(visit: PageVisit) -> Overview:
     return overview(
         visit.caller.tenant,
         signals,
-        await find_troubled_endpoints(visit.client, MAX_ROWS + 1),
+        await find_troubled_endpoints(visit.client, signals.problems, MAX_ROWS + 1),
         await find_vendor_dead_letters(visit.client, 1) if signals.depth.dead else (),
-        await find_wrong_secrets(visit.client, MAX_SOURCES + 1),
         has_no_customer=signals.depth.dead > 0 and await _latest_names_no_customer(visit),
         backups=await visit.deps.services.backups.status() if visit.is_operator else None,
         snapshot=await visit.deps.services.snapshots.slowing() if visit.is_operator else None,

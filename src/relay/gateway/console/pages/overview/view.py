@@ -14,6 +14,9 @@ from urllib.parse import urlencode
 from relay.domain import ids
 from relay.domain.backups import BackupState, BackupStatus
 from relay.domain.disk import DiskState, DiskStatus
+from relay.domain.notices.notice import Kind
+from relay.domain.notices.rejections import ProducerError
+from relay.domain.notices.summary import is_grouped
 from relay.domain.snapshots import OldSnapshot
 from relay.gateway.console.links import tenant_url
 from relay.gateway.console.pages.overview.disk import DiskCard, disk_card
@@ -27,9 +30,9 @@ from relay.gateway.console.pages.overview.signals import (
     oldest_card,
 )
 from relay.gateway.ui.wording import FAILING, Status, endpoint_label
+from relay.services.signals.problems import OpenProblemShown
 from relay.services.signals.service import CustomersShown, InflowShown, LimitedBacklogShown, SignalsShown
 from relay.store.endpoints.health import EndpointSummary
-from relay.store.sources.wrong_secrets import SuspectSource
 from relay.wording import snapshots
 from relay.wording.backups import backup_title, describe_backups
 from relay.wording.disk import REMEDY, TITLES
@@ -38,7 +41,10 @@ from relay.wording.signals import describe_customers, format_count, format_secon
 
 ENDPOINTS = "/console/endpoints"
 
-MAX_ROWS, MAX_SOURCES, MAX_BACKLOGS = 5, 3, 3
+MAX_ROWS, MAX_PROBLEMS, MAX_BACKLOGS = 5, 5, 3
+
+SLOW_COMMIT_SECONDS = 1.0
+"""Faster commits need no action, so only their signal shows them."""
 
 STALE_SECONDS = 90.0
 """The age at which the stored totals of an organization's customers cause a warning."""
@@ -129,7 +135,6 @@ def overview(
     signals: SignalsShown,
     troubled: Sequence[EndpointSummary] = (),
     with_vendor_dead_letters: Sequence[str] = (),
-    wrong_secrets: Sequence[SuspectSource] = (),
     *,
     disk: DiskStatus | None = None,
     backups: BackupStatus | None = None,
@@ -144,11 +149,11 @@ def overview(
         *_disk_alerts(volume),
         *_process_alerts(signals),
         *_failure_alerts(customers, rows),
+        *_problem_alerts(tenant, signals),
         *_dead_letter_alerts(signals, bool(with_vendor_dead_letters), has_no_customer),
         *_backup_alerts(backups),
         *_snapshot_alerts(snapshot),
-        *_secret_alerts(wrong_secrets),
-        *_delay_alerts(commit, oldest, is_explained=any(each.pending for each in rows)),
+        *_delay_alerts(signals, commit, oldest, is_explained=any(each.pending for each in rows)),
     ]
     return Overview(
         is_organization=customers is not None,
@@ -287,29 +292,43 @@ def _dead_letter_alerts(signals: SignalsShown, are_vendors: bool, has_no_custome
         yield Alert("vendor" if are_vendors else "dead", "warn", title, Link("Review", DEAD_LETTERS), advice)
 
 
-def _secret_alerts(sources: Sequence[SuspectSource]) -> Iterator[Alert]:
-    yield from map(_secret_alert, sources[:MAX_SOURCES])
-    if sources[MAX_SOURCES:]:
-        link = Link("View sources", "/console/settings/sources")
-        yield Alert(
-            "more_secrets", "warn", "More sources rejected requests", link, "They appear as you fix the others."
-        )
+def _problem_alerts(tenant: str, signals: SignalsShown) -> Iterator[Alert]:
+    """Yield the problems of notices, except those that the table and the count of dead letters show."""
+    problems = [
+        each
+        for each in signals.problems
+        if each.kind != Kind.UNROUTED_EVENTS and not is_grouped(each.kind, blocks_events=each.blocks_events)
+    ]
+    for each in problems[:MAX_PROBLEMS]:
+        link = _problem_link(each)
+        link = link._replace(url=tenant_url(link.url, None if each.tenant == tenant else each.tenant))
+        tone = "bad" if each.blocks_events or each.kind == Kind.PRODUCER_FAILING else "warn"
+        yield Alert("blocked" if each.blocks_events else each.kind, tone, each.title, link, each.advice)
+    if problems[MAX_PROBLEMS:] or signals.problems_incomplete:
+        link = Link("View endpoints", ENDPOINTS)
+        yield Alert("more", "warn", "This list is incomplete", link, "Run relay doctor to check for more problems.")
 
 
-def _secret_alert(source: SuspectSource) -> Alert:
-    customer = source.tenant if source.is_in_other_tenant else None
-    name = f"{source.tenant_name} / {source.name}" if customer else source.name
-    url = tenant_url(f"/console/settings/sources/{ids.write(ids.SOURCE, source.id)}", customer)
-    advice = "Its secret is probably wrong or missing. Fix it, then retry them before they expire."
-    return Alert("secret", "warn", f"The source “{name}” rejected requests", Link("Check the secret", url), advice)
+def _problem_link(problem: OpenProblemShown) -> Link:
+    if problem.blocks_events:
+        return Link("Review", dead_letters_url(problem.name))
+    if problem.kind in (Kind.SOURCE_REJECTING, Kind.SOURCE_SILENT):
+        return Link("View the source", f"/console/settings/sources/{problem.subject_id}")
+    if problem.subject_id is not None:
+        return Link("View the endpoint", f"{ENDPOINTS}/{problem.subject_id}")
+    if problem.cause == ProducerError.SCHEMA:
+        return Link("View schemas", "/console/settings/schemas")
+    return Link("View events", "/console/events")
 
 
-def _delay_alerts(commit: SignalCard, oldest: SignalCard, *, is_explained: bool) -> Iterator[Alert]:
+def _delay_alerts(
+    signals: SignalsShown, commit: SignalCard, oldest: SignalCard, *, is_explained: bool
+) -> Iterator[Alert]:
     """An old event is no news if the table already shows an endpoint with a backlog."""
     if oldest.url and oldest.state in (STATES["warn"], STATES["page"]) and not is_explained:
         title = f"An event has been pending for {oldest.value}"
         yield Alert("oldest", oldest.state.tone, title, Link("View the event", oldest.url))
-    if commit.state.tone == "warn":
+    if commit.state.tone == "warn" and (signals.commit_latency.p99_seconds or 0) >= SLOW_COMMIT_SECONDS:
         advice = f"Senders wait up to {commit.value}. Check the database's load and disk."
         yield Alert("commit", "warn", "Events are stored slowly", Link("View the signal", "#commit"), advice)
 

@@ -1,0 +1,72 @@
+"""List the problems that notices report, for the overview, `relay top` and `relay doctor`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from datetime import datetime
+
+from relay.domain import ids
+from relay.domain.notices.notice import Kind
+from relay.domain.notices.problems import open_problems
+from relay.domain.notices.rejections import FailingProducer
+from relay.domain.notices.subjects import WatchedEndpoint, WatchedSource, WatchedTenant
+
+MAX_PROBLEMS = 100
+
+GROUPED_KINDS = frozenset({Kind.ENDPOINT_DISABLED, Kind.ENDPOINT_FAILING, Kind.DEAD_LETTERS})
+"""One outage can cause many of these, so the overview and the doctor group them."""
+
+
+@dataclass(frozen=True, slots=True)
+class OpenProblem:
+    """One subject's problem. It `blocks_events` if later events wait behind a dead letter."""
+
+    kind: Kind
+    since: datetime
+    tenant: str
+    name: str | None = None
+    subject_id: str | None = None
+    customer: str | None = None
+    blocks_events: bool = False
+    has_mismatches: bool = False
+    producer: FailingProducer | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class ProblemSummary:
+    """Some open problems, and whether there are no others."""
+
+    problems: Sequence[OpenProblem]
+    is_complete: bool
+
+
+def is_grouped(kind: str, *, blocks_events: bool) -> bool:
+    return kind in GROUPED_KINDS and not blocks_events
+
+
+def summarize(tenants: Iterable[WatchedTenant], now: datetime, *, is_complete: bool) -> ProblemSummary:
+    """List the problems in the order of their notices. Grouped ones come last, so that they crowd out no others."""
+    found = [each for tenant in tenants for each in _problems_of(tenant, now)]
+    found.sort(key=lambda each: (is_grouped(each.kind, blocks_events=each.blocks_events), list(Kind).index(each.kind)))
+    return ProblemSummary(found[:MAX_PROBLEMS], is_complete and len(found) <= MAX_PROBLEMS)
+
+
+def _problems_of(tenant: WatchedTenant, now: datetime) -> Iterator[OpenProblem]:
+    for finding in open_problems(tenant, now):
+        subject, problem = finding.subject, finding.problem
+        assert problem is not None, "only findings with a problem are open"
+        found = OpenProblem(problem.kind, problem.since, tenant.id, blocks_events=problem.is_blocking)
+        if isinstance(subject, WatchedEndpoint | WatchedSource):
+            yield replace(
+                found,
+                tenant=subject.tenant,
+                name=subject.name,
+                subject_id=ids.write(ids.SOURCE if isinstance(subject, WatchedSource) else ids.ENDPOINT, subject.id),
+                customer=subject.customer,
+                has_mismatches=isinstance(subject, WatchedSource) and subject.mismatches is not None,
+            )
+        elif problem.kind is Kind.PRODUCER_FAILING:
+            yield from (replace(found, since=each.first_at, name=each.name, producer=each) for each in tenant.producers)
+        else:
+            yield found

@@ -1,0 +1,39 @@
+"""The API's form of an open problem."""
+
+from __future__ import annotations
+
+from pydantic import Field
+
+from relay.domain.notices.summary import OpenProblem
+from relay.services.fields import EXAMPLE_ENDPOINT, Timestamp
+from relay.services.response_model import ResponseModel
+from relay.web import timestamps
+from relay.wording.problems import describe_problem
+
+
+class OpenProblemShown(ResponseModel):
+    """A problem that causes a notice if it lasts."""
+
+    kind: str = Field(description="The notice's kind.", examples=["dead_letters"])
+    since: Timestamp
+    tenant: str = Field(examples=["acct_default"])
+    name: str | None = Field(description="The endpoint, source or producer.", examples=["ledger"])
+    subject_id: str | None = Field(description="The ID of the endpoint or vendor source.", examples=[EXAMPLE_ENDPOINT])
+    blocks_events: bool = Field(description="Whether later events wait behind a dead letter.", examples=[False])
+    cause: str | None = Field(description="For a producer, `schema` or `no_channels`.", examples=[None])
+    title: str = Field(examples=['The endpoint "ledger" has dead letters'])
+    advice: str = Field(examples=["Resend or discard them."])
+    command: str = Field(description="A shell command that shows more.", examples=["relay dlq list"])
+
+    @classmethod
+    def of(cls, problem: OpenProblem) -> OpenProblemShown:
+        return cls(
+            kind=problem.kind,
+            since=timestamps.write(problem.since),
+            tenant=problem.tenant,
+            name=problem.name,
+            subject_id=problem.subject_id,
+            blocks_events=problem.blocks_events,
+            cause=problem.producer.cause if problem.producer else None,
+            **describe_problem(problem)._asdict(),
+        )

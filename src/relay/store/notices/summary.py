@@ -1,0 +1,37 @@
+"""Read the open problems by the rules of notices, whether or not anyone receives those."""
+
+from __future__ import annotations
+
+from uuid import UUID
+
+from relay.domain.auth.tenants import TenantKind
+from relay.domain.notices.changes import MEMORY_TIME
+from relay.domain.notices.problems import BACKLOG_AGE
+from relay.domain.notices.summary import ProblemSummary, summarize
+from relay.store.db.database import Database
+from relay.store.notices.problems import ProblemStore
+
+MAX_SUBJECTS = 500
+
+
+class ProblemReader:
+    """A read-only view of the notifier's input."""
+
+    def __init__(self, database: Database) -> None:
+        self._database = database
+
+    async def read(self, tenant: str | None) -> ProblemSummary:
+        """Return the problems that a tenant can fix, or those of all top-level tenants. Raises `StoreUnavailable`."""
+        database = self._database
+        if tenant is not None and await database.fetch_value("read_tenant_kind", tenant) == TenantKind.CUSTOMER:
+            rows = await database.fetch("list_customer_subjects", tenant, MAX_SUBJECTS + 1)
+        else:
+            rows = await database.fetch("find_problem_subjects", tenant, MEMORY_TIME, BACKLOG_AGE, MAX_SUBJECTS + 1)
+        if not rows:
+            return ProblemSummary((), is_complete=True)
+        subjects: dict[str, list[UUID]] = {row["tenant"]: [] for row in rows}
+        for row in rows:
+            if row["subject"] is not None:
+                subjects[row["tenant"]].append(row["subject"])
+        tenants = await ProblemStore(database).watch(subjects)
+        return summarize(tenants.values(), rows[0]["at"], is_complete=len(rows) <= MAX_SUBJECTS)

@@ -1,0 +1,20 @@
+-- The subjects of the problems that the overview and the doctor show.
+
+-- name: find_problem_subjects
+-- parameters: top-level tenant or null for all, dead letters' maximum age interval, backlog's minimum age interval, limit
+-- index: tenants_pkey
+-- Like find_suspects, but a tenant needs no recipient. Tenants take turns, so that one cannot fill the limit.
+select x.tenant, x.subject, now() as at
+from (select distinct s.tenant, s.subject from suspect_subjects($2, $3) s where $1::text is null or s.tenant = $1) x
+where (select t.parent is null and t.removed_at is null from tenants t where t.id = x.tenant)
+order by row_number() over (partition by x.tenant order by x.subject desc), x.tenant limit $4;
+
+-- name: list_customer_subjects
+-- parameters: customer, limit
+-- index: endpoints_page or endpoints_name or endpoints_every_name, sources_page
+-- A customer has few endpoints and sources, so checking them all is cheaper than a search of the installation.
+select s.tenant, s.id as subject, now() as at from sources s
+where s.tenant = $1 and s.removed_at is null and s.provider is not null
+union all
+select e.tenant, e.id, now() from endpoints_of(array[$1::text]) e
+limit $2;

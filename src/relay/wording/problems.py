@@ -1,0 +1,81 @@
+"""Describe an open problem for the overview, `relay top` and `relay doctor`."""
+
+from __future__ import annotations
+
+import shlex
+from typing import NamedTuple
+
+from relay.domain.notices.notice import Kind
+from relay.domain.notices.rejections import ProducerError
+from relay.domain.notices.summary import OpenProblem
+
+
+class Description(NamedTuple):
+    """What is wrong, what to do, and a command that shows more."""
+
+    title: str
+    advice: str
+    command: str
+
+
+_ENDPOINT, _SOURCE = "relay endpoints show {id}", "relay sources show {id}"
+_DELIVERIES, _DEAD_LETTERS = "relay deliveries list --endpoint {id}", "relay dlq list --endpoint {argument}"
+
+_BY_KIND = {
+    Kind.SOURCE_REJECTING: Description('The source "{name}" rejects its requests', "Check the reason.", _SOURCE),
+    Kind.SOURCE_SILENT: Description(
+        'The source "{name}" is silent', "An expected event is overdue. Check the webhook at the vendor.", _SOURCE
+    ),
+    Kind.ENDPOINT_DISABLED: Description('The endpoint "{name}" is disabled', "Fix it, then recover.", _ENDPOINT),
+    Kind.ENDPOINT_FAILING: Description('The endpoint "{name}" is failing', "Fix it, then recover.", _DELIVERIES),
+    Kind.DEAD_LETTERS: Description('The endpoint "{name}" has dead letters', "Resend or discard them.", _DEAD_LETTERS),
+    Kind.UNROUTED_EVENTS: Description(
+        "Events matched no endpoint", "Subscribe an endpoint, then resend.", "relay dlq list --reason no_route"
+    ),
+    Kind.BACKLOG_GROWING: Description(
+        'The endpoint "{name}" is falling behind', "Check its limits and its receiver.", _ENDPOINT
+    ),
+    Kind.EVENT_FAILING: Description(
+        'An event keeps failing at "{name}"', "Relay is still retrying. Fix the receiver, or cancel it.", _DELIVERIES
+    ),
+}
+_BLOCKED = Description(
+    'A dead letter blocks later events at "{name}"', "They wait until you resend or discard it.", _DEAD_LETTERS
+)
+_MISMATCHES = Description(
+    'The source "{name}" rejected requests',
+    "A secret is probably wrong or missing. Fix it, then retry them before they expire.",
+    "relay sources rejections {id}",
+)
+_BY_PRODUCER_ERROR = {
+    ProducerError.SCHEMA: Description(
+        'Events from "{name}" fail their schema',
+        "Relay rejected {producer.count:,}, most recently {producer.event_type}. "
+        "Fix the producer or the schema, then send them again.",
+        "relay schemas list",
+    ),
+    ProducerError.NO_CHANNELS: Description(
+        'Events from "{name}" have no channels',
+        "{producer.count:,} reached no endpoint, most recently {producer.event_type}. Send them again with channels.",
+        "relay endpoints list",
+    ),
+}
+
+
+def describe_problem(problem: OpenProblem) -> Description:
+    name = problem.name if problem.customer is None else f"{problem.customer} / {problem.name}"
+    title, advice, command = (
+        each.format(
+            name=name, argument=shlex.quote(problem.name or ""), id=problem.subject_id, producer=problem.producer
+        )
+        for each in _template(problem)
+    )
+    return Description(title, advice, f"{command} --tenant {problem.tenant}")
+
+
+def _template(problem: OpenProblem) -> Description:
+    if problem.producer is not None:
+        return _BY_PRODUCER_ERROR[problem.producer.cause]
+    if problem.blocks_events:
+        return _BLOCKED
+    return _MISMATCHES if problem.kind is Kind.SOURCE_REJECTING and problem.has_mismatches else _BY_KIND[problem.kind]
