@@ -44,7 +44,7 @@ def test_guides_script_sends_teams_an_adaptive_card(installation, tmp_path):
     with scripted(respond) as teams:
         url = f"{teams.url}/workflows/1/triggers/manual/paths/invoke?api-version=1&sp=%2Ftriggers%2Fmanual%2Frun&sig=s"
         words = {"$TEAMS_URL": url, "teams.js": str(script)}
-        for line in block(page, "relay endpoints add").text.splitlines():
+        for line in block(page, "relay endpoints create").text.splitlines():
             done = installation.run(*(words.get(word, word) for word in shlex.split(line)[1:]))
             assert done.returncode == 0, done.stderr
     response = json.loads(done.stdout)["last_response"]
