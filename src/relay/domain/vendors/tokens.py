@@ -9,8 +9,6 @@ from base64 import urlsafe_b64decode
 from collections.abc import Mapping
 
 import msgspec
-from cryptography.exceptions import InvalidTag
-from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
 from relay.domain.auth.secret import Secret
 from relay.domain.vendors.options import VendorOptions
@@ -31,12 +29,17 @@ def read_tokens(options: VendorOptions, request: VendorRequest) -> dict[str, Sec
 
 
 def encrypt_tokens(tokens: Mapping[str, Secret], key: Secret, nonce: bytes) -> bytes:
+    from cryptography.hazmat.primitives.ciphers.aead import AESGCM  # noqa: PLC0415 - few processes need it
+
     plaintext = msgspec.json.encode({name: value.expose() for name, value in tokens.items()})
     return nonce + AESGCM(urlsafe_b64decode(key.expose())).encrypt(nonce, plaintext, None)
 
 
 def decrypt_tokens(stored: bytes, key: Secret) -> dict[str, str] | None:
     """Return the headers, or None if another key encrypted them."""
+    from cryptography.exceptions import InvalidTag  # noqa: PLC0415 - few processes need it
+    from cryptography.hazmat.primitives.ciphers.aead import AESGCM  # noqa: PLC0415 - few processes need it
+
     try:
         plaintext = AESGCM(urlsafe_b64decode(key.expose())).decrypt(stored[:NONCE_BYTES], stored[NONCE_BYTES:], None)
     except InvalidTag:
