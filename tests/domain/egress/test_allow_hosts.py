@@ -95,3 +95,10 @@ def test_entry_applies_to_a_broker():
     assert check_broker(POLICY, "web:8000", METADATA[0]).reason == "metadata"
     assert check_broker(POLICY, "web:8001", "10.0.0.5").reason == "scheme"
     assert check_broker(replace(POLICY, for_customer=True), "web:8000", "10.0.0.5").reason == "scheme"
+
+
+def test_broker_is_checked_before_it_is_resolved():
+    policy = replace(POLICY, allowed_ports=None)
+    assert check_server(policy, "127.0.0.1:3000", tls=True, standard_ports=()).port == 3000
+    assert check_server(policy, "127.0.0.1:3001", tls=True, standard_ports=()).missing_entry == "127.0.0.1:3001"
+    assert check_server(policy, "web:8000/path", tls=True, standard_ports=()).reason == "host"
