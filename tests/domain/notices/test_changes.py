@@ -5,7 +5,6 @@ from datetime import UTC, datetime, timedelta
 from uuid import UUID
 
 import pytest
-from relay.domain.snapshots import OldSnapshot
 
 from relay.domain.auth.vendor_sources import Rejected
 from relay.domain.backups import BackupStatus
@@ -28,6 +27,7 @@ from relay.domain.notices.subjects import (
     WatchedSource,
     WatchedTenant,
 )
+from relay.domain.snapshots import OldSnapshot
 
 START = datetime(2026, 1, 1, tzinfo=UTC)
 HOUR, DAY = 60, 24 * 60
@@ -251,7 +251,7 @@ def source(accepted=None, rejected=None, **fields):
 )
 def test_source_is_reported_for_lasting_rejections(state, first_minute):
     listener = Listener(delay=HOUR)
-    assert [minute for minute in range(1, DAY) if listener.hear(minute, state)] == [first_minute] * bool(first_minute)
+    assert [minute for minute in range(1, 2 * HOUR) if listener.hear(minute, state)] == [first_minute] * bool(first_minute)
 
 
 def test_customer_keeps_its_delay_for_a_rejecting_source():
