@@ -251,7 +251,9 @@ def source(accepted=None, rejected=None, **fields):
 )
 def test_source_is_reported_for_lasting_rejections(state, first_minute):
     listener = Listener(delay=HOUR)
-    assert [minute for minute in range(1, 2 * HOUR) if listener.hear(minute, state)] == [first_minute] * bool(first_minute)
+    assert [minute for minute in range(1, 2 * HOUR) if listener.hear(minute, state)] == [first_minute] * bool(
+        first_minute
+    )
 
 
 def test_customer_keeps_its_delay_for_a_rejecting_source():
