@@ -207,3 +207,10 @@ def test_parser_round_trips_or_raises_value_error(row: SettingDefinition, text: 
 )
 def test_default_is_in_canonical_form(row: SettingDefinition) -> None:
     assert row.kind.show(row.kind.parse(row.default or "")) == row.default
+
+
+def test_off_still_names_an_existing_directory(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    assert parsers.PATH_OR_OFF.parse("off") == parsers.OFF
+    (tmp_path / "off").mkdir()
+    assert parsers.PATH_OR_OFF.parse("off").samefile(tmp_path / "off")

@@ -6,6 +6,7 @@ which could contain a secret. For every type that is not secret, `parse(show(val
 
 from __future__ import annotations
 
+import os
 import re
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -233,9 +234,14 @@ def _path(text: str) -> Path:
 PATH: SettingType[Path] = SettingType("a path", _path)
 
 OFF: Final = "off"
-PATH_OR_OFF: SettingType[Path | Literal["off"]] = SettingType(
-    "a path, or off", lambda text: OFF if text.lower() == OFF else _path(text)
-)
+
+
+def _path_or_off(text: str) -> Path | Literal["off"]:
+    """Prefer an existing directory named `off`, because release 0.5.0 wrote backups to it."""
+    return OFF if text.lower() == OFF and not os.path.lexists(text) else _path(text)
+
+
+PATH_OR_OFF: SettingType[Path | Literal["off"]] = SettingType("a path, or off", _path_or_off)
 
 
 def _iam_principal(text: str) -> str:
