@@ -54,7 +54,7 @@ async def test_every_route_and_customer_counts_for_the_organization(harness, cap
     assert INVALID["total"] not in str([logged, await harness.sql("select p::text from producer_errors p")])
 
 
-@pytest.mark.parametrize(("hours_apart", "expected"), [(0, [("schema", 7)]), (8, [("schema", 7)]), (24, [])])
+@pytest.mark.parametrize(("hours_apart", "expected"), [(0, [("schema", 7)]), (24, [("schema", 7)]), (48, [])])
 async def test_steady_errors_are_a_problem_until_they_stop(harness, hours_apart, expected):
     await require_numbers(harness)
     for _ in range(7):

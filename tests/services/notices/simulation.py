@@ -110,13 +110,13 @@ class Simulation:
         self._ingest_url = (await self.call("POST", "/v1/sources", source))["ingest_url"]
         await self.add_app(source="shop", **handler)
 
-    async def post(self, name="good", status=202):
+    async def post(self, name="good", status=202, **fields):
         """Send an event from the vendor, if there is one. Receivers fail the name `bad`."""
         if self._ingest_url:
             await self.post_to_source(name, 200)
             return
         headers = [JSON, *self.harness.default_headers, ("Relay-Ordering-Key", "one")]
-        body = json.dumps({"type": f"order.{name}"}).encode()
+        body = json.dumps({"type": f"order.{name}", **fields}).encode()
         reply = await call(self.harness.app, "POST", "/v1/events", headers=headers, body=body)
         assert reply.status == status, reply
         await self.harness.producers.flush()

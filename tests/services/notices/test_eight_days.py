@@ -38,8 +38,20 @@ async def strays(sim):
     await sim.post()
     for _ in range(4):
         await sim.post_to_source(is_signed=False)
-    if sim.hour in (24, 120):
+    if sim.hour % 24 == 0:
         await sim.post_to_source(secret="wrong")
+
+
+async def half_rejected_daily(sim):
+    if sim.hour % 24 == 0:
+        await sim.post()
+        await sim.post_to_source(secret="wrong")
+
+
+async def second_account_rejected(sim):
+    for _ in range(4):
+        await sim.post()
+    await sim.post_to_source(secret="wrong")
 
 
 async def half_rejected(sim):
@@ -60,6 +72,12 @@ async def invalid_events(sim):
 
 
 async def stray_invalid_event(sim):
+    await sim.post("old", 422)
+    for _ in range(3):
+        await sim.post("old", total=1)
+
+
+async def nightly_invalid_event(sim):
     await (sim.post() if sim.hour % 24 else sim.post("old", 422))
 
 
@@ -217,6 +235,9 @@ SCENARIOS = {
     "shrinking backlog": (large_import, traffic, ["backlog_growing", "backlog_cleared"]),
     "half of a vendor's requests": (vendor, half_rejected, Daily("source_rejecting")),
     "producer fails its schema": (schema, invalid_events, Daily("producer_failing")),
+    "half of a quiet vendor's requests": (vendor, half_rejected_daily, Daily("source_rejecting", since=48)),
+    "a fifth of a vendor's requests": (vendor, second_account_rejected, Daily("source_rejecting")),
+    "nightly job fails its schema": (schema, nightly_invalid_event, Daily("producer_failing", since=48)),
     "full disk": (full_disk, None, Daily("disk_full")),
     "vanished backups": (vanished_backups, None, Daily("backup_failing")),
     "backups switched off": (stopped_backups, None, Daily("backup_failing")),

@@ -1,14 +1,14 @@
 -- Return whether a series has too many errors to be strays.
 create or replace function has_many_errors(p producer_errors) returns boolean language sql immutable as $$
-    select p.events >= 5
+    select p.events >= case when p.last_at - p.first_at > interval '1 day' then 3 else 5 end
 $$;
 
 -- Return when a series of errors ends, unless another arrives.
 --
--- That takes ten times their average interval, but from 1 to 12 hours. A slow producer therefore does not seem fixed
+-- That takes ten times their average interval, but from 1 to 26 hours. A nightly producer therefore does not seem fixed
 -- between two events. A short series has no meaningful average.
 create or replace function producer_errors_end(p producer_errors) returns timestamptz language sql stable as $$
-    select p.last_at + least(interval '12 hours', case when has_many_errors(p) then
+    select p.last_at + least(interval '26 hours', case when has_many_errors(p) then
         greatest(interval '1 hour', (p.last_at - p.first_at) * 10 / (p.events - 1)) end)
 $$;
 
@@ -38,6 +38,12 @@ create or replace function record_producer_errors(
     end if;
     perform pg_advisory_xact_lock(hashtext('producer_errors'), hashtext(p_tenant));
     delete from producer_errors p where p.tenant = p_tenant and producer_errors_end(p) <= now();
+    -- Successes during a pause separate strays. Other types' successes do not excuse a type that keeps failing.
+    delete from producer_errors p
+    where (p.tenant, p.producer, p.cause) = (p_tenant, p_producer, p_cause)
+      and case when p.last_at < now() - interval '90 minutes' then has_accepted_events(
+          p_tenant, p_producer, case when p.event_type = p_event_type then p_event_type end, p.last_at, now(),
+          case when has_many_errors(p) then 20 else 3 end) end;
     insert into producer_errors as p (tenant, producer, cause, event_type, events, first_at, last_at)
     values (p_tenant, p_producer, p_cause, p_event_type, p_events, now(), now())
     on conflict (tenant, producer, cause) do update
