@@ -85,6 +85,7 @@ def test_allowed_network_opens_the_other_ports_of_an_own_address(address):
     assert check("https://other/", address).reason == "own_address"
     assert check("https://other:8080/", address, **allowed).reason == "own_address"
     assert check("https://other/", address, public_only=True, **allowed).reason == "own_address"
+    assert check("https://other/", address, for_customer=True, **allowed).reason == "own_address"
 
 
 def test_entry_applies_to_a_broker():

@@ -94,3 +94,21 @@ async def test_dispatcher_allows_only_the_teams_listed_url(installation, handler
         await wait_for_deliveries(installation, 5, "dead_reason = 'refused'")
         await wait_for_deliveries(installation, 2, f"last_error like '%{SETTING}%'")
     assert (len(handler.requests), other.connections) == (1, 0)
+
+
+def test_apply_and_the_svix_api_use_the_entry_only_for_the_organization(installation, handler):
+    gateway, endpoint = installation.gateway(egress_allow_hosts=f"127.0.0.1:{handler.port}"), {"url": handler.url()}
+    with api(gateway) as client:
+        sign_in(installation, client)
+        create(client, "/v1/tenants", id="acct_org", name="org", kind="organization")
+        client.headers["Relay-Tenant"] = "acct_org"
+        key = create(client, "/v1/keys", name="admin", scopes=["admin"])["secret"]
+        client.headers = {"Authorization": f"Bearer {key}"}
+        create(client, "/v1/tenants", name="ada", uid="ada")
+        create(client, "/v1/config/apply", config={"endpoints": {"web": endpoint}})
+        for response in (
+            client.post("/api/v1/app/ada/endpoint", json=endpoint),
+            client.post("/api/v1/import/check/endpoints", json=endpoint),
+        ):
+            assert (response.status_code, "RELAY_REQUIRE_HTTPS" in response.text) == (422, True), response.text
+            assert SETTING not in response.text

@@ -94,7 +94,7 @@ class EgressPolicy:
     own_loopback_ports: frozenset[int] = frozenset()
     # For URLs that customers chose in the portal: `allow_cidrs` does not apply, and messages name no settings.
     public_only: bool = False
-    # For any URL in a customer's tenant: `allow_hosts` does not apply, and messages do not suggest it.
+    # For any URL in a customer's tenant: `allow_hosts` is neither used nor suggested, and `own_addresses` are blocked.
     for_customer: bool = False
 
 
@@ -212,7 +212,8 @@ def _check_parsed_address(policy: EgressPolicy, address: Address, port: int | No
     if special is not None and special.reason in NEVER_ALLOWED:
         return _reject(special)
     if address in policy.own_addresses and not policy.allow_private:
-        is_allowed = not policy.public_only and any(address in network for network in policy.allow_cidrs)
+        is_for_team = not (policy.public_only or policy.for_customer)
+        is_allowed = is_for_team and any(address in network for network in policy.allow_cidrs)
         if not is_allowed or port is None or port in policy.own_ports:
             return _OWN_ADDRESS
     if special is None or (policy.allow_private and special.reason in ALLOWED_IN_DEVELOPMENT):
