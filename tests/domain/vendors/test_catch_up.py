@@ -4,7 +4,15 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from relay.domain.vendors.catch_up import Attempt, Selection, deduplication_window, points_to, select_missed
+from relay.domain.vendors.catch_up import (
+    Attempt,
+    MissedEvent,
+    Selection,
+    deduplication_window,
+    points_to,
+    select_missed,
+    timed_out_before_move,
+)
 
 SINCE = datetime(2026, 1, 1, tzinfo=UTC)
 
@@ -36,6 +44,22 @@ def test_latest_attempt_decides_whether_an_event_is_too_large():
 
 def test_patterns_select_types():
     assert [len(select(0, patterns=[each])) for each in ("github.issues.*", "*.opened", "github.push")] == [1, 1, 0]
+
+
+@pytest.mark.parametrize("moved_at", [0, 1, 37, 100])
+@pytest.mark.parametrize("later_url", ["https://hooks.example.com/in/abc", ""])
+def test_move_is_found_with_few_requests(moved_at, later_url):
+    events = [
+        MissedEvent("hook", Attempt(n, str(n), SINCE, False, 0, "push", status="timed out"), ()) for n in range(100)
+    ]
+    requested = []
+
+    def url_of(event):
+        requested.append(event)
+        return "https://example.com/github" if event.original.id < moved_at else later_url
+
+    assert timed_out_before_move([*select(500), *events], url_of) == events[:moved_at]
+    assert len(requested) <= 8
 
 
 def test_retention_shortens_the_window():

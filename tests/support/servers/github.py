@@ -64,7 +64,7 @@ class GitHubStub(ScriptedServer):
         self.api_url = self.link_url = self.url(PREFIX)
         self.hooks, self.rows, self.redelivered, self.blocked = {}, [], [], set()
         self.failures = {"GET": [], "POST": []}
-        self.app_key = None
+        self.app_key, self.sent_to = None, {}
 
     def __exit__(self, *error):
         self._client.close()
@@ -77,6 +77,7 @@ class GitHubStub(ScriptedServer):
         row |= {"redelivery": redelivery, "duration": 0.1, "status": str(status), "status_code": status}
         row |= {"event": event, "action": action, "installation_id": None, "repository_id": 1}
         self.rows.insert(0, (hook, row))
+        self.sent_to[row["id"]] = self.hooks[hook]
         return row["guid"]
 
     def send(self, hook=REPO, *, guid=None, event="push", listed_as=None, redelivery=False):
@@ -123,6 +124,10 @@ class GitHubStub(ScriptedServer):
             (row,) = (each for each in rows if rest == f"/{each['id']}/attempts")
             self.redelivered.append(self.send(hook, guid=row["guid"], event=row["event"], redelivery=True))
             return 202, {}
+        if rest:
+            (row,) = (each for each in rows if rest == f"/{each['id']}")
+            message = {"headers": None, "payload": None}
+            return 200, {**row, "url": self.sent_to[row["id"]], "request": message, "response": message}
         if url.path == f"{APP}/config":
             return 200, {"url": self.hooks[APP]}
         items = rows if is_deliveries else [self._describe(each) for each in self.hooks if each.startswith(url.path)]

@@ -73,7 +73,7 @@ def run(running, client, github, source, tmp_path, monkeypatch):
 
 async def test_restart_under_traffic_loses_and_repeats_nothing(running, client, github, source, receiver, run):
     github.hooks[REPO] = receiver.url()
-    sent = [github.send() for _ in range(3)]
+    sent = [github.send(), github.send(listed_as=504), github.send()]
     github.hooks[REPO] = source["ingest_url"]
     sent += [github.send(), github.send(listed_as=504)]
     with ThreadPoolExecutor(1) as pool:
@@ -169,19 +169,30 @@ def test_invalid_options_send_nothing(github, run, tmp_path):
     assert github.requests == []
 
 
-def test_oversized_and_rejected_events_are_reported(github, run):
+@pytest.mark.parametrize("error", [404, 422, 500])
+def test_oversized_and_rejected_events_are_reported(github, run, error):
     oversized, _, last = (github.record(status) for status in (413, 0, 0))
-    github.failures["POST"] = [(422, "Too old")]
+    github.failures["POST"] = [(error, "Too old")]
     assert run(code=1).results == ["too_large", "rejected", "recovered"]
     assert github.redelivered == [last]
     assert oversized in run("--dry-run --text").out
 
 
 def test_stops_early_but_blocked_events_do_not_starve_the_rest(github, run):
-    github.blocked = {github.record(0) for _ in range(4)}
+    github.blocked = {github.record(0) for _ in range(7)}
+    assert run("--timeout 0", code=1).results == ["not_arrived"] * 4 + ["not_requested"] * 2 + ["not_arrived"]
     github.record(0)
-    assert run("--timeout 0", code=1).results == ["not_arrived"] * 4 + ["not_requested"]
-    assert run("--timeout 0", code=1).results == ["not_arrived"] * 4 + ["recovered"]
+    assert run("--timeout 0", code=1).results == ["not_arrived"] * 7 + ["recovered"]
+
+
+def test_timeout_is_repeated_only_if_it_was_relays(github, source, run, receiver):
+    github.hooks[REPO] = receiver.url()
+    slow, refused = github.record(504), github.record(502)
+    github.hooks[REPO] = source["ingest_url"]
+    lost = github.record(504, event="ping")
+    assert json.loads(run().out)["timed_out_before_move"] == [slow]
+    run("--text")
+    assert github.redelivered == [refused, lost]
 
 
 def test_next_run_continues_after_a_long_rate_limit(github, run):

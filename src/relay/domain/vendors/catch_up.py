@@ -6,8 +6,9 @@ A missing receipt is not enough, because the webhook may have pointed straight a
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections import defaultdict
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from datetime import datetime, timedelta
 from typing import Annotated
 
@@ -30,10 +31,15 @@ class Attempt(Struct, frozen=True):
     status_code: int
     event: str
     action: str | None = None
+    status: str = ""
 
     @property
     def succeeded(self) -> bool:
         return 200 <= self.status_code < 300
+
+    @property
+    def timed_out(self) -> bool:
+        return self.status_code == 504 or "timed out" in self.status.lower()
 
     @property
     def type(self) -> str:
@@ -81,6 +87,23 @@ def select_missed(hook: str, attempts: Iterable[Attempt], selection: Selection) 
         if original and (selection.after_restore or not any(each.succeeded for each in group)):
             missed.append(MissedEvent(hook, original, tuple(group)))
     return missed
+
+
+def timed_out_before_move(missed: Sequence[MissedEvent], url_of: Callable[[MissedEvent], str]) -> list[MissedEvent]:
+    """Return the events that timed out at the handler itself, which usually finishes after GitHub stops waiting.
+
+    `missed` are one webhook's, oldest first. Each URL costs a request, so this searches for the time of the move.
+    An unknown URL counts as Relay's, because a duplicate is better than a loss.
+    """
+
+    def went_to_relay(event: MissedEvent) -> bool:
+        url = url_of(event)
+        return not url or INGEST_PATH in url
+
+    timed_out = [each for each in missed if each.original.timed_out]
+    if not timed_out or went_to_relay(timed_out[0]):
+        return []
+    return timed_out[: bisect_left(timed_out, True, lo=1, key=went_to_relay)]
 
 
 def deduplication_window(retain_delivered_days: int) -> timedelta:

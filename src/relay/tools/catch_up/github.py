@@ -29,6 +29,7 @@ _DEFAULT_WAIT_SECONDS = 60.0
 _MAX_WAIT_SECONDS = 300.0
 _MAX_TRIES = 4
 _MAX_PAGES = 5_000
+_ABOUT_ONE_EVENT = (400, 404, 422, 500)
 _ACCESS = "The token needs write access to webhooks, or admin:org_hook. A workflow's GITHUB_TOKEN is not enough."
 _ADVICE = {
     301: "If the repository has moved, use its new name.",
@@ -50,6 +51,10 @@ class Hook(msgspec.Struct):
     config: HookConfig
     id: int = 0
     active: bool = True
+
+
+class _Delivery(msgspec.Struct):
+    url: str | None = None
 
 
 class _Problem(msgspec.Struct):
@@ -114,14 +119,20 @@ class GitHub:
             if attempts and attempts[-1].delivered_at < since:
                 return
 
+    def original_url(self, event: MissedEvent) -> str:
+        """Return the URL of an event's first attempt. It is empty if GitHub does not provide it."""
+        response = self._request("GET", f"{event.hook}/deliveries/{event.original.id}")
+        return "" if response.status_code in _ABOUT_ONE_EVENT else _decode(response, _Delivery).url or ""
+
     def redeliver(self, event: MissedEvent) -> str | None:
         """Request a redelivery. Return GitHub's reason if it rejects this one, as it does an expired event."""
         if self._has_posted:
             self._sleep(_POST_INTERVAL_SECONDS)
         self._has_posted = True
         response = self._request("POST", f"{event.hook}/deliveries/{event.original.id}/attempts")
-        if response.status_code in (httpx.codes.BAD_REQUEST, httpx.codes.UNPROCESSABLE_ENTITY):
-            return _describe(response)
+        if response.status_code in _ABOUT_ONE_EVENT:
+            # GitHub also returns 404 to a classic token that may only read.
+            return _describe(response) + (f". {_ACCESS}" if response.status_code == httpx.codes.NOT_FOUND else "")
         _require_success(response)
         return None
 

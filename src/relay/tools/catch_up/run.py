@@ -7,14 +7,14 @@ GitHub's list counts instead. Relay's deduplication then drops the events that i
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from enum import StrEnum
 
 from relay.api_client import PAGE_SIZE, ApiClient
 from relay.command_errors import CommandFailed
-from relay.domain.vendors.catch_up import MissedEvent, Selection, select_missed
+from relay.domain.vendors.catch_up import MissedEvent, Selection, select_missed, timed_out_before_move
 from relay.domain.vendors.setup import Document
 from relay.tools.catch_up.github import GitHub
 
@@ -53,30 +53,42 @@ class CatchUp:
         has_own_ids = (source["id_from"] or "").lower() not in ("", "header:x-github-delivery")
         self._uses_receipts = not (ignore_receipts or has_own_ids or len(hooks) > 1 or self._has_repeated_ids())
 
-    def find(self, selection: Selection) -> list[Redelivery]:
-        """Return the missed events, oldest first."""
-        missed: list[MissedEvent] = []
+    def find(self, selection: Selection) -> tuple[list[Redelivery], list[MissedEvent]]:
+        """Return the missed events, oldest first, and those that the handler probably got before the webhook moved."""
+        missed: set[MissedEvent] = set()
+        skipped: list[MissedEvent] = []
         for hook in self._hooks:
             attempts = list(self._github.attempts(hook, selection.since))
             self._newest_listed[hook] = attempts[0].delivered_at if attempts else selection.since
-            missed += select_missed(hook, attempts, selection)
-        return [
+            failed = _oldest_first(select_missed(hook, attempts, selection))
+            absent = [each for each in failed if not (self._uses_receipts and self._has_receipt(each))]
+            skipped += timed_out_before_move(absent, self._github.original_url)
+            missed.update(absent)
+        redeliveries = [
             Redelivery(each, Result.TOO_LARGE if each.is_too_large else Result.NOT_REQUESTED)
-            for each in sorted(missed, key=lambda each: (each.original.delivered_at, each.original.id))
-            if not (self._uses_receipts and self._has_receipt(each))
+            for each in _oldest_first(missed.difference(skipped))
         ]
+        return redeliveries, skipped
 
     def redeliver(self, missed: Sequence[Redelivery], timeout: float, on_request: Callable[[], None]) -> None:
         """Update each event's result. Raise `CommandFailed` if the run stops early."""
         size = _FIRST_BATCH
         while batch := having(missed, Result.NOT_REQUESTED)[:size]:
-            if not self._send(batch, timeout, on_request) and (rest := having(missed, Result.NOT_REQUESTED)):
-                # The oldest events may never arrive, as when a firewall blocks them. They must not stop every run.
-                probe = min(rest, key=lambda each: len(each.event.attempts))
-                if not self._send([probe], timeout, on_request):
-                    raise CommandFailed("Stopped early, because the redeliveries are not arriving.")
+            if not self._send(batch, timeout, on_request):
+                self._probe(missed, timeout, on_request)
             size = _BATCH
         self._confirm(missed)
+
+    def _probe(self, missed: Sequence[Redelivery], timeout: float, on_request: Callable[[], None]) -> None:
+        """Stop the run unless the oldest or the newest of the least tried events arrives.
+
+        The oldest events may never arrive, as when a firewall blocks them. They must not stop every run.
+        """
+        for events in (missed, missed[::-1]):
+            rest = having(events, Result.NOT_REQUESTED)
+            if not rest or self._send([min(rest, key=lambda each: len(each.event.attempts))], timeout, on_request):
+                return
+        raise CommandFailed("Stopped early, because the redeliveries are not arriving.")
 
     def _send(self, batch: Sequence[Redelivery], timeout: float, on_request: Callable[[], None]) -> bool:
         """Request a batch and wait for it. Return whether any event arrived."""
@@ -124,6 +136,10 @@ class CatchUp:
         receipts = next(self._relay.whole_pages("/v1/receipts", self._of_source, size=PAGE_SIZE))["data"]
         ids = [each["event_id"] for each in receipts if not each.get("test")]
         return len(set(ids)) < len(ids)
+
+
+def _oldest_first(events: Iterable[MissedEvent]) -> list[MissedEvent]:
+    return sorted(events, key=lambda each: (each.original.delivered_at, each.original.id))
 
 
 def having(redeliveries: Sequence[Redelivery], result: Result) -> list[Redelivery]:

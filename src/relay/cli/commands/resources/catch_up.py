@@ -105,7 +105,7 @@ def command(  # noqa: PLR0913 - one argument per option
     selection = Selection(start, prefix, with_prefixes(names, [prefix]), after_restore)
     with closing(GitHub(api_url, token, streams.note)) as github:
         run = CatchUp(relay, github, found, _find_hooks(github, path, found, streams), ignore_receipts=ignore_receipts)
-        missed = run.find(selection)
+        missed, skipped = run.find(selection)
         if since and start < datetime.now(UTC) - GITHUB_HISTORY - _START_ALLOWANCE:
             streams.warn("GitHub lists only the last three days, or seven on Enterprise Server.")
         if total := len(having(missed, Result.NOT_REQUESTED)):
@@ -119,7 +119,7 @@ def command(  # noqa: PLR0913 - one argument per option
             errors.append(str(error))
         finally:
             status.show("")
-        _print(streams, found, start, missed, dry_run)
+        _print(streams, found, start, missed, [each.original.guid for each in skipped], dry_run=dry_run)
     if not dry_run and (errors := [*errors, *_failures(found, missed)]):
         raise CommandFailed("\n".join(errors))
 
@@ -201,7 +201,15 @@ def _warnings(relay: ApiClient, source: Document, selection: Selection) -> Itera
             yield "--since is before the source was created, so it covers events that were sent to an earlier URL."
 
 
-def _print(streams: Streams, source: Document, since: datetime, missed: Sequence[Redelivery], dry_run: bool) -> None:
+def _print(
+    streams: Streams,
+    source: Document,
+    since: datetime,
+    missed: Sequence[Redelivery],
+    skipped: list[str],
+    *,
+    dry_run: bool,
+) -> None:
     events = list(map(_document, missed))
     recovered, total = len(having(missed, Result.RECOVERED)), count_events(len(missed), "missed ")
     summary = f"Found {total}" if dry_run or not missed else f"Recovered {recovered:,} of {total}"
@@ -213,8 +221,13 @@ def _print(streams: Streams, source: Document, since: datetime, missed: Sequence
     lines = [f"{summary} since {_timestamp(since)}.", *rows[:_MAX_ROWS]]
     if len(rows) > _MAX_ROWS:
         lines.append(f"  and {len(rows) - _MAX_ROWS:,} more, which --json lists")
+    if skipped:
+        lines.append(
+            f"Skipped {count_events(len(skipped))} that timed out at your handler before the webhook moved to Relay. "
+            "Use --json for the IDs, and redeliver in GitHub any that the handler did not finish."
+        )
     report = {"source": source["name"], "since": _timestamp(since), "dry_run": dry_run}
-    report |= {"missed": len(missed), "recovered": recovered, "events": events}
+    report |= {"missed": len(missed), "recovered": recovered, "events": events, "timed_out_before_move": skipped}
     streams.result(report, "\n".join(map(printable, lines)))
 
 
