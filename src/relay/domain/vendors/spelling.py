@@ -37,7 +37,7 @@ _DOCUMENTED = by_lowercase((
     "X-Shopify-API-Version",
     "X-Slack-Retry-Num", "X-Slack-Retry-Reason",
     "x-square-hmacsha256-signature", "x-square-signature",
-    "x-twitter-webhooks-signature",
+    "x-twitter-webhooks-signature", "X-Twitter-Webhooks-Signature-OAuth2",
     *(f"X-WC-Webhook-{part}" for part in ("Delivery-ID", "Event", "ID", "Resource", "Signature", "Source", "Topic")),
 ))  # fmt: skip
 """The documented names that have irregular capitals, or that no provider declares."""
