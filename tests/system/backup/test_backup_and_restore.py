@@ -42,7 +42,9 @@ TABLES = "select count(*) from pg_tables where schemaname = 'public'"
 WAITING = "select count(*) from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'"
 RELEASED = Path(__file__).parents[2] / "released" / "0.1.0" / "database"
 BACK_UP, RESTORE, MARK, MOVE, UPGRADE = (
-    each.text for each in blocks(ROOT / "docs/operations/backup.md") if "docker" not in each.text
+    each.text
+    for each in blocks(ROOT / "docs/operations/backup.md")
+    if "docker" not in each.text and "catch-up" not in each.text
 )
 
 
@@ -473,3 +475,19 @@ def test_restore_into_and_backup_from_postgresql_15_over_tls(installation, backu
         run(target, "backup", backup, "--force")
     finally:
         server.stop()
+
+
+@pytest.mark.slow
+async def test_forwarded_token_survives_a_restore(installation, make, empty_dsn, receiver):
+    file = installation.directory / "relay.dump"
+    with api(installation.gateway()) as client:
+        key = client.post("/v1/keys", json={"name": "admin", "scopes": ["admin"]}).json()["secret"]
+        body = {"name": "calendar", "provider": "token", "forward_to": receiver.url(), "forward_headers": ["x-token"]}
+        source = client.post("/v1/sources", json=body, headers={"authorization": f"Bearer {key}"}).json()
+        client.post(source["ingest_url"], json={}, headers={"x-token": "hunter"}).raise_for_status()
+    run(installation, "backup", file)
+    target = make(empty_dsn, keys_of(installation))
+    run(target, "restore", file)
+    assert target.dispatcher().started
+    await target.wait_until_delivered(1, START_SECONDS)
+    assert [dict(each.headers)["x-token"] for each in receiver.received()] == ["hunter"]

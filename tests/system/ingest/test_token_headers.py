@@ -1,6 +1,7 @@
 """A vendor's token header reaches only handlers, and outlasts changes of secrets and encryption keys."""
 
 import json
+import re
 
 import httpx
 import pytest
@@ -8,7 +9,7 @@ import pytest
 from relay.domain.vendors.options import parse_options
 from relay.store.encryption.vault import new_key
 from tests.cli.conftest import Shell
-from tests.support.installation import UNLIMITED, api
+from tests.support.installation import UNLIMITED, api, eventually
 from tests.system.ingest.test_handlers import DEADLINE, call, connect, echo, resend
 
 __all__ = ["call", "echo"]
@@ -112,3 +113,30 @@ async def test_events_are_kept_until_a_lost_token_key_is_replaced(installation, 
     call("PATCH", f"sources/{source['id']}", secret="the-right-key")
     call("POST", f"sources/{source['id']}/rejections/retry")
     assert (await echo.take(1))[0].headers[NAME.lower()] == TOKEN
+
+
+@pytest.mark.slow
+async def test_scripts_pulls_and_exports_lack_the_token_and_erasure_removes_it(installation, call, echo):
+    source = connect(call, "token", echo.url, forward_headers=[NAME])
+    code = "function handler(w) { w.payload = JSON.parse(JSON.stringify(w)); return w; }"
+    call("PATCH", f"endpoints/{source['endpoint']['id']}", transformation={"code": code}, sign_as_vendor=True)
+    queue = call("POST", "endpoints", transport="pull", source="token")
+    assert send(source) == 200
+    (request,) = await echo.take(1)
+    assert request.headers[NAME.lower()] == TOKEN
+    receipt = request.headers["relay-receipt-id"]
+    is_delivered = "select exists (select from deliveries where status = 'delivered')"
+    await eventually(lambda: installation.value(is_delivered), DEADLINE, "the attempt is stored")
+    for shown in (
+        call("POST", f"endpoints/{queue['id']}/receive", wait_seconds=20),
+        call("POST", f"endpoints/{source['endpoint']['id']}/transformation/test", receipt_id=receipt),
+        call("POST", "listen", receipt_id=receipt),
+        call("GET", f"receipts/{receipt}"),
+        call("GET", "attempts/export?format=jsonl"),
+    ):
+        assert receipt in str(shown)
+        assert not re.search(f"{TOKEN}|encrypted_tokens", str([shown, request.body]))
+    is_stored = "select count(*) = 1 from journal where forwarded::text like '%encrypted_tokens%'"
+    assert await installation.value(is_stored)
+    call("DELETE", f"receipts/{receipt}/payload")
+    assert not await installation.value(is_stored)
