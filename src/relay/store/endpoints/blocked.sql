@@ -9,7 +9,9 @@ from endpoints e
 where e.id > $after
   and case when e.removed_at is null and e.transport = 'http' and e.status <> 'disabled'
            then e.has_vendor_source and not is_customer(e.tenant)
-                or (select s.last_error in ('refused_url', 'refused_address') from state_of(e.id) s) end
+                or e.id in (select s.endpoint_id from endpoint_state s
+                            where least(s.first_failed_at, s.failing_since) > '-infinity'
+                              and s.last_error in ('refused_url', 'refused_address')) end
 order by e.id limit 500;
 
 -- name: retry_blocked_deliveries
