@@ -142,6 +142,9 @@ def _next_steps(source: Document, setup: Setup, has_rejections: bool) -> Iterato
     provider = setup.provider
     if not source["last_event"]:
         yield provider.setup_help
+    elif provider.name == "github":
+        command = suggest("sources", "catch-up", source["name"], "--repo", "OWNER/REPO", "--token-file", "FILE")
+        yield f"GitHub never retries. After Relay was down, run `{command}`."
     if provider.needs_secret and not source["has_secret"]:
         command = suggest("sources", "update", source["name"], "--secret-file", "FILE")
         yield f"{provider.secret_help}\nEvents get 503 until you run `{command}`."

@@ -181,7 +181,7 @@ def _check_target(
     if is_listed:
         return None
     problem, _, other_remedy = rejection.detail.partition("; ")
-    remedy = f"for your own server, add {target.host_and_port} to RELAY_EGRESS_ALLOW_HOSTS"
+    remedy = f"for your own server, add {target.host_and_port} to RELAY_EGRESS_ALLOW_HOSTS and restart Relay"
     return EgressRejection(rejection.reason, f"{problem}; {remedy}; otherwise, {other_remedy}", target.host_and_port)
 
 

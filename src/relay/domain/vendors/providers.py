@@ -135,7 +135,10 @@ _DECLARATIONS = (
         title="Twilio",
         checked="Library",
         retries="Not after a 503, unless you append `#rc=5&rp=all` to the URL",
-        url_help="In the Twilio Console, paste the URL as a messaging webhook or status callback, with HTTP POST.",
+        url_help=(
+            "In the Twilio Console, paste the URL as a messaging webhook or status callback, with HTTP POST. "
+            "Append #rc=5&rp=all to it, so that Twilio retries."
+        ),
         reply_help=(
             "Your handler's TwiML reply to an SMS does not reach Twilio, so send it with Twilio's Messages API. "
             "Voice calls cannot go through Relay."
@@ -256,7 +259,10 @@ _DECLARATIONS = (
     Provider(
         name="token",
         title="Secret URL",
-        url_help="Paste the URL in the vendor's webhook settings. Keep it private: anyone who has it can send events.",
+        url_help=(
+            "Paste the URL in the vendor's webhook settings. Keep it private: anyone who has it can send events. "
+            "If your handler checks a token header, first add it to the source's forwarded headers, or Relay drops it."
+        ),
         secret_name=None,
         types=("body:type",),
         ids=("header:idempotency-key",),

@@ -59,6 +59,11 @@ _status_option = click.option(
     help="Filter by the queue's coarser status. 'failed' is the states 'retrying' and 'dead'.",
 )
 
+_WITHHELD_ADVICE = (
+    "If the handler needs a withheld header, give the source --forward-header NAME. That applies to later events. "
+    "For this one, give the endpoint a fixed --header."
+)
+
 
 @click.group("deliveries", Group, epilog=example("relay deliveries list --endpoint ledger"))
 def command() -> None:
@@ -173,6 +178,8 @@ def _show(delivery: dict[str, Any], streams: Streams) -> None:
         escaped_text(""),
         *_attempts_table(delivery["attempts"], has_none_yet=not delivery.get("history_omitted")),
     )
+    if shown["withheld_headers"] and delivery["status"] != "delivered":
+        show(streams, escaped_text(_WITHHELD_ADVICE))
     if delivery.get("incomplete"):
         show(streams, escaped_text("Older attempts are not shown."))
     if delivery.get("history_omitted"):

@@ -101,8 +101,7 @@ def _show(recovery: dict[str, Any], streams: Streams) -> None:
         streams.note(f"Not sent because their payloads had expired or were erased: {expired:,}")
     note_maybe_outdated(streams, recovery.get("maybe_outdated"))
     streams.note(
-        "A recovery only queues deliveries. Those that are already queued are not counted, and are sent too. "
-        "That includes failed deliveries whose retry is due. "
+        "These counts cover newly queued deliveries. Relay also sends those that were already waiting. "
         "To see whether they arrive, run `relay events list --status open`."
     )
     if endpoints["left_alone"]:
