@@ -50,7 +50,7 @@ _MISMATCHES = Description(
 _BY_PRODUCER_ERROR = {
     ProducerError.SCHEMA: Description(
         'Events from "{name}" fail their schema',
-        "Relay rejected {producer.count:,}, most recently {producer.event_type}. "
+        "Relay rejected {producer.count:,}, including retries, most recently {producer.event_type}. "
         "Fix the producer or the schema, then send them again.",
         "relay schemas list",
     ),

@@ -10,6 +10,7 @@ from relay.gateway.svix.app import SvixApi
 from relay.store.catalog.schemas import SchemaStore
 from tests.gateway.api.harness import JSON, MAX_BODY_BYTES
 from tests.support.asgi import call
+from tests.support.notices import create_notifier
 from tests.support.organizations import UIDS, create_organization
 
 INVALID = {"type": "invoice.paid", "total": "ada@example.com"}
@@ -61,10 +62,23 @@ async def test_steady_errors_are_a_problem_until_they_stop(harness, hours_apart,
         await violate(harness)
         await pass_hours(harness, hours_apart)
     assert await failing(harness) == expected
-    await pass_hours(harness, 1 + hours_apart)
+    await pass_hours(harness, 26)
     assert await failing(harness) == []
     await violate(harness)
     assert await failing(harness) == []
+
+
+async def test_only_a_valid_event_of_the_organization_ends_a_problem_early(harness):
+    organization = await create_organization(harness, uids=("ada",))
+    await require_numbers(harness)
+    organization.act_in("ada")
+    await violate(harness, 5)
+    await pass_hours(harness, 2)
+    for event_type, expected in (("invoice.sent", [("schema", 5)]), ("invoice.paid", [])):
+        assert (await harness.send("POST", "/v1/events", {"type": event_type, "total": 1})).status == 202
+        assert await failing(harness, organization.id) == expected
+        await create_notifier(harness).step()
+        assert await harness.count("producer_errors") == len(expected)
 
 
 async def test_a_flood_causes_no_write_per_request(harness, monkeypatch):

@@ -77,6 +77,11 @@ async def stray_invalid_event(sim):
         await sim.post("old", total=1)
 
 
+async def nightly_invalid_batch(sim):
+    if sim.hour % 24 < 1:
+        await invalid_events(sim)
+
+
 async def nightly_invalid_event(sim):
     await (sim.post() if sim.hour % 24 else sim.post("old", 422))
 
@@ -238,6 +243,7 @@ SCENARIOS = {
     "half of a quiet vendor's requests": (vendor, half_rejected_daily, Daily("source_rejecting", since=48)),
     "a fifth of a vendor's requests": (vendor, second_account_rejected, Daily("source_rejecting")),
     "nightly job fails its schema": (schema, nightly_invalid_event, Daily("producer_failing", since=48)),
+    "nightly batch fails its schema": (schema, nightly_invalid_batch, ["producer_failing"] * 8),
     "full disk": (full_disk, None, Daily("disk_full")),
     "vanished backups": (vanished_backups, None, Daily("backup_failing")),
     "backups switched off": (stopped_backups, None, Daily("backup_failing")),

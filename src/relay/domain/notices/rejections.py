@@ -22,7 +22,7 @@ class KeptMismatches:
 
 
 class ProducerError(StrEnum):
-    """Why a producer's event reached nobody, and left no dead letter."""
+    """Why a producer's event reached no endpoint, and left no dead letter."""
 
     SCHEMA = "schema"
     NO_CHANNELS = "no_channels"

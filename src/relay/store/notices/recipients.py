@@ -141,6 +141,7 @@ class RecipientStore:
     async def prune(self) -> None:
         await self._database.execute("forget_brief_failures", MIN_DURATION, QUIET_TIME)
         await self._database.execute("prune_recipients", _PRUNE_BATCH, MEMORY_TIME)
+        await self._database.execute("prune_producer_errors", _PRUNE_BATCH)
 
     async def failing(self, limit: int) -> list[FailingEmails]:
         return await self._database.fetch("failing_emails", limit, into=FailingEmails)

@@ -135,6 +135,13 @@ delete from email_recipients where ctid = any (array(
     limit $1 for update skip locked
 ));
 
+-- name: prune_producer_errors
+-- parameters: limit
+-- index:
+delete from producer_errors where ctid = any (array(
+    select p.ctid from producer_errors p where have_errors_ended(p) limit $1 for update skip locked
+));
+
 -- name: failing_emails
 -- parameters: limit
 -- index:

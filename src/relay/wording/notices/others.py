@@ -24,7 +24,7 @@ _PRODUCER_ADVICE = {
         "the producer send them again."
     ),
     ProducerError.NO_CHANNELS: (
-        "Every matching endpoint has channels, so these events reached nobody. Have the producer set their channels."
+        "Every matching endpoint has channels, so these events reached no endpoint. Send them with channels."
     ),
 }
 
@@ -77,11 +77,12 @@ def write_producers(reader: Reader, item: Item, producers: Sequence[FailingProdu
 
 
 def _describe_producer(reader: Reader, producer: FailingProducer) -> str:
-    start = f"{reader.name(producer.name, by_customer=True)}: {count(producer.count, 'event')}"
+    name, since = reader.name(producer.name, by_customer=True), minute(producer.first_at)
     if producer.cause is ProducerError.NO_CHANNELS:
-        return f"{start} had no channels since {minute(producer.first_at)}."
+        return f"{name}: {count(producer.count, 'event')} had no channels since {since}."
     latest = reader.name(producer.event_type, by_customer=False)
-    return f"{start} failed their schema since {minute(producer.first_at)}. The latest has the type {latest}."
+    violations = count(producer.count, "schema violation")
+    return f"{name}: {violations} since {since}, including retries. The latest has the type {latest}."
 
 
 def write_installation(reader: Reader, item: Item, installation: Installation) -> Notice:

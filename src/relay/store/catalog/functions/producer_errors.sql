@@ -3,17 +3,23 @@ create or replace function has_many_errors(p producer_errors) returns boolean la
     select p.events >= case when p.last_at - p.first_at > interval '1 day' then 3 else 5 end
 $$;
 
--- Return when a series of errors ends, unless another arrives.
+-- Return whether a series has ended. That takes 26 quiet hours, so that a nightly job does not seem fixed by day.
 --
--- That takes ten times their average interval, but from 1 to 26 hours. A nightly producer therefore does not seem fixed
--- between two events. A short series has no meaningful average.
-create or replace function producer_errors_end(p producer_errors) returns timestamptz language sql stable as $$
-    select p.last_at + least(interval '26 hours', case when has_many_errors(p) then
-        greatest(interval '1 hour', (p.last_at - p.first_at) * 10 / (p.events - 1)) end)
-$$;
+-- Once an event of the type has succeeded, ten times the errors' average interval is enough, but at least an hour.
+create or replace function have_errors_ended(p producer_errors) returns boolean language plpgsql stable as $$
+declare
+    quiet interval := now() - p.last_at;
+begin
+    if quiet >= interval '26 hours' then
+        return true;
+    elsif not has_many_errors(p) or quiet < interval '1 hour' or quiet < (p.last_at - p.first_at) * 10 / p.events then
+        return false;
+    end if;
+    return has_accepted_events(p.tenant, p.producer, p.event_type, p.last_at, now(), 1);
+end $$;
 
 create or replace function is_failing_producer(p producer_errors) returns boolean language sql stable as $$
-    select has_many_errors(p) and producer_errors_end(p) > now()
+    select has_many_errors(p) and not have_errors_ended(p)
 $$;
 
 -- Return a top-level tenant's failing producers, as an array of relay.domain.notices.rejections.FailingProducer.
@@ -37,11 +43,10 @@ create or replace function record_producer_errors(
         return;
     end if;
     perform pg_advisory_xact_lock(hashtext('producer_errors'), hashtext(p_tenant));
-    delete from producer_errors p where p.tenant = p_tenant and producer_errors_end(p) <= now();
     -- Successes during a pause separate strays. Other types' successes do not excuse a type that keeps failing.
     delete from producer_errors p
     where (p.tenant, p.producer, p.cause) = (p_tenant, p_producer, p_cause)
-      and case when p.last_at < now() - interval '90 minutes' then has_accepted_events(
+      and case when p.last_at <= now() - interval '1 hour' then have_errors_ended(p) or has_accepted_events(
           p_tenant, p_producer, case when p.event_type = p_event_type then p_event_type end, p.last_at, now(),
           case when has_many_errors(p) then 20 else 3 end) end;
     insert into producer_errors as p (tenant, producer, cause, event_type, events, first_at, last_at)
