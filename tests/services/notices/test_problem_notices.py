@@ -323,6 +323,7 @@ async def test_source_that_goes_silent(harness, team):
     send = await create_stripe(harness, expect_every_seconds=3600)
     await send()
     assert [await team.hear(59), await team.hear(1), await team.hear(600)] == [[], ["chat source_silent"], []]
+    assert await team.hear(14 * 60) == ["chat source_silent"]
     await send()
     assert await team.hear() == ["chat source_resumed"]
 

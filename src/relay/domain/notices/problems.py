@@ -293,4 +293,4 @@ class Observer:
             elif rejecting.problem and source.rejected and source.rejected.until > quiet_since:
                 yield silent
             else:
-                yield replace(silent, problem=Problem(Kind.SOURCE_SILENT, quiet_since))
+                yield replace(silent, problem=Problem(Kind.SOURCE_SILENT, quiet_since, grew_at=self.now))
