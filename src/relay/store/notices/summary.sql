@@ -9,11 +9,13 @@ from (select distinct s.tenant, s.subject from suspect_subjects($2, $3) s where 
 where (select t.parent is null and t.removed_at is null from tenants t where t.id = x.tenant)
 order by row_number() over (partition by x.tenant order by x.subject desc), x.tenant limit $4;
 
--- name: list_customer_subjects
--- parameters: customer, limit
+-- name: list_own_subjects
+-- parameters: tenant, limit
 -- index: endpoints_page or endpoints_name or endpoints_every_name, sources_page
--- A customer has few endpoints and sources, so checking them all is cheaper than a search of the installation.
-select s.tenant, s.id as subject, now() as at from sources s
+-- The row without a subject stands for the tenant's producers and unrouted events.
+select $1::text as tenant, null::uuid as subject, now() as at
+union all
+select s.tenant, s.id, now() from sources s
 where s.tenant = $1 and s.removed_at is null and s.provider is not null
 union all
 select e.tenant, e.id, now() from endpoints_of(array[$1::text]) e
