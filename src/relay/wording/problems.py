@@ -18,6 +18,11 @@ class Description(NamedTuple):
     command: str
 
 
+SECOND_SECRET = (
+    "If other requests pass, keep the secret, and add a source for the second one. "  # noqa: S105 - advice
+    "For Stripe Connect, save both secrets in one source, joined by a comma."
+)
+
 _ENDPOINT, _SOURCE = "relay endpoints show {id}", "relay sources show {id}"
 _DELIVERIES, _DEAD_LETTERS = "relay deliveries list --endpoint {id}", "relay dlq list --endpoint {argument}"
 
@@ -44,14 +49,14 @@ _BLOCKED = Description(
 )
 _MISMATCHES = Description(
     'The source "{name}" rejected requests',
-    "A secret is probably wrong or missing. Fix it, then retry them before they expire.",
+    f"A secret is probably wrong or missing. Fix it, then retry them before they expire. {SECOND_SECRET}",
     "relay sources rejections {id}",
 )
 _BY_PRODUCER_ERROR = {
     ProducerError.SCHEMA: Description(
         'Events from "{name}" fail their schema',
         "Relay rejected {producer.count:,}, including retries, most recently {producer.event_type}. "
-        "Fix the producer or the schema, then send them again.",
+        "Fix the producer or the schema, then send them again. This clears an hour or more after the last one.",
         "relay schemas list",
     ),
     ProducerError.NO_CHANNELS: Description(

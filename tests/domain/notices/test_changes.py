@@ -291,6 +291,12 @@ def test_failing_backups_are_reported_and_recover():
     assert listener.hear(1, Installation(None, BackupStatus())) == ["backup_recovered"]
 
 
+def test_another_backup_problem_is_news():
+    listener, stopped = Listener(), Installation(None, BackupStatus(stopped_at=at(5)))
+    assert listener.hear(0, Installation(None, BackupStatus(directory="/b", missing_since=at(0)))) == ["backup_failing"]
+    assert [listener.hear(minute, stopped) for minute in (5, 6)] == [["backup_failing"], []]
+
+
 def test_overdue_backup_gets_time_to_finish():
     overdue = Installation(None, BackupStatus(directory="/b", age=timedelta(days=3), last_at=at(-3 * DAY)))
     listener = Listener()

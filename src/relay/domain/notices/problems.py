@@ -38,7 +38,7 @@ MIN_REJECTED = 3
 JUNK_TIME = timedelta(days=1)
 """Requests that a scanner could have sent count only if a source gets nothing else for this long."""
 
-_MISMATCHES = (
+MISMATCHES = (
     Rejection.SECRET_MISSING,
     Rejection.SECRET_UNREADABLE,
     Rejection.SIGNATURE_MISMATCH,
@@ -137,7 +137,8 @@ class Observer:
         backups = installation.backups
         finding = Finding(Topic.BACKUP, installation, Kind.BACKUP_RECOVERED, is_over=backups.problem_since is None)
         if since := backups.problem_since if self._hears_everything else backups.failing_since:
-            problem = Problem(Kind.BACKUP_FAILING, since, grew_at=self.now)
+            cause = backups.state.value if self._hears_everything else None
+            problem = Problem(Kind.BACKUP_FAILING, since, grew_at=self.now, cause=cause)
             if backups.state is BackupState.OVERDUE:
                 problem = replace(problem, delay=BACKUP_TIME, needs_confirmation=True)
             finding = replace(finding, problem=problem)
@@ -270,7 +271,7 @@ class Observer:
         elif (
             rejected is None
             or rejected.until < quiet_since
-            or (self._hears_everything and source.keeps_rejected and cause in _MISMATCHES)
+            or (self._hears_everything and source.keeps_rejected and cause in MISMATCHES)
         ):
             return replace(finding, is_over=True)
         else:

@@ -14,9 +14,11 @@ from relay.domain.egress.masking import mask_endpoint_url
 from relay.domain.endpoints.error_labels import SIGNING_FAILED, error_label
 from relay.domain.notices.changes import MEMORY_TIME, Item
 from relay.domain.notices.notice import Kind, Notice
+from relay.domain.notices.problems import MISMATCHES
 from relay.domain.notices.subjects import Affected, WatchedEndpoint, WatchedSource
 from relay.wording.endpoints import endpoint_label, is_generated_name
 from relay.wording.notices.reader import Reader, count, minute, since_option
+from relay.wording.problems import SECOND_SECRET
 from relay.wording.signals import format_seconds
 
 MAX_LISTED = 20
@@ -268,7 +270,10 @@ def _source_entry(reader: Reader, item: Item, source: WatchedSource) -> _Entry:
         facts = list(_describe_past(item))
     elif item.kind is Kind.SOURCE_REJECTING and (kept := source.mismatches):
         facts = [f"It has kept {count(kept.count, 'unverified request')} since {minute(kept.first_at)}."]
-        facts += [f"The latest rejection: {source.rejection}"] if source.rejection else []
+        # At a source that has worked, the latest rejection may be a scanner's.
+        is_relevant = source.accepted_at is None or source.rejection_cause in MISMATCHES
+        facts.append((is_relevant and source.rejection) or "Their signatures did not match its secret.")
+        facts += [SECOND_SECRET] if source.accepted_at else []
     elif item.kind is Kind.SOURCE_REJECTING and source.rejected is not None:
         requests = count(source.rejected.count, "request")
         facts = [f"It has rejected {requests} since {minute(problem.since)}.", source.rejection or ""]
