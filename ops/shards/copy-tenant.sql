@@ -91,7 +91,7 @@ set breaker = case when breaker = 'half_open' then 'open' else breaker end,
     probes_new_events = default, found_closed_at = default, found_closed_reason = default, past_blocks = default,
     full_at = default, capacity_wait_at = default, looked_from = default, claimed_second = default,
     redrive_from = default, redrive_before = default, redrive_turn = default, recovered_at = default,
-    newest_first_until = default;
+    newest_first_until = default, awaited_tokens = default;
 $target$;
 
 select case p.move

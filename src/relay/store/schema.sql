@@ -357,7 +357,8 @@ CREATE TABLE public.endpoint_state (
     last_error text,
     failing_receipt uuid,
     outage_since timestamp with time zone,
-    withheld_event jsonb
+    withheld_event jsonb,
+    awaited_tokens integer
 )
 WITH (fillfactor='50');
 

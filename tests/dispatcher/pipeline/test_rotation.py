@@ -55,6 +55,20 @@ def test_endpoint_is_visited_when_its_next_delivery_is_due(rotation):
     assert [take(rotation, now=now) for now in (0.0, 0.9, 1.0, 1.5, 100.0)] == [[B], [], [A], [], []]
 
 
+def test_new_events_get_no_turn_during_a_short_wait_for_tokens(rotation):
+    short = Remainder(0.5, 5, DeferralReason.RATE_LIMIT, awaits_tokens=True)
+    put_back(rotation, {A: short, B: short._replace(seconds=1.5), C: Remainder(0.6, 0, DeferralReason.RATE_LIMIT)})
+    rotation.add([A, B, C], 0.1)
+    assert [take(rotation, now=now) for now in (0.1, 0.5)] == [[B, C], [A]]
+    assert [rotation.end_refills([A]) for _ in range(2)] == [True, False]
+
+
+def test_wait_for_one_token_counts_from_the_start_of_the_claim(rotation):
+    remainder = Remainder(0.5, 1, DeferralReason.RATE_LIMIT, awaits_tokens=True)
+    rotation.put_back({A: remainder}, {}, 0.125, contended=False, claim_seconds=0.125)
+    assert rotation.next_timer == 0.5
+
+
 def test_endpoint_that_yielded_nothing_is_not_retried_at_once(rotation):
     put_back(rotation, {A: Remainder(0.0, 0, None)})
     assert [take(rotation, now=now) for now in (0.0, RETRY_SECONDS)] == [[], [A]]

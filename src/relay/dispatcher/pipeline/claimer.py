@@ -13,7 +13,7 @@ from __future__ import annotations
 import asyncio
 import math
 from collections.abc import Callable, Collection, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from uuid import UUID
 
@@ -306,11 +306,15 @@ class Claimer:
                 await self._queue.claims.mark_capacity_waits(endpoints)
 
     async def _take_turns(self, plan: Plan, *, retried_by_caller: Collection[UUID] = ()) -> Claim:
-        allowance = self._in_flight.queues.allowance(plan.shares, self._runtime.monotonic())
+        started = self._runtime.monotonic()
+        allowance = self._in_flight.queues.allowance(plan.shares, started)
+        if self._rotation.end_refills(plan.shares):
+            allowance = replace(allowance, is_rate_limited=True)
         claim = await self._claim(plan, allowance)
         self._note_payload_sizes(plan, claim)
         remainders = {each: left for each, left in claim.remainders.items() if each not in retried_by_caller}
-        self._rotation.put_back(remainders, allowance.busy, self._runtime.monotonic(), contended=claim.contended)
+        now = self._runtime.monotonic()
+        self._rotation.put_back(remainders, allowance.busy, now, contended=claim.contended, claim_seconds=now - started)
         return claim
 
     def _note_payload_sizes(self, plan: Plan, claim: Claim) -> None:
@@ -378,7 +382,7 @@ class Claimer:
             self._emit(DeferralsRecorded(claim.deferrals))
 
     def _pause_after(self, claim: Claim, *, is_behind: bool) -> float:
-        is_unfinished = any(each.seconds <= 0 for each in claim.remainders.values())
+        is_unfinished = any(each.seconds <= 0 or each.awaits_tokens for each in claim.remainders.values())
         is_large = len(claim.deliveries) >= min(LARGE_CLAIM, self._config.batch)
         if is_behind or (is_large and (is_unfinished or self._rotation.turns)):
             return 0.0

@@ -16,6 +16,7 @@ from uuid import UUID
 from relay.dispatcher.pipeline.in_flight import InFlightDeliveries
 from relay.dispatcher.pipeline.turns import Plan, Turns
 from relay.domain.delivery.outcome import DeferralReason
+from relay.domain.delivery.pacing import MAX_PAUSE_SECONDS
 from relay.store.queue.claims import Remainder
 from relay.store.queue.scans import SCAN_SIZE, Ownership, ScanPage
 
@@ -30,6 +31,9 @@ RETRY_SECONDS = 0.010
 
 CONTENDED_SECONDS = 0.003
 """The same, after another dispatcher had locked an endpoint. Such locks last milliseconds."""
+
+MAX_REFILL_SECONDS = 0.7
+"""An endpoint whose tokens arrive within this time gets no earlier turn. A raised limit can take as long to apply."""
 
 
 class Rotation:
@@ -51,6 +55,8 @@ class Rotation:
         self._full: dict[UUID, int] = {}
         self._timers: list[tuple[float, UUID]] = []
         self._scheduled: dict[UUID, float] = {}
+        # When each rate-limited endpoint has the tokens for its next claim.
+        self._refills: dict[UUID, float] = {}
         self.has_overflowed = False
 
     @property
@@ -85,7 +91,7 @@ class Rotation:
         """Give each endpoint a turn, unless it is already waiting for one. `extra` raises the size limit."""
         turns, limit = self.turns, self._limit + extra
         for endpoint in endpoints:
-            if endpoint in self._queues.awaiting_script:
+            if endpoint in self._queues.awaiting_script or (self._refills and self.awaits_tokens(endpoint, now)):
                 continue
             profile = self._queues.directory.get(endpoint)
             if profile is None and len(self._unidentified) < limit:
@@ -95,11 +101,22 @@ class Rotation:
             elif endpoint not in turns:
                 self.has_overflowed = True
 
+    def awaits_tokens(self, endpoint: UUID, now: float) -> bool:
+        """Return whether a claim would find the endpoint's bucket empty, and a timer will soon give it a turn."""
+        return 0 < self._refills.get(endpoint, now) - now <= MAX_REFILL_SECONDS
+
+    def end_refills(self, endpoints: Iterable[UUID]) -> bool:
+        """Forget the endpoints' waits for tokens before a claim, and return whether there were any."""
+        waited = self._refills.keys() & endpoints
+        for endpoint in waited:
+            del self._refills[endpoint]
+        return bool(waited)
+
     def add_page(self, page: ScanPage, now: float) -> None:
         """Add the result of a scan. If `wants_page` is true, no due endpoint is dropped, so that none can starve."""
         self.identify((), page.ownership, now)
         for endpoint, seconds in page.due_in.items():
-            if 0 < seconds <= self._horizon_seconds:
+            if 0 < seconds <= self._horizon_seconds and not self.awaits_tokens(endpoint, now):
                 self._schedule(endpoint, now + seconds)
 
     def take(self, visits: int, batch: int, now: float) -> Plan:
@@ -112,15 +129,24 @@ class Rotation:
         return [each for each in self.turns.pop_delayed(before, 2 * SCAN_SIZE) if each not in self._full]
 
     def put_back(
-        self, remainders: Mapping[UUID, Remainder], busy: Mapping[UUID, int], now: float, *, contended: bool
+        self,
+        remainders: Mapping[UUID, Remainder],
+        busy: Mapping[UUID, int],
+        now: float,
+        *,
+        contended: bool,
+        claim_seconds: float = 0.0,
     ) -> None:
         """Keep the endpoints at which a claim left deliveries. `busy` is from the claim's allowance."""
-        for endpoint, (seconds, claimed, blocked_by) in remainders.items():
+        for endpoint, (seconds, claimed, blocked_by, awaits_tokens) in remainders.items():
             # A claim reports an endpoint as full after one delivery if it is suspect, or after the last of its credit.
             is_full = blocked_by is DeferralReason.ENDPOINT_CONCURRENCY and not (
                 claimed and (self._queues.free_failing_slots(endpoint) or self._queues.credit(endpoint, now))
             )
-            if seconds > 0:
+            if awaits_tokens:
+                # The bucket refilled during the claim. That matters if it holds one token, because any delay wastes some.
+                self._await_tokens(endpoint, seconds - (claim_seconds if claimed == 1 else 0), claimed, now)
+            elif seconds > 0:
                 if seconds <= self._horizon_seconds:
                     self._schedule(endpoint, now + max(seconds, RETRY_SECONDS))
             elif is_full and (limit := busy.get(endpoint, 0) + claimed):
@@ -130,6 +156,20 @@ class Rotation:
                 self.add([endpoint], now, extra=-self._limit // 2)
             else:
                 self._schedule(endpoint, now + (CONTENDED_SECONDS if contended else RETRY_SECONDS))
+
+    def _await_tokens(self, endpoint: UUID, seconds: float, claimed: int, now: float) -> None:
+        if seconds > self._horizon_seconds or len(self._timers) >= self._limit:
+            return
+        if len(self._refills) >= self._limit:
+            self._refills.clear()  # An endpoint that was dropped before its turn leaves an entry behind.
+        if claimed > 1 and seconds < MAX_PAUSE_SECONDS:
+            # At such a rate, the claimer's pacing collects the tokens.
+            self._refills[endpoint] = now
+            self.add([endpoint], now, extra=-self._limit // 2)
+        else:
+            self._refills[endpoint] = now + seconds
+            self._scheduled.pop(endpoint, None)
+            self._schedule(endpoint, now + seconds)
 
     def _schedule(self, endpoint: UUID, at: float) -> None:
         """Give the endpoint a turn at the given time, unless it has one by then."""
@@ -142,6 +182,8 @@ class Rotation:
             at, endpoint = heapq.heappop(self._timers)
             if self._scheduled.get(endpoint) == at:
                 del self._scheduled[endpoint]
+                if endpoint in self._refills:
+                    self._refills[endpoint] = now  # A scan's earlier timer may have replaced the refill's.
                 self.add([endpoint], now)
         if self._full:
             freed = [each for each, limit in self._full.items() if self._queues.in_flight(each) < limit]

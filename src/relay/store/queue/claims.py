@@ -63,11 +63,13 @@ class Remainder(NamedTuple):
         seconds: The time until the next one can be claimed, ignoring concurrency limits. Zero or less means now.
         claimed: The number of deliveries that the claim took from the endpoint.
         blocked_by: The limit that blocks the endpoint now, if the claim knows of one.
+        awaits_tokens: Whether `seconds` is a wait for the rate limit, which also applies to any new delivery.
     """
 
     seconds: float
     claimed: int
     blocked_by: DeferralReason | None
+    awaits_tokens: bool = False
 
 
 @dataclass(slots=True)
@@ -279,7 +281,7 @@ class ClaimStore:
 
 async def _lease_unblocked(connection: Connection, request: LeaseRequest) -> list[asyncpg.Record]:
     """Run the cheap statement for the common case. Return no rows if any endpoint needs `_lease_any`."""
-    if request.allowance.stuck:
+    if request.allowance.stuck or request.allowance.is_rate_limited:
         return []
     return await connection.fetch(
         *statements.bind("claim_unblocked", endpoints=request.endpoints, quorum=request.quorum, **request.arguments())
@@ -316,7 +318,9 @@ def _add_endpoint(claim: Claim, row: asyncpg.Record) -> None:
             blocked_by = DeferralReason(row["blocked_by"])
             if row["newly_blocked_name"] is not None:
                 claim.newly_blocked += ((row["newly_blocked_name"], blocked_by),)
-    if row["revisit_seconds"] is not None:
+    if (refill_seconds := row.get("refill_seconds")) is not None:
+        claim.remainders[endpoint] = Remainder(refill_seconds, row["claimed_count"], blocked_by, awaits_tokens=True)
+    elif row["revisit_seconds"] is not None:
         claim.remainders[endpoint] = Remainder(row["revisit_seconds"], row["claimed_count"], blocked_by)
 
 

@@ -13,7 +13,7 @@
 --   checked   Apply this process's concurrency limit.
 --   locked    Lock the endpoint's state.
 --   allotted  Decide how many deliveries to take.
---   picked    Pick and lock the deliveries.
+--   picked    Pick and lock the deliveries, and decide how many tokens the rest wait for.
 --   to_lease  Record how long they waited.
 --   leased    Lease them.
 --   updated   Update the endpoint's state.
@@ -25,7 +25,7 @@ with visited as (
     -- This takes no lock. `share` is the endpoint's part of the batch, and `head_due_at` is when its first pending
     -- delivery is due.
     select r.endpoint_id, r.share, v.head_due_at, v.claimable_at, v.is_suspect, v.starts_from_demand,
-           v.looked_from_before_lock, v.claimed_second, v.free_slots, v.marked_block, v.blocking_limit
+           v.looked_from_before_lock, v.claimed_second, v.free_slots, v.marked_block, v.blocking_limit, v.refill_seconds
     from unnest($endpoints::uuid[], $busy::integer[], $windows::integer[], $shares::integer[])
         as r (endpoint_id, busy, window_size, share)
     cross join lateral (
@@ -35,6 +35,9 @@ with visited as (
                least(e.max_in_flight, r.window_size) - r.busy as free_slots,
                blocking_limit(e, s, breaker.applies, now()) as blocking_limit,
                claimable_at(e, s, head.due_at, breaker.applies) as claimable_at,
+               -- The dispatcher that began a wait for several tokens returns on time. Others come later, to avoid its lock.
+               date_part('epoch', refilled_at(e, s) - now())
+                   * case when s.awaited_tokens > 1 then 1.25 else 1 end as refill_seconds,
                e.removed_at is null and not is_pulled(e.transport) as is_pushed
         from state_of(r.endpoint_id) s
         cross join lateral (
@@ -52,7 +55,7 @@ with visited as (
 ), checked as (
     -- `slots` is how many requests this process may add. A suspect endpoint gets one, unless it starts from demand.
     select v.endpoint_id, v.head_due_at, v.claimable_at, v.is_suspect, v.starts_from_demand,
-           v.looked_from_before_lock, v.claimed_second, v.share, v.free_slots, v.marked_block,
+           v.looked_from_before_lock, v.claimed_second, v.share, v.free_slots, v.marked_block, v.refill_seconds,
            case when v.is_suspect and not v.starts_from_demand then 1 else v.free_slots end as slots,
            coalesce(v.blocking_limit, case when v.free_slots <= 0 then 'endpoint_concurrency' end) as blocked_by
     from visited v
@@ -61,7 +64,7 @@ with visited as (
     -- Lock an endpoint with a due delivery to claim from it, or to mark a new block. Its state may have changed since
     -- `visited`, so read it again. The columns of `l` are null for an endpoint that was not locked.
     select c.endpoint_id, c.head_due_at, c.claimable_at, c.is_suspect, c.starts_from_demand, c.slots, c.blocked_by,
-           c.looked_from_before_lock, c.claimed_second, c.share, c.free_slots,
+           c.looked_from_before_lock, c.claimed_second, c.share, c.free_slots, c.refill_seconds, l.rate_per_second, l.token_batch,
            l.is_locked, l.is_newly_blocked, l.name, l.revision, l.sign_with_previous, l.breaker_admits, l.is_unblocked,
            l.tokens, l.past_blocks, l.probe_seconds, l.state_with_priorities, l.redrive_from, l.redrive_before, l.turn
     from checked c
@@ -69,7 +72,7 @@ with visited as (
         select true as is_locked, e.name, e.revision, e.previous_secret_expires_at > now() as sign_with_previous,
                blocking_limit(e, s, false, now()) is null as is_unblocked,
                c.blocked_by is not null and c.blocked_by is distinct from s.found_closed_reason as is_newly_blocked,
-               available_tokens(e, s, now()) as tokens,
+               available_tokens(e, s, now()) as tokens, e.rate_per_second, token_batch(e),
                breaker_admits(e, s, $use_breaker) as breaker_admits,
                coalesce(e.timeout_seconds, $timeout_seconds) + $probe_grace_seconds as probe_seconds,
                case when s.found_closed_at is not null or s.tokens < 1 or s.past_blocks is not null
@@ -90,7 +93,7 @@ with visited as (
 ), allotted as (
     -- First attempts that pass an open circuit breaker may use every free slot, although their endpoint is suspect.
     select l.endpoint_id, l.head_due_at, l.claimable_at, l.is_suspect, l.starts_from_demand, l.slots, l.blocked_by,
-           l.looked_from_before_lock, l.claimed_second,
+           l.looked_from_before_lock, l.claimed_second, l.refill_seconds, l.rate_per_second, l.token_batch,
            l.is_locked, l.is_newly_blocked, l.name, l.revision, l.sign_with_previous, l.breaker_admits,
            l.tokens, l.past_blocks, l.probe_seconds, l.state_with_priorities, l.redrive_from, l.redrive_before, l.turn,
            case when l.blocked_by is not null or l.is_unblocked is not true then 0
@@ -108,7 +111,9 @@ with visited as (
            a.is_locked, a.is_newly_blocked, a.name, a.revision, a.sign_with_previous, a.breaker_admits,
            a.tokens, a.past_blocks, a.probe_seconds, a.state_with_priorities, a.redrive_from, a.redrive_before, a.turn,
            priority.ids as priority_ids, priority.probe_requests, priority.is_free_probe,
-           batch.ids, batch.claimed_count, batch.first_due, batch.last_due
+           batch.ids, batch.claimed_count, batch.first_due, batch.last_due, backlog.awaited_tokens,
+           case when a.blocked_by = 'rate_limit' and a.head_due_at <= now() then a.refill_seconds
+                else (backlog.awaited_tokens - (a.tokens - batch.claimed_count)) / a.rate_per_second end as refill_seconds
     from allotted a
     cross join lateral priority_deliveries(a.state_with_priorities, a.max_rows, a.breaker_admits) priority
     cross join lateral (
@@ -137,12 +142,23 @@ with visited as (
             limit a.max_rows
         ) q
     ) batch
+    cross join lateral (
+        -- If deliveries that already waited empty the bucket, the rest wait for one token each, up to a batch.
+        select nullif(count(*), 0)::integer as awaited_tokens
+        from (
+            select from deliveries d
+            where a.past_blocks is not null and a.breaker_admits = 'all'
+              and batch.claimed_count > 0 and batch.claimed_count = whole_tokens(a.tokens)
+              and d.status = 'pending' and d.endpoint_id = a.endpoint_id and d.due_at between a.head_due_at and now()
+            order by d.due_at offset batch.claimed_count limit a.token_batch
+        ) rest
+    ) backlog
 
 ), to_lease as materialized (
     -- This must precede the lease, which overwrites `claimed_at`. A first attempt did not wait for the circuit breaker.
     select p.endpoint_id, p.head_due_at, p.claimable_at, p.is_suspect, p.starts_from_demand, p.slots, p.blocked_by,
            p.is_locked, p.is_newly_blocked, p.name, p.revision, p.sign_with_previous, p.breaker_admits,
-           p.is_free_probe, p.ids, p.claimed_count,
+           p.is_free_probe, p.ids, p.claimed_count, p.awaited_tokens, p.refill_seconds,
            (p.past_blocks[cardinality(p.past_blocks)]).until as blocked_until,
            case when p.past_blocks is null or p.claimed_count = 0 then 0
                 when p.breaker_admits = 'first_attempts'
@@ -154,12 +170,13 @@ with visited as (
     -- include: take_leases
 
 ), updated as (
-    -- An endpoint is written if it has leases or is newly blocked, and it cannot be both.
+    -- An endpoint is written if it has leases or was found newly blocked, and it cannot be both.
     update endpoint_state s
     set
         -- The rate limit and the concurrency limit.
         tokens = case when p.is_newly_blocked then s.tokens else p.tokens - p.claimed_count end,
         tokens_at = case when p.is_newly_blocked then s.tokens_at else next_tokens_at(s.tokens_at, now()) end,
+        awaited_tokens = case when p.is_newly_blocked then s.awaited_tokens else p.awaited_tokens end,
         full_at = case when p.is_newly_blocked then s.full_at when p.claimed_count >= p.slots then now() end,
         -- The circuit breaker. `probe.state` is null unless this claim is a probe.
         breaker = coalesce((probe.state).breaker, s.breaker),
@@ -175,10 +192,10 @@ with visited as (
                             then p.redrive_from end,
         redrive_turn = next_turn(p.turn, p.claimed_count),
         claimed_second = claimed_second(s.claimed_second, now()),
-        -- The blocks.
+        -- The blocks. Marking the wait for tokens now saves a visit.
         past_blocks = p.past_blocks,
-        found_closed_at = case when p.is_newly_blocked then now() end,
-        found_closed_reason = case when p.is_newly_blocked then p.blocked_by end
+        found_closed_at = case when p.is_newly_blocked or p.awaited_tokens > 0 then now() end,
+        found_closed_reason = case when p.is_newly_blocked then p.blocked_by when p.awaited_tokens > 0 then 'rate_limit' end
     from picked p
     cross join lateral (
         select case when p.breaker_admits = 'probe' and p.claimed_count > 0
@@ -190,10 +207,12 @@ with visited as (
 
 ), reported as materialized (
     -- `revisit_seconds` is the time until a claim should visit the endpoint again, or null for never.
+    -- `refill_seconds` replaces it if due deliveries wait for tokens.
     select t.endpoint_id, t.claimed_count, t.is_suspect, t.starts_from_demand, t.revision,
            t.sign_with_previous is true as sign_with_previous,
            t.claimed_count > 0 and t.claimed_count >= t.slots as is_full,
-           t.blocked_by, case when t.is_newly_blocked then t.name end as newly_blocked_name, t.deferrals,
+           case when t.awaited_tokens > 0 then 'rate_limit' else t.blocked_by end as blocked_by, t.refill_seconds,
+           case when t.is_newly_blocked or t.awaited_tokens > 0 then t.name end as newly_blocked_name, t.deferrals,
            t.head_due_at <= now() and t.blocked_by is null and t.is_locked is null as is_contended,
            t.breaker_admits <> 'all' as is_breaker_open, t.is_free_probe,
            extract(epoch from case when t.claimed_count = 0 then t.claimable_at else (

@@ -21,6 +21,7 @@ class Allowance:
         others: The limit for each endpoint that is not in `windows`.
         shares: Each endpoint's part of the batch. If empty, the parts are equal.
         stuck: Endpoints that have been at their concurrency limit long enough to record the delay as a deferral.
+        is_rate_limited: Whether an endpoint has just waited for tokens, so that the claim's fast path would decline.
     """
 
     busy: Mapping[UUID, int] = field(default_factory=dict)
@@ -28,6 +29,7 @@ class Allowance:
     others: int = UNBOUNDED
     shares: Mapping[UUID, int] = field(default_factory=dict)
     stuck: Sequence[UUID] = ()
+    is_rate_limited: bool = False
 
 
 FULL_ALLOWANCE = Allowance()

@@ -33,6 +33,12 @@ PLACEHOLDERS = {
 }
 """Stand-ins for the functions that a released migration declares and a later one drops."""
 
+_EARLY_NEEDED_TOKENS = (
+    "create or replace function needed_tokens(e endpoints, s endpoint_state) returns integer "
+    "language sql immutable as $$ select 1 $$;"
+)
+"""Serves earlier releases during an upgrade, until `endpoint_state.awaited_tokens` exists."""
+
 
 def function_sources() -> dict[str, str]:
     """Return each function's source by name, in order. Raise `ValueError` if a name is used twice."""
@@ -53,7 +59,11 @@ def declared_functions(migration: Migration, sources: Mapping[str, str]) -> dict
     """Return the functions to install before a migration. Any of them may call `release_schema`."""
     available = {**PLACEHOLDERS, **sources}
     shared = ["release_schema"] if migration.functions and "release_schema" in sources else []
-    return {name: available[name] for name in (*shared, *migration.functions)}
+    declared = {name: available[name] for name in (*shared, *migration.functions)}
+    if "unblocked_at" in declared:
+        # Migration 0071 was released before its functions had these callees.
+        declared |= {"refilled_at": available["refilled_at"], "needed_tokens": _EARLY_NEEDED_TOKENS}
+    return declared
 
 
 async def outdated_functions(connection: Connection, sources: Mapping[str, str]) -> dict[str, str]:

@@ -10,6 +10,6 @@ returns text language sql stable as $$
         when p_breaker and s.breaker = 'open' and next_probe_at(s) > p_now then 'breaker'
         when p_breaker and s.breaker = 'half_open' and s.probe_until > p_now then 'breaker'
         -- 1e-9 keeps a rounding error from hiding a whole token.
-        when available_tokens(e, s, p_now) + 1e-9 < 1 then 'rate_limit'
+        when available_tokens(e, s, p_now) + 1e-9 < needed_tokens(e, s) then 'rate_limit'
     end
 $$;

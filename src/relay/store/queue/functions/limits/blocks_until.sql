@@ -2,7 +2,7 @@
 --
 -- The periods are in order and do not overlap. Up to two are added: one for the limit that a claim last marked, and one
 -- for the rate limit if the last claim emptied the bucket. A busy endpoint can have a new token at every claim, so its
--- rate limit is never marked. A period ends when its limit ended, if that is known, however late the next claim is.
+-- rate limit may be unmarked. A period ends when its limit ended, if that is known, however late the next claim is.
 --
 -- Periods of one limit that are at most a second apart are joined. Those that ended by `p_first_due`, the earliest due
 -- time of a pending delivery, are dropped. To keep the row small, only the latest period and the 23 longest are kept.
@@ -27,7 +27,7 @@ begin
         )::blocked_period;
     end if;
     if s.tokens + 1e-9 < 1 then
-        ended := s.tokens_at + least((1 - s.tokens) / e.rate_per_second, 1e9) * interval '1 second';
+        ended := refilled_at(e, s);
         if s.found_closed_reason = 'rate_limit' then
             -- The rate may have been raised during the wait.
             ended := greatest(ended, e.updated_at);

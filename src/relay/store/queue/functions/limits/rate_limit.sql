@@ -24,3 +24,24 @@ $$;
 create or replace function whole_tokens(p_tokens double precision) returns integer language sql immutable as $$
     select floor(p_tokens + 1e-9)::integer
 $$;
+
+-- Return the most tokens that a backlog waits for, so that one claim takes several deliveries.
+--
+-- The wait lasts at most half a second. A full bucket would waste tokens, so the batch leaves half of the bucket, and a
+-- tenth of a second, for a late claim. That claim also needs spare concurrency slots to spend every token.
+create or replace function token_batch(e endpoints) returns integer language sql immutable as $$
+    select greatest(1, floor(least(
+        e.rate_per_second / 2, e.burst / 2, e.burst - e.rate_per_second / 10, e.max_in_flight * 0.75::double precision, 64
+    )))::integer
+$$;
+
+-- Return the tokens that an endpoint needs for its next claim. It is more than one only for a backlog's empty bucket.
+create or replace function needed_tokens(e endpoints, s endpoint_state) returns integer language sql immutable as $$
+    select case when s.awaited_tokens > 1 and s.tokens < 1 then least(s.awaited_tokens, token_batch(e)) else 1 end
+$$;
+
+-- Return when the bucket has the tokens for the next claim, or null if the last claim did not empty it.
+create or replace function refilled_at(e endpoints, s endpoint_state) returns timestamptz language sql stable as $$
+    select case when s.tokens + 1e-9 < 1
+                then s.tokens_at + least((needed_tokens(e, s) - s.tokens) / e.rate_per_second, 1e9) * interval '1 second' end
+$$;

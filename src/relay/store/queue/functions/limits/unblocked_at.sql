@@ -8,7 +8,6 @@ language sql stable as $$
         s.held_until,
         case when p_breaker and s.breaker = 'open' then next_probe_at(s) when p_breaker then s.cooldown_until end,
         case when p_breaker and s.breaker = 'half_open' then s.probe_until end,
-        case when s.tokens + 1e-9 < 1
-             then s.tokens_at + least((1 - s.tokens) / e.rate_per_second, 1e9) * interval '1 second' end
+        refilled_at(e, s)
     )
 $$;
