@@ -111,6 +111,10 @@ _UNSENT_ADVICE: Mapping[str | None, str] = {
     ErrorClass.REFUSED_URL: _NOT_ALLOWED,
     ErrorClass.REFUSED_ADDRESS: _NOT_ALLOWED,
 }
+_UNBLOCK = (
+    "`relay dlq list` shows a blocking dead letter and its error. Fix the receiver and run the command above, or skip "
+    "the event with `relay dlq discard`."
+)
 _FAILURES = (Kind.ENDPOINT_FAILING, Kind.ENDPOINT_DISABLED)
 
 
@@ -212,6 +216,8 @@ def _endpoint_entry(reader: Reader, item: Item, endpoint: WatchedEndpoint, affec
         command, url = f"events show {receipt}", reader.link(f"receipts/{receipt}", endpoint.tenant)
     elif kind is Kind.BACKLOG_GROWING:
         command = f"deliveries {reference} --status pending"
+    if endpoint.blocked_since and kind in (Kind.ENDPOINT_FAILING, Kind.DEAD_LETTERS) and not reader.is_customer:
+        advice = advice or _UNBLOCK
     return _Entry(_endpoint_name(reader, endpoint), facts, command, url, advice)
 
 

@@ -90,6 +90,8 @@ def list_all(relay: ApiClient, streams: Streams) -> None:
         for each in recipients:
             if each["detail"]:
                 streams.line(printable(f"{each['name']}: {each['detail']}"))
+            elif (response := each.get("last_response")) and response["advice"]:
+                streams.line(printable(f"{each['name']} responded: {_describe_response(response)}"))
         streams.line(f"A problem is reported after {format_seconds(notices['notify_after_seconds'])}.")
     else:
         streams.line(f"No recipients yet. Add one with: {suggest('notices', 'add', 'TARGET')}")
@@ -159,13 +161,17 @@ def _result(recipient: Json) -> str:
     return str(recipient["last_result"]) if recipient["state"] == "active" else "failed"
 
 
+def _describe_response(response: Json) -> str:
+    body = " ".join((response["snippet"] or "").split()) or "(no body)"
+    return f"{response['status_code']} {body}"
+
+
 def _show_success(recipient: Json, streams: Streams) -> None:
     if (response := recipient.get("last_response")) is None:
         outcome = "was delivered to" if recipient["endpoint_id"] else "was accepted by the mail server for"
         streams.line(printable(f"The test notice {outcome} {recipient['name']}."))
         return
-    body = " ".join((response["snippet"] or "").split()) or "(no body)"
-    streams.line(printable(f"{recipient['name']} responded to the test notice: {response['status_code']} {body}"))
+    streams.line(printable(f"{recipient['name']} responded to the test notice: {_describe_response(response)}"))
     if response["advice"]:
         streams.line(printable(response["advice"]))
 
@@ -176,6 +182,8 @@ def _report(streams: Streams, tested: Sequence[Json]) -> None:
         if _result(each) != "delivered":
             outcome = "has not reached {} yet" if _result(each) == "pending" else "did not reach {}"
             failures.append(f"The test notice {outcome.format(each['name'])}. {each['detail'] or ''}".strip())
+            if (each.get("last_response") or {}).get("status_code") in (400, 415, 422):
+                failures.append("A chat with its own format, such as Teams, needs a transformation on this endpoint.")
         elif not streams.json:
             _show_success(each, streams)
     if failures:
