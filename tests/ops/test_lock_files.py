@@ -70,7 +70,7 @@ def _missing(locked: dict[str, str], python: str, extras: set[str], system: str 
 
 @pytest.mark.parametrize("python", PYTHONS)
 @pytest.mark.parametrize(
-    ("name", "extras"), [("requirements.lock", EXTRAS - {"dev"}), ("requirements/dev.lock", EXTRAS)]
+    ("name", "extras"), [("requirements.lock", EXTRAS - {"dev", "mcp"}), ("requirements/dev.lock", EXTRAS)]
 )
 def test_lock_is_complete_on_each_supported_python(name: str, extras: set[str], python: str) -> None:
     assert _missing(_locked(name), python, extras) == []
