@@ -254,7 +254,9 @@ def _current_wait(delivery: Json, last: Step, received_at: datetime, now: dateti
         why = wait_reason(delivery) or "due"
         at = delivery["next_attempt_at"]
         if at is None:
-            text = "on hold until resumed" if delivery["waiting_for"] == PAUSED else "next attempt once unblocked"
+            text = "next attempt once unblocked" if line is Interval.BLOCKED else "next attempt in its turn"
+            if delivery["waiting_for"] == PAUSED:
+                text = "on hold until resumed"
             yield Step(last.end, here, line, Milestone.NOW, Interval.NOTHING, (f"waiting: {why}", text))
         else:
             due = max(milliseconds_between(received_at, parse_timestamp(at)), last.end)

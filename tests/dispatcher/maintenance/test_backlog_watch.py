@@ -45,6 +45,11 @@ async def limited(database, request):
         yield SimpleNamespace(sql=store.sql, check=check, shown=shown, logged=logged, session=session, watch=watch)
 
 
+async def test_suggestion_drains_a_past_burst_in_a_minute(limited):
+    await limited.check()
+    assert "--rate 1 " in limited.logged[0].command
+
+
 async def test_notice_is_logged_once_per_episode(limited):
     for now in (0, FORGET_SECONDS - 1, FORGET_SECONDS + 1):
         await limited.check(now)

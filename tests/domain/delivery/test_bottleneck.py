@@ -19,6 +19,8 @@ THROTTLED = Backlog(
     parked=0,
     oldest_seconds=9,
     newest_seconds=0,
+    recent_per_second=100,
+    has_awaited_tokens=False,
     seconds_since_claim=0.05,
     tokens_after_claim=0.1,
     recent_failures=0,
@@ -41,6 +43,13 @@ def test_rate_limit_is_raised_above_the_arrival_rate():
     found = find(THROTTLED)
     assert (found.limit, found.value, found.backlog, found.drain_seconds) == (RATE, 10, 880, 88)
     assert found.command == f"{CHANGE} --rate 200 --burst 200"
+
+
+@pytest.mark.parametrize(("due", "recent", "rate"), [(5000, 0, 100), (5000, 2, 100), (5000, 40, 100), (400, 0, 20)])
+def test_import_is_not_taken_for_lasting_demand(due, recent, rate):
+    during = replace(THROTTLED, due=due, recent_per_second=1000)
+    found = find(replace(during, recent_per_second=recent), previous=find(during))
+    assert found.command == f"{CHANGE} --rate {rate} --burst {rate}"
 
 
 def test_concurrency_limit_drains_at_the_measured_rate():
@@ -79,6 +88,7 @@ def test_notice_outlasts_noise_but_not_a_real_change():
 
 CAUSES = {
     "a rare failure": (replace(THROTTLED, recent_failures=2), 0, RATE),
+    "a partly spent batch": (replace(THROTTLED, tokens_after_claim=3, has_awaited_tokens=True), 0, RATE),
     "a very low rate": (replace(THROTTLED, rate_per_second=0.01, seconds_since_claim=90), 0, RATE),
     "a bucket of one token": (replace(SLOW, burst=1, tokens_after_claim=0), 0, OWN),
     "a full endpoint on a full worker": (SLOW, 900, OWN),
@@ -113,8 +123,9 @@ def test_adaptive_endpoint_needs_another_worker_only_at_its_ceiling():
 
 
 def test_suggestions_stay_within_the_valid_ranges():
-    assert find(replace(THROTTLED, due=10**7)).command == f"{CHANGE} --rate 100000 --burst 100000 --max-in-flight 100"
-    assert find(replace(SLOW, due=10**7)).command == f"{CHANGE} --rate 100000 --burst 100000 --max-in-flight 256"
+    flood = {"due": 10**7, "recent_per_second": 10**6}
+    assert find(replace(THROTTLED, **flood)).command == f"{CHANGE} --rate 100000 --burst 100000 --max-in-flight 100"
+    assert find(replace(SLOW, **flood)).command == f"{CHANGE} --rate 100000 --burst 100000 --max-in-flight 256"
     crowded = replace(SLOW, leased=2)
     assert find(crowded, others=12_000, slots=6_000).command == "export RELAY_GLOBAL_CONCURRENCY=10000"
     assert find(crowded, others=20_000, slots=10_000).command == "export RELAY_WORKERS=3"

@@ -370,8 +370,11 @@ async def test_explicit_ack(harness, case):
 async def test_rate_limit(harness, case):
     await case.start(rate_per_second=0.01, burst=1)
     await succeed(harness)
-    await case.post()
-    await case.expect("rate_limit")
+    first, _ = await case.post(), await case.post()
+    (next_up,) = (await case.expect("rate_limit", "UTC", event=first))["deliveries"]
+    (behind,) = (await case.expect("rate_limit", without=["UTC"]))["deliveries"]
+    assert next_up["next_attempt_at"] is not None
+    assert (behind["waiting_for"], behind["next_attempt_at"]) == ("rate_limit", None)
 
 
 async def test_retry_after(harness, case):

@@ -78,9 +78,18 @@ async def test_event_after_a_backlog_needs_one_token(frozen):
     assert (len(claim.deliveries), claim.deferrals) == (1, 0)
 
 
-@pytest.mark.parametrize(("change", "claimed"), [("rate_per_second = 100", 10), ("burst = 1", 1)])
-async def test_changed_limit_applies_during_the_wait(frozen, change, claimed):
+@pytest.mark.parametrize(("rate", "burst", "claimed"), [(100, 20, 10), (10, 1, 1)])
+async def test_changed_limit_applies_during_the_wait(frozen, rate, burst, claimed):
     endpoint, _ = await start_wait(frozen)
-    await frozen.sql(f"update endpoints set {change}")
+    await frozen.sql("update endpoints set rate_per_second = $1, burst = $2", rate, burst)
     await advance_time(frozen, 0.1)
     assert len((await visit(frozen, endpoint)).deliveries) == claimed
+
+
+@pytest.mark.parametrize(("left", "seconds"), [(1, 0.1), (50, None)])
+async def test_svix_next_attempt_is_the_refill_or_unknown(frozen, left, seconds):
+    await start_wait(frozen, left=left)
+    assert await frozen.value(
+        "select date_part('epoch', after_rate_limit(endpoint_id, due_at) - now()) from deliveries"
+        " where status = 'pending' order by due_at desc limit 1"
+    ) == pytest.approx(seconds, abs=0.001)

@@ -144,7 +144,7 @@ class Rotation:
                 claimed and (self._queues.free_failing_slots(endpoint) or self._queues.credit(endpoint, now))
             )
             if awaits_tokens:
-                # The bucket refilled during the claim. That matters if it holds one token, because any delay wastes some.
+                # The bucket refilled during the claim. If it holds only one token, any delay lowers the rate.
                 self._await_tokens(endpoint, seconds - (claim_seconds if claimed == 1 else 0), claimed, now)
             elif seconds > 0:
                 if seconds <= self._horizon_seconds:

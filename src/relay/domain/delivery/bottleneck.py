@@ -26,6 +26,9 @@ FAILURE_WINDOW_SECONDS, MAX_FAILURE_SHARE, MAX_ONGOING_FAILURE_SHARE = 10.0, 0.2
 HEADROOMS = (2.0, 1.25, 3.2)
 """Multiples of the demand. A new command allows the first, and a previous command stays if it matches any."""
 
+TARGET_DRAIN_SECONDS = (60.0, 120.0, 20.0)
+"""How soon a command drains a backlog that has stopped growing. The values are used like `HEADROOMS`."""
+
 BUSY, FULL = 0.7, 0.9
 """The use of a concurrency limit at which it can be the cause, and at which it certainly is.
 
@@ -54,8 +57,12 @@ class Backlog:
     parked: int
     oldest_seconds: float
     newest_seconds: float
+    # The arrival rate in the last quarter of the backlog's age.
+    recent_per_second: float
     seconds_since_claim: float
     tokens_after_claim: float
+    # Whether the bucket was empty within the last second. A batch of tokens can take several claims to spend.
+    has_awaited_tokens: bool
     recent_failures: int
     leased: int
     # How long the latest successful deliveries were leased, and how much of that their requests took, on average.
@@ -98,7 +105,7 @@ def find_bottleneck(backlog: Backlog, workers: Workers, previous: BacklogLimited
     drains_soon = size / per_second < (MIN_DRAIN_SECONDS if is_growing or is_ongoing else MIN_SHRINKING_DRAIN_SECONDS)
     if is_failing or is_stalled or drains_soon:
         return None
-    commands = [_remedy(limit, backlog, workers, target=each * max(arrivals, per_second)) for each in HEADROOMS]
+    commands = [_remedy(limit, backlog, workers, target=each) for each in _targets(backlog, arrivals, per_second)]
     return BacklogLimited(
         consumer=backlog.name,
         endpoint_id=ids.write(ids.ENDPOINT, backlog.endpoint),
@@ -109,6 +116,16 @@ def find_bottleneck(backlog: Backlog, workers: Workers, previous: BacklogLimited
         drain_seconds=math.ceil(size / per_second),
         command=previous.command if previous and previous.command in commands else commands[0],
     )
+
+
+def _targets(backlog: Backlog, arrivals: float, per_second: float) -> list[float]:
+    """Return the sends per second that a command may allow. A new command allows the first."""
+    recent, size = backlog.recent_per_second, backlog.due + backlog.parked
+    if recent <= per_second:
+        return [max(recent + size / each, 2 * per_second) for each in TARGET_DRAIN_SECONDS]
+    # The average is steadier than the recent rate, but an earlier burst inflates it.
+    demand = recent if arrivals > 2 * recent else max(arrivals, per_second)
+    return [each * demand for each in HEADROOMS]
 
 
 def _is_behind(backlog: Backlog, limit: BacklogLimit) -> bool:
@@ -125,7 +142,8 @@ def _exhausted_limit(backlog: Backlog, workers: Workers) -> BacklogLimit | None:
     ceiling = workers.slots // 2
     slots = min(backlog.max_in_flight, ceiling)
     # Every claim empties a small bucket, so also check that the slots could sustain the rate.
-    if backlog.tokens_after_claim < 1 and backlog.rate_per_second * backlog.request_seconds < slots * workers.count:
+    is_empty = backlog.tokens_after_claim < 1 or backlog.has_awaited_tokens
+    if is_empty and backlog.rate_per_second * backlog.request_seconds < slots * workers.count:
         return BacklogLimit.RATE_LIMIT
     # A lease outlasts its request, and by far if Relay is short of CPU time. More slots would not help then.
     requests_per_lease = min(backlog.request_seconds / backlog.lease_seconds, 1)

@@ -94,6 +94,7 @@ _WAITS: Mapping[object, str] = {
     "order": "Events are sent in order, and another event must be delivered first.",
     "breaker": "Deliveries to this endpoint keep failing, so we are waiting before we try again.",
     "retry_after": "Your endpoint asked us to slow down, so we are waiting.",
+    "rate_limit": "This endpoint has reached its rate limit, so the event is waiting for its turn.",
 }
 
 

@@ -361,7 +361,7 @@ def _wait_ends(delivery: DeliveryView) -> str:
 
 def _waiting(delivery: DeliveryView, facts: DeliveryEvidence) -> _Finding:
     """Examine a pending delivery to an active endpoint. Of its own delay and a limit, the longer one is the cause."""
-    at = format_timestamp((next_attempt_at(delivery) or delivery.due_at).isoformat())
+    at = format_timestamp((next_attempt_at(delivery) or delivery.held_until or delivery.due_at).isoformat())
     if waiting_for(delivery) == WAITS_FOR_SCHEDULE:
         action = "A pull consumer can receive it from" if facts.is_pull else "It will be sent at"
         exception = ", unless a newer event replaces it" if facts.is_replaceable else ""
@@ -375,6 +375,9 @@ def _waiting(delivery: DeliveryView, facts: DeliveryEvidence) -> _Finding:
     if limit == Code.BREAKER:
         probe = "A probe is in progress." if facts.breaker == "half_open" else f"The next probe is due at {at}."
         return _Finding(Code.BREAKER, describe_limit(Code.BREAKER), probe)
+    if limit and until and delivery.is_behind_backlog:
+        resumes = "" if limit == Code.RATE_LIMIT else f"Sending continues at {at}."
+        return _Finding(Code(limit), describe_limit(limit), _join(resumes, "Other deliveries are ahead of this one."))
     if limit and until:
         return _Finding(Code(limit), describe_limit(limit), f"Sending continues at {at}.")
     return _due(limit, facts)

@@ -73,7 +73,7 @@ class DeliveryShown(ResponseModel):
     next_attempt_at: Timestamp | None = Field(
         description=(
             "When the next attempt is due. Null if no attempt is scheduled, or if it is unknown when the endpoint "
-            "will be available."
+            "will be available, as behind a rate-limited backlog."
         )
     )
     scheduled_for: Timestamp | None = Field(None, description=_SCHEDULED_HELP)

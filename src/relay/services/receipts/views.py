@@ -140,6 +140,8 @@ def next_attempt_at(view: DeliveryView) -> datetime | None:
     """Return when the delivery can next be sent, or None if no attempt is scheduled or the time is unknown."""
     if view.status is not DeliveryStatus.PENDING or view.endpoint_state is not EndpointState.ACTIVE or view.awaited:
         return None
+    if view.is_behind_backlog:
+        return None
     if view.state is DeliveryState.SCHEDULED:
         return max(filter(None, (view.scheduled_for, view.held_until)))
     if view.held_reason in (DeferralReason.ENDPOINT_CONCURRENCY, WAITS_FOR_CAPACITY):

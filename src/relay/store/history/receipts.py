@@ -56,6 +56,7 @@ class DeliveryView:
         was_received: Whether the endpoint returned a 2xx that did not count as an ack. A re-drive resets this.
         held_reason: Why sending to the endpoint is blocked, or None if it is not.
         held_until: When that block ends.
+        is_behind_backlog: Whether earlier deliveries will use up the rate limit when the endpoint next sends.
         event_id: The event's id. Like `event_type` and `is_test`, it is set only in an endpoint's list.
     """
 
@@ -87,6 +88,7 @@ class DeliveryView:
     awaited: AwaitedEvent | None = None
     script_runs: tuple[ScriptRun, ...] = ()
     history_omitted: bool = False
+    is_behind_backlog: bool = False
     cancellation: Cancellation | None = None
 
     @property
@@ -284,7 +286,7 @@ def delivery_views(rows: Sequence[asyncpg.Record]) -> tuple[DeliveryView, ...]:
 
 def _computed_fields(row: asyncpg.Record) -> dict[str, object]:
     awaited = row["awaited"]
-    state, scheduled_for = row["state_and_schedule"]
+    state, scheduled_for, is_behind_backlog = row["state_and_schedule"]
     # The SQL function `shown_reason` has the same rule.
     has_other_source = row["dead_reason"] == DeadReason.ENDPOINT_REMOVED and not row["endpoint_removed"]
     reason = DeadReason.SOURCE_CHANGED if has_other_source else row["dead_reason"]
@@ -294,6 +296,7 @@ def _computed_fields(row: asyncpg.Record) -> dict[str, object]:
         "was_received": row["received_at"] is not None,
         "endpoint_state": row["endpoint_status"],
         "scheduled_for": scheduled_for,
+        "is_behind_backlog": is_behind_backlog,
         "state": DeliveryState(state),
         "is_test": row.get("is_test"),
         "event_id": row.get("event_id"),

@@ -6,7 +6,8 @@
 -- Measure the largest backlogs of accepting endpoints. Organizations take turns, so that one cannot hide the others'.
 -- include: pending_queue
 , largest as materialized (
-    select a.*, b.*, o.parked
+    select a.*, b.*, o.parked,
+           case when o.parked > b.due then o.per_second else recent.per_second end as recent_per_second
     from pending_queue q
     cross join lateral (
         (select d.endpoint_id from deliveries d
@@ -20,7 +21,9 @@
     ) enough
     cross join lateral (
         select e.id as endpoint, e.revision, e.name, e.tenant, e.rate_per_second, e.burst, e.max_in_flight,
-               s.tokens as tokens_after_claim, date_part('epoch', now() - s.tokens_at) as seconds_since_claim
+               s.tokens as tokens_after_claim, date_part('epoch', now() - s.tokens_at) as seconds_since_claim,
+               exists (select from unnest(s.past_blocks) p
+                       where p.reason = 'rate_limit' and p.until > now() - interval '1 second') as has_awaited_tokens
         from (select * from endpoints e0 where e0.id = enough.endpoint_id offset 0) e, state_of(enough.endpoint_id) s
         where is_accepting(e, s) and s.tokens is not null and s.tokens_at is not null offset 0
     ) a
@@ -31,20 +34,34 @@
               where d0.status = 'pending' and d0.endpoint_id = a.endpoint and d0.due_at <= now() order by d0.due_at) d
     ) b
     cross join lateral (
+        -- Arrivals are recent in the last quarter of the backlog's age, and for at least a second.
+        select count(*) / greatest(b.oldest_seconds / 4, 1) as per_second
+        from (select from deliveries d
+              where d.status = 'pending' and d.endpoint_id = a.endpoint
+                and d.due_at between now() - greatest(b.oldest_seconds / 4, 1) * interval '1 second' and now()
+              order by d.due_at) d
+    ) recent
+    cross join lateral (
         -- A key that waits for a retry, an ack or a dead letter is not delayed by a limit.
-        select count(*) as parked
+        -- A parked delivery has no due time, so its ID gives its age.
+        select array_agg(date_part('epoch', now())
+                         - ('x' || left(replace(behind.id::text, '-', ''), 12))::bit(48)::bigint / 1e3) as ages
         from ((select d.order_key from deliveries d
                where d.status = 'pending' and d.endpoint_id = a.endpoint and d.due_at <= now() order by d.due_at)
               union
               select d.order_key from deliveries d
               where d.status = 'in_flight' and d.endpoint_id = a.endpoint and d.lease_until > now()) moving
         cross join lateral (
-            select d.due_at from deliveries d
+            select d.id, d.due_at from deliveries d
             where d.endpoint_id = a.endpoint and d.order_key = moving.order_key
               and d.status in ('pending', 'in_flight', 'dead') offset 0
         ) behind
         where behind.due_at = parked_at()
           and (select e.ordering <> 'none' from endpoints e where e.id = a.endpoint)
+    ) ordered
+    cross join lateral (
+        select count(*) as parked, count(*) filter (where p.age <= p.recent) / max(p.recent) as per_second
+        from (select age, greatest(max(age) over () / 4, 1) as recent from unnest(ordered.ages) age) p
     ) o
     order by row_number() over (
         partition by (select coalesce(t.parent, t.id) from tenants t where t.id = a.tenant) order by b.due + o.parked desc

@@ -90,7 +90,8 @@ order by case when $is_ascending then a.id end, a.id desc;
 -- name: attempted_endpoints
 -- parameters: tenant, receipt, low endpoint id, high endpoint id, is ascending, limit
 -- index: deliveries_pkey, delivery_attempts_pkey, endpoints_pkey
-select d.endpoint_id, a.is_success, planned_attempt(d.status, d.due_at, d.scheduled_for) as next_attempt
+select d.endpoint_id, a.is_success,
+       after_rate_limit(d.endpoint_id, planned_attempt(d.status, d.due_at, d.scheduled_for)) as next_attempt
 from (
     select d0.* from deliveries d0
     where d0.id between overlay($2::uuid::text placing '00000000' from 29)::uuid

@@ -85,7 +85,7 @@ select (select s.receipt_id from seen s where s.scan_order = $window::bigint) as
 select m.found, m.id, m.event_id, m.type, m.channels, tags_of(m.forwarded) as tags, m.deliver_at,
        case when $3::bigint is not null then m.payload end as payload,
        case when d.canceled_at is null then d.status::text else 'canceled' end as status,
-       planned_attempt(d.status, d.due_at, d.scheduled_for) as next_attempt
+       after_rate_limit($4::uuid, planned_attempt(d.status, d.due_at, d.scheduled_for)) as next_attempt
 from (
     select w.ordinal, w.id, r.deliver_at, j.*, count(*) over () as found,
            sum(octet_length(j.payload)) over (order by w.ordinal) - octet_length(j.payload) as bytes_before

@@ -5,3 +5,10 @@ returns timestamptz language sql stable as $$
                 when p_due_at <> parked_at() then p_due_at
                 when p_scheduled_for > now() then p_scheduled_for end
 $$;
+
+-- Return when the endpoint's rate limit allows a planned attempt, or null if that is unknown.
+create or replace function after_rate_limit(p_endpoint uuid, p_planned timestamptz) returns timestamptz
+language sql stable strict as $$
+    select greatest(p_planned, refilled_at(e, s)) from endpoints e, state_of(p_endpoint) s
+    where e.id = p_endpoint and not is_behind_backlog(p_endpoint, p_planned)
+$$;
