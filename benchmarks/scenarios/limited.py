@@ -45,13 +45,15 @@ async def measure(
     relay.version = replace(relay.version, single_process=single_process)
     await relay.start()
     receivers = Receivers(relay)
-    await relay.add_endpoint(receivers.url(), rate_per_second=rate, burst=burst, max_in_flight=max_in_flight)
+    endpoint = await relay.add_endpoint(receivers.url(), rate_per_second=rate, burst=burst, max_in_flight=max_in_flight)
     traffic, seconds = Traffic(relay, receivers), relay.seconds(60)
     quiet = await traffic.load().open_loop(evenly(QUIET_RATE, relay.seconds(15)))
     await traffic.settle(quiet)
     latency = latencies(quiet, receivers.arrivals())["post to arrival p50, ms"]
 
-    await traffic.load().closed_loop(events=burst + math.ceil(rate * (1.2 * seconds + 3 * WARM_UP_SECONDS)))
+    await relay.call("PATCH", f"/v1/endpoints/{endpoint}", {"rate_per_second": 0.001})
+    await traffic.load().closed_loop(events=2 * burst + math.ceil(rate * (seconds + 5 * WARM_UP_SECONDS)))
+    await relay.call("PATCH", f"/v1/endpoints/{endpoint}", {"rate_per_second": rate})
     await asyncio.sleep(WARM_UP_SECONDS)
     meter, before = await Meter.start(relay), receivers.counts().arrived
     await (traffic.load().open_loop(evenly(rate, seconds)) if is_arriving else asyncio.sleep(seconds))
