@@ -286,9 +286,9 @@ async def test_claim_reports_what_it_left_at_each_endpoint(harness: Harness) -> 
     await harness.sql("update deliveries set due_at = now() + interval '1 hour' where receipt_id = $1", second)
     left = (await harness.claim(batch=12, busy={full: 3})).remainders
     assert finished not in left
-    assert (left[full].seconds <= 0, *left[full][1:]) == (True, 2, DeferralReason.ENDPOINT_CONCURRENCY)
-    assert (left[deep].seconds <= 0, *left[deep][1:]) == (True, 3, None)
-    assert left[later] == (pytest.approx(3_600, abs=100), 1, None)
+    assert (left[full].seconds <= 0, *left[full][1:]) == (True, 2, DeferralReason.ENDPOINT_CONCURRENCY, False)
+    assert (left[deep].seconds <= 0, *left[deep][1:]) == (True, 3, None, False)
+    assert left[later] == (pytest.approx(3_600, abs=100), 1, None, False)
 
 
 @pytest.mark.parametrize("is_one_blocked", [False, True])
