@@ -22,7 +22,7 @@ from unnest($2::uuid[]) as w (id)
 cross join lateral (
     select * from endpoints e0 where e0.id = w.id and e0.tenant = $1 and e0.removed_at is null offset 0
 ) e
-cross join lateral (select * from endpoint_state s0 where s0.endpoint_id = e.id offset 0) s
+cross join lateral state_of(e.id) s
 cross join lateral count_pending(e.id, $3) p;
 
 -- name: endpoint_summaries

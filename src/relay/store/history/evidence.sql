@@ -24,7 +24,7 @@ select d.id, is_pulled(e.transport) as is_pull, e.status_reason as state_reason,
 from unnest($2::uuid[], $3::uuid[]) as w (id, awaited)
 cross join lateral (select * from deliveries d0 where d0.id = w.id offset 0) d
 cross join lateral (select * from endpoints e0 where e0.id = d.endpoint_id offset 0) e
-cross join lateral (select * from endpoint_state s0 where s0.endpoint_id = d.endpoint_id offset 0) s
+cross join lateral state_of(d.endpoint_id) s
 where d.tenant = $1;
 
 -- name: skipped_subscriptions

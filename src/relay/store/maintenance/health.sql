@@ -191,7 +191,7 @@ left join lateral (
     select case when e.status = 'active' and e.removed_at is null and not is_pulled(e.transport)
                      and (s.failing_since is null or not is_customer(e.tenant)) and not is_full(s)
                 then lag_since(e, s, l.due_at) end as lag_since
-    from endpoints e join endpoint_state s on s.endpoint_id = e.id
+    from endpoints e cross join lateral state_of(e.id) s
     where e.id = l.endpoint_id and l.due_at < parked_at()
     offset 0
 ) g on true;

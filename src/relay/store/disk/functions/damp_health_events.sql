@@ -14,16 +14,17 @@ begin
     for event in select jsonb_array_elements(p_events) loop
         if event ->> 'type' in ('relay.endpoint.failing', 'relay.endpoint.recovered') then
             endpoint := event ->> 'endpoint_id';
-            select s.withheld_event into withheld from endpoint_state s where s.endpoint_id = endpoint;
+            select s.withheld_event into withheld from state_of(endpoint) s;
             if not keeps_history() then
                 -- Also date an event that is published now, so that a recovery in the same batch does not precede it.
                 event := event || jsonb_build_object('occurred_at', api_timestamp(clock_timestamp()));
                 -- Describe the delivery now, because pruning may delete it first.
                 update endpoint_state s set withheld_event = event || describe_delivery((event ->> 'delivery_id')::uuid)
-                where s.endpoint_id = endpoint;
+                where s.endpoint_id = endpoint and s.claimed_second >= claimed_second_of(endpoint);
                 continue when withheld is not null or event ->> 'type' = 'relay.endpoint.recovered';
             elsif withheld is not null then
-                update endpoint_state s set withheld_event = null where s.endpoint_id = endpoint;
+                update endpoint_state s set withheld_event = null
+                where s.endpoint_id = endpoint and s.claimed_second >= claimed_second_of(endpoint);
                 if withheld ->> 'type' = 'relay.endpoint.recovered' then
                     published := published || withheld;
                 end if;

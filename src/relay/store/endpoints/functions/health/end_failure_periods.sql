@@ -20,14 +20,15 @@ begin
         if locked_by_apply(array[acked.endpoint_id]) <> '{}' then
             raise exception using errcode = 'lock_not_available', message = 'an apply is changing the endpoint';
         end if;
+        perform lock_states(array[acked.endpoint_id]);
         -- As in track_endpoint_health, the delivery of an operational event causes no report.
         select s.failing_reported_at is not null and not acked.is_operational into is_reported
-        from endpoint_state s where s.endpoint_id = acked.endpoint_id for no key update;
+        from state_of(acked.endpoint_id) s;
         update endpoint_state s
         set failing_since = null, failed_attempts = null, failed_delivery = null,
             first_failed_at = null, last_error = null,
             failing_reported_at = case when not is_reported then s.failing_reported_at end
-        where s.endpoint_id = acked.endpoint_id;
+        where s.endpoint_id = acked.endpoint_id and s.claimed_second >= claimed_second_of(acked.endpoint_id);
         if is_reported then
             events := events || jsonb_build_object(
                 'type', 'relay.endpoint.recovered', 'endpoint_id', acked.endpoint_id, 'delivery_id', acked.id);

@@ -8,6 +8,10 @@ $$;
 create or replace function refresh_last_response(p_endpoints uuid[]) returns void language plpgsql as $$ begin
     update endpoint_state s set answered_at = now()
     where s.ctid = any (array(
-        select q.ctid from endpoint_state q
-        where q.endpoint_id = any (p_endpoints) and q.failing_since is null for no key update skip locked));
+        select locked.ctid from (select distinct unnest(p_endpoints) as id) e
+        cross join lateral (
+            select q.ctid from endpoint_state q
+            where q.endpoint_id = e.id and q.claimed_second >= claimed_second_of(e.id) and q.failing_since is null
+            for no key update skip locked
+        ) locked));
 end $$;

@@ -22,7 +22,7 @@ begin
         select t.endpoint_id, array_agg(p_observations[t.ordinality] order by t.ordinality) as observations
         from unnest(p_observations) with ordinality t group by t.endpoint_id order by t.endpoint_id
     loop
-        select k.* into old_state from endpoint_state k where k.endpoint_id = batch.endpoint_id;
+        select k.* into old_state from state_of(batch.endpoint_id) k;
         s := old_state;
         foreach o in array batch.observations loop
             if o.is_success then
@@ -50,7 +50,7 @@ begin
             failing_reported_at = s.failing_reported_at, last_failed_at = s.last_failed_at,
             failing_receipt = s.failing_receipt, outage_since = s.outage_since,
             first_failed_at = s.first_failed_at, last_error = s.last_error, newest_first_until = s.newest_first_until
-        where k.endpoint_id = batch.endpoint_id;
+        where k.endpoint_id = batch.endpoint_id and k.claimed_second >= old_state.claimed_second;
     end loop;
     return events;
 end $$;

@@ -17,9 +17,8 @@ begin
     where d.lease_token = o.token and not is_test_receipt(d.receipt_id);
 
     skipped := locked_by_apply(endpoint_ids);
-    tracked := array(select s.endpoint_id from endpoint_state s
-                     where s.endpoint_id = any (endpoint_ids) and s.endpoint_id <> all (skipped)
-                     order by s.endpoint_id for no key update);
+    tracked := array(select e.id from unnest(endpoint_ids) as e (id) where e.id <> all (skipped));
+    perform lock_states(tracked);
     events := track_endpoint_health(array(select f from unnest(failures) f where f.endpoint_id = any (tracked)));
     if events <> '[]' then
         perform append_operational_events(events);

@@ -17,7 +17,7 @@ begin
         select t.endpoint_id, array_agg(t order by t.ordinal) as attempts from unnest(p_attempts) t
         where t.endpoint_id = any (p_endpoints) group by t.endpoint_id order by t.endpoint_id
     loop
-        select k.* into old_state from endpoint_state k where k.endpoint_id = batch.endpoint_id;
+        select k.* into old_state from state_of(batch.endpoint_id) k;
         continue when not found;
         s := old_state;
         foreach a in array batch.attempts loop
@@ -39,7 +39,7 @@ begin
             cooldown_until = s.cooldown_until, probe_token = s.probe_token, probe_until = s.probe_until,
             probe_requests = s.probe_requests, answered_at = s.answered_at, recovered_at = s.recovered_at,
             probes_new_events = s.probes_new_events
-        where k.endpoint_id = batch.endpoint_id;
+        where k.endpoint_id = batch.endpoint_id and k.claimed_second >= old_state.claimed_second;
 
         -- A failed early probe starts no cooldown, so there is nothing to report.
         continue when s.breaker = 'open' and s.cooldown_until = old_state.cooldown_until;

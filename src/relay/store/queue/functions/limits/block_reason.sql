@@ -3,5 +3,5 @@
 -- Queries call this as a computed column: `e.block_reason`.
 create or replace function block_reason(e endpoints) returns text language sql stable as $$
     select coalesce(blocking_limit(e, s, true, now()), case when is_full(s) then 'endpoint_concurrency' end)
-    from endpoint_state s where s.endpoint_id = e.id
+    from state_of(e.id) s
 $$;

@@ -16,9 +16,7 @@ begin
     breakers := '{}'; blocked := '{}'; events := '[]';
     if endpoint_ids.troubled <> '{}' then
         holds := requested_holds(attempts, endpoint_ids.troubled);
-        perform from endpoint_state s
-        where s.endpoint_id = any (endpoint_ids.troubled || array(select h.endpoint_id from unnest(holds) h))
-        order by s.endpoint_id for no key update;
+        perform lock_states(endpoint_ids.troubled || array(select h.endpoint_id from unnest(holds) h));
 
         breakers := update_breakers(endpoint_ids.troubled, attempts, p_policy);
         blocked := hold_endpoints(holds);

@@ -48,7 +48,7 @@ begin
         update endpoint_state s
         set held_until = greatest(s.held_until, ends_at),
             held_reason = case when s.held_until >= ends_at then s.held_reason else 'retry_after' end
-        where s.endpoint_id = hold.endpoint_id;
+        where s.endpoint_id = hold.endpoint_id and s.claimed_second >= claimed_second_of(hold.endpoint_id);
         held := held || hold.endpoint_id;
     end loop;
     return held;

@@ -23,7 +23,7 @@ begin
     select coalesce(array_agg(s.endpoint_id) filter (where not is_healthy(s)), '{}'),
            array_agg(s.endpoint_id) filter (where is_healthy(s) and is_last_response_stale(s, now()))
     into unhealthy, stale
-    from endpoint_state s where s.endpoint_id = any (p_endpoints);
+    from unnest(p_endpoints) as e (id) cross join lateral state_of(e.id) s;
 
     with delivered as (
         update deliveries d
