@@ -14,10 +14,13 @@ from typing import Any
 
 import asyncpg
 import httpx
+import psutil
 
 from benchmarks.progress import progress
 from benchmarks.versions import Version
 from relay.embedded import running_dsn
+from relay.embedded.credentials import SUPERUSER, read_credentials
+from relay.embedded.layout import ServerPaths
 from relay.embedded.replication.replicas import EmbeddedReplicas
 from relay.store.encryption.vault import new_key
 from relay.tools.loadtest.generator.client import encode_request
@@ -26,13 +29,15 @@ from relay.tools.loadtest.processes import ChildProcess
 from relay.tools.loadtest.scenarios.steady import free_port, wait_until_ready
 
 GATEWAY_WORKERS, DISPATCHER_WORKERS = 1, 2
-SINGLE_PROCESS = "one process"
+SINGLE_PROCESS, UP = "one process", "relay up"
 NEEDS_PROCESSES = "this scenario needs separate processes. Omit --single-process."
 TIMEOUT_SECONDS = 600.0
 MIN_SECONDS = 0.5
 COUNTING = Path(__file__).with_name("counting")
 UNLIMITED = {"rate_per_second": 100_000, "burst": 100_000, "max_in_flight": MAX_IN_FLIGHT}
 
+_LOAD_EXTENSION = "alter system set shared_preload_libraries = pg_stat_statements"
+_CREATE_EXTENSION = "create schema bench; create extension pg_stat_statements schema bench"
 _CATALOGS = """
 select string_agg(oid::regclass::text, ', ') from pg_class
 where relnamespace = 'pg_catalog'::regnamespace and relkind = 'r' and not relisshared
@@ -58,6 +63,8 @@ class Deployment:
     url: str = ""
     key: str = ""
     services: dict[str, ChildProcess] = field(default_factory=dict)
+    embedded_pid: int | None = None
+    """The process ID of the PostgreSQL server that runs below `relay up`, after `up`."""
 
     def count(self, full_size: int) -> int:
         return math.ceil(full_size * self.scale)
@@ -86,6 +93,27 @@ class Deployment:
                 self.start_dispatcher(dispatchers)
             self.services["gateway"] = self.stack.enter_context(self.env.gateway(bind, gateways))
         await self.wait_until_ready("/readyz" if dispatchers else "/healthz")
+
+    async def up(self, **settings: str) -> None:
+        """Start a plain `relay up`, which creates its own database. Connect `sql` and `monitor` to that one."""
+        bind, data = f"127.0.0.1:{free_port()}", self.env.directory / "up"
+        settings |= {"RELAY_BIND": bind, "RELAY_METRICS_BIND": "127.0.0.1:0"}
+        settings |= dict.fromkeys(("DATABASE_URL", "RELAY_SECRET_KEYS", "RELAY_LOG_LEVEL"), "")
+        self.url = f"http://{bind}"
+        self.services[UP] = self.stack.enter_context(self.env.command("up", "--data", str(data), **settings))
+        await wait_until_ready(bind, self.services[UP], path="/readyz")
+        password = read_credentials(ServerPaths(data, "r1").credentials).superuser.expose()
+        self.sql = await _connect(self.stack, running_dsn(data))
+        self.monitor = await _connect(self.stack, running_dsn(data), user=SUPERUSER, password=password)
+        self.embedded_pid = psutil.Process(self.sql.get_server_pid()).ppid()
+
+    async def up_for_meter(self, **settings: str) -> None:
+        """Start `relay up` twice, because counting statements takes a restart. Only the second gets `settings`."""
+        await self.up()
+        await self.monitor.execute(_LOAD_EXTENSION)
+        await self.stop(UP)
+        await self.up(**settings)
+        await self.monitor.execute(_CREATE_EXTENSION)
 
     def start_dispatcher(self, workers: int = DISPATCHER_WORKERS) -> None:
         self.services["dispatcher"] = self.stack.enter_context(self.env.dispatcher(workers))
@@ -158,15 +186,15 @@ async def _start_postgres(
     servers.start()
     async with contextlib.AsyncExitStack() as setup:
         superuser = await _connect(setup, servers.superuser_dsn("r1"))
-        await superuser.execute("alter system set shared_preload_libraries = pg_stat_statements")
+        await superuser.execute(_LOAD_EXTENSION)
     servers.stop()
     servers.start()
     return BenchEnvironment(servers, running_dsn(data), directory, progress)
 
 
-async def _connect(stack: contextlib.AsyncExitStack, dsn: str, database: str | None = None) -> asyncpg.Connection:
+async def _connect(stack: contextlib.AsyncExitStack, dsn: str, **options: str) -> asyncpg.Connection:
     connection = await asyncpg.connect(
-        dsn, database=database, command_timeout=TIMEOUT_SECONDS, server_settings={"timezone": "UTC"}
+        dsn, command_timeout=TIMEOUT_SECONDS, server_settings={"timezone": "UTC"}, **options
     )
     stack.push_async_callback(connection.close)
     return connection
@@ -190,7 +218,7 @@ async def deploy(
         # An inherited PYTHONPATH could make both versions import the same code.
         env.settings |= {"PYTHONPATH": "", "PYTHONDONTWRITEBYTECODE": ""}
         sql = await _connect(stack, env.dsn)
-        monitor = await _connect(stack, env.superuser_dsn, await sql.fetchval("select current_database()"))
+        monitor = await _connect(stack, env.superuser_dsn, database=await sql.fetchval("select current_database()"))
         http = await stack.enter_async_context(httpx.AsyncClient(trust_env=False, timeout=TIMEOUT_SECONDS))
         relay = Deployment(version, env, sql, monitor, http, stack, scale)
         try:
@@ -198,7 +226,7 @@ async def deploy(
                 relay.key, env.settings["RELAY_SECRET_KEYS"] = snapshot.key, snapshot.encryption_key
             else:
                 await relay.migrate(version)
-                await monitor.execute("create schema bench; create extension pg_stat_statements schema bench")
+                await monitor.execute(_CREATE_EXTENSION)
             # Otherwise, autovacuum would clean up after the migrations during a measurement.
             await sql.execute(f"vacuum (analyze) {await sql.fetchval(_CATALOGS)}")
             if count_calls:

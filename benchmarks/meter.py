@@ -12,7 +12,7 @@ from pathlib import Path
 
 import psutil
 
-from benchmarks.deployment import Deployment
+from benchmarks.deployment import UP, Deployment
 from relay.tools.loadtest.measurement.cpu import tree, tree_seconds
 
 Figures = dict[str, float]
@@ -60,6 +60,9 @@ class Meter:
 
 def _cpu_seconds(relay: Deployment) -> dict[str, float]:
     services = {name: tree_seconds(service.pid) for name, service in sorted(relay.services.items(), reverse=True)}
+    if relay.embedded_pid:
+        postgres = tree_seconds(relay.embedded_pid)
+        return {UP: services[UP] - postgres, "PostgreSQL": postgres}
     return {**services, "PostgreSQL": relay.env.postgres_seconds()}
 
 

@@ -5,17 +5,11 @@ Other scenarios measure a database that the benchmark has prepared. Here, the me
 
 import time
 
-import asyncpg
-
 from benchmarks.deployment import Deployment
 from benchmarks.load import evenly
 from benchmarks.meter import Figures
 from benchmarks.receivers import Receivers
 from benchmarks.traffic import LIGHT_RATE, Traffic, arrival_times, latencies
-from relay.embedded import running_dsn
-from relay.embedded.credentials import SUPERUSER, read_credentials
-from relay.embedded.layout import ServerPaths
-from relay.tools.loadtest.scenarios.steady import free_port
 
 LATE_SECONDS = 0.05
 
@@ -26,25 +20,18 @@ where object = 'wal' and context = 'init' and backend_type <> 'standalone backen
 
 
 async def measure(relay: Deployment) -> Figures:
-    receivers, bind, started = Receivers(relay), f"127.0.0.1:{free_port()}", time.monotonic()
-    settings = {"DATABASE_URL": "", "RELAY_BIND": bind, "RELAY_METRICS_BIND": "127.0.0.1:0", "RELAY_LOG_LEVEL": "info"}
-    data = relay.env.directory / "up"
-    up = relay.env.command("up", "--data", str(data), **settings)
-    relay.url, relay.services["gateway"] = f"http://{bind}", relay.stack.enter_context(up)
-    await relay.wait_until_ready()
+    receivers, started = Receivers(relay), time.monotonic()
+    await relay.up()
     ready = time.monotonic()
-    password = read_credentials(ServerPaths(data, "r1").credentials).superuser.expose()
-    monitor = await asyncpg.connect(running_dsn(data), user=SUPERUSER, password=password)
-    relay.stack.push_async_callback(monitor.close)
-    await monitor.execute("alter system set track_wal_io_timing = on")
-    await monitor.execute("select pg_reload_conf()")
+    await relay.monitor.execute("alter system set track_wal_io_timing = on")
+    await relay.monitor.execute("select pg_reload_conf()")
     await relay.add_endpoint(receivers.url())
     traffic = Traffic(relay, receivers)
     events = await traffic.load().open_loop(evenly(LIGHT_RATE, relay.seconds(20)))
     await traffic.settle(events)
     arrivals = receivers.arrivals()
     delays = [at - event.posted_at for event, at in zip(events, arrival_times(events, arrivals), strict=True)]
-    segments, creation_ms = await monitor.fetchrow(_WAL_CREATION)
+    segments, creation_ms = await relay.monitor.fetchrow(_WAL_CREATION)
     return latencies(events, arrivals) | {
         "worst arrival in the first second, ms": 1000 * max(delays[:LIGHT_RATE]),
         "worst arrival afterward, ms": 1000 * max(delays[LIGHT_RATE:], default=0),
