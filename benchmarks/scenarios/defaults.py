@@ -49,7 +49,6 @@ async def _add_organization(relay: Deployment, notices: Receivers) -> None:
     relay.key = (await relay.call("POST", "/v1/keys", {"name": "organization", "scopes": ["admin"]}))["secret"]
     await relay.call("POST", "/v1/endpoints", {"url": notices.url(), "event_types": ["relay.notice"]})
     await relay.call("POST", "/v1/endpoints", {"url": notices.refusing_url, "event_types": ["report.ready"]})
-    await relay.call("POST", "/v1/events", {"type": "report.ready"})
 
 
 async def _add_customer(relay: Deployment, receivers: Receivers, customer: int) -> None:
@@ -84,6 +83,7 @@ async def measure(relay: Deployment) -> Figures:
     await _add_organization(relay, notices)
     for first in range(0, len(CUSTOMERS), 10):
         await asyncio.gather(*(_add_customer(relay, receivers, each) for each in CUSTOMERS[first : first + 10]))
+    await relay.call("POST", "/v1/events", {"type": "report.ready"})  # Its failure is reported in two minutes.
 
     times, customers = zip(*schedule(), strict=True)
     traffic = Traffic(relay, receivers, headers=lambda number: as_customer(customers[number]))
