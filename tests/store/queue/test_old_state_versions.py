@@ -35,6 +35,9 @@ def operations(world, claimed):
         "signing failure": partial(world.queue.track_signing_failures, [(claimed.id, claimed.lease_token)]),
         "ack": partial(fetch, "ack_deliveries", [TENANT], [claimed.receipt_id], ids, [None]),
         "claim": world.claim,
+        "release": partial(world.queue.release, [(claimed.id, claimed.lease_token)]),
+        "capacity wait": partial(fetch, "mark_capacity_waits", [claimed.endpoint_id]),
+        "rewind": partial(fetch, "rewind_queues", [claimed.endpoint_id], [datetime.now(UTC)]),
         "queue": partial(fetch, "endpoint_queues", TENANT, [claimed.endpoint_id], 100),
         "diagnosis": partial(fetch, "delivery_evidence", TENANT, ids, [None], datetime.now(UTC), 60),
         "lag": partial(fetch, "measure_lag", FIRST_ENDPOINT, 100),
@@ -63,7 +66,8 @@ async def count_buffers(harness, connection, claimed):
     ],
     ids=["healthy", "failing"],
 )
-async def test_buffers_do_not_grow_with_old_versions(harness, change):
+@pytest.mark.parametrize("has_statistics", [False, pytest.param(True, marks=pytest.mark.slow)])
+async def test_buffers_do_not_grow_with_old_versions(harness, change, has_statistics):
     await harness.enqueue(2, await harness.add_endpoint())
     claimed = await harness.claim_one()
     await harness.sql(change)
@@ -72,8 +76,11 @@ async def test_buffers_do_not_grow_with_old_versions(harness, change):
         await holder.execute("begin isolation level repeatable read; set idle_in_transaction_session_timeout = 0")
         await holder.execute("select 1")
         await age_endpoint_states(connection, VERSIONS)
+        if has_statistics:
+            await connection.execute("analyze endpoint_state")
         after = await count_buffers(harness, connection, claimed)
         assert await connection.fetchval("select pg_relation_size('endpoint_state') / 8192") > 2 * MAX_EXTRA_BUFFERS
+        await holder.execute("rollback")
     assert all(before.values())
     assert {name: count for name, count in after.items() if count > before[name] + MAX_EXTRA_BUFFERS} == {}
 

@@ -38,11 +38,16 @@ with postponed as materialized (
           from held h group by 1, 2, 3) c
     join endpoints e on e.id = c.endpoint_id
     group by c.endpoint_id
+), state_keys as materialized (
+    -- These bounds only skip old row versions. A join's conditions would do that in some plans only.
+    select array_agg(u.endpoint_id) as endpoints, min(claimed_second_of(u.endpoint_id)) as claimed_second from unused u
 ), endpoint_queue as materialized (
     select s.endpoint_id, u.tokens, u.earliest, least(e.burst, available_tokens(e, s, now()) + u.returned) as available
     from unused u
     join endpoint_state s on s.endpoint_id = u.endpoint_id
     join endpoints e on e.id = u.endpoint_id
+    where s.endpoint_id = any ((select k.endpoints from state_keys k)::uuid[])
+      and s.claimed_second >= (select k.claimed_second from state_keys k)
     order by s.endpoint_id for no key update of s
 ), refunded as (
     update endpoint_state s
@@ -54,7 +59,9 @@ with postponed as materialized (
             when s.probe_token = any (l.tokens) and s.cooldown_until > now() and $4::text is null then '{}'::uuid[] end),
         probe_until = case when s.probe_token = any (l.tokens) then null else s.probe_until end,
         probe_token = case when s.probe_token = any (l.tokens) then null else s.probe_token end
-    from endpoint_queue l where s.endpoint_id = l.endpoint_id
+    from endpoint_queue l
+    where s.endpoint_id = l.endpoint_id and s.endpoint_id = any ((select k.endpoints from state_keys k)::uuid[])
+      and s.claimed_second >= (select k.claimed_second from state_keys k)
 )
 update deliveries d
 set status = case when $5::text is null then 'pending' else 'dead' end::delivery_status,

@@ -80,11 +80,13 @@ order by random();
 -- index: endpoint_state_pkey
 -- Make claims read these endpoints' queues from the given times. The next scan repeats this for a locked endpoint.
 with locked as materialized (
-    select s.endpoint_id, m.missed_from
+    select s.state_row, m.missed_from
     from unnest($1::uuid[], $2::timestamptz[]) as m (endpoint_id, missed_from)
     cross join lateral (
-        select s0.endpoint_id from endpoint_state s0 where s0.endpoint_id = m.endpoint_id for no key update skip locked
+        select s0.ctid as state_row from endpoint_state s0
+        where s0.endpoint_id = m.endpoint_id and s0.claimed_second >= claimed_second_of(m.endpoint_id)
+        for no key update skip locked
     ) s
 )
 update endpoint_state s set looked_from = least(s.looked_from, l.missed_from)
-from locked l where s.endpoint_id = l.endpoint_id;
+from locked l where s.ctid = l.state_row;
