@@ -94,3 +94,14 @@ async def test_lock_follows_a_state_whose_key_a_claim_changes(harness):
             await harness.until_blocked(locking)
         await locking
         assert await harness.sql("select from endpoint_state for no key update skip locked") == []
+
+
+async def test_release_rewinds_a_state_whose_key_a_claim_changes(harness):
+    await harness.enqueue(1, await harness.add_endpoint())
+    claimed = await harness.claim_one()
+    async with harness.database.transaction() as claim:
+        await claim.execute("update endpoint_state set claimed_second = claimed_second + 1, looked_from = 'infinity'")
+        releasing = asyncio.create_task(harness.queue.release([(claimed.id, claimed.lease_token)]))
+        await harness.until_blocked(releasing)
+    await releasing
+    assert await harness.value("select looked_from <= now() from endpoint_state")
