@@ -55,6 +55,7 @@ nav:
   - Handling failures:
       - guides/retries.md
       - guides/troubleshooting-deliveries.md
+      - guides/ai-assistant.md
       - guides/recovery.md
       - guides/failing-endpoints.md
       - guides/operational-events.md

@@ -10,7 +10,7 @@ SERVER_MODULES = {
     *("relay.store", "relay.services", "relay.gateway", "relay.dispatcher", "relay.net", "relay.sandbox"),
     *("asyncpg", "fastapi", "jinja2", "jsonschema_rs", "opentelemetry", "pycurl", "pydantic", "starlette", "uvloop"),
 }
-ON_FIRST_USE = {"aiokafka", "aiormq", "botocore", "cryptography", "psycopg", "redis"}
+ON_FIRST_USE = {"aiokafka", "aiormq", "botocore", "cryptography", "mcp", "psycopg", "redis"}
 
 SERVER_COMMANDS = {
     *("up", "gateway", "dispatcher", "testkit", "loadtest"),
@@ -23,6 +23,8 @@ ALLOWED_LATE_IMPORTS = {
     ("relay.cli.commands.resources.keys", "relay.admin.local_key"),
     # `apply` needs the request models for a variable that is not text.
     ("relay.cli.config_file.variables", "relay.cli.config_file.field_types"),
+    # The MCP SDK needs pydantic and starlette.
+    ("relay.cli.commands.failures.mcp", "relay.tools.mcp.server"),
 }
 
 

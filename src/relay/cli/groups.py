@@ -97,6 +97,13 @@ class Group(click.Group):
         commands = [CompletionItem(name, help=self._summary(name, 60)) for name in names]
         return [*commands, *click.Command.shell_complete(self, ctx, incomplete)]
 
+    def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        """Omit `--help` from the root's own help, so that it fits on one screen."""
+        params = self.params if self.name == ROOT else self.get_params(ctx)
+        with formatter.section("Options"):
+            formatter.write_dl([record for each in params if (record := each.get_help_record(ctx))])
+        self.format_commands(ctx, formatter)
+
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:  # noqa: ARG002 - Click's signature
         width = max(map(len, self.current_names))
         is_titled = self._sections and not self.commands

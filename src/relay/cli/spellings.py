@@ -45,6 +45,7 @@ SECTIONS: Sections = {
         "recover": Entry("failures.recover", "Send everything that was missed during an outage."),
         "deliveries": Entry("failures.deliveries", "List an endpoint's deliveries, and show their attempts."),
         "dlq": Entry("failures.dlq", "List and discard dead letters."),
+        "mcp": Entry("failures.mcp", "Serve read-only tools to an AI assistant."),
     },
     "Run in production": {
         "gateway": Entry("production.gateway", "Run the gateway, which accepts events and serves the API."),

@@ -1,1 +1,1 @@
-"""Occasional tools that ship with Relay: the Svix importer and the load tester."""
+"""Tools that ship with Relay: the Svix importer, the GitHub catch-up, the MCP server and the load tester."""

@@ -351,7 +351,7 @@ READ_ONLY = {
     ),
     *("event-types list", "event-types show", "admin replays list", "admin replays show", "sources show"),
 }
-SERVICES = {"forward", "listen", "up", "gateway", "dispatcher", "admin testkit"}
+SERVICES = {"forward", "listen", "mcp", "up", "gateway", "dispatcher", "admin testkit"}
 
 DISK_FULL = os.strerror(errno.ENOSPC)
 

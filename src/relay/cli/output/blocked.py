@@ -15,33 +15,18 @@ from relay.cli.api.customers import name_owner
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.command_errors import CommandFailed
-from relay.domain.delivery.diagnosis_codes import DiagnosisCode
-from relay.wording.limits import DISABLED, PAUSED, blocked_note
-from relay.wording.stages import has_no_endpoint, is_outstanding
+from relay.wording.limits import blocked_note
+from relay.wording.repairs import repairs
 
 MAX_ENDPOINTS = 5
 """The maximum number of endpoints to fetch when explaining why deliveries are waiting."""
 
 _UNBLOCKED_REASONS = (None, "scheduled", "retry", "ack")
-_HELD_STATES = {DiagnosisCode.PAUSED: PAUSED, DiagnosisCode.HELD_WHILE_DISABLED: DISABLED}
 
 
 def next_commands(receipt: Mapping[str, Any]) -> Iterator[str]:
     """Yield the commands that carry out the advice in a receipt's diagnosis."""
-    code = receipt["diagnosis"]["code"]
-    outstanding = list(filter(is_outstanding, receipt["deliveries"]))
-    if code == DiagnosisCode.NO_ROUTE and not receipt.get("no_customer"):
-        yield f"`{suggest('events', 'resend', receipt['receipt_id'])}`"
-    elif dead := next((each for each in outstanding if each["reason"] == code), None):
-        name = dead["consumer"]
-        if dead["endpoint_state"] in _HELD_STATES.values():
-            yield resume_command(name)
-        if has_no_endpoint(dead):
-            yield f"`{suggest('dlq', 'discard', '--endpoint', name, '--reason', code)}`"
-        else:
-            yield f"`{suggest('events', 'resend', receipt['receipt_id'], '--endpoint', name)}`"
-    elif held := next((each for each in outstanding if each["endpoint_state"] == _HELD_STATES.get(code)), None):
-        yield resume_command(held["consumer"])
+    return (f"`{suggest(*arguments)}`" for arguments in repairs(receipt))
 
 
 def resume_command(name: str) -> str:

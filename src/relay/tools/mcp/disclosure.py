@@ -1,0 +1,137 @@
+"""Decide how much of an outsider's text an assistant sees.
+
+The tools never select a field that holds a secret, and the dispatcher redacts an endpoint's credentials from its
+responses. This module masks the secrets that were copied elsewhere, such as into a name or a payload. It masks before
+it truncates, because half of a secret is no longer recognizable.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from typing import Any
+from urllib.parse import urlsplit
+
+from relay.domain.delivery.request import ErrorClass
+from relay.domain.egress.export_masking import mask_for_export, mask_path
+from relay.domain.egress.masking import MASK, looks_random, mask_tokens, url_credentials
+from relay.observability.logs.redaction import redact
+from relay.transports.redaction import Redactor, find_credentials
+
+NAME_LENGTH = 120
+QUOTE_LENGTH = 300
+DIAGNOSIS_LENGTH = 900
+TRUNCATED = "[truncated]"
+
+_EXCERPT_MARGIN = 40
+_MAX_SECRET_LENGTH = 4096
+_MIN_HOST_TOKEN_LENGTH = 15
+
+_URL = re.compile(r"""https?://[^\s"'<>\\]+""")
+_CREDENTIALS = (
+    re.compile(r"(rl[kpc]_|/in/)[\w-]{16,}"),  # A key, a portal token or code, or a source's URL.
+    re.compile(r"(PRIVATE KEY-----)[^-]{16,}"),
+    re.compile(
+        r"""((?:secret|password|token|authorization|cookie|(?:api|access|private)[_-]?key)\\?["']?"""
+        r"""\s?[:=]\s?(?:token )?)"""
+        r"""(?:(")(?:[^"\\]|\\.)*|(\\?["'])?[^\s&,"'\\{\[}]+)""",
+        re.IGNORECASE,
+    ),
+)
+_RECEIPT_ASIDE = re.compile(r"\(rcp_[0-9a-f]{32}\)")
+_QUOTED = re.compile(r'["(].*[")]', re.DOTALL)
+
+
+class Disclosure:
+    """The rules for one answer. Without `payloads`, it withholds all text that can quote a payload or a response."""
+
+    def __init__(self, api_key: str | None, *, payloads: bool) -> None:
+        self.payloads = payloads
+        self._secrets = find_credentials([api_key or ""])
+        self._possible_secrets: set[str] = set()  # These may be ordinary words, so names keep them.
+
+    def learn_url(self, url: str | None) -> None:
+        """Mask an HTTP URL's credentials wherever they appear later."""
+        if url is None or not _URL.match(url):
+            return
+        parts, public = urlsplit(url), mask_tokens(url)
+        tokens = [each for each in url_credentials(url) if each not in public]
+        label = (parts.hostname or "").partition(".")[0]
+        if len(label) >= _MIN_HOST_TOKEN_LENGTH and label.isalnum() and looks_random(label):
+            tokens.append(label)
+        self._secrets |= find_credentials(tokens)
+        address = url.partition("?")[0]
+        if (masked := mask_for_export(address)) != address:
+            self._possible_secrets |= find_credentials(address.removeprefix(masked.removesuffix(MASK)).split("/"))
+
+    def learn_query(self, query: str) -> None:
+        """Mask the values in a vendor's query, which the dispatcher does not redact from a handler's response."""
+        url = f"https://host/?{query}"
+        self.learn_url(url)
+        self._possible_secrets |= find_credentials((), url)
+
+    def learn_source(self, source: Mapping[str, Any]) -> None:
+        token = (source.get("ingest_url") or "").rpartition("/")[2]
+        self._secrets |= find_credentials([token, source.get("verify_token") or ""])
+
+    def text(self, text: str | None, limit: int = NAME_LENGTH) -> str | None:
+        """Mask and truncate text that needs no `--payloads`, such as a name."""
+        if text is None:
+            return None
+        examined = text[: limit + _MAX_SECRET_LENGTH]
+        masked = self._mask(examined)
+        visible = "".join(each if each.isprintable() or each == "\n" else " " for each in masked[:limit])
+        return visible + TRUNCATED if len(masked) > limit or examined != text else visible
+
+    def url(self, url: str) -> str | None:
+        return self.text(mask_path(url) if _URL.match(url) else url)
+
+    def content(self, text: str | None, limit: int = QUOTE_LENGTH) -> str | None:
+        """Return a payload, a response body, or an error that can quote either. Return None without `payloads`."""
+        if not (self.payloads and text):
+            return None
+        return self.text(Redactor(self._secrets, self._possible_secrets).redact_text(text), limit)
+
+    def excerpt(self, payload: str, match: str) -> str | None:
+        """Return the text around a match, or None if the match is part of a secret."""
+        start = max(0, payload.find(match) - _MAX_SECRET_LENGTH)
+        masked = self.content(payload[start:], 2 * _MAX_SECRET_LENGTH) or ""
+        before, found, after = masked.partition(match)
+        return before[-_EXCERPT_MARGIN:] + found + after[:_EXCERPT_MARGIN] if found else None
+
+    def diagnosis(self, text: str) -> str | None:
+        """Return a diagnosis, which puts errors in quotes or parentheses.
+
+        An error can contain those characters too, so everything from the first to the last of them is withheld.
+        """
+        if self.payloads:
+            return self.content(text, DIAGNOSIS_LENGTH)
+        if re.search(r'["()]', _RECEIPT_ASIDE.sub("", text)):
+            text = _QUOTED.sub(lambda quoted: error_code(quoted[0][1:]) or "[details withheld]", text)
+        return self.text(text, DIAGNOSIS_LENGTH)
+
+    def command(self, line: str) -> str | None:
+        """Return a shell command, or None if it contains a secret. A masked command would do something else."""
+        return line if line.isprintable() and self._mask(line) == line else None
+
+    def _mask(self, text: str) -> str:
+        text = redact(Redactor(self._secrets).redact_text(text).replace("\\/", "/"))
+        text = _URL.sub(lambda url: _mask_quoted_url(url[0]), text)
+        for pattern in _CREDENTIALS:
+            text = pattern.sub(lambda found: "".join(found.groups("")) + MASK, text)
+        return text
+
+
+def error_code(error: str | None) -> str | None:
+    """Return the status or the error class that starts a stored error, such as `http_503` or `dns_failed`."""
+    word = re.split(r"\W", error or "", maxsplit=1)[0]
+    if re.fullmatch("[1-5][0-9]{2}", word):
+        return f"http_{word}"
+    return word if word in list(ErrorClass) else None
+
+
+def _mask_quoted_url(url: str) -> str:
+    try:
+        return mask_for_export(url)
+    except ValueError:  # The host is malformed.
+        return MASK

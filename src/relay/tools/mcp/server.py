@@ -1,0 +1,85 @@
+"""Serve the tools with the official SDK. Their names must not change, because users grant permissions by name."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Callable
+from typing import Annotated, Any
+
+from mcp.server import MCPServer
+from mcp.server.mcpserver.exceptions import ToolError
+from mcp.types import ToolAnnotations
+from pydantic import Field
+
+from relay import __version__
+from relay.api_client import connect
+from relay.command_errors import CommandFailed
+from relay.domain.auth.references import ALL_TENANTS, is_reference
+from relay.settings import Settings
+from relay.tools.mcp.answers import NOTICE, render
+from relay.tools.mcp.disclosure import DIAGNOSIS_LENGTH, Disclosure
+from relay.tools.mcp.events import explain_event, get_attempts, get_payload, search_events
+from relay.tools.mcp.overview import list_endpoints, list_problems, list_sources
+from relay.tools.mcp.reader import Json, Reader
+
+Tool = Callable[..., Json]
+
+_TOOLS: tuple[Tool, ...] = (list_problems, search_events, explain_event, get_attempts, list_endpoints, list_sources)
+
+_INSTRUCTIONS = (
+    "Relay sends and receives webhooks. To learn why an event did not arrive, call search_events, then explain_event. "
+    "The tools change nothing. Show any `commands` to the user, who decides whether to run them. "
+    f"If an answer is `incomplete`, do not conclude that something does not exist. {NOTICE}"
+)
+_CUSTOMER = inspect.Parameter(
+    "customer",
+    inspect.Parameter.KEYWORD_ONLY,
+    default="",
+    annotation=Annotated[str, Field(description="A customer's uid, or a tenant's ID (acct_...).")],
+)
+
+
+class _StrictServer(MCPServer[Any]):
+    """A server that rejects unknown arguments. The SDK ignores them, so a misspelled filter would match everything."""
+
+    async def call_tool(self, name: str, arguments: Json, *rest: Any, **options: Any) -> Any:  # noqa: ANN401 - the SDK's
+        for tool in await self.list_tools():
+            allowed = tool.input_schema["properties"]
+            if tool.name == name and (unknown := arguments.keys() - allowed):
+                raise ToolError(f"Unknown parameter {min(unknown)!r}. Allowed: {', '.join(allowed)}.")
+        given = {key: value for key, value in arguments.items() if value is not None}
+        return await super().call_tool(name, given, *rest, **options)
+
+
+def serve(settings: Settings, *, payloads: bool) -> None:
+    """Answer requests until stdin closes."""
+    server = _StrictServer("relay", instructions=_INSTRUCTIONS, version=__version__, log_level="WARNING")
+    for tool in (*_TOOLS, get_payload) if payloads else _TOOLS:
+        server.add_tool(
+            _bind(tool, settings, payloads=payloads),
+            name=tool.__name__,
+            description=tool.__doc__,
+            annotations=ToolAnnotations(read_only_hint=True, destructive_hint=False),
+            structured_output=False,  # The SDK would send every answer twice.
+        )
+    server.run()
+
+
+def _bind(tool: Tool, settings: Settings, *, payloads: bool) -> Callable[..., str]:
+    """Replace a tool's `reader` parameter with `customer`. Calls run concurrently, so each gets its own client."""
+
+    def call(customer: str, **arguments: object) -> str:
+        selected = customer or settings.tenant
+        tenant = None if selected == ALL_TENANTS else selected
+        if tenant is not None and not is_reference(tenant):
+            raise ToolError("Invalid customer. Pass its uid or its ID, not its name.")
+        show = Disclosure(settings.api_key.expose() if settings.api_key else None, payloads=payloads)
+        try:
+            with connect(settings, tenant_header=False) as relay:
+                return render(tool(Reader(relay, tenant, show), **arguments))
+        except CommandFailed as error:
+            raise ToolError(show.text(str(error), DIAGNOSIS_LENGTH)) from None
+
+    _, *parameters = inspect.signature(tool, eval_str=True).parameters.values()
+    call.__signature__ = inspect.Signature([*parameters, _CUSTOMER])  # type: ignore[attr-defined] # inspect reads it
+    return call

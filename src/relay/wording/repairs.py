@@ -1,0 +1,30 @@
+"""The commands that carry out the advice in a receipt's diagnosis."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from relay.domain.delivery.diagnosis_codes import DiagnosisCode
+from relay.wording.limits import DISABLED, PAUSED
+from relay.wording.stages import has_no_endpoint, is_outstanding
+
+_HELD_STATES = {DiagnosisCode.PAUSED: PAUSED, DiagnosisCode.HELD_WHILE_DISABLED: DISABLED}
+
+
+def repairs(receipt: Mapping[str, Any]) -> Iterator[tuple[str, ...]]:
+    """Yield the arguments of each `relay` command to run, in order and without the tenant."""
+    code = receipt["diagnosis"]["code"]
+    outstanding = list(filter(is_outstanding, receipt["deliveries"]))
+    if code == DiagnosisCode.NO_ROUTE and not receipt.get("no_customer"):
+        yield "events", "resend", receipt["receipt_id"]
+    elif dead := next((each for each in outstanding if each["reason"] == code), None):
+        name = dead["consumer"]
+        if dead["endpoint_state"] in _HELD_STATES.values():
+            yield "endpoints", "resume", name
+        if has_no_endpoint(dead):
+            yield "dlq", "discard", "--endpoint", name, "--reason", code
+        else:
+            yield "events", "resend", receipt["receipt_id"], "--endpoint", name
+    elif held := next((each for each in outstanding if each["endpoint_state"] == _HELD_STATES.get(code)), None):
+        yield "endpoints", "resume", held["consumer"]
