@@ -27,6 +27,7 @@ pytest_plugins = [
     "tests.support.database",
     "tests.support.servers.cluster",
     "tests.support.servers.pgbouncer",
+    "tests.support.servers.pubsub",
     "tests.support.servers.rabbitmq",
     "tests.support.servers.haproxy",
     "tests.support.servers.aws",

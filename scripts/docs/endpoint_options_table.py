@@ -23,6 +23,7 @@ _GUIDES = {
     "ack": "verify-webhooks.md",
     "signature": "verify-webhooks.md",
     "aws": "queues-and-buckets.md",
+    "gcp": "queues-and-buckets.md",
     "login": "queues-and-buckets.md",
     "tls": "receiver-authentication.md",
     "oauth2": "receiver-authentication.md",

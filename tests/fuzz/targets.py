@@ -43,6 +43,8 @@ from relay.transports.aws.resources import InvalidResource, parse_resource
 from relay.transports.aws.responses import read_response
 from relay.transports.http.redirects import mask_location
 from relay.transports.kafka.url import KafkaUrl, parse_kafka_url
+from relay.transports.pubsub.publish import read_publish
+from relay.transports.pubsub.topic import parse_topic
 from relay.web.problems import ProblemError
 from relay.web.source_types import read_source_type
 
@@ -202,6 +204,19 @@ def aws_url(data):
         assert parse_resource(scheme, resource.url) == resource
 
 
+def pubsub_url(data):
+    try:
+        topic = parse_topic(_text(data))
+    except ValueError:
+        return
+    assert parse_topic(topic.url) == topic
+    assert parse_url(topic.origin).url.split("/")[2].endswith("pubsub.googleapis.com")
+
+
+def pubsub_response(data):
+    assert read_publish(SendResult(400, snippet=data)).error_class is not None
+
+
 def aws_response(data):
     assert read_response(SendResult(400, snippet=data)).confirm("MessageId").error_class is not None
 
@@ -250,6 +265,8 @@ SEEDS = {
         b"postgresql://a:b%40@one:5432,[::1]:5433/db?sslmode=require&host=a,b&port=1,2",
         b"rediss+sentinel://a:b@one:26379,two:26379/primary/0?socket_timeout=30",
     ],
+    pubsub_url: [b"pubsub://shop-123456/orders?region=europe-west1"],
+    pubsub_response: [b'{"messageIds": ["1"]}', b'{"error": {"status": "INVALID_ARGUMENT", "message": "a"}}'],
     aws_url: [b"arn:aws:sqs:eu-west-1:123456789012:a.fifo", b"s3://abc/a%20b/c?region=eu-west-1"],
     aws_response: [b'{"Entries": [{"ErrorCode": "a"}]}', b"<Error><Code>a</Code><Message>&#39;</Message></Error>"],
 }

@@ -444,6 +444,12 @@ class Settings:
         "A server that replaces every AWS service, such as a simulator. It must pass the same SSRF checks as endpoint "
         "URLs.",
     )
+    pubsub_url: str | None = optional(
+        parsers.ORIGIN,
+        "Google's hosts",
+        "A server that replaces Google Pub/Sub, such as its emulator. It receives the endpoints' tokens, and must pass "
+        "the same SSRF checks as endpoint URLs.",
+    )
 
     log_format: LogFormat | None = optional(
         parsers.choice(LogFormat),

@@ -9,7 +9,7 @@ To reject a combination of fields, raise `ValueError` in `__post_init__`, with a
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import MISSING, dataclass, fields, replace
 from enum import StrEnum
 from typing import Any, Generic, TypeVar, get_args, get_type_hints
@@ -33,6 +33,8 @@ class CredentialField:
     """Whether the credential's secrets belong to this value, so that a new value requires them again."""
     is_operator_only: bool = False
     """Whether only an operator can set the field, or change the destination of an endpoint that has it."""
+    normalize_file: Callable[[str], str] | None = None
+    """Set this if a secret is a whole file instead of one line. It returns the text to store or raises `ValueError`."""
 
     # `Credential` copies these from the annotated field.
     name: str = ""

@@ -37,6 +37,7 @@ class Platforms:
     aws_principal: str | None = None
     aws_sts_region: str | None = None
     aws_hosts: HostVariant = STANDARD_HOSTS
+    pubsub_url: str | None = None
 
 
 class ValidUrl(NamedTuple):
@@ -168,6 +169,10 @@ class TransportDriver(ABC):
 
     def config_errors(self, config: EndpointConfig) -> Iterable[tuple[str, str]]:
         """Return a field, such as `login/mechanism`, and a message for each conflict between valid fields."""
+        return ()
+
+    def config_warnings(self, config: EndpointConfig) -> Iterable[str]:
+        """Return a message for each likely mistake in a valid configuration."""
         return ()
 
     def keeps_order(self, url: str) -> bool:

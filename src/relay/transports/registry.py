@@ -15,6 +15,7 @@ from relay.transports.discord.driver import DiscordDriver
 from relay.transports.http.driver import HttpDriver
 from relay.transports.interface import OPTIONAL_FIELDS, CustomerUse, Platforms, PreparedDestination, TransportDriver
 from relay.transports.kafka.driver import KafkaDriver
+from relay.transports.pubsub.driver import PubSubDriver
 from relay.transports.pull.driver import PullDriver
 from relay.transports.rabbitmq.driver import RabbitMqDriver
 from relay.transports.slack.driver import SlackDriver
@@ -28,6 +29,7 @@ _REGISTERED: tuple[TransportDriver, ...] = (
     *AWS_DRIVERS,
     KafkaDriver(),
     RabbitMqDriver(),
+    PubSubDriver(),
 )
 
 CHAT_TRANSPORTS: Mapping[str, ChatDriver] = {each.name: each for each in _REGISTERED if isinstance(each, ChatDriver)}

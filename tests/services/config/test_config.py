@@ -83,7 +83,8 @@ async def test_export_has_every_field_that_the_api_can_set(harness):
     await harness.create(name="a")
     exported = await export(harness)
     # An HTTP endpoint takes neither `aws` nor `login`.
-    assert EndpointNew.model_fields.keys() - exported["endpoints"]["a"].keys() == {"name", "secret", "aws", "login"}
+    omitted = EndpointNew.model_fields.keys() - exported["endpoints"]["a"].keys()
+    assert omitted == {"name", "secret", "aws", "gcp", "login"}
     assert TenantChange.model_fields.keys() - exported["settings"].keys() == {"name", "kind", "uid", "limits"}
 
 

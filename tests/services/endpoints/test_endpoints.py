@@ -93,6 +93,7 @@ async def test_endpoint_needs_only_url(harness: Harness) -> None:
         "tls": None,
         "oauth2": None,
         "aws": None,
+        "gcp": None,
         "login": None,
         "source": None,
         "sign_as_vendor": False,

@@ -3,17 +3,14 @@
 ElasticMQ validates messages more strictly than moto, but accepts any credentials. MinIO verifies signatures.
 """
 
-import os
 import shutil
-import subprocess
-import time
-from contextlib import closing, contextmanager, suppress
+from contextlib import closing, contextmanager
 
-import httpx
 import pytest
 
-from tests.support.installation import LOOPBACK, NO_CA_CONTEXT, WaitTimeout, free_port
-from tests.support.servers.aws import ACCOUNT, ISOLATED_ENVIRONMENT, READY_SECONDS, REGION, AwsAccount
+from tests.support.installation import LOOPBACK, free_port
+from tests.support.servers.aws import ACCOUNT, ISOLATED_ENVIRONMENT, REGION, AwsAccount
+from tests.support.servers.http_process import run_http_server
 from tests.support.tools import downloaded
 
 ACCESS_KEY_ID, SECRET_ACCESS_KEY = "AKIADUMMYDUMMYDUMMY0", "dummy/secret+access-key-for-tests"
@@ -52,25 +49,9 @@ def minio(tmp_path_factory):
 
 @contextmanager
 def _serving(command, settings, directory, port, health_path):
-    url, log = f"http://{LOOPBACK}:{port}", directory / "server.log"
-    env = {"PATH": os.environ["PATH"], "HOME": str(directory), **ISOLATED_ENVIRONMENT, **settings}
+    url = f"http://{LOOPBACK}:{port}"
     with (
-        log.open("wb") as output,
-        subprocess.Popen(command, cwd=directory, env=env, stdout=output, stderr=output) as process,
+        run_http_server(command, ISOLATED_ENVIRONMENT | settings, directory, url + health_path),
+        closing(AwsAccount(url, ACCESS_KEY_ID, SECRET_ACCESS_KEY)) as account,
     ):
-        try:
-            deadline = time.monotonic() + READY_SECONDS
-            while not _is_healthy(url + health_path):
-                if process.poll() is not None or time.monotonic() > deadline:
-                    raise WaitTimeout(f"the server did not start: {log.read_text()}")
-                time.sleep(0.1)
-            with closing(AwsAccount(url, ACCESS_KEY_ID, SECRET_ACCESS_KEY)) as account:
-                yield account
-        finally:
-            process.kill()
-
-
-def _is_healthy(url):
-    with suppress(httpx.TransportError):  # The server is still starting.
-        return httpx.get(url, trust_env=False, verify=NO_CA_CONTEXT).is_success
-    return False
+        yield account

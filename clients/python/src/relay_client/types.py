@@ -85,7 +85,19 @@ class ListTenantsQuery(TypedDict):
 
 
 Transport: TypeAlias = Literal[
-    "http", "telegram", "discord", "slack", "pull", "sqs", "sns", "eventbridge", "kinesis", "s3", "kafka", "rabbitmq"
+    "http",
+    "telegram",
+    "discord",
+    "slack",
+    "pull",
+    "sqs",
+    "sns",
+    "eventbridge",
+    "kinesis",
+    "s3",
+    "kafka",
+    "rabbitmq",
+    "pubsub",
 ]
 
 
@@ -124,6 +136,11 @@ class LoginGiven(TypedDict):
     username: str
     password: str
     mechanism: NotRequired[LoginMechanism | None]
+
+
+class GcpGiven(TypedDict):
+    service_account_key: NotRequired[str | None]
+    endpoint_url: NotRequired[str | None]
 
 
 class TlsGiven(TypedDict):
@@ -191,6 +208,7 @@ class EndpointNew(TypedDict):
     metadata: NotRequired[dict[str, str]]
     aws: NotRequired[AwsGiven | None]
     login: NotRequired[LoginGiven | None]
+    gcp: NotRequired[GcpGiven | None]
     tls: NotRequired[TlsGiven | None]
     oauth2: NotRequired[OAuth2Given | None]
     hmac: NotRequired[EndpointHmac | None]
@@ -240,6 +258,11 @@ class LoginShown(TypedDict):
     mechanism: LoginMechanism | None
 
 
+class GcpShown(TypedDict):
+    service_account_key: str | None
+    endpoint_url: str | None
+
+
 class TlsShown(TypedDict):
     ca: str | None
     client_certificate: str | None
@@ -285,6 +308,7 @@ class EndpointCreated(TypedDict):
     metadata: dict[str, str]
     aws: AwsShown | None
     login: LoginShown | None
+    gcp: GcpShown | None
     tls: TlsShown | None
     oauth2: OAuth2Shown | None
     hmac: dict[str, str] | None
@@ -348,6 +372,7 @@ class EndpointShown(TypedDict):
     metadata: dict[str, str]
     aws: AwsShown | None
     login: LoginShown | None
+    gcp: GcpShown | None
     tls: TlsShown | None
     oauth2: OAuth2Shown | None
     hmac: dict[str, str] | None
@@ -413,6 +438,7 @@ class EndpointChange(TypedDict):
     metadata: NotRequired[dict[str, str]]
     aws: NotRequired[AwsGiven | None]
     login: NotRequired[LoginGiven | None]
+    gcp: NotRequired[GcpGiven | None]
     tls: NotRequired[TlsGiven | None]
     oauth2: NotRequired[OAuth2Given | None]
     hmac: NotRequired[EndpointHmac | None]

@@ -57,6 +57,7 @@ def platform_settings(settings: Settings) -> Platforms:
         discord=settings.discord_url,
         slack=settings.slack_url,
         aws_url=settings.aws_url,
+        pubsub_url=settings.pubsub_url,
         aws_principal=settings.aws_principal,
         aws_sts_region=settings.aws_sts_region,
         aws_hosts=HostVariant(fips=settings.aws_fips, dual_stack=settings.aws_dual_stack),

@@ -60,7 +60,7 @@ def plain_fields(config: EndpointConfig) -> Iterator[tuple[str, CredentialField,
 def check_operator_fields(ctx: Context, config: EndpointConfig) -> None:
     for name, field, _ in plain_fields(config):
         if field.is_operator_only and not ctx.is_operator:
-            detail = f"Only an operator can choose a destination with {name}.{field.name}. Use your own credentials."
+            detail = f"Only an operator can choose a destination with {name}.{field.name}. Omit it, or ask an operator."
             raise reject(ErrorCode.SCOPE_MISSING, detail, scope=str(Scope.OPERATOR))
 
 

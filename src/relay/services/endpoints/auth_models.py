@@ -139,10 +139,14 @@ def given_model(credential: Credential[Any]) -> type[RequestModel]:
 
 
 def _given_field(field: CredentialField) -> tuple[object, object]:
+    def check_secret(secret: SecretStr) -> SecretStr:
+        text = secret.get_secret_value()
+        return SecretStr(field.normalize_file(text)) if field.normalize_file and text != MASK else _check_secret(secret)
+
     length = Field(min_length=1, max_length=field.max_length)
     validated: dict[type, Any] = {
         str: Annotated[Text, length, AfterValidator(_check_printable)],
-        Secret: Annotated[SecretStr, length, AfterValidator(_check_secret)],
+        Secret: Annotated[SecretStr, length, AfterValidator(check_secret)],
         bool: StrictBool,
     }
     value_type = validated.get(field.value_type, field.value_type)

@@ -101,7 +101,7 @@ def _require_same_identity(
 ) -> None:
     for field in credential.fields:
         if field.is_identity and given.get(field.name) not in (None, stored.plain.get(field.name)):
-            raise _error(secret_field, f"The stored value belongs to the previous {field.name}. Enter the new one too.")
+            raise _error(secret_field, f"The stored value belongs to the previous {field.name}. Enter it in full.")
 
 
 def check_server_url(url: str, policy: EgressPolicy, *field: str) -> str:

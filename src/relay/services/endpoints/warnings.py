@@ -25,6 +25,7 @@ def endpoint_warnings(config: EndpointConfig) -> list[str]:
     warnings = filter_warnings(config.filter, config.event_types)
     if config.ordering is Ordering.NONE and DRIVERS[config.transport].keeps_order(config.url):
         warnings.append(UNORDERED)
+    warnings += DRIVERS[config.transport].config_warnings(config)
     if config.transformation and config.transformation.enabled:
         warnings += code_warnings(config.transformation.script.code, latest_only=config.latest_only)
     return warnings

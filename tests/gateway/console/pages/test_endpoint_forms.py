@@ -14,6 +14,7 @@ from tests.gateway.console.harness import Browser, ConsoleHarness, Page
 from tests.services.endpoints.test_declared_transports import BROKER, FORMS_WITH_A_SECRET_IN_A_URL, password
 from tests.services.endpoints.test_endpoints import destination
 from tests.support.certificates import ClientCA
+from tests.support.servers.pubsub import key_file, key_fragment
 
 PATH = "/console/endpoints"
 NEW = f"{PATH}/new"
@@ -467,3 +468,14 @@ async def test_delay_is_entered_with_a_unit_and_survives_other_edits(harness: Co
     await edit(browser, endpoint, description="Site builds")
     current = await get_endpoint(harness, endpoint)
     assert (current["delay_seconds"], current["description"]) == (120, "Site builds")
+
+
+async def test_pasted_key_file_is_saved_and_never_shown(harness, browser):
+    fields = form_fields(await browser.get(f"{NEW}?transport=pubsub"))
+    # A browser replaces the line breaks of pasted text.
+    fields |= {"url": "pubsub://shop/orders", "gcp_service_account_key": key_file().replace("\n", " ")}
+    rejected = await browser.post(NEW, fields | {"burst": "none"})
+    assert (rejected.status, key_fragment() in rejected.markup) == (422, False)
+    created = await browser.post(NEW, fields)
+    assert (created.status, key_fragment() in created.markup) == (200, False)
+    assert (await only_endpoint(harness))["gcp"] == {"service_account_key": "***", "endpoint_url": None}

@@ -17,7 +17,7 @@ import httpx
 
 from relay.transports.registry import DRIVERS
 from tests.support.installation import NO_CA_CONTEXT
-from tests.support.servers import kafka, rabbitmq
+from tests.support.servers import kafka, pubsub, rabbitmq
 from tests.support.servers.tcp_proxy import TcpProxy
 
 MIB = 1 << 20
@@ -315,8 +315,40 @@ class RabbitMq(Adapter):
         return list(self._messages)
 
 
+class PubSub(Adapter):
+    """A topic on a stub that enforces Google's limits and verifies tokens with Google's library."""
+
+    transport = "pubsub"
+    server = "pubsub_stub"
+    max_bytes = pubsub.MAX_DATA_BYTES
+    login_error = "UNAUTHENTICATED"
+
+    def __init__(self, fixture, stack):
+        server = fixture(self.server)
+        url, self._read = pubsub.new_topic(server)
+        self.proxy = stack.enter_context(TcpProxy(server.port))
+        self.secret = pubsub.key_fragment()
+        gcp = {"service_account_key": pubsub.key_file(), "endpoint_url": f"http://{self.proxy.address}"}
+        self.fields = {"url": url, "secret": SIGNING_SECRET, "gcp": gcp}
+
+    def read(self):
+        return [
+            Message(b64decode(each["data"]), {name.lower(): value for name, value in each["attributes"].items()})
+            for each in self._read()
+        ]
+
+    def wrong_credentials(self):
+        return {"gcp": self.fields["gcp"] | {"service_account_key": pubsub.key_file(WRONG_SECRET)}}
+
+
+class PubSubEmulator(PubSub):
+    server = "pubsub_emulator"
+    is_slow = True
+    login_error = None
+
+
 ADAPTERS = (
     *(Http, Pull, Telegram, Discord, Slack),
     *(Sqs, SqsFifo, ElasticMq, ElasticMqFifo, Sns, SnsFifo, EventBridge, Kinesis, S3, Minio),
-    *(Kafka, RabbitMq),
+    *(Kafka, RabbitMq, PubSub, PubSubEmulator),
 )

@@ -61,7 +61,7 @@ _ENDPOINT: Json = {
     "warnings": [],
 }
 
-_COMPUTED_OPTIONS = ("transformation", "retry", "source", "aws", "login", "tls", "oauth2", "hmac")
+_COMPUTED_OPTIONS = ("transformation", "retry", "source", "aws", "gcp", "login", "tls", "oauth2", "hmac")
 """Relay derives parts of its response from these options, so the fake cannot echo them."""
 
 

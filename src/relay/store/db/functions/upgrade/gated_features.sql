@@ -45,6 +45,7 @@ language plpgsql immutable as $$ begin
             and r ->> 'signature' not in ('stripe', 'github')),
         ('0.5.0', 'delay_seconds', r ->> 'delay_seconds' is not null),
         ('0.5.0', 'latest_only', r ->> 'latest_only' = 'true'),
+        ('0.6.0', 'Google Pub/Sub', r ->> 'other_transport' = 'pubsub'),
         ('0.6.0', 'user_agent', r ->> 'user_agent' is not null);
     end if;
     if t = 'tenants' or t is null then return query values
@@ -62,6 +63,7 @@ language plpgsql immutable as $$ begin
             r -> 'endpoint_defaults' ?| array['event_id_header', 'event_type_header', 'hmac']),
         ('0.5.0', 'a default for delay_seconds or latest_only',
             r -> 'endpoint_defaults' ?| array['delay_seconds', 'latest_only']),
+        ('0.6.0', 'Google Pub/Sub in the portal', r #> '{portal,transports}' ? 'pubsub'),
         ('0.6.0', 'a default for channels', r -> 'endpoint_defaults' ? 'channels'),
         ('0.6.0', 'a default for user_agent', r -> 'endpoint_defaults' ? 'user_agent');
     end if;

@@ -1,0 +1,1 @@
+"""The Google Pub/Sub transport, which uses the REST API."""

@@ -1,0 +1,95 @@
+"""The `gcp` credential, and the key file that it holds."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import dataclass
+from typing import Annotated, NamedTuple
+from urllib.parse import urlsplit
+
+from relay.domain.auth.secret import Secret
+from relay.transports.credentials import Credential, CredentialField
+
+_MIN_KEY_BITS = 2048
+_MAX_PEM_CHARACTERS = 4096
+"""Enough for RSA with 4096 bits. Validating a larger key would block the gateway for seconds."""
+
+
+class ServiceAccountKey(NamedTuple):
+    """The fields of a key file that Relay uses. The file's URLs are never contacted."""
+
+    client_email: str
+    private_key_id: str
+    private_key: Secret
+
+
+def parse_key_file(text: str) -> ServiceAccountKey:
+    """Read a key file without checking its private key. Raise `ValueError` with a message that quotes no value."""
+    try:
+        document = json.loads(text)
+    except (ValueError, RecursionError):
+        raise ValueError("The key is not JSON. Use the whole contents of the service account's key file") from None
+    if not isinstance(document, dict) or document.get("type") != "service_account":
+        raise ValueError("Use a service account's key file. Workload identity and user credentials are not supported")
+    if document.get("universe_domain", "googleapis.com") != "googleapis.com":
+        raise ValueError("The key is for another cloud. Use a key whose universe_domain is googleapis.com")
+    for name in ServiceAccountKey._fields:
+        if not (isinstance(value := document.get(name), str) and value and value.isascii()):
+            raise ValueError(f"The key file has no valid {name}. Use the file as you downloaded it")
+    return ServiceAccountKey(document["client_email"], document["private_key_id"], Secret(document["private_key"]))
+
+
+def normalize_key_file(text: str) -> str:
+    """Validate a key file, and return the same text for any formatting of it. Raises `ValueError`."""
+    key = parse_key_file(text)
+    pem = key.private_key.expose()
+    if len(pem) > _MAX_PEM_CHARACTERS or not _is_rsa_key(pem):
+        raise ValueError("private_key is not an RSA key of 2048 to 4096 bits. Use the file as you downloaded it")
+    return json.dumps({"type": "service_account", **key._asdict(), "private_key": pem})
+
+
+def _is_rsa_key(pem: str) -> bool:
+    from cryptography.exceptions import UnsupportedAlgorithm  # noqa: PLC0415 - it would slow every command
+    from cryptography.hazmat.primitives.asymmetric.rsa import RSAPrivateKey  # noqa: PLC0415 - see above
+    from cryptography.hazmat.primitives.serialization import load_pem_private_key  # noqa: PLC0415 - see above
+
+    try:
+        key = load_pem_private_key(pem.encode(), None)
+    except (ValueError, TypeError, UnsupportedAlgorithm):
+        return False
+    return isinstance(key, RSAPrivateKey) and key.key_size >= _MIN_KEY_BITS
+
+
+@dataclass(frozen=True, slots=True)
+class GcpCredentials:
+    """A Google Cloud service account's key."""
+
+    service_account_key: Annotated[
+        Secret | None,
+        CredentialField(
+            label="Service account key",
+            description="The contents of the JSON key file, as downloaded from Google Cloud.",
+            max_length=16_384,
+            normalize_file=normalize_key_file,
+        ),
+    ] = None
+    # Unlike an AWS signature, a token that this server receives also works at Google, for any Pub/Sub call.
+    endpoint_url: Annotated[
+        str | None,
+        CredentialField(
+            label="Server URL",
+            description="A server to use instead of Google's, such as the emulator. Only an operator can choose this.",
+            is_url=True,
+            is_identity=True,
+            is_operator_only=True,
+        ),
+    ] = None
+
+    def __post_init__(self) -> None:
+        if self.service_account_key is None and self.endpoint_url is None:
+            raise ValueError("Set service_account_key. Only an emulator at endpoint_url works without one.")
+        if self.endpoint_url is not None and urlsplit(self.endpoint_url).path.strip("/"):
+            raise ValueError("endpoint_url must have no path. Name the topic in the endpoint's URL.")
+
+
+GCP = Credential("gcp", GcpCredentials, label="Google Cloud credentials")

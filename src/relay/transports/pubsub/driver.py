@@ -1,0 +1,71 @@
+"""The declaration of the Pub/Sub transport."""
+
+# ruff: noqa: ARG002 - all drivers share the same method signatures
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from relay.domain.egress.policy import EgressPolicy
+from relay.domain.egress.rejection import EgressRejection, EgressRejectionReason
+from relay.domain.endpoints.config import EndpointConfig, Ordering
+from relay.domain.endpoints.destination import Destination
+from relay.transports.connector import Connector, Network
+from relay.transports.interface import CustomerUse, Platforms, PreparedDestination, TransportDriver, ValidUrl
+from relay.transports.message import Message, prepare_messages
+from relay.transports.pubsub.credentials import GCP, parse_key_file
+from relay.transports.pubsub.topic import URL_FORMAT, parse_topic
+
+
+class PubSubDriver(TransportDriver):
+    """A transport to one topic, as a service account."""
+
+    name = "pubsub"
+    label = "Google Pub/Sub"
+    description = "a message to a Google Pub/Sub topic"
+    schemes = ("pubsub",)
+    url_format = URL_FORMAT
+    credentials = required_credentials = (GCP,)
+    options = ("tls",)
+    customer_use = CustomerUse.IF_LISTED
+
+    def validate_url(self, url: str, policy: EgressPolicy, platforms: Platforms) -> ValidUrl | EgressRejection:
+        try:
+            topic = parse_topic(url)
+        except ValueError as error:
+            return EgressRejection(EgressRejectionReason.MALFORMED, str(error))
+        return ValidUrl(topic.url, f"{self.name}-{topic.name.lower()}")
+
+    def config_errors(self, config: EndpointConfig) -> Iterable[tuple[str, str]]:
+        if config.tls is not None and not _has_own_server(config):
+            yield "tls", "TLS options apply only to your own server. Set gcp.endpoint_url, or omit `tls`."
+
+    def config_warnings(self, config: EndpointConfig) -> Iterable[str]:
+        if config.ordering is not Ordering.NONE and not (parse_topic(config.url).region or _has_own_server(config)):
+            yield "Pub/Sub keeps order only within one region. Add one to the URL, such as `?region=europe-west1`."
+
+    def keeps_order(self, url: str) -> bool:
+        return True
+
+    def prepare(
+        self, destination: Destination, *, user_agent: str, timeout_seconds: float, platforms: Platforms, traces: bool
+    ) -> PreparedDestination:
+        credentials = GCP.read(destination.credentials)
+        if credentials is None:
+            raise ValueError("the endpoint has no Google Cloud credentials")
+        topic, key_file = parse_topic(destination.url), credentials.service_account_key
+        key = None if key_file is None else parse_key_file(key_file.expose())
+        origin = (credentials.endpoint_url or platforms.pubsub_url or topic.origin).strip().rstrip("/")
+
+        def connect(network: Network) -> Connector[Message]:
+            from relay.transports.pubsub.connector import Publisher  # noqa: PLC0415 - loaded on first use
+
+            return Publisher(destination, origin + topic.publish_path, key, network)
+
+        # The key is never sent, and the connector redacts its tokens.
+        return prepare_messages(destination, connect, credentials=(), timeout_seconds=timeout_seconds, traces=traces)
+
+
+def _has_own_server(config: EndpointConfig) -> bool:
+    credentials = GCP.read(config.credentials)
+    return credentials is not None and credentials.endpoint_url is not None
