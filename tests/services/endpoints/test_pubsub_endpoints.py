@@ -5,6 +5,7 @@ import json
 import pytest
 from cryptography.hazmat.primitives.asymmetric import ed25519, rsa
 
+from relay.gateway.ui.credential_fields import edited_body, form_values
 from tests.gateway.api.harness import ENDPOINTS
 from tests.services.config.test_config import apply, export
 from tests.services.endpoints.test_declared_transports import offer, rejected, use_customer_key
@@ -71,6 +72,13 @@ async def test_only_an_operator_who_has_the_key_chooses_its_server(harness):
         body = {"config": {"endpoints": {name: topic(**SERVER)}}}
         assert rejected(await harness.send("POST", "/v1/config/apply", body)) == f"/config/endpoints/{name}"
     assert (await change(harness, created, **topic(key_file("new")))).status == 200
+
+
+async def test_form_without_the_operators_field_keeps_the_server(harness):
+    before = form_values(await harness.create(**topic(**SERVER)))
+    form = {"gcp_service_account_key": "new"}
+    assert edited_body(form, before) == {"gcp": {"service_account_key": "new", **SERVER}}
+    assert edited_body(form | {"gcp_endpoint_url": ""}, before) == {"gcp": {"service_account_key": "new"}}
 
 
 @pytest.mark.parametrize("become_customer", [sign_in, use_customer_key])

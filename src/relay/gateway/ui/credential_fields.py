@@ -73,7 +73,11 @@ def edited_body(form: Mapping[str, str], before: Mapping[str, str]) -> dict[str,
     for name in CREDENTIALS:
         inputs = {key: field for key, field in _inputs(name).items() if key in form}
         if inputs and any(form[key] != before.get(key, "") for key in (*inputs, "url") if key in form):
-            body[name] = {field.name: _parse(field, form[key]) for key, field in inputs.items() if form[key]} or None
+            # Keep a server that the form hides, so that a new key cannot silently move the endpoint.
+            values = {key: form.get(key, before.get(key) if each.is_url else "") for key, each in _inputs(name).items()}
+            body[name] = {
+                field.name: _parse(field, text) for key, field in _inputs(name).items() if (text := values[key])
+            } or None
     return body
 
 
