@@ -10,6 +10,7 @@ import pytest
 from relay.transports.registry import CREDENTIALS
 from tests.support.certificates import ClientCA
 from tests.support.installation import LOOPBACK
+from tests.support.servers.pubsub import key_file, key_fragment
 from tests.support.servers.scripted_server import ScriptedServer
 
 PRIVATE = "marzipan"
@@ -50,7 +51,11 @@ def plant_idle_endpoints(post, secrets, directory):
     aws = {"access_key_id": "AKIAIOSFODNN7EXAMPLE", "secret_access_key": secrets["AWS key"]}
     tls = {"client_certificate": client.certificate.read_text(), "client_key": client.key.read_text()}
     secrets["Ed25519 key"] = "whsk_" + base64.b64encode(secrets["Ed25519 seed"].encode()).decode()
+    secrets["Google key"] = key_fragment()
     endpoints = {
+        "pubsub://shop-project/orders": {
+            "gcp": {"service_account_key": key_file(), "endpoint_url": f"http://{NOWHERE}"}
+        },
         f"http://{NOWHERE}/signed": {"signature": "ed25519", "secret": secrets["Ed25519 key"]},
         "sqs://eu-west-1/123456789012/orders": {"aws": aws | {"endpoint_url": f"http://{NOWHERE}"}},
         f"kafkas://{NOWHERE}/orders": {"login": {"username": "relay", "password": secrets["Kafka password"]}},
