@@ -16,6 +16,7 @@ from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
 from relay.store.endpoints.blocked import EndpointToCheck, possibly_blocked_endpoints, retry_blocked_deliveries
 from relay.transports.connector import SendFailed
+from relay.transports.registry import WEBHOOKS
 
 logger = logging.getLogger("relay")
 
@@ -26,7 +27,7 @@ CONCURRENT_LOOKUPS = 16
 async def check_blocked_handlers(database: Database, dialer: Dialer) -> AsyncIterator[None]:
     """Run the check beside the block, so that slow DNS delays neither the start nor the shutdown."""
     # Read these before any delivery, because a success clears an endpoint's last error.
-    endpoints = await possibly_blocked_endpoints(database)
+    endpoints = await possibly_blocked_endpoints(database, WEBHOOKS)
     task = asyncio.create_task(_check_all(database, dialer, endpoints))
     try:
         yield

@@ -36,6 +36,7 @@ from relay.settings import Settings
 from relay.store.auth.credentials import CredentialStore
 from relay.store.db.migrate import migrations
 from relay.store.endpoints.blocked import possibly_blocked_endpoints
+from relay.transports.registry import WEBHOOKS
 from relay.web.auth.origin import is_for_other_machines
 
 if TYPE_CHECKING:
@@ -173,7 +174,7 @@ async def _blocked_handler_warnings(settings: Settings) -> list[str]:
     """Check the handlers' URLs without waiting for DNS. The dispatcher also logs those whose addresses are blocked."""
     async with find_installation(settings).database("relay up", 1) as database:
         with database_errors():
-            handlers = [each for each in await possibly_blocked_endpoints(database) if each.is_own_handler]
+            handlers = [each for each in await possibly_blocked_endpoints(database, WEBHOOKS) if each.is_own_handler]
     policy = egress_policy(settings)
     results = [(each.name, check_url(policy, each.url)) for each in handlers]
     return describe_blocked_handlers([(name, each) for name, each in results if isinstance(each, EgressRejection)])

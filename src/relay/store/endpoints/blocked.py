@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 from uuid import UUID
 
@@ -24,10 +25,12 @@ class EndpointToCheck:
         return self.is_handler and not (self.is_customer or self.public_only)
 
 
-async def possibly_blocked_endpoints(database: Database) -> list[EndpointToCheck]:
+async def possibly_blocked_endpoints(database: Database, transports: Sequence[str]) -> list[EndpointToCheck]:
     found: list[EndpointToCheck] = []
     after = UUID(int=0)
-    while page := await database.fetch("possibly_blocked_endpoints", after=after, into=EndpointToCheck):
+    while page := await database.fetch(
+        "possibly_blocked_endpoints", after=after, transports=transports, into=EndpointToCheck
+    ):
         found += page
         after = page[-1].id
     return found

@@ -1,13 +1,14 @@
 -- Endpoints that the egress policy may block. A dispatcher checks them when it starts.
 
 -- name: possibly_blocked_endpoints
--- parameters: after
+-- parameters: after, transports
 -- index: endpoints_pkey
 -- Return a page of the team's own handlers, and of the endpoints whose last attempt was blocked.
 select e.id, e.name, e.url, e.public_only, is_customer(e.tenant), e.has_vendor_source as is_handler
 from endpoints e
 where e.id > $after
-  and case when e.removed_at is null and e.transport = 'http' and e.status <> 'disabled'
+  and case when e.removed_at is null and e.status <> 'disabled'
+                and coalesce(e.other_transport, e.transport::text) = any ($transports::text[])
            then e.has_vendor_source and not is_customer(e.tenant)
                 or e.id in (select s.endpoint_id from endpoint_state s
                             where least(s.first_failed_at, s.failing_since) > '-infinity'
