@@ -22,6 +22,7 @@ LAST_BLOCKING_MIGRATION = 66
 SMALL_TABLES = [
     "versions",
     "service_settings",
+    "backup_status",
     "key_marks",
     "journal_heads",
     "schema_migrations",

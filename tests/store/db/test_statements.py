@@ -30,6 +30,7 @@ FUNCTIONS["advance_pruning"] = "delete_receipts"
 # Writes to deliveries that need no lease token, with the reason. All other writes follow a claim and must be fenced.
 UNFENCED_WRITES = {
     "reset_restored_deliveries": "runs while no dispatcher is connected, and keeps the lease token",
+    "retry_blocked_deliveries": "locks and changes only pending deliveries, which have no lease",
     "claim_unblocked": "is the claim",
     "claim_deliveries": "is the claim",
     "lease_deliveries": "is a pull consumer's claim",
