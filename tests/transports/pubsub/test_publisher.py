@@ -16,7 +16,7 @@ from relay.transports.interface import Platforms
 from relay.transports.pubsub.publish import read_publish
 from relay.transports.pubsub.topic import parse_topic
 from relay.transports.registry import prepare
-from tests.support.servers.pubsub import MAX_DATA_BYTES, PROJECT, PubSubStub, error, key_file
+from tests.support.servers.pubsub import PROJECT, PubSubStub, error, key_file
 from tests.transports.aws.samples import MESSAGE
 from tests.transports.samples import DESTINATION
 
@@ -127,11 +127,10 @@ async def test_optional_attributes_beyond_the_limits_are_omitted():
 
 async def test_oversized_messages_fail_permanently():
     network = Network()
-    for changes in ({"body": bytes(MAX_DATA_BYTES + 1)}, {"attributes": {"Content-Type": "a" * 1025}}):
+    for changes in ({"body": bytes(7_864_300)}, {"attributes": {"Content-Type": "a" * 1025}}):
         assert (await network.send(**changes)).error_class == "message_unsupported"
     assert network.requests == []
-    assert (await network.send(body=bytes(8_000_000))).error_class == "message_rejected"
-    assert (await network.send(body=bytes(7_500_000))).error_class is None
+    assert (await network.send(body=bytes(7_860_000))).error_class is None
 
 
 async def test_empty_payload_is_sent_with_only_the_events_own_ordering_key():

@@ -3,10 +3,7 @@
 from __future__ import annotations
 
 from math import inf
-from typing import cast
 
-from cryptography.hazmat.primitives.asymmetric.rsa import RSAPrivateKey
-from cryptography.hazmat.primitives.serialization import load_pem_private_key
 from joserfc import jwt
 from joserfc.jwk import RSAKey
 
@@ -16,6 +13,7 @@ from relay.transports.connector import Network
 from relay.transports.message import Message
 from relay.transports.pubsub.credentials import ServiceAccountKey
 from relay.transports.pubsub.publish import publish_body, read_publish
+from relay.transports.pubsub.rsa_key import load_key
 from relay.transports.redaction import Redactor
 
 AUDIENCE = "https://pubsub.googleapis.com/"
@@ -31,9 +29,7 @@ class _Tokens:
 
     def __init__(self, key: ServiceAccountKey) -> None:
         self._key = key
-        # The gateway has validated the key, which is too slow to repeat between other endpoints' deliveries.
-        private_key = load_pem_private_key(key.private_key.expose().encode(), None, unsafe_skip_rsa_key_validation=True)
-        self._signer = RSAKey.import_key(cast("RSAPrivateKey", private_key))
+        self._signer = RSAKey.import_key(load_key(key.private_key.expose()))
         self._token, self._issued_at = "", -inf
 
     def get(self, now: int) -> str:

@@ -3,16 +3,13 @@
 from __future__ import annotations
 
 import json
+from base64 import b64decode
 from dataclasses import dataclass
 from typing import Annotated, NamedTuple
 from urllib.parse import urlsplit
 
 from relay.domain.auth.secret import Secret
 from relay.transports.credentials import Credential, CredentialField
-
-_MIN_KEY_BITS = 2048
-_MAX_PEM_CHARACTERS = 4096
-"""Enough for RSA with 4096 bits. Validating a larger key would block the gateway for seconds."""
 
 
 class ServiceAccountKey(NamedTuple):
@@ -26,7 +23,8 @@ class ServiceAccountKey(NamedTuple):
 def parse_key_file(text: str) -> ServiceAccountKey:
     """Read a key file without checking its private key. Raise `ValueError` with a message that quotes no value."""
     try:
-        document = json.loads(text)
+        # Terraform and Google's API return the file in Base64. A shell's `echo` can expand the key's line breaks.
+        document = json.loads(text.removeprefix("\ufeff") if "{" in text else b64decode(text), strict=False)
     except (ValueError, RecursionError):
         raise ValueError("The key is not JSON. Use the whole contents of the service account's key file") from None
     if not isinstance(document, dict) or document.get("type") != "service_account":
@@ -41,23 +39,13 @@ def parse_key_file(text: str) -> ServiceAccountKey:
 
 def normalize_key_file(text: str) -> str:
     """Validate a key file, and return the same text for any formatting of it. Raises `ValueError`."""
+    from relay.transports.pubsub.rsa_key import can_sign  # noqa: PLC0415 - it would slow every command
+
     key = parse_key_file(text)
     pem = key.private_key.expose()
-    if len(pem) > _MAX_PEM_CHARACTERS or not _is_rsa_key(pem):
+    if not can_sign(pem):
         raise ValueError("private_key is not an RSA key of 2048 to 4096 bits. Use the file as you downloaded it")
     return json.dumps({"type": "service_account", **key._asdict(), "private_key": pem})
-
-
-def _is_rsa_key(pem: str) -> bool:
-    from cryptography.exceptions import UnsupportedAlgorithm  # noqa: PLC0415 - it would slow every command
-    from cryptography.hazmat.primitives.asymmetric.rsa import RSAPrivateKey  # noqa: PLC0415 - see above
-    from cryptography.hazmat.primitives.serialization import load_pem_private_key  # noqa: PLC0415 - see above
-
-    try:
-        key = load_pem_private_key(pem.encode(), None)
-    except (ValueError, TypeError, UnsupportedAlgorithm):
-        return False
-    return isinstance(key, RSAPrivateKey) and key.key_size >= _MIN_KEY_BITS
 
 
 @dataclass(frozen=True, slots=True)

@@ -12,7 +12,7 @@ from relay.domain.delivery.request import SendResult
 from relay.transports.connector import SendFailed
 from relay.transports.message import Message
 
-MAX_DATA_BYTES = 10_000_000
+MAX_REQUEST_BYTES = 10 * 1024 * 1024
 MAX_ATTRIBUTES = 100
 MAX_NAME_BYTES = 256
 MAX_VALUE_BYTES = 1024
@@ -24,15 +24,16 @@ _ABOUT_DESTINATION = re.compile(r"invalid (?:resource|project|topic|\[topics\])|
 
 def publish_body(message: Message) -> bytes:
     """Encode one message. Raise `SendFailed` if Pub/Sub cannot carry it."""
-    if len(message.body) > MAX_DATA_BYTES:
-        detail = f"Pub/Sub accepts at most {MAX_DATA_BYTES:,} bytes, but the payload has {len(message.body):,}"
-        raise SendFailed(results.unsupported(detail))
     attributes = message.attributes_within(_fit)
     if not _fit(attributes):
         raise SendFailed(results.unsupported(f"Pub/Sub accepts attributes of at most {MAX_VALUE_BYTES:,} bytes"))
     ordering = {"orderingKey": message.group_key} if message.has_ordering_key else {}
     # msgspec encodes bytes as Base64. The data may be empty, because there are always attributes.
-    return msgspec.json.encode({"messages": [{"data": message.body, "attributes": attributes, **ordering}]})
+    body = msgspec.json.encode({"messages": [{"data": message.body, "attributes": attributes, **ordering}]})
+    if len(body) > MAX_REQUEST_BYTES:
+        detail = f"the payload has {len(message.body):,} bytes, which exceeds Pub/Sub's limit of 10 MiB in Base64"
+        raise SendFailed(results.unsupported(detail))
+    return body
 
 
 def _fit(attributes: dict[str, str]) -> bool:
