@@ -16,7 +16,7 @@ from relay.transports.interface import Platforms
 from relay.transports.pubsub.publish import read_publish
 from relay.transports.pubsub.topic import parse_topic
 from relay.transports.registry import prepare
-from tests.support.servers.pubsub import PROJECT, PubSubStub, error, key_file
+from tests.support.servers.pubsub import KEY_ID, PROJECT, PubSubStub, error, key_file
 from tests.transports.aws.samples import MESSAGE
 from tests.transports.samples import DESTINATION
 
@@ -94,6 +94,10 @@ async def test_request_has_the_endpoints_server_and_egress_rule():
     network = Network(plain={"endpoint_url": "http://127.0.0.2/"}, public_only=True)
     assert (await network.send()).error_class is None
     assert [(urlsplit(each.url).netloc, each.public_only) for each in network.requests] == [("127.0.0.2", True)]
+
+
+async def test_confirmation_identifies_the_key():
+    assert (await Network().send()).snippet.endswith(KEY_ID[:8].encode())
 
 
 async def test_googles_library_rejects_another_private_key():

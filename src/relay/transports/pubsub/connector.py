@@ -49,6 +49,7 @@ class Publisher:
         self._public_only = destination.public_only
         self._options = RequestOptions(tls=destination.tls, snippet_bytes=MAX_RESPONSE_BYTES)
         self._tokens = _Tokens(key) if key else None
+        self._key_id = key.private_key_id if key else ""
         self._network = network
 
     async def send(self, message: Message, /, *, deadline: float) -> SendResult:
@@ -66,7 +67,7 @@ class Publisher:
             options=self._options,
             public_only=self._public_only,
         )
-        return Redactor([token]).redact(read_publish(await self._network.request(request)))
+        return Redactor([token]).redact(read_publish(await self._network.request(request), self._key_id))
 
     async def close(self) -> None:
         """Do nothing, because the connections belong to the HTTP sender."""

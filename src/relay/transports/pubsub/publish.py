@@ -45,7 +45,7 @@ def _fit(attributes: dict[str, str]) -> bool:
     )
 
 
-def read_publish(response: SendResult) -> SendResult:
+def read_publish(response: SendResult, key_id: str = "") -> SendResult:
     """Convert an HTTP result to the attempt's result. Only a message ID confirms the message."""
     status = response.status_code
     if status is None:
@@ -56,7 +56,7 @@ def read_publish(response: SendResult) -> SendResult:
         document = None
     match document:
         case {"messageIds": [str(message_id)]} if message_id and status == 200 and response.error_class is None:
-            result = results.confirmed(f"messageId {message_id}")
+            result = results.confirmed(f"messageId {message_id}" + (f", key {key_id[:8]}" if key_id else ""))
         case {"error": dict(error)}:
             result = _failure(status, _text(error.get("status")), _text(error.get("message")))
         case _:
