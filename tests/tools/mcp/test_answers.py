@@ -68,6 +68,59 @@ async def test_missing_order_is_explained_in_three_calls_and_8_kb(operator):
         await operator.wait_for(customer, receipt_id, "delivered")
 
 
+async def test_order_that_has_no_delivery_is_explained(operator):
+    organization = operator.post("tenants", name="Mall", kind="organization")["id"]
+    customer = operator.post("tenants", organization, name="Müller GmbH", uid="cus_1")["id"]
+    operator.post("tenants", organization, name="Other", uid="cus_2")
+    key = operator.post("keys", organization, name="assistant", scopes=["read"])["secret"]
+    conditions = {"event_types": ["cart.*"], "channels": ["v2"], "filter": {"data": {"order": 7}}}
+    for name, value in {**conditions, "description": "Receives everything."}.items():
+        operator.post("endpoints", customer, name=name, transport="pull", **{name: value})
+    receipt_id = operator.post("events", customer, type="order.paid", order=1042)["receipt_id"]
+    operator.post("events", customer, type="order.paid", order=10420)
+
+    async with operator.assistant(key=key) as assistant:
+        operator.post("endpoints", customer, name="created_after_event", transport="pull")
+        missing = await assistant.ask("search_events", search="1042", customer="cus_2")
+        found = (await assistant.ask("search_events", search="1042", customer="*"))["events"][0]
+        event = await assistant.ask("explain_event", receipt_id=receipt_id)
+
+        assert (missing["events"], "hint" in missing) == ([], True)
+        assert (found["receipt_id"], found["untrusted"]["customer_uid"]) == (receipt_id, "cus_1")
+        causes = {each["untrusted"]["endpoint"]: each["likely_cause"] for each in event["not_sent_to"]}
+        assert causes == {each: each for each in (*conditions, "created_after_event")}
+        assert len(assistant.transcript.encode()) <= 8000
+        assert (await assistant.call("explain_event", receipt_id=receipt_id, endpoint="typo")).is_error
+        (waiting,) = (await assistant.ask("list_problems", customer="cus_1"))["healthy_endpoints_with_backlog"]
+        assert waiting["pending"] == 2
+        for name in ("Müller GmbH", "gmbh"):
+            result = await assistant.call("search_events", customer=name)
+            assert result.is_error
+            assert customer in result.content[0].text
+
+
+async def test_command_ends_the_wait_for_a_retry(operator):
+    tenant = operator.post("tenants", name="Retries")["id"]
+    fails_once = iter([500])
+
+    def respond(peer):
+        while peer.read_request() is not None:
+            peer.respond(next(fails_once, 200))
+
+    with ScriptedServer(respond) as receiver:
+        operator.post(
+            "endpoints",
+            tenant,
+            url=receiver.url(),
+            retry={"base_seconds": 3600, "max_seconds": 3600, "window_seconds": 86400},
+        )
+        receipt_id = operator.post("events", tenant, type="a")["receipt_id"]
+        await operator.wait_for(tenant, receipt_id, "retry")
+        async with operator.assistant() as assistant:
+            run_commands(operator, await assistant.ask("explain_event", receipt_id=receipt_id))
+        await operator.wait_for(tenant, receipt_id, "delivered")
+
+
 async def disable_by_410(operator, tenant, endpoint):
     async def is_disabled():
         return (
@@ -123,12 +176,14 @@ async def test_bad_arguments_are_errors(operator):
 
 
 def test_missing_extra_gives_the_install_command(monkeypatch):
-    monkeypatch.setitem(sys.modules, "mcp", None)
+    monkeypatch.setitem(sys.modules, "mcp.server.mcpserver", None)
 
     done = Shell().run("mcp")
 
     assert (done.returncode, done.stdout) == (1, b"")
-    assert shlex.join([sys.executable, "-m", "pip", "install", ".[mcp]"]) in only_line(done.stderr)
+    *command, package = shlex.split(only_line(done.stderr).split("`")[-2])
+    assert command == [sys.executable, "-m", "pip", "install"]
+    assert Requirement(f'{package}; extra == "mcp"') in map(Requirement, requires("relay-webhooks"))
 
 
 def test_plain_install_needs_neither_sdk():

@@ -3,6 +3,7 @@
 import pytest
 
 from relay.tools.mcp.disclosure import TRUNCATED, Disclosure
+from relay.wording.limits import LIMIT_DESCRIPTIONS
 
 TOKEN = "eo7c1f09ab34de56f7"
 
@@ -40,7 +41,29 @@ def test_text_is_masked_before_it_is_truncated():
     assert Disclosure(TOKEN, payloads=False).text(f"a\u202e{TOKEN} and more", 9) == f"a *** and{TRUNCATED}"
 
 
-@pytest.mark.parametrize("error", ["private", '") private ("', f"rcp_{'0' * 32}) private", "500 private"])
+@pytest.mark.parametrize(
+    "error", ["private", '") private ("', f"rcp_{'0' * 32}) private", "500 private", 'f() private "a"', '" private']
+)
 @pytest.mark.parametrize("form", ['failed with "{}".', "disabled ({}).", 'disabled ({0}). It failed with "{0}".'])
 def test_diagnosis_quotes_no_error_without_payloads(form, error):
     assert "private" not in Disclosure(None, payloads=False).diagnosis(form.format(error))
+
+
+@pytest.mark.parametrize("cause", [*LIMIT_DESCRIPTIONS.values(), f"event a (rcp_{'0' * 32}) is ahead"])
+def test_diagnosis_keeps_its_own_asides(cause):
+    shown = Disclosure(None, payloads=False).diagnosis(f'{cause}. It failed with "503 private". Wait.')
+    assert shown == f"{cause}. It failed with [http_503]. Wait."
+
+
+def test_diagnosis_keeps_the_text_between_two_errors():
+    shown = Disclosure(None, payloads=False).diagnosis('a failed with "503 private". b was disabled (410 private).')
+    assert shown == "a failed with [http_503]. b was disabled [http_410]."
+
+
+def test_excerpt_shows_the_whole_word():
+    assert "order 1042" in Disclosure(None, payloads=True).excerpt(f"total 910425 {'x ' * 5000} order 1042", "1042")
+
+
+def test_filter_shows_no_string():
+    shown = Disclosure(None, payloads=True).filter({"data": {"amount": {"$gte": 5}, "k": [f'{TOKEN}":']}})
+    assert shown == '{"data": {"amount": {"$gte": 5}, "k": ["***"]}}'

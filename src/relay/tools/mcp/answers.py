@@ -9,6 +9,7 @@ from typing import Annotated
 
 from pydantic import Field
 
+from relay.domain.endpoints.error_labels import error_label, has_label
 from relay.tools.mcp.reader import Json, Reader
 
 MAX_ROWS = 10
@@ -29,6 +30,11 @@ def names(reader: Reader, source: Json, *fields: str, **renamed: str) -> Json:
     """Select short fields that outsiders wrote."""
     selected = {name: name for name in fields} | renamed
     return {name: reader.show.text(source.get(field)) for name, field in selected.items()}
+
+
+def meaning(error: str | None) -> str | None:
+    """Explain an error class such as `misconfigured`. An HTTP status needs no explanation."""
+    return error_label(error) if error and has_label(error) and not error.startswith("http_") else None
 
 
 def commands(reader: Reader, repairs: Iterable[Sequence[str]]) -> list[str] | None:

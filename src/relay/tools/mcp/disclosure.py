@@ -7,6 +7,7 @@ it truncates, because half of a secret is no longer recognizable.
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Mapping
 from typing import Any
@@ -17,6 +18,7 @@ from relay.domain.egress.export_masking import mask_for_export, mask_path
 from relay.domain.egress.masking import MASK, looks_random, mask_tokens, url_credentials
 from relay.observability.logs.redaction import redact
 from relay.transports.redaction import Redactor, find_credentials
+from relay.wording.limits import LIMIT_DESCRIPTIONS
 
 NAME_LENGTH = 120
 QUOTE_LENGTH = 300
@@ -38,8 +40,10 @@ _CREDENTIALS = (
         re.IGNORECASE,
     ),
 )
+_JSON_STRING = re.compile(r'"(?:[^"\\]|\\.)*"(:)?')
 _RECEIPT_ASIDE = re.compile(r"\(rcp_[0-9a-f]{32}\)")
-_QUOTED = re.compile(r'["(].*[")]', re.DOTALL)
+_LIMIT = re.compile("|".join(map(re.escape, LIMIT_DESCRIPTIONS.values())))
+_QUOTATIONS = (re.compile(r'"(?:.*"|.*)', re.DOTALL), re.compile(r"\((?:.*\)|.*)", re.DOTALL))
 
 
 class Disclosure:
@@ -86,6 +90,13 @@ class Disclosure:
     def url(self, url: str) -> str | None:
         return self.text(mask_path(url) if _URL.match(url) else url)
 
+    def filter(self, pattern: object) -> str | None:
+        """Return a filter's fields, operators and numbers. Mask its strings, because it can check for a token."""
+        if not pattern:
+            return None
+        masked = _JSON_STRING.sub(lambda found: found[0] if found[1] else f'"{MASK}"', json.dumps(pattern))
+        return self.text(masked, QUOTE_LENGTH)
+
     def content(self, text: str | None, limit: int = QUOTE_LENGTH) -> str | None:
         """Return a payload, a response body, or an error that can quote either. Return None without `payloads`."""
         if not (self.payloads and text):
@@ -93,22 +104,19 @@ class Disclosure:
         return self.text(Redactor(self._secrets, self._possible_secrets).redact_text(text), limit)
 
     def excerpt(self, payload: str, match: str) -> str | None:
-        """Return the text around a match, or None if the match is part of a secret."""
-        start = max(0, payload.find(match) - _MAX_SECRET_LENGTH)
+        """Return the text around a match, preferably a whole word. Return None if the match is part of a secret."""
+        word = re.compile(rf"(?<![^\W_]){re.escape(match)}(?![^\W_])")
+        pattern = word if word.search(payload) else re.compile(re.escape(match))
+        first = pattern.search(payload)
+        start = max(0, first.start() - _MAX_SECRET_LENGTH) if first else 0
         masked = self.content(payload[start:], 2 * _MAX_SECRET_LENGTH) or ""
-        before, found, after = masked.partition(match)
-        return before[-_EXCERPT_MARGIN:] + found + after[:_EXCERPT_MARGIN] if found else None
+        found = pattern.search(masked)
+        return masked[max(0, found.start() - _EXCERPT_MARGIN) : found.end() + _EXCERPT_MARGIN] if found else None
 
     def diagnosis(self, text: str) -> str | None:
-        """Return a diagnosis, which puts errors in quotes or parentheses.
-
-        An error can contain those characters too, so everything from the first to the last of them is withheld.
-        """
         if self.payloads:
             return self.content(text, DIAGNOSIS_LENGTH)
-        if re.search(r'["()]', _RECEIPT_ASIDE.sub("", text)):
-            text = _QUOTED.sub(lambda quoted: error_code(quoted[0][1:]) or "[details withheld]", text)
-        return self.text(text, DIAGNOSIS_LENGTH)
+        return self.text(_without_quotations(text), DIAGNOSIS_LENGTH)
 
     def command(self, line: str) -> str | None:
         """Return a shell command, or None if it contains a secret. A masked command would do something else."""
@@ -120,6 +128,26 @@ class Disclosure:
         for pattern in _CREDENTIALS:
             text = pattern.sub(lambda found: "".join(found.groups("")) + MASK, text)
         return text
+
+
+def _without_quotations(diagnosis: str) -> str:
+    """Replace the errors that a diagnosis puts in quotes or parentheses.
+
+    An error can contain those characters too, so each kind extends from its first mark to its last.
+    """
+    examined = _blank(_LIMIT, diagnosis)
+    if not re.search("[()]", without_receipts := _blank(_RECEIPT_ASIDE, examined)):
+        examined = without_receipts
+    shown, position = "", 0
+    for start, end in sorted(found.span() for each in _QUOTATIONS if (found := each.search(examined))):
+        if start >= position:
+            shown += f"{diagnosis[position:start]}[{error_code(diagnosis[start + 1 :]) or 'details withheld'}]"
+        position = max(position, end)
+    return shown + diagnosis[position:]
+
+
+def _blank(pattern: re.Pattern[str], text: str) -> str:
+    return pattern.sub(lambda found: " " * len(found[0]), text)
 
 
 def error_code(error: str | None) -> str | None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from datetime import datetime, timedelta
 from typing import Literal
 
 from relay.api_client import PAGE_SIZE
@@ -12,12 +13,15 @@ from relay.tools.mcp.answers import (
     commands,
     completeness,
     continuation,
+    meaning,
     names,
     omitted_rows,
     pick,
 )
 from relay.tools.mcp.disclosure import QUOTE_LENGTH
 from relay.tools.mcp.reader import Json, Reader
+
+_DETECTION_MARGIN = timedelta(minutes=1)
 
 
 def list_problems(reader: Reader) -> Json:
@@ -27,6 +31,8 @@ def list_problems(reader: Reader) -> Json:
     health = reader.get("endpoint-health", limit=PAGE_SIZE)
     groups = reader.get("dead-letters/groups", limit=MAX_ROWS)
     unhealthy = [each for each in health["data"] if each["state"] != "active" or each.get("health") == "failing"]
+    waiting = [each for each in health["data"] if each["pending"] and each not in unhealthy]
+    waiting.sort(key=lambda each: -each["pending"])
     problems, backlogs = signals.get("problems", []), signals.get("limited_backlogs", [])
     is_organization = signals.get("customers") or signals.get("customers_unmeasured")
     own = {
@@ -34,7 +40,8 @@ def list_problems(reader: Reader) -> Json:
         "dispatchers": signals["processes"]["dispatchers"],
         "late_seconds": signals["late_seconds"],
         "customers": pick(signals.get("customers") or {}, "active", "failing", "verdict"),
-        "unhealthy_endpoints": [_status(reader, each) for each in unhealthy[:MAX_ROWS]],
+        "unhealthy_endpoints": [_unhealthy(reader, each) for each in unhealthy[:MAX_ROWS]],
+        "healthy_endpoints_with_backlog": [_status(reader, each) for each in waiting[:MAX_ROWS]] or None,
         "dead_letters": [_dead_letters(reader, each) for each in groups["data"]],
     }
     return {
@@ -45,6 +52,7 @@ def list_problems(reader: Reader) -> Json:
             omitted_rows(len(problems), "problems"),
             omitted_rows(len(backlogs), "backlogs"),
             omitted_rows(len(unhealthy), "unhealthy endpoints"),
+            omitted_rows(len(waiting), "endpoints with a backlog"),
             "The server did not report every problem." if signals.get("problems_incomplete", True) else None,
             f"Only {PAGE_SIZE} endpoints were checked. Use list_endpoints." if health["next_cursor"] else None,
             "There are more groups of dead letters." if groups["next_cursor"] else None,
@@ -84,11 +92,25 @@ def _dead_letters(reader: Reader, group: Json) -> Json:
     }
 
 
+def _unhealthy(reader: Reader, endpoint: Json) -> Json:
+    status = _status(reader, endpoint)
+    if reader.show.payloads and status["last_error"]:
+        health = reader.get(f"endpoints/{endpoint['id']}/health")
+        status["untrusted"]["error"] = reader.show.content(health.get("last_error_detail"))
+    return status
+
+
 def _status(reader: Reader, endpoint: Json) -> Json:
     # A disabled endpoint may need a recovery instead, which `explain_event` suggests.
-    repairs = [("endpoints", "resume", endpoint["id"])] if endpoint["state"] == "paused" else []
+    repairs: list[tuple[str, ...]] = []
+    if endpoint["state"] == "paused":
+        repairs.append(("endpoints", "resume", endpoint["id"]))
+    elif endpoint["state"] == "active" and (since := endpoint.get("failing_since")):
+        start = datetime.fromisoformat(since) - _DETECTION_MARGIN
+        repairs.append(("recover", "--endpoint", endpoint["id"], "--since", start.isoformat(timespec="seconds")))
     return {
-        **pick(endpoint, "id", "state", "health", "failing_since", "last_error", "pending"),
+        **pick(endpoint, "id", "state", "health", "failing_since", "last_error", "pending", "next_attempt_at"),
+        "error_meaning": meaning(endpoint.get("last_error")),
         "untrusted": names(reader, endpoint, "name"),
         "commands": commands(reader, repairs),
     }
@@ -116,6 +138,7 @@ def _endpoint(reader: Reader, endpoint: Json) -> Json:
         "source": show.text(endpoint.get("source")),
         "event_types": show.text(", ".join(endpoint["event_types"]), QUOTE_LENGTH),
         "channels": show.text(", ".join(endpoint.get("channels", [])) or None),
+        "filter": show.filter(endpoint.get("filter")),
         "state_reason": show.content(endpoint.get("state_reason")),
     }
     return {

@@ -12,7 +12,7 @@ from relay.tools.mcp.disclosure import Disclosure
 
 Json = dict[str, Any]
 
-_CANNOT_SPAN = (HTTPStatus.BAD_REQUEST, HTTPStatus.FORBIDDEN, HTTPStatus.NOT_FOUND, HTTPStatus.UNPROCESSABLE_ENTITY)
+TENANT_ERRORS = (HTTPStatus.BAD_REQUEST, HTTPStatus.FORBIDDEN, HTTPStatus.NOT_FOUND, HTTPStatus.UNPROCESSABLE_ENTITY)
 
 
 class Reader:
@@ -23,6 +23,7 @@ class Reader:
         self.tenant = tenant
         self.show = show
         self._endpoints: dict[str | None, list[Json]] = {}
+        self._tenants: dict[str, Json] = {}
         if tenant is not None:
             relay.act_in(tenant)
 
@@ -35,7 +36,7 @@ class Reader:
         try:
             return self.get(path, **query, tenant=ALL_TENANTS)
         except ApiError as error:
-            if error.status not in _CANNOT_SPAN:
+            if error.status not in TENANT_ERRORS:
                 raise
         return self.get(path, **query)  # If the tenant was not the cause, this fails too.
 
@@ -67,17 +68,23 @@ class Reader:
                 self.tenant = endpoint.get("tenant", self.tenant)  # Unlike a uid, an ID suits any key.
                 self.show.learn_url(endpoint["url"])
             self._endpoints[self.tenant] = endpoints
-            for source in self._sources():
+            for source in self.get_if_allowed("sources", limit=PAGE_SIZE).get("data", ()):
                 self.show.learn_source(source)
         return self._endpoints[self.tenant]
 
-    def _sources(self) -> list[Json]:
+    def describe_tenant(self, tenant: str) -> Json:
+        if tenant not in self._tenants:
+            self._tenants[tenant] = self.get_if_allowed(f"tenants/{tenant}")
+        return self._tenants[tenant]
+
+    def get_if_allowed(self, path: str, **query: str | int | None) -> Json:
+        """Return an empty object if the key lacks permission. A portal token cannot read sources or tenants."""
         try:
-            return list(self.get("sources", limit=PAGE_SIZE)["data"])
+            return self.get(path, **query)
         except ApiError as error:
-            if error.status != HTTPStatus.FORBIDDEN:  # A portal token cannot list sources.
+            if error.status != HTTPStatus.FORBIDDEN:
                 raise
-            return []
+            return {}
 
     def payload(self, receipt_id: str) -> str | None:
         """Return a payload, or None if it is not UTF-8 text. Secrets cannot be masked in other encodings."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import inspect
 from collections.abc import Callable
+from functools import partial
 from typing import Annotated, Any
 
 from mcp.server import MCPServer
@@ -12,15 +13,15 @@ from mcp.types import ToolAnnotations
 from pydantic import Field
 
 from relay import __version__
-from relay.api_client import connect
+from relay.api_client import ApiError, connect
 from relay.command_errors import CommandFailed
 from relay.domain.auth.references import ALL_TENANTS, is_reference
 from relay.settings import Settings
-from relay.tools.mcp.answers import NOTICE, render
+from relay.tools.mcp.answers import MAX_ROWS, NOTICE, completeness, names, render
 from relay.tools.mcp.disclosure import DIAGNOSIS_LENGTH, Disclosure
 from relay.tools.mcp.events import explain_event, get_attempts, get_payload, search_events
 from relay.tools.mcp.overview import list_endpoints, list_problems, list_sources
-from relay.tools.mcp.reader import Json, Reader
+from relay.tools.mcp.reader import TENANT_ERRORS, Json, Reader
 
 Tool = Callable[..., Json]
 
@@ -35,7 +36,7 @@ _CUSTOMER = inspect.Parameter(
     "customer",
     inspect.Parameter.KEYWORD_ONLY,
     default="",
-    annotation=Annotated[str, Field(description="A customer's uid, or a tenant's ID (acct_...).")],
+    annotation=Annotated[str, Field(description="A customer's uid, or a tenant's ID (acct_...). A name lists them.")],
 )
 
 
@@ -71,15 +72,40 @@ def _bind(tool: Tool, settings: Settings, *, payloads: bool) -> Callable[..., st
     def call(customer: str, **arguments: object) -> str:
         selected = customer or settings.tenant
         tenant = None if selected == ALL_TENANTS else selected
-        if tenant is not None and not is_reference(tenant):
-            raise ToolError("Invalid customer. Pass its uid or its ID, not its name.")
         show = Disclosure(settings.api_key.expose() if settings.api_key else None, payloads=payloads)
         try:
-            with connect(settings, tenant_header=False) as relay:
-                return render(tool(Reader(relay, tenant, show), **arguments))
+            return render(_answer(partial(tool, **arguments), settings, tenant, show))
         except CommandFailed as error:
             raise ToolError(show.text(str(error), DIAGNOSIS_LENGTH)) from None
 
     _, *parameters = inspect.signature(tool, eval_str=True).parameters.values()
     call.__signature__ = inspect.Signature([*parameters, _CUSTOMER])  # type: ignore[attr-defined] # inspect reads it
     return call
+
+
+def _answer(tool: Callable[[Reader], Json], settings: Settings, tenant: str | None, show: Disclosure) -> Json:
+    if tenant is not None and not is_reference(tenant):
+        _suggest_customers(settings, tenant, show)
+        raise ToolError("No customer has this name. Pass its uid or its ID.")
+    with connect(settings, tenant_header=False) as relay:
+        reader = Reader(relay, tenant, show)
+        if tenant is not None:
+            try:
+                reader.enter()
+            except ApiError as error:
+                if error.status in TENANT_ERRORS:
+                    _suggest_customers(settings, tenant, show)
+                raise
+        return tool(reader)
+
+
+def _suggest_customers(settings: Settings, text: str, show: Disclosure) -> None:
+    """Raise an error that lists the customers whom the text may mean, if any. Names are not unique, so never guess."""
+    with connect(settings, tenant_header=False) as relay:
+        reader = Reader(relay, None, show)
+        page = reader.get_if_allowed("tenants", search=text, limit=MAX_ROWS)
+    if rows := [
+        {"customer": each["id"], "untrusted": names(reader, each, "name", "uid")} for each in page.get("data", ())
+    ]:
+        advice = {"error": "Unknown customer. Repeat the call with one of these.", "customers": rows}
+        raise ToolError(render(advice | completeness(page["next_cursor"] and "More customers match.")))

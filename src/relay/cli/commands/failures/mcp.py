@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import shlex
+import shutil
 import sys
 from importlib import import_module
 from importlib.util import find_spec
@@ -13,6 +14,8 @@ from relay.cli.input.options import Command, example
 from relay.cli.input.settings import read_settings
 from relay.command_errors import CommandFailed
 
+_SDK = "mcp>=2.4.1,<3"
+
 
 @click.command("mcp", Command, epilog=example("relay mcp", "relay mcp --payloads"))
 @click.option("--payloads", is_flag=True, help="Also show payloads, response bodies and error messages.")
@@ -22,8 +25,18 @@ def command(payloads: bool) -> None:
     The assistant starts this command, and speaks the Model Context Protocol on stdin and stdout. The tools call
     RELAY_URL with RELAY_API_KEY. This needs the `mcp` extra.
     """
-    if find_spec("mcp") is None:
-        python = shlex.quote(sys.executable)
-        install = f"{python} -m pip install" if find_spec("pip") else f"uv pip install --python {python}"
-        raise CommandFailed(f"`relay mcp` needs an extra. Run `{install} '.[mcp]'` in Relay's source directory.")
+    try:
+        import_module("mcp.server.mcpserver")  # Version 1 of the SDK lacks this module.
+    except ModuleNotFoundError:
+        raise CommandFailed(f"`relay mcp` needs Relay's [mcp] extra. Run `{_install_command()}`.") from None
     import_module("relay.tools.mcp.server").serve(read_settings(), payloads=payloads)
+
+
+def _install_command() -> str:
+    """Name the SDK itself, because Relay is not on PyPI and its source directory may be gone."""
+    python, sdk = shlex.quote(sys.executable), shlex.quote(_SDK)
+    if find_spec("pip"):
+        return f"{python} -m pip install {sdk}"
+    if shutil.which("uv"):
+        return f"uv pip install --python {python} {sdk}"
+    return f"{python} -m ensurepip && {python} -m pip install {sdk}"
