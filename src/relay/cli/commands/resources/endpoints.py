@@ -286,7 +286,8 @@ def test(relay: ApiClient, streams: Streams, endpoint: str, event_type: str | No
         if shown.get("sign_as_vendor"):
             instead = suggest("sources", "test", shown["source"])
             streams.warn(f"This is not a vendor's event, so your handler may reject it. To send one, run `{instead}`.")
-        if note := endpoint_note(relay, shown):
+        is_probe = shown["state"] == "active" and shown["closed_by"] == "breaker"
+        if note := "The circuit breaker is open. This test probes it." if is_probe else endpoint_note(relay, shown):
             streams.note(note)
     watch = suggest("events", "show", accepted["receipt_id"], "--watch")
     streams.result(accepted, f"Test event accepted. To follow its delivery, run:\n{watch}")
