@@ -1386,7 +1386,7 @@ CREATE VIEW public.shown_deliveries AS
     d.script_runs
    FROM (((public.deliveries d
      JOIN public.endpoints e ON ((e.id = d.endpoint_id)))
-     JOIN public.endpoint_state s ON ((s.endpoint_id = d.endpoint_id)))
+     CROSS JOIN LATERAL public.state_of(d.endpoint_id) s(endpoint_id, breaker, failures, trips, opened_at, cooldown_until, probe_token, probe_until, tokens, tokens_at, held_until, held_reason, found_closed_at, found_closed_reason, full_at, answered_at, looked_from, claimed_second, redrive_from, redrive_before, redrive_turn, past_blocks, failing_since, failed_attempts, failed_delivery, failing_reported_at, capacity_wait_at, last_failed_at, probe_search, probe_requests, probes_new_events, recovered_at, newest_first_until, first_failed_at, last_error, failing_receipt, outage_since, withheld_event, awaited_tokens))
      CROSS JOIN LATERAL ( SELECT COALESCE(
                 CASE
                     WHEN ((d.attempts = 0) AND public.allows_first_attempts(e.*, s.*, d.id)) THEN public.blocking_limit(e.*, s.*, false, now())
