@@ -2,6 +2,7 @@
 
 import asyncio
 import json
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
@@ -13,6 +14,7 @@ from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import EndpointFeedback, OutcomeClass
 from relay.gateway.ui.wording import has_failed
 from relay.services.receipts.models import DeliveryShown
+from relay.services.receipts.views import list_delivery
 from relay.store.queue.acks import AckStore
 from relay.wording.durations import format_timestamp
 from tests.gateway.api.harness import DEADLINE, ENDPOINTS, attempt_record, new_id
@@ -375,6 +377,33 @@ async def test_rate_limit(harness, case):
     (behind,) = (await case.expect("rate_limit", without=["UTC"]))["deliveries"]
     assert next_up["next_attempt_at"] is not None
     assert (behind["waiting_for"], behind["next_attempt_at"]) == ("rate_limit", None)
+
+
+@pytest.mark.parametrize("wait", ["retry", "scheduled"])
+@pytest.mark.parametrize(("seconds", "has_time"), [(250, False), (900, True)])
+async def test_later_attempt_has_a_time_only_if_the_backlog_ends_first(harness, case, wait, seconds, has_time):
+    event = await case.start(rate_per_second=0.01, burst=1)
+    await case.fail(delay_seconds=seconds)
+    if wait == "scheduled":
+        at = datetime.now(UTC) + timedelta(seconds=seconds)
+        event = await harness.post_event(relay_deliver_at=at.isoformat())
+    await harness.post_batch(5)
+    (delivery,) = (await case.expect(wait, event=event))["deliveries"]
+    assert (delivery["waiting_for"], delivery["next_attempt_at"] is not None) == (wait, has_time)
+
+
+@pytest.mark.parametrize("fails_again", [False, True])
+@pytest.mark.parametrize("backlog", [0, 5])
+async def test_limit_does_not_change_whether_a_resend_has_failed(harness, case, fails_again, backlog):
+    await case.start(rate_per_second=0.01, burst=1 + fails_again)
+    await case.fail(DeliveryTransition.DEAD_LETTER, dead_reason=DeadReason.EXHAUSTED)
+    await case.resend()
+    if fails_again:
+        await case.fail(delay_seconds=50)
+    ((tenant, delivery),) = await harness.sql("select tenant, id from deliveries")
+    for _ in range(backlog):
+        await harness.post_event()
+    assert has_failed(list_delivery(await harness.receipts.delivery(tenant, delivery))) is fails_again
 
 
 async def test_retry_after(harness, case):

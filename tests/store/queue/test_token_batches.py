@@ -86,6 +86,14 @@ async def test_changed_limit_applies_during_the_wait(frozen, rate, burst, claime
     assert len((await visit(frozen, endpoint)).deliveries) == claimed
 
 
+async def test_later_delivery_is_not_behind_a_bulk_redrive(frozen):
+    endpoint, _ = await start_wait(frozen)
+    is_behind = "select is_behind_backlog($1, now() + interval '1 second')"
+    assert await frozen.value(is_behind, endpoint)
+    await frozen.sql("update endpoint_state set redrive_from = now() - interval '1 hour', redrive_before = now()")
+    assert not await frozen.value(is_behind, endpoint)
+
+
 @pytest.mark.parametrize(("left", "seconds"), [(1, 0.1), (50, None)])
 async def test_svix_next_attempt_is_the_refill_or_unknown(frozen, left, seconds):
     await start_wait(frozen, left=left)

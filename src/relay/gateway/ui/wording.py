@@ -198,9 +198,8 @@ def has_failed(delivery: DeliveryShown | DeliveryDetail) -> bool:
     """Return whether a delivery failed for good, or is waiting after a failed attempt."""
     if delivery.status != "pending":
         return delivery.status == "dead"
-    # A resent delivery keeps its last error, and is due from the moment that it was resent.
-    is_resent = delivery.redriven_at is not None and (delivery.next_attempt_at or "") <= delivery.redriven_at
-    return delivery.last_error is not None and not is_resent
+    # A resent delivery keeps its last error.
+    return delivery.last_error is not None and not delivery.awaits_resend
 
 
 def failure_cause(delivery: DeliveryShown) -> str:

@@ -362,16 +362,19 @@ def _wait_ends(delivery: DeliveryView) -> str:
 def _waiting(delivery: DeliveryView, facts: DeliveryEvidence) -> _Finding:
     """Examine a pending delivery to an active endpoint. Of its own delay and a limit, the longer one is the cause."""
     at = format_timestamp((next_attempt_at(delivery) or delivery.held_until or delivery.due_at).isoformat())
+    joins_backlog = f"It joins the endpoint's backlog at {format_timestamp(delivery.due_at.isoformat())}"
     if waiting_for(delivery) == WAITS_FOR_SCHEDULE:
         action = "A pull consumer can receive it from" if facts.is_pull else "It will be sent at"
+        step = joins_backlog if delivery.is_behind_backlog else f"{action} {at}"
         exception = ", unless a newer event replaces it" if facts.is_replaceable else ""
-        return _Finding(Code.SCHEDULED, "it is scheduled for later", f"{action} {at}{exception}.")
+        return _Finding(Code.SCHEDULED, "it is scheduled for later", f"{step}{exception}.")
     limit, until = delivery.held_reason, delivery.held_until
     if not facts.is_due and (until is None or until <= delivery.due_at):
         code, cause = (
             (Code.RETRY, "a retry is scheduled") if _was_tried(delivery, facts) else (Code.QUEUED, "it is queued")
         )
-        return _Finding(code, cause, f"The next attempt is due at {at}.")
+        step = joins_backlog if delivery.is_behind_backlog else f"The next attempt is due at {at}"
+        return _Finding(code, cause, f"{step}.")
     if limit == Code.BREAKER:
         probe = "A probe is in progress." if facts.breaker == "half_open" else f"The next probe is due at {at}."
         return _Finding(Code.BREAKER, describe_limit(Code.BREAKER), probe)

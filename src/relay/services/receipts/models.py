@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Literal, Self
 
 from pydantic import Field, field_validator, model_validator
+from pydantic.json_schema import SkipJsonSchema
 
 from relay.domain.delivery.diagnosis_codes import DiagnosisCode
 from relay.domain.delivery.lifecycle import CanceledBy, DeadReason, DeliveryState
@@ -96,6 +97,7 @@ class DeliveryShown(ResponseModel):
     redriven_at: Timestamp | None = Field(
         description="When the delivery was last resent, on request or because no acknowledgment arrived."
     )
+    awaits_resend: SkipJsonSchema[bool] = Field(False, exclude=True)  # Only pages use it.
     discarded_at: Timestamp | None = Field(description="When the dead letter was discarded.")
 
 
@@ -393,6 +395,7 @@ class DeliveryDetail(ResponseModel):
     boundary: Boundary = Field(examples=["B4"])
     last_error: str | None
     redriven_at: Timestamp | None
+    awaits_resend: SkipJsonSchema[bool] = Field(False, exclude=True)  # Only pages use it.
     discarded_at: Timestamp | None
     withheld_headers: list[str] = Field(
         default_factory=list,

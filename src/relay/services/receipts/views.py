@@ -127,7 +127,7 @@ def waiting_for(view: DeliveryView) -> str | None:
     if view.endpoint_state is not EndpointState.ACTIVE:
         # A disabled endpoint is treated as paused: both hold deliveries until they are resumed.
         return DeferralReason.PAUSED
-    if view.state is DeliveryState.SCHEDULED and next_attempt_at(view) == view.scheduled_for:
+    if view.state is DeliveryState.SCHEDULED and _scheduled_attempt(view) == view.scheduled_for:
         return WAITS_FOR_SCHEDULE
     if view.held_reason is not None and (view.held_until is None or view.held_until > view.due_at):
         return view.held_reason
@@ -143,10 +143,19 @@ def next_attempt_at(view: DeliveryView) -> datetime | None:
     if view.is_behind_backlog:
         return None
     if view.state is DeliveryState.SCHEDULED:
-        return max(filter(None, (view.scheduled_for, view.held_until)))
+        return _scheduled_attempt(view)
     if view.held_reason in (DeferralReason.ENDPOINT_CONCURRENCY, WAITS_FOR_CAPACITY):
         return None
     return max(view.due_at, view.held_until or view.due_at)
+
+
+def _scheduled_attempt(view: DeliveryView) -> datetime:
+    return max(filter(None, (view.scheduled_for, view.held_until)))
+
+
+def _awaits_resend(view: DeliveryView) -> bool:
+    """Return whether a delivery is still due from the moment that it was resent, or waits for its key's turn."""
+    return view.redriven_at is not None and (view.awaited is not None or view.due_at <= view.redriven_at)
 
 
 def boundary(view: DeliveryView) -> Boundary:
@@ -179,6 +188,7 @@ def _delivery_fields(view: DeliveryView) -> dict[str, Any]:
         "boundary": boundary(view),
         "last_error": mask_error(view.last_error),
         "redriven_at": timestamps.write_optional(view.redriven_at),
+        "awaits_resend": _awaits_resend(view),
         "discarded_at": timestamps.write_optional(view.discarded_at),
     }
 

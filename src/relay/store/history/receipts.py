@@ -56,7 +56,7 @@ class DeliveryView:
         was_received: Whether the endpoint returned a 2xx that did not count as an ack. A re-drive resets this.
         held_reason: Why sending to the endpoint is blocked, or None if it is not.
         held_until: When that block ends.
-        is_behind_backlog: Whether earlier deliveries will use up the rate limit when the endpoint next sends.
+        is_behind_backlog: Whether earlier deliveries will still use up the rate limit when this one is due.
         event_id: The event's id. Like `event_type` and `is_test`, it is set only in an endpoint's list.
     """
 
