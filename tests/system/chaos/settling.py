@@ -75,6 +75,11 @@ def _is_due_after_the_test(row, field="next_attempt_at"):
     return row[field] is not None and is_after_the_test(datetime.fromisoformat(row[field]))
 
 
+def _is_blocked_after_the_test(world, endpoint, row):
+    """A delivery behind a backlog shows no time, so use its endpoint's next attempt."""
+    return _is_due_after_the_test(row if row["next_attempt_at"] else world.call_endpoint(endpoint, "GET", "/health"))
+
+
 def _unfinished_replacements(world, endpoint, shown):
     """A delivery at rest can still be replaced. The API cannot show that, so wait for the sequencer and look again."""
     unsent = [event for event, row in shown.items() if row["status"] in ("pending", "dead")]
@@ -97,7 +102,7 @@ def _is_at_rest(world, endpoint, event, shown):
         return row["status"] != "in_flight" or is_held
     if endpoint.state.current != "active":
         return not endpoint.is_skipping or is_scheduled(endpoint, event, row)
-    if row["waiting_for"] in endpoint.long_limits and _is_due_after_the_test(row):
+    if row["waiting_for"] in endpoint.long_limits and _is_blocked_after_the_test(world, endpoint, row):
         return True
     is_waiting = is_postponed(endpoint, event, row) or is_scheduled(endpoint, event, row)
     return is_waiting or _is_held_up(world, endpoint, event, shown)
