@@ -33,6 +33,8 @@ NOT_CONNECTED = frozenset(
         ErrorClass.CONNECT_TIMEOUT,
         ErrorClass.TLS_FAILED,
         ErrorClass.TLS_CERTIFICATE,
+        ErrorClass.REFUSED_URL,
+        ErrorClass.REFUSED_ADDRESS,
         ErrorClass.OAUTH2_FAILED,
     }
 )

@@ -50,6 +50,9 @@ DEFERRALS_PER_SECOND = 200
 GREETING_SHARE = 1 / 3
 """The share of an attempt's remaining time in which a leader must respond on a new connection."""
 
+_BROKER_DOWN = {*NOT_CONNECTED, ErrorClass.RESET} - {ErrorClass.REFUSED_URL, ErrorClass.REFUSED_ADDRESS}
+"""The errors that affect only one broker's partitions. A blocked address is a problem of the whole endpoint."""
+
 
 class Producer:
     """The connector for one topic."""
@@ -136,7 +139,7 @@ class Producer:
         except SendFailed as error:
             if error.result.error_class is ErrorClass.LOCAL:
                 raise
-            if error.result.error_class not in (*NOT_CONNECTED, ErrorClass.RESET):
+            if error.result.error_class not in _BROKER_DOWN:
                 self._expires_at = min(self._expires_at, self._network.clock() + MAX_PAUSE_SECONDS)
                 raise
             unreachable = PartitionFailed(error.result)
