@@ -99,3 +99,9 @@ def test_organization_sees_totals_with_its_customers_and_json_keeps_its_own():
 def test_warning_above_the_critical_threshold_is_explained(seconds, verdict, notes):
     oldest = EXAMPLE["oldest_open_receipt"] | {"seconds": seconds, "verdict": verdict}
     assert len(lines(EXAMPLE | {"oldest_open_receipt": oldest})) == len(lines(EXAMPLE)) + notes
+
+
+def test_json_has_problems_beside_the_signals():
+    problems = {"problems": [{"kind": "dead_letters"}], "problems_incomplete": True}
+    healthy, troubled = poll(httpx.Response(200, json=EXAMPLE), httpx.Response(200, json=EXAMPLE | problems))
+    assert troubled.document() == healthy.document() | problems

@@ -42,7 +42,10 @@ class SignalsView:
     totals: Json | None = None
 
     def document(self) -> dict[str, object]:
-        return {"signals": self.values, "signals_missing": self.missing}
+        # Scripts iterate over `signals`, so the problems stand beside it.
+        signals = dict(self.values or {})
+        problems: Json = {name: signals.pop(name) for name in ("problems", "problems_incomplete") if name in signals}
+        return {"signals": signals or None, "signals_missing": self.missing, **problems}
 
     def render(self) -> Iterator[RenderableType]:
         if self.values is None:
