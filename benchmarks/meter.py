@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import math
 import sys
 import time
@@ -87,6 +88,15 @@ def memory_mib(relay: Deployment) -> float:
         anonymous += 1024 * int(rollup.partition("Pss_Anon:")[2].split()[0])
         files |= {each.path: each.rss - each.anonymous for each in psutil.Process(pid).memory_maps()}
     return (anonymous + files.total()) / 2**20
+
+
+def memory_figures(relay: Deployment) -> Figures:
+    """Return the memory of the services, and the proportional set size of PostgreSQL with its shared buffers."""
+    postgres = 0
+    for process in tree(psutil.Process(relay.sql.get_server_pid()).ppid()):
+        with contextlib.suppress(psutil.NoSuchProcess):  # A backend or an autovacuum worker can exit at any time.
+            postgres += psutil.Process(process.pid).memory_full_info().pss
+    return {"memory, MiB": memory_mib(relay), "PostgreSQL memory, MiB": postgres / 2**20}
 
 
 def percentiles(name: str, seconds: Iterable[float], ranks: Iterable[int] = (50, 99)) -> Figures:

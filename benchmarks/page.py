@@ -52,7 +52,8 @@ class Workload:
 
 _LATENCIES = ("time to 202 p50, ms", "time to 202 p99, ms", "post to arrival p50, ms", "post to arrival p99, ms")
 _DELIVERY_COSTS = ("deliveries per second", "CPU per delivery, µs", "WAL bytes per delivery", "disk bytes per delivery")
-_THROUGHPUT = ("events delivered per second", "CPU per event, µs", "memory, MiB")
+_MEMORY = ("memory, MiB", "PostgreSQL memory, MiB")
+_THROUGHPUT = ("events delivered per second", "CPU per event, µs", *_MEMORY)
 
 WORKLOADS = (
     Workload(
@@ -88,7 +89,7 @@ WORKLOADS = (
         "idle",
         "No traffic",
         "Relay starts on a migrated database, delivers 200 events, and then idles for ten seconds.",
-        ("start to ready, s", "CPU per second, µs", "statements per second", "memory, MiB"),
+        ("start to ready, s", "CPU per second, µs", "statements per second", *_MEMORY),
         versions=BOTH_LAYOUTS,
     ),
     Workload("drain", "A backlog", "Relay delivers a backlog of 24,000 events.", _DELIVERY_COSTS),

@@ -9,7 +9,7 @@ from collections.abc import Callable, Mapping, Sequence
 
 from benchmarks.deployment import DISPATCHER_WORKERS, Deployment
 from benchmarks.load import Accepted, Load, evenly
-from benchmarks.meter import Figures, Meter, memory_mib, percentiles
+from benchmarks.meter import Figures, Meter, memory_figures, percentiles
 from benchmarks.payloads import order_event
 from benchmarks.receivers import Receivers
 
@@ -69,7 +69,7 @@ class Traffic:
         await self.settle(events)
         costs = await meter.per(len(events), "event")
         elapsed = max(arrival_times(events, self._receivers.arrivals())) - meter.started_at
-        return {"events delivered per second": len(events) / elapsed, "memory, MiB": memory_mib(self._relay)} | costs
+        return {"events delivered per second": len(events) / elapsed} | memory_figures(self._relay) | costs
 
     async def backlog(self, events: int, *, workers: int = DISPATCHER_WORKERS) -> Figures:
         """Post events while no dispatcher runs, and then `drain` them."""

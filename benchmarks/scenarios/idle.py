@@ -4,7 +4,7 @@ import asyncio
 import time
 
 from benchmarks.deployment import Deployment
-from benchmarks.meter import Figures, Meter, memory_mib
+from benchmarks.meter import Figures, Meter, memory_figures
 from benchmarks.receivers import Receivers
 from benchmarks.traffic import WARM_UP_SECONDS, Traffic
 
@@ -18,4 +18,4 @@ async def measure(relay: Deployment) -> Figures:
     await asyncio.sleep(WARM_UP_SECONDS)
     meter = await Meter.start(relay)
     await asyncio.sleep(relay.seconds(10))
-    return figures | await meter.per_second() | {"memory, MiB": memory_mib(relay)}
+    return figures | await meter.per_second() | memory_figures(relay)

@@ -5,7 +5,7 @@ Svix endpoint. The number of events is fixed, because a longer run spreads each 
 """
 
 from benchmarks.deployment import Deployment
-from benchmarks.meter import Figures, Meter, memory_mib
+from benchmarks.meter import Figures, Meter, memory_figures
 from benchmarks.receivers import Receivers
 from benchmarks.scenarios import customers
 from benchmarks.seed.customers import as_customer
@@ -29,5 +29,5 @@ async def measure(relay: Deployment) -> Figures:
         **costs,
         "TLS handshakes per event": (receivers.counts().connections - connections) / measured,
         "events delivered per second": measured / elapsed,
-        "memory, MiB": memory_mib(relay),
+        **memory_figures(relay),
     }
