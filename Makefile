@@ -124,7 +124,7 @@ $(VENV)/.collected: $(DEV)
 	@touch $@
 
 .PHONY: test-ci
-test-ci:  ## Run what CI runs after `make test`: every check, and the other tests that are not slow (about 13 minutes)
+test-ci:  ## Run what CI runs after `make test`: every check, and the other tests that are not slow (15 to 30 minutes)
 	@$(MAKE) --no-print-directory -j 3 test-tools check domain-coverage $(VENV)/.collected
 	@$(PYTEST) -m "not slow" --cpu 20 $(CI_TESTS)
 
