@@ -88,6 +88,12 @@ nav:
       - operations/maintenance.md
       - operations/upgrading.md
       - operations.md
+  - Upgrade steps:
+      - releases/0.6.0.md
+      - releases/0.5.0.md
+      - releases/0.4.0.md
+      - releases/0.3.0.md
+      - releases/0.2.0.md
   - Reference:
       - reference/cli.md
       - reference/api.md
