@@ -3,13 +3,21 @@
 from __future__ import annotations
 
 import inspect
+import re
 from collections.abc import Iterator
 
 import click
 
 from relay.cli.groups import Group
+from relay.cli.input.listing import TIME_FORMATS
 from relay.cli.main import relay
 from relay.cli.spellings import OLD_SPELLINGS
+
+_IN_USAGE = {"--json": "[--json]", "--tenant": "[--tenant ID]"}
+"""Common options. The page's introduction describes them, and each usage line shows those that apply."""
+
+_MIN_SHARED = 8
+"""A command that shares this many options with an earlier one links to that command's table."""
 
 
 def commands() -> Iterator[tuple[click.Context, click.Command]]:
@@ -35,7 +43,8 @@ def example_lines(command: click.Command) -> list[str]:
 
 def reference() -> str:
     """Render each command's description, example, usage and options."""
-    return "\n".join(line for ctx, command in commands() for line in _section(ctx, command))
+    described_in: dict[str, str] = {}
+    return "\n".join(line for ctx, command in commands() for line in _section(ctx, command, described_in))
 
 
 def old_spellings() -> str:
@@ -48,14 +57,34 @@ def old_spellings() -> str:
     return "\n".join(["| Old spelling | Use |", "|---|---|", *rows, ""])
 
 
-def _section(ctx: click.Context, command: click.Command) -> Iterator[str]:
+def _section(ctx: click.Context, command: click.Command, described_in: dict[str, str]) -> Iterator[str]:
     yield from (f"### relay {' '.join(ctx.command_path.split()[1:])}", "", *_help(command), "")
     yield from ("```sh", *example_lines(command), "```", "")
-    yield f"Usage: `{' '.join([ctx.command_path, *command.collect_usage_pieces(ctx)])}`"
-    options = [row for row in map(_row, command.get_params(ctx)) if row]
-    if options:
-        yield from ("", "| option | |", "|---|---|", *options)
-    yield ""
+    options = [each for each in command.get_params(ctx) if isinstance(each, click.Option)]
+    own = [each for each in options if not {"--help", "--text", *_IN_USAGE} & set(each.opts)]
+    common = [_IN_USAGE[flag] for each in options for flag in each.opts if flag in _IN_USAGE]
+    arguments = [piece for piece in command.collect_usage_pieces(ctx) if own or piece != command.options_metavar]
+    yield from (f"Usage: `{' '.join([ctx.command_path, *arguments, *common])}`", "")
+    yield from _options(ctx.command_path, own, described_in)
+
+
+def _options(path: str, options: list[click.Option], described_in: dict[str, str]) -> Iterator[str]:
+    """Render a command's options, and add its rows to `described_in`, which maps a row to its first command."""
+    by_command: dict[str, list[click.Option]] = {}
+    for option in options:
+        if earlier := described_in.get(_row(option)):
+            by_command.setdefault(earlier, []).append(option)
+    shared = {earlier: group for earlier, group in by_command.items() if len(group) >= _MIN_SHARED}
+    rows = [_row(each) for each in options if described_in.get(_row(each)) not in shared]
+    if rows:
+        yield from ("| Option | Meaning |", "|---|---|", *rows, "")
+    for earlier, group in shared.items():
+        flags = ", ".join(f"`{flag}`" for each in group for flag in _flags(each))
+        yield from (f"It also takes these options of [`{earlier}`](#{earlier.replace(' ', '-')}): {flags}.", "")
+    for row in rows:
+        described_in.setdefault(row, path)
+        # An `update` command's help has the same text without the default.
+        described_in.setdefault(re.sub(r" Default: .*", " |", row), path)
 
 
 def _help(command: click.Command) -> list[str]:
@@ -64,19 +93,20 @@ def _help(command: click.Command) -> list[str]:
     return "\n\n".join(" ".join(paragraph.split()) for paragraph in paragraphs).splitlines()
 
 
-def _row(parameter: click.Parameter) -> str | None:
-    """Return an option's table row, or None for arguments and for the options that the page describes once."""
-    if not isinstance(parameter, click.Option) or {"--help", "--text"} & set(parameter.opts):
-        return None
-    names = ", ".join(flag for flag in parameter.opts if flag not in OLD_SPELLINGS)
-    value = "" if parameter.is_flag else f" {_value(parameter)}"
-    default = f" Default: {parameter.default}." if parameter.show_default else ""
-    return f"| `{names}{value}` | {parameter.help or ''}{default} |"
+def _flags(option: click.Option) -> list[str]:
+    return [flag for flag in (*option.opts, *option.secondary_opts) if flag not in OLD_SPELLINGS]
+
+
+def _row(option: click.Option) -> str:
+    value = "" if option.is_flag else f" {_value(option)}"
+    text = (option.help or "").replace(f": {TIME_FORMATS}", "")  # The page's introduction has these formats.
+    default = f" Default: {option.default}." if option.show_default else ""
+    return f"| `{', '.join(_flags(option))}{value}` | {text}{default} |"
 
 
 def _value(option: click.Option) -> str:
     if option.metavar:
-        return option.metavar
+        return option.metavar.replace("|", " or ")  # On GitHub, a pipe ends the cell even inside code.
     if isinstance(option.type, click.Choice):
         return "/".join(option.type.choices)
     return option.type.name.split()[0].upper()

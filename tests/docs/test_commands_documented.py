@@ -8,6 +8,7 @@ import click
 import pytest
 
 from relay.cli.output.streams import Streams
+from relay.cli.spellings import OLD_SPELLINGS
 from scripts import generate_docs
 from scripts.docs.cli_reference import commands, example_lines
 
@@ -24,6 +25,14 @@ def test_command_reference_is_up_to_date() -> None:
 def test_every_command_is_documented_once() -> None:
     headings = re.findall(r"^### (relay .+)$", generate_docs.COMMANDS.read(), re.MULTILINE)
     assert headings == [path for path, _, _ in ALL]
+
+
+def test_each_section_names_every_flag_of_its_command() -> None:
+    sections = generate_docs.COMMANDS.read().split("### ")[1:]
+    for (path, _, command), section in zip(ALL, sections, strict=True):
+        flags = {flag for each in command.params for flag in (*each.opts, *each.secondary_opts) if flag[0] == "-"}
+        named = set(re.findall(r"-[\w-]+", section.partition("Usage: ")[2]))
+        assert flags - named <= {"--text", "--customer", *OLD_SPELLINGS}, path
 
 
 @each_command
