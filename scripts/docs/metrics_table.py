@@ -2,19 +2,22 @@
 
 from __future__ import annotations
 
-from relay.observability.metrics.definitions import Metric, Process, exported_by
+from relay.observability.metrics.definitions import ALL_METRICS, Metric, Process
 
 
 def reference() -> str:
-    """Return one Markdown table of metrics per process, for the documentation."""
-    return "\n".join(line for process in Process for line in _section(process)).strip() + "\n"
+    """Return a Markdown table of each process's own metrics, and one of those that both export."""
+    groups = [*([process] for process in Process), list(Process)]
+    return "\n".join(line for processes in groups for line in _section(processes)).strip() + "\n"
 
 
-def _section(process: Process) -> list[str]:
-    head = ["", f"### {process.value.capitalize()}", "", "| metric | kind | labels | meaning |", "|---|---|---|---|"]
+def _section(processes: list[Process]) -> list[str]:
+    title = " and ".join(process.value for process in processes).capitalize()
+    head = ["", f"### {title}", "", "| metric | kind | labels | meaning |", "|---|---|---|---|"]
     return head + [
         f"| `{metric.name}` | {metric.kind} | {_labels(metric)} | {metric.description}. |"
-        for metric in exported_by(process)
+        for metric in ALL_METRICS
+        if set(metric.processes) == set(processes)
     ]
 
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 from relay.settings.definitions import SettingDefinition, setting_definitions
 from relay.settings.parsers import MASK
 
@@ -10,14 +12,19 @@ _SECTIONS = {
     "RELAY_BIND": "Listening",
     "RELAY_MAX_PAYLOAD_BYTES": "Accepting events",
     "RELAY_ALLOW_PRIVATE_ENDPOINTS": "Endpoint addresses (SSRF protection)",
+    "RELAY_SMTP_URL": "Email",
     "RELAY_CLAIM_BATCH": "Sending",
     "RELAY_RETRY_MAX_ATTEMPTS": "Retries, circuit breaker and acks",
     "RELAY_HEARTBEAT_SECS": "Heartbeat and retention",
     "RELAY_BROKER_URL": "Broker and chat services",
+    "RELAY_AWS_PRINCIPAL": "AWS and Google Cloud",
     "RELAY_LOG_FORMAT": "Logs, metrics and traces",
     "RELAY_URL": "Client commands and the testkit",
 }
 """Section headings, keyed by the first setting in each section."""
+
+_GENERAL_RULES = re.compile(r" \(also 1/0.*|( with valid hosts and ports, and|, with) special characters in its .*")
+"""The parts of a format's description that the page's introduction states for all settings."""
 
 
 def reference() -> str:
@@ -46,4 +53,4 @@ def _default(row: SettingDefinition) -> str:
 
 
 def _format(row: SettingDefinition) -> str:
-    return row.kind.expected + (f" (shown as `{MASK}`)" if row.kind.secret else "")
+    return _GENERAL_RULES.sub("", row.kind.expected) + (f" (shown as `{MASK}`)" if row.kind.secret else "")

@@ -11,8 +11,15 @@ def test_metrics_reference_is_up_to_date() -> None:
 
 
 def test_every_metric_is_documented_where_it_is_exported() -> None:
-    documented = re.findall(r"^\| `(\w+)` \|", METRICS.read(), re.MULTILINE)
-    assert sorted(documented) == sorted(metric.name for metric in ALL_METRICS for _ in metric.processes)
+    documented = [
+        (name, process)
+        for section in METRICS.read().split("### ")[1:]
+        for process in section.splitlines()[0].lower().split(" and ")
+        for name in re.findall(r"^\| `(\w+)` \|", section, re.MULTILINE)
+    ]
+    assert sorted(documented) == sorted(
+        (metric.name, each.value) for metric in ALL_METRICS for each in metric.processes
+    )
 
 
 def test_page_mentions_only_existing_metrics() -> None:
