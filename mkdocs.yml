@@ -25,12 +25,20 @@ not_in_nav: /tutorial.md
 
 nav:
   - index.md
-  - getting-started.md
-  - tutorials/send-webhooks.md
-  - tutorials/receive-webhooks.md
-  - concepts.md
-  - Publishing:
+  - Start here:
+      - getting-started.md
+      - tutorials/send-webhooks.md
+      - tutorials/receive-webhooks.md
+      - concepts.md
       - guides/publishing.md
+      - guides/endpoints.md
+      - guides/verify-webhooks.md
+      - guides/retries.md
+      - guides/troubleshooting-deliveries.md
+      - guides/recovery.md
+      - guides/preview.md
+      - operations/deployment.md
+  - Publishing:
       - guides/vendor-webhooks.md
       - guides/github-catch-up.md
       - guides/handler-behind-nat.md
@@ -41,7 +49,6 @@ nav:
       - guides/publish-from-a-queue.md
       - guides/event-catalog.md
   - Delivering:
-      - guides/endpoints.md
       - guides/chats.md
       - guides/queues-and-buckets.md
       - guides/filters.md
@@ -49,14 +56,9 @@ nav:
       - guides/ordering.md
       - guides/scheduling.md
       - guides/receiver-authentication.md
-  - Writing a receiver:
-      - guides/verify-webhooks.md
       - guides/pull.md
   - Handling failures:
-      - guides/retries.md
-      - guides/troubleshooting-deliveries.md
       - guides/ai-assistant.md
-      - guides/recovery.md
       - guides/failing-endpoints.md
       - guides/operational-events.md
       - guides/notices.md
@@ -72,12 +74,10 @@ nav:
       - guides/console.md
       - guides/single-sign-on.md
       - guides/config-in-git.md
-      - guides/preview.md
       - guides/change-a-payload.md
       - guides/export.md
       - guides/erasure.md
   - Operations:
-      - operations/deployment.md
       - operations/kubernetes.md
       - operations/managed-postgresql.md
       - operations/high-availability.md
