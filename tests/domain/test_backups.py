@@ -127,3 +127,17 @@ OLD = {"is_embedded": True, "age": timedelta(days=2), "last_at": NOW - timedelta
 )
 def test_only_daily_backups_have_problems(status, since, needs_attention):
     assert (status.problem_since, status.needs_attention) == (since, needs_attention)
+
+
+@pytest.mark.parametrize(
+    ("status", "expected"),
+    [
+        (BackupStatus(directory="/b", age=timedelta(0)), False),
+        (BackupStatus(is_embedded=True, is_off=True), False),
+        (BackupStatus(directory="/b", error="full"), True),
+        (BackupStatus(directory="/b", age=timedelta(0), missing_since=NOW), True),
+        (BackupStatus(age=timedelta(0), stopped_at=NOW), True),
+    ],
+)
+def test_vanished_and_stopped_backups_count_as_failing(status, expected):
+    assert status.is_failing is expected

@@ -65,7 +65,7 @@ groups:
           severity: warn
         annotations:
           summary: Daily backups are failing
-          description: No retry has succeeded for 30 minutes. `relay doctor` shows the error.
+          description: Backups have been failing, missing or stopped for 30 minutes. `relay doctor` shows why.
           runbook: docs/operations.md#relaybackupfailing
 
       - alert: RelayBackupOverdue

@@ -501,7 +501,7 @@ tests:
           - exp_labels: {severity: warn, installation: compose}
             exp_annotations:
               summary: Daily backups are failing
-              description: No retry has succeeded for 30 minutes. `relay doctor` shows the error.
+              description: Backups have been failing, missing or stopped for 30 minutes. `relay doctor` shows why.
               runbook: "docs/operations.md#relaybackupfailing"
 
   - name: a first backup that takes 20 minutes, a recent one, and one that is three days old

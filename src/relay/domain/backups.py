@@ -169,6 +169,11 @@ class BackupStatus:
         return self.problem_since is not None or self.state is BackupState.OVERDUE
 
     @property
+    def is_failing(self) -> bool:
+        """Whether daily backups have a problem that their age does not show yet."""
+        return self.state in {BackupState.FAILING, BackupState.MISSING, BackupState.STOPPED}
+
+    @property
     def monitored_age(self) -> float:
         """The seconds that an alert compares with `OVERDUE`. They are 0 if Relay is not expected to have a backup."""
         if self.age is None:

@@ -24,5 +24,5 @@ async def _monitor(store: BackupStore, runtime: Runtime, emit: Listener) -> None
     while True:
         with suppress(StoreUnavailable):  # Readiness checks report the outage. The last values are kept.
             status = await store.status()
-            emit(BackupsMeasured(status.monitored_age, failing=status.error is not None))
+            emit(BackupsMeasured(status.monitored_age, failing=status.is_failing))
         await runtime.sleep(INTERVAL_SECONDS)

@@ -317,7 +317,7 @@ BACKUP_FAILING = _gauge(
     "relay_backup_failing",
     _GATEWAY,
     Merge.LATEST,
-    "1 from a failed daily backup until the next success, otherwise 0",
+    "1 while daily backups fail, have vanished or were switched off by a restart, otherwise 0",
     trigger=Trigger(t.BackupsMeasured, "failing"),
 )
 GLOBAL_WAIT = _histogram(
