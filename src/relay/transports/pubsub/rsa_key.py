@@ -1,7 +1,8 @@
 """Check and load a service account's private key.
 
-OpenSSL's own validation tests the primes, which would let a customer block the gateway with each request. This module
-instead checks that the key's numbers agree, and only then lets OpenSSL make one signature.
+OpenSSL's own validation tests the primes, which would let a customer block the gateway with each request. A thread
+would not help, because `cryptography` holds the GIL meanwhile. This module instead checks that the key's numbers agree,
+and only then lets OpenSSL make one signature.
 """
 
 from __future__ import annotations
