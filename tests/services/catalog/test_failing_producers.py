@@ -6,6 +6,7 @@ from datetime import timedelta
 import pytest
 
 from relay.domain.notices.rejections import ProducerError, ProducerErrors
+from relay.gateway.ingest.producer_errors import MAX_COUNTERS_PER_TENANT
 from relay.gateway.svix.app import SvixApi
 from relay.store.catalog.schemas import SchemaStore
 from tests.gateway.api.harness import JSON, MAX_BODY_BYTES
@@ -90,6 +91,15 @@ async def test_a_flood_causes_no_write_per_request(harness, monkeypatch):
         await harness.send("POST", "/v1/events", INVALID)
     assert await harness.sql("select xmin::text, events from producer_errors") == before
     assert await failing(harness) == [("schema", 51)]
+
+
+async def test_a_noisy_tenant_uses_up_only_its_own_counters(harness):
+    noisy = (await create_organization(harness, uids=())).id
+    for each in range(MAX_COUNTERS_PER_TENANT):
+        harness.producers.record(ProducerErrors(noisy, str(each), ProducerError.SCHEMA, "invoice.paid", 1))
+    for tenant in (noisy, "acct_default"):
+        harness.producers.record(ProducerErrors(tenant, "billing", ProducerError.SCHEMA, "invoice.paid", 5))
+    assert (await failing(harness, noisy), await failing(harness)) == ([], [("schema", 5)])
 
 
 async def test_gateways_add_up_and_strays_evict_no_problem(harness):

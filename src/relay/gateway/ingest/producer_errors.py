@@ -19,8 +19,8 @@ from relay.store.replication.barrier import cancel_and_wait
 
 INTERVAL_SECONDS = 2.0
 LOG_INTERVAL_SECONDS = 60.0
-MAX_COUNTERS = 500
-"""The most producers that are counted within one interval."""
+MAX_COUNTERS_PER_TENANT = 500
+"""The most producers of one top-level tenant that are counted within one interval."""
 
 logger = logging.getLogger(__name__)
 
@@ -31,7 +31,7 @@ class ProducerErrorRecorder:
     def __init__(self, store: SchemaStore, runtime: Runtime) -> None:
         self._store = store
         self._runtime = runtime
-        self._unwritten: dict[tuple[str, str, ProducerError], ProducerErrors] = {}
+        self._unwritten: dict[str, dict[tuple[str, ProducerError], ProducerErrors]] = {}
         self._writing: asyncio.Task[None] | None = None
         self._lock = asyncio.Lock()
         self._logged_at = -math.inf
@@ -45,11 +45,12 @@ class ProducerErrorRecorder:
             logger.warning("event_failed_schema", extra={"fields": fields})
 
     def record(self, errors: ProducerErrors) -> None:
-        key = errors.tenant, errors.producer, errors.cause
-        if earlier := self._unwritten.get(key):
-            self._unwritten[key] = errors._replace(events=earlier.events + errors.events)
-        elif len(self._unwritten) < MAX_COUNTERS:
-            self._unwritten[key] = errors
+        counters = self._unwritten.setdefault(errors.tenant, {})
+        key = errors.producer, errors.cause
+        if earlier := counters.get(key):
+            counters[key] = errors._replace(events=earlier.events + errors.events)
+        elif len(counters) < MAX_COUNTERS_PER_TENANT:
+            counters[key] = errors
         if self._writing is None or self._writing.done():
             self._writing = asyncio.create_task(self._write_all(), name="recording producer errors")
 
@@ -57,9 +58,10 @@ class ProducerErrorRecorder:
         """Store the counters. A failed write is not repeated, because it may have committed."""
         try:
             async with asyncio.timeout(timeout), self._lock:
-                batch, self._unwritten = self._unwritten, {}
+                batch = [errors for counters in self._unwritten.values() for errors in counters.values()]
+                self._unwritten = {}
                 if batch:
-                    await self._store.record_producer_errors(batch.values())
+                    await self._store.record_producer_errors(batch)
         except Exception as error:
             bug = None if isinstance(error, StoreUnavailable | TimeoutError) else error
             fields = {"detail": str(error) or "timeout"}
