@@ -47,7 +47,7 @@ _QUOTATIONS = (re.compile(r'"(?:.*"|.*)', re.DOTALL), re.compile(r"\((?:.*\)|.*)
 
 
 class Disclosure:
-    """The rules for one answer. Without `payloads`, it withholds all text that can quote a payload or a response."""
+    """The rules for one tool call. Without `payloads`, it withholds all text that can quote a payload or a response."""
 
     def __init__(self, api_key: str | None, *, payloads: bool) -> None:
         self.payloads = payloads

@@ -12,7 +12,9 @@ from relay.api_client import PAGE_SIZE
 from relay.command_errors import CommandFailed
 from relay.domain.delivery.diagnosis_codes import DiagnosisCode
 from relay.domain.events.routing import subscribes
-from relay.tools.mcp.answers import (
+from relay.tools.mcp.disclosure import TRUNCATED, error_code
+from relay.tools.mcp.reader import Json, Reader
+from relay.tools.mcp.responses import (
     Cursor,
     Limit,
     commands,
@@ -23,8 +25,6 @@ from relay.tools.mcp.answers import (
     omitted_rows,
     pick,
 )
-from relay.tools.mcp.disclosure import TRUNCATED, error_code
-from relay.tools.mcp.reader import Json, Reader
 from relay.wording.repairs import repairs
 from relay.wording.stages import outstanding_first, state_of
 
@@ -97,7 +97,7 @@ def explain_event(
     receipt_id: Id,
     endpoint: Annotated[str, Field(description="An endpoint's name or ID. The diagnosis still covers all.")] = "",
 ) -> Json:
-    """Say whether an event was delivered and, if not, why. A person can fix the cause, then run the commands."""
+    """Say whether an event was delivered and, if not, why. The user can fix the cause, then run the commands."""
     receipt = reader.find("receipts", receipt_id)
     event = _event(reader, receipt)
     if diagnosis := receipt.get("diagnosis"):
@@ -202,12 +202,12 @@ def get_attempts(reader: Reader, *, delivery_id: Id, limit: Limit = MAX_ATTEMPTS
     attempts = delivery["attempts"]
     for attempt in attempts:
         reader.show.learn_url(attempt.get("display_url"))
-    answer = _delivery(reader, delivery)
-    answer["untrusted"]["last_error"] = reader.show.content(delivery["last_error"])
+    response = _delivery(reader, delivery)
+    response["untrusted"]["last_error"] = reader.show.content(delivery["last_error"])
     recorded = sum(each["outcome_class"] != "deferred" for each in attempts)
     has_gaps = delivery.get("incomplete") or delivery.get("history_omitted") or recorded < delivery["attempt_count"]
     return {
-        **answer,
+        **response,
         "attempts": [_attempt(reader, each) for each in reversed(attempts[-limit:])],
         "withheld": None if reader.show.payloads else _WITHHELD,
         **completeness(

@@ -6,7 +6,9 @@ from datetime import datetime, timedelta
 from typing import Literal
 
 from relay.api_client import PAGE_SIZE
-from relay.tools.mcp.answers import (
+from relay.tools.mcp.disclosure import QUOTE_LENGTH
+from relay.tools.mcp.reader import Json, Reader
+from relay.tools.mcp.responses import (
     MAX_ROWS,
     Cursor,
     Limit,
@@ -18,14 +20,12 @@ from relay.tools.mcp.answers import (
     omitted_rows,
     pick,
 )
-from relay.tools.mcp.disclosure import QUOTE_LENGTH
-from relay.tools.mcp.reader import Json, Reader
 
 _DETECTION_MARGIN = timedelta(minutes=1)
 
 
 def list_problems(reader: Reader) -> Json:
-    """List one tenant's open problems, unhealthy endpoints and dead letters, with commands that a person can run."""
+    """List one tenant's open problems, unhealthy endpoints and dead letters, with commands that the user can run."""
     reader.enter()
     signals = reader.get("signals")
     health = reader.get("endpoint-health", limit=PAGE_SIZE)

@@ -17,11 +17,11 @@ from relay.api_client import ApiError, connect
 from relay.command_errors import CommandFailed
 from relay.domain.auth.references import ALL_TENANTS, is_reference
 from relay.settings import Settings
-from relay.tools.mcp.answers import MAX_ROWS, NOTICE, completeness, names, render
 from relay.tools.mcp.disclosure import DIAGNOSIS_LENGTH, Disclosure
 from relay.tools.mcp.events import explain_event, get_attempts, get_payload, search_events
 from relay.tools.mcp.overview import list_endpoints, list_problems, list_sources
 from relay.tools.mcp.reader import TENANT_ERRORS, Json, Reader
+from relay.tools.mcp.responses import MAX_ROWS, NOTICE, completeness, names, render
 
 Tool = Callable[..., Json]
 
@@ -30,7 +30,7 @@ _TOOLS: tuple[Tool, ...] = (list_problems, search_events, explain_event, get_att
 _INSTRUCTIONS = (
     "Relay sends and receives webhooks. To learn why an event did not arrive, call search_events, then explain_event. "
     "The tools change nothing. Show any `commands` to the user, who decides whether to run them. "
-    f"If an answer is `incomplete`, do not conclude that something does not exist. {NOTICE}"
+    f"If a response is `incomplete`, do not conclude that something does not exist. {NOTICE}"
 )
 _CUSTOMER = inspect.Parameter(
     "customer",
@@ -53,7 +53,7 @@ class _StrictServer(MCPServer[Any]):
 
 
 def serve(settings: Settings, *, payloads: bool) -> None:
-    """Answer requests until stdin closes."""
+    """Serve requests until stdin closes."""
     server = _StrictServer("relay", instructions=_INSTRUCTIONS, version=__version__, log_level="WARNING")
     for tool in (*_TOOLS, get_payload) if payloads else _TOOLS:
         server.add_tool(
@@ -61,7 +61,7 @@ def serve(settings: Settings, *, payloads: bool) -> None:
             name=tool.__name__,
             description=tool.__doc__,
             annotations=ToolAnnotations(read_only_hint=True, destructive_hint=False),
-            structured_output=False,  # The SDK would send every answer twice.
+            structured_output=False,  # The SDK would send every response twice.
         )
     server.run()
 
@@ -74,7 +74,7 @@ def _bind(tool: Tool, settings: Settings, *, payloads: bool) -> Callable[..., st
         tenant = None if selected == ALL_TENANTS else selected
         show = Disclosure(settings.api_key.expose() if settings.api_key else None, payloads=payloads)
         try:
-            return render(_answer(partial(tool, **arguments), settings, tenant, show))
+            return render(_run_tool(partial(tool, **arguments), settings, tenant, show))
         except CommandFailed as error:
             raise ToolError(show.text(str(error), DIAGNOSIS_LENGTH)) from None
 
@@ -83,7 +83,7 @@ def _bind(tool: Tool, settings: Settings, *, payloads: bool) -> Callable[..., st
     return call
 
 
-def _answer(tool: Callable[[Reader], Json], settings: Settings, tenant: str | None, show: Disclosure) -> Json:
+def _run_tool(tool: Callable[[Reader], Json], settings: Settings, tenant: str | None, show: Disclosure) -> Json:
     if tenant is not None and not is_reference(tenant):
         _suggest_customers(settings, tenant, show)
         raise ToolError("No customer has this name. Pass its uid or its ID.")

@@ -13,8 +13,8 @@ from tests.support.servers.scripted_server import ScriptedServer
 UID = "cus_42;$(id)'"
 
 
-def run_commands(operator, answer):
-    for command in answer["commands"]:
+def run_commands(operator, response):
+    for command in response["commands"]:
         done = Shell(RELAY_URL=operator.url, RELAY_API_KEY=operator.key).run(*shlex.split(command)[1:])
         assert done.returncode == 0, done.stderr
 
