@@ -417,8 +417,8 @@ def _deps(work: WorkerContext, pools: _Pools, vault: Vault, parts: _Parts) -> Se
         wake=gateway.wakeups.notify,
         publisher=gateway.publisher,
         rejections=RejectionStore(pools.api, vault),
-        retrier=gateway.retrier,
-        source_tester=gateway.vendor_events,
+        retrier=gateway.vendors.retrier,
+        source_tester=gateway.vendors.events,
         is_leaving=work.leaving.is_set,
         is_draining=work.stop.is_set,
     )

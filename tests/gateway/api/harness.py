@@ -339,8 +339,8 @@ class Harness:
                 deletions=CustomerDeletions(database),
                 erasures=ErasureStore(database),
                 rejections=RejectionStore(database, vault),
-                retrier=gateway.retrier,
-                source_tester=gateway.vendor_events,
+                retrier=gateway.vendors.retrier,
+                source_tester=gateway.vendors.events,
                 acks=AckStore(database),
                 audit=AuditLog(database),
                 queue=queue,
@@ -386,7 +386,7 @@ class Harness:
                 yield cls(
                     dsn,
                     app,
-                    [*gateway.routes, gateway.vendors.masked_path],
+                    [*gateway.routes, gateway.vendors.handler.masked_path],
                     api,
                     database,
                     destinations,
@@ -399,7 +399,7 @@ class Harness:
                     barrier,
                     CredentialFactory(database, vault),
                     authenticator,
-                    gateway.activity,
+                    gateway.vendors.activity,
                     gateway.producers,
                 )
         finally:

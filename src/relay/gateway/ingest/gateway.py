@@ -75,6 +75,18 @@ class IngestRules:
 
 
 @dataclass(frozen=True, slots=True)
+class VendorIngest:
+    """The parts of a gateway that receive vendors' webhooks."""
+
+    handler: VendorHandler
+    events: VendorEvents
+    activity: ActivityRecorder
+    keeper: RejectionKeeper
+    retrier: RejectionRetrier
+    challenges: Challenges
+
+
+@dataclass(frozen=True, slots=True)
 class Gateway:
     """A running gateway. `routes` maps paths to ASGI apps, and services publish through `publisher`."""
 
@@ -85,17 +97,12 @@ class Gateway:
     appender: Appender
     wakeups: DispatcherNotifier
     runtime: Runtime
-    vendors: VendorHandler
-    activity: ActivityRecorder
-    keeper: RejectionKeeper
-    retrier: RejectionRetrier
-    vendor_events: VendorEvents
-    challenges: Challenges
+    vendors: VendorIngest
     producers: ProducerErrorRecorder
 
     def app(self, fallback: ASGIApp) -> ASGIApp:
         """Return an app that serves the ingest routes, and passes other requests to `fallback`."""
-        return route_by_path(self.routes, route_by_prefix(INGEST_PATH.rstrip("/"), self.vendors, fallback))
+        return route_by_path(self.routes, route_by_prefix(INGEST_PATH.rstrip("/"), self.vendors.handler, fallback))
 
     async def start(self) -> None:
         """Preload the routing rules and credentials for the first event. Raises `StoreUnavailable`."""
@@ -110,9 +117,9 @@ class Gateway:
         deadline = self.runtime.monotonic() + timeout
         abandoned = await self.appender.drain(timeout)
         await self.wakeups.finish(max(0.0, deadline - self.runtime.monotonic()))
-        await self.challenges.finish(max(0.0, deadline - self.runtime.monotonic()))
-        await self.keeper.finish(max(0.0, deadline - self.runtime.monotonic()))
-        await self.activity.finish(max(0.0, deadline - self.runtime.monotonic()))
+        await self.vendors.challenges.finish(max(0.0, deadline - self.runtime.monotonic()))
+        await self.vendors.keeper.finish(max(0.0, deadline - self.runtime.monotonic()))
+        await self.vendors.activity.finish(max(0.0, deadline - self.runtime.monotonic()))
         await self.producers.finish(max(0.0, deadline - self.runtime.monotonic()))
         return abandoned
 
@@ -157,26 +164,26 @@ def create_gateway(  # noqa: PLR0913 - All are keyword arguments.
         batch.PATH: batches,
     }
     publisher = JournalPublisher(appender, senders, validator, runtime, emit, limits.payload_bytes)
-    activity = ActivityRecorder(rules.sources, runtime)
-    events = VendorEvents(deps, journal, activity, PayloadLimit(limits.payload_bytes, limits.is_payload_limit_default))
-    keeper = RejectionKeeper(rules.rejections, activity, runtime)
-    challenges = Challenges(rules.rejections, runtime, limits.challenges)
-    uploads = Uploads(runtime, limits.uploads)
-    vendors, cache = VendorHandler(deps, events, keeper, activity, challenges, uploads), senders.credential_cache
-    retrier = RejectionRetrier(events, cache, runtime)
+    vendors = _create_vendor_ingest(deps, journal, rules, limits)
     return Gateway(
         routes,
         publisher,
         route_cache,
-        cache,
+        senders.credential_cache,
         appender,
         notifier,
         runtime,
         vendors,
-        activity,
-        keeper,
-        retrier,
-        events,
-        challenges,
         validator.producers,
     )
+
+
+def _create_vendor_ingest(deps: IngestDeps, journal: Journal, rules: IngestRules, limits: IngestLimits) -> VendorIngest:
+    runtime = deps.runtime
+    activity = ActivityRecorder(rules.sources, runtime)
+    events = VendorEvents(deps, journal, activity, PayloadLimit(limits.payload_bytes, limits.is_payload_limit_default))
+    keeper = RejectionKeeper(rules.rejections, activity, runtime)
+    challenges = Challenges(rules.rejections, runtime, limits.challenges)
+    handler = VendorHandler(deps, events, keeper, activity, challenges, Uploads(runtime, limits.uploads))
+    retrier = RejectionRetrier(events, deps.senders.credential_cache, runtime)
+    return VendorIngest(handler, events, activity, keeper, retrier, challenges)

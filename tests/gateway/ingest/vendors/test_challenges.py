@@ -17,8 +17,8 @@ async def rejected(harness, requests):
     await vendor.store.change(vendor.id, {}, Secret("a:b"))
     for headers, body in requests:
         await call(vendor.app, "POST", vendor.path, headers=headers.items(), body=[body])
-    await harness.gateway.challenges.finish(DEADLINE)
-    await harness.gateway.keeper.finish(DEADLINE)
+    await harness.gateway.vendors.challenges.finish(DEADLINE)
+    await harness.gateway.vendors.keeper.finish(DEADLINE)
     causes = [row["cause"] for row in await harness.sql("select cause from rejections")]
     assert len(harness.recorder.of_type(VendorRequestRejected)) == len(causes)
     return causes
@@ -43,7 +43,7 @@ async def test_a_request_without_a_password_counts_unless_it_is_repeated(harness
 
 
 async def test_a_repeat_at_another_gateway_is_found_in_the_journal(harness, monkeypatch):
-    monkeypatch.setattr(harness.gateway.challenges, "forget", lambda *_: None)
+    monkeypatch.setattr(harness.gateway.vendors.challenges, "forget", lambda *_: None)
     assert await rejected(harness, [(NONE, b"1"), (RIGHT, b"1")]) == []
 
 
