@@ -35,6 +35,26 @@ def update_customer(world):
     expect("valid_requests_succeed", response.status_code, 200, "updating a customer")
 
 
+@operation(times=1)
+def change_default_channels(world):
+    """Create an endpoint under each of two defaults. Each keeps its version, and older endpoints get every version."""
+    customer, pinned = world.rng.choice(world.customers), []
+    for channel in ("v1", "v2"):
+        _set_default_channels(world, [channel])
+        signature = world.deal("pinned_signature", ("relay", "svix"))
+        options = {"consumer": "push", "types": ["order.*"], "signature": signature, "channel": channel}
+        pinned.append(steps.create_endpoint(world, customer, inherits_channel=True, **options))
+    steps.post(world, customer, [steps.new_event(world, "order.paid", channel=each) for each in ("v1", "v2", None)])
+    _set_default_channels(world, None)
+    for endpoint in pinned:
+        settle(world, endpoint)
+        steps.remove(world, endpoint)
+
+
+def _set_default_channels(world, channels):
+    world.call(None, "PATCH", "tenants/acct_acme", {"endpoint_defaults": {"channels": channels}})
+
+
 @endpoint_operation(times=0, races=[(OK, {})])
 def delete_customer(world, endpoint, _):
     """Replace a customer. Check its data first, because the deletion removes the evidence."""

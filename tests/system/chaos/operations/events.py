@@ -144,7 +144,8 @@ def _post_message(world, customer, event):
     steps.accept(world, customer, event)
     fields = {"eventType": event.type, "eventId": event.id, "channels": event.channel and [event.channel]}
     head = json.dumps(fields | {"deliverAt": publishing.deliver_at(event)})
-    headers = {name: value for name, value in publishing.headers_of(event).items() if name != "relay-deliver-at"}
+    in_body = ("relay-deliver-at", "relay-channels")
+    headers = {name: value for name, value in publishing.headers_of(event).items() if name not in in_body}
     for _ in range(2):
         body = b'%b, "payload": %b}' % (head[:-1].encode(), event.body)
         message = world.call_svix(customer, "POST", "msg", body, headers=headers)

@@ -29,6 +29,8 @@ def send_batch(world, items):
     for customer, event in items:
         fields = {"tenant": customer.uid, "event_id": event.id, "type": event.type}
         fields |= {"ordering_key": event.key, "subject": event.subject, "deliver_at": deliver_at(event)}
+        if event.channel:
+            fields["channels"] = [event.channel]
         head = json.dumps(fields)
         entries.append(b'%b, "payload": %b}' % (head[:-1].encode(), event.body))
     results = world.call(None, "POST", "events/batch", b"[%b]" % b",".join(entries))["data"]
@@ -67,4 +69,5 @@ def headers_of(event):
 
 def _optional_headers(event):
     headers = {"relay-subject": event.subject, "relay-ordering-key": event.key, "relay-deliver-at": deliver_at(event)}
+    headers["relay-channels"] = event.channel
     return {name: value for name, value in headers.items() if value}

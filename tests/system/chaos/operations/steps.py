@@ -105,8 +105,11 @@ def create_random_endpoint(world, customer=None, **given):
     return create_endpoint(world, customer, **options | given)
 
 
-def create_endpoint(world, customer, *, has_script=False, is_latest_only=False, **options):
-    """Create an endpoint. One with Svix's signatures is created through Svix's API, and then given its options."""
+def create_endpoint(world, customer, *, has_script=False, is_latest_only=False, inherits_channel=False, **options):
+    """Create an endpoint. One with Svix's signatures is created through Svix's API, and then given its options.
+
+    With `inherits_channel`, only the model gets `channel`. Relay must take it from the organization's default.
+    """
     endpoint = Endpoint(f"endpoint{next(world.numbers)}", customer, dispatchers=len(world.dispatchers), **options)
     endpoint.secrets = Timeline((new_secret(world, endpoint),))
     endpoint.script = Timeline(Script(next(world.numbers), is_strict=True) if has_script else None)
@@ -114,6 +117,8 @@ def create_endpoint(world, customer, *, has_script=False, is_latest_only=False, 
     world.note(f"{customer.uid} {endpoint!r} {endpoint.script.current} {is_latest_only=}")
     world.all_endpoints[endpoint.name] = endpoint
     fields, secret = _endpoint_fields(world, endpoint), {"secret": endpoint.secrets.current[0]}
+    if endpoint.channel and not inherits_channel:
+        fields["channels"] = [endpoint.channel]
     if endpoint.signature == "svix":
         endpoint.id = native_id(
             "ep", world.call_svix(customer, "POST", "endpoint", {"url": fields["url"]} | secret)["id"]
@@ -132,8 +137,6 @@ def _endpoint_fields(world, endpoint):
     }
     fields |= {"event_types": endpoint.types, "retry": None}  # Null selects the installation's fast retries.
     fields |= {"delay_seconds": endpoint.delay_seconds, "latest_only": endpoint.is_latest_only}
-    if endpoint.channel:
-        fields["channels"] = [endpoint.channel]
     if endpoint.consumer == "pull":
         return fields
     fields |= UNLIMITED | {"max_in_flight": endpoint.max_in_flight, "signature": endpoint.signature}
