@@ -74,10 +74,11 @@ class Links(HTMLParser):
         self.feed(markup)
 
     def handle_starttag(self, _tag, attrs):
+        is_posted = "data-impact-of" in dict(attrs)  # A live preview posts its form to its `data-url`.
         for name, value in attrs:
             # A form field's value goes back to the server, which adds the prefix if it redirects there.
             if name in FOLLOWED or (name != "value" and (value or "").startswith("/")):
-                self.found.append((name, value))
+                self.found.append((name, value, name in FOLLOWED and not is_posted))
 
 
 def read_markup(response):
@@ -99,10 +100,10 @@ def crawl(browser, start):
         visited.add((shape, "tenant=" in url))
         with browser.stream("GET", url) as response:
             assert response.status_code in (200, 403), url
-            for name, value in Links(read_markup(response)).found:
+            for name, value, is_followed in Links(read_markup(response)).found:
                 target = urljoin(str(response.url), value)
                 assert target.startswith(base), f"{name}={value} in {url}"
-                if name in FOLLOWED:
+                if is_followed:
                     queue.append(target)
     return {shape for shape, _ in visited}
 
