@@ -1,4 +1,4 @@
-"""Every exception to the release guards, keyed by the version that made the change. Each is in the changelog.
+"""Every exception to the release guards, keyed by the version that made the change. Each is in docs/releases.
 
 A correction applies only to the recordings of earlier versions.
 """
