@@ -24,6 +24,7 @@ SETTINGS = {
 
 _PRIVATE_KEY_TAG = b"private:"
 _CIPHERTEXT = re.compile(r"(?<=^INSERT INTO public\.secrets VALUES \('.{36}', '\\x)[0-9a-f]+", re.MULTILINE)
+_NOTICE_TIME = re.compile(r'(?<=sent_at": ")[^"]+')
 
 # A time that is years from the recording is no deadline but a marker, such as that of a parked delivery.
 _SHIFT = "update {0} set {1} = {1} + $1 where {1} < $2::timestamptz + interval '1 year'"
@@ -50,7 +51,8 @@ class Recording:
         """Load the dump into an empty database and move its deadlines."""
         connection = await asyncpg.connect(dsn)
         try:
-            await connection.execute(_CIPHERTEXT.sub(self._redirect_encrypted, self.read("dump.sql")))
+            dump = _CIPHERTEXT.sub(self._redirect_encrypted, self.read("dump.sql"))
+            await connection.execute(_NOTICE_TIME.sub(self._postpone_reminder, dump))
             await connection.execute("reset all")  # The dump clears search_path, which triggers need.
             for table, column in self._manifest["deadline_columns"]:
                 await connection.execute(_SHIFT.format(table, column), self._shift, self._recorded_at)
@@ -72,6 +74,10 @@ class Recording:
         recorded = fernet.decrypt(bytes.fromhex(match[0])).decode()
         redirected = self._redirect(recorded)
         return match[0] if redirected == recorded else fernet.encrypt(redirected.encode()).hex()
+
+    def _postpone_reminder(self, match):
+        """Move the time of a recipient's last notice. It never moves back, or it would precede its own problem."""
+        return (datetime.fromisoformat(match[0]) + max(self._shift, timedelta())).isoformat()
 
     def _shift_deadlines(self, fields):
         for name in self._manifest["deadline_fields"]:
