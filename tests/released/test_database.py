@@ -6,6 +6,7 @@ periods, which changes an old recording.
 """
 
 import asyncio
+import base64
 import json
 import os
 import subprocess
@@ -19,6 +20,8 @@ from uuid import UUID
 import asyncpg
 import psycopg
 import pytest
+from joserfc import jwt
+from joserfc.jwk import RSAKey
 from packaging.requirements import Requirement
 
 import relay_client
@@ -249,6 +252,18 @@ def test_a_queue_gets_its_backlog_with_the_old_credentials(recording, receiver):
     assert receiver.queued == recording.checks["queued"]
 
 
+@since("0.6.0")
+@pytest.mark.usefixtures("delivered")
+def test_a_topic_gets_its_backlog_with_the_old_service_account_key(recording, receiver):
+    expected, (request,) = recording.checks["published"], receiver.published
+    (message,) = json.loads(request.body)["messages"]
+    key = RSAKey.import_key(expected["public_key"])
+    token = jwt.decode(request.headers["Authorization"].removeprefix("Bearer "), key)
+
+    assert (request.path, base64.b64decode(message["data"]).decode()) == (expected["path"], expected["body"])
+    assert (token.header["kid"], token.claims["iss"]) == (expected["key_id"], expected["account"])
+
+
 @since("0.3.0")
 @pytest.mark.usefixtures("delivered")
 def test_an_address_that_was_emailed_a_failure_is_emailed_the_recovery(recording, inbox):
@@ -388,6 +403,9 @@ def test_daily_backups_continue_rotate_and_restore(recorded_files, database_serv
     with empty_database(database_server, "daily") as dsn, closing(Installation(tmp_path, dsn, settings)) as relay:
         asyncio.run(daily_backups.load_database(relay))
         run(relay, "migrate")
+        # Relay detects vanished backups by this list.
+        ((seen,),) = asyncio.run(relay.fetch("select seen_files from backup_status where seen_directory = directory"))
+        assert sorted(seen) == [each.name for each in (oldest, *kept)]
 
         assert not daily_backups.check_schedule(relay, recorded_at + timedelta(hours=1))
         assert sorted(directory.iterdir()) == [claim, oldest, *kept]

@@ -7,11 +7,14 @@ from relay_client import Relay, inbox, outbox
 TENANT = "acct_outbox"
 
 
-def enqueue_in_sql(db, event_type):
+def enqueue_in_sql(db, event_type, channels=None):
     """Call the database's `relay_enqueue`, and describe its event."""
-    call = "select relay_enqueue(%s, '[1.0,  2]', tenant => %s, ordering_key => 'cart-1', subject => 'ada')"
-    (event_id,) = db.execute(call, [event_type, TENANT]).fetchone()
-    return {"type": event_type, "payload": "[1.0,  2]", "event_id": event_id}
+    options = {"tenant": TENANT, "ordering_key": "cart-1", "subject": "ada"} | (
+        {"channels": channels} if channels else {}
+    )
+    call = f"select relay_enqueue(%s, '[1.0,  2]', {', '.join(f'{name} => %s' for name in options)})"
+    (event_id,) = db.execute(call, [event_type, *options.values()]).fetchone()
+    return {"type": event_type, "payload": "[1.0,  2]", "event_id": event_id, "channels": channels or []}
 
 
 def write(scenario, dsn):
@@ -23,7 +26,7 @@ def write(scenario, dsn):
     key = scenario.call("POST", "/v1/keys", {"name": "outbox", "scopes": ["operator"]})["secret"]
     events = [
         {"type": "cart.opened", "payload": '{"total": 1.0,  "name": "Zoë"}'},
-        {"type": "cart.changed", "payload": "[2]"},
+        {"type": "cart.changed", "payload": "[2]", "channels": ["v1", "v2"]},
         {"type": "cart.closed", "payload": "{}"},
     ]
     with psycopg.connect(dsn, autocommit=True) as db, Relay(str(scenario.client.base_url), key) as relay:
@@ -34,7 +37,9 @@ def write(scenario, dsn):
 
         def enqueue(event, ordering_key="cart-1"):
             options = {"tenant": TENANT, "idempotency_key": event.get("event_id"), "ordering_key": ordering_key}
-            return outbox.enqueue(db, event["type"], event["payload"].encode(), subject="ada", **options)
+            return outbox.enqueue(
+                db, event["type"], event["payload"].encode(), subject="ada", channels=event.get("channels"), **options
+            )
 
         # Relay rejects the first row, which blocks the second.
         held = [enqueue({"type": kind, "payload": "{}"}, "cart-2") for kind in ("cart.bad", "cart.held")]
@@ -44,7 +49,7 @@ def write(scenario, dsn):
         assert outbox.forward(dsn, relay, once=True) == 1
         for event in events:
             event["event_id"] = enqueue(event)
-        events.append(enqueue_in_sql(db, "cart.paid"))
+        events += [enqueue_in_sql(db, "cart.paid"), enqueue_in_sql(db, "cart.paid", ["v2"])]
     return {
         "api_key": key,
         "tenant": TENANT,

@@ -1,5 +1,7 @@
 """Add queue and bucket endpoints, Ed25519 keys and the newer HTTP options to the scenario."""
 
+from joserfc.jwk import RSAKey
+
 from tests.released.database.receiver import (
     ACCESS_TOKEN,
     AWS_KEY_ID,
@@ -9,6 +11,7 @@ from tests.released.database.receiver import (
     SCOPE,
     TOKEN_PATH,
 )
+from tests.support.servers import pubsub
 
 _ACCOUNT = "eu-west-1/123456789012"
 
@@ -42,7 +45,24 @@ class Destinations:
         scenario.endpoint("non-ascii-header", "unused.*", headers={"X-Team": "Größe"})
         scenario.endpoint("cloud-events", "signed.*", headers={"ce-source": "/custom"}, breaker_holds="retries")
         scenario.expect(scenario.post("signed.event"))
+        scenario.endpoint("user-agent", "branded.*", user_agent="Shop-Webhooks/1")
+        scenario.expect(scenario.post("branded.event"), {"User-Agent": "Shop-Webhooks/1"})
         self._queues()
+        self._topic()
+
+    def _topic(self):
+        scenario = self.scenario
+        gcp = {"service_account_key": pubsub.key_file(), "endpoint_url": scenario.receiver.url}
+        scenario.endpoint("pubsub", "pubsub.*", url="pubsub://shop-123456/orders?region=europe-west1", gcp=gcp)
+        published = scenario.post("pubsub.event", b'{"published": 1.0}')
+        scenario.expect_outcome(published, "delivered")
+        scenario.checks["published"] = {
+            "path": "/v1/projects/shop-123456/topics/orders:publish",
+            "body": published["payload"].decode(),
+            "public_key": RSAKey.import_key(pubsub.private_key(pubsub.KEY_ID)).as_dict(private=False),
+            "key_id": pubsub.KEY_ID,
+            "account": pubsub.EMAIL,
+        }
 
     def _queues(self):
         """Only the SQS endpoint gets an event. The receiver checks its AWS signature."""

@@ -3,7 +3,7 @@
 from datetime import UTC, datetime
 
 from tests.released.database.calls import request
-from tests.released.database.scenario import LATE_RETRY
+from tests.released.database.scenario import DISTANT_RETRY, LATE_RETRY
 
 EXPIRING = {"Relay-Tenant": "acct_expiring"}
 ADDRESS = "ops@example.org"
@@ -54,8 +54,7 @@ class Jobs:
     def _listed_failures(self):
         """Leave a discarded dead letter and a distant retry. A retry is listed as failed, and never expires."""
         scenario = self.scenario
-        retry = {"base_seconds": 21600, "max_seconds": 21600, "window_seconds": 86400}
-        scenario.event_for("listed", 422, {"retry": retry}, status="dead")
+        scenario.event_for("listed", 422, DISTANT_RETRY, status="dead")
         scenario.call("POST", "/v1/dead-letters/discard", {"consumer": "listed"})
         scenario.receiver.statuses["/listed"] = 503
         scenario.wait(scenario.post("listed.event", LISTED), waiting_for="retry")

@@ -1,6 +1,6 @@
-"""Add an endpoint that subscribes to notices, and two silent sources that Relay has reported to it."""
+"""Add an endpoint that subscribes to notices, and has heard of two silent sources and a failing producer."""
 
-from tests.released.database.calls import request
+from tests.released.database.calls import request, send
 from tests.released.database.scenario import encode
 from tests.released.database.vendors import ingest_path
 
@@ -21,24 +21,33 @@ class Notices:
         )
         fields = {"provider": "token", "expect_every_seconds": 1}
         self.sources = [scenario.call("POST", "/v1/sources", fields | {"name": name}, TENANT) for name in SOURCES]
+        scenario.call("PUT", "/v1/schemas/report.sent/v1", {"required": ["total"]}, TENANT)
+        invalid = request("POST", "/v1/events", scenario.operator | TENANT, b'{"type": "report.sent"}')
+        for _ in range(5):
+            assert send(scenario.client, invalid).status_code == 422
 
     def write_history(self):
         scenario = self.scenario
+        expected = (*SOURCES, "producer_failing")
 
         def are_reported():
             text = b"".join(each.body for each in scenario.receiver.requests if each.path == PATH).decode()
             (recipient,) = scenario.call("GET", "/v1/notices", headers=TENANT)["data"]
-            return all(name in text for name in SOURCES) and recipient["last_result"] == "delivered"
+            return all(name in text for name in expected) and recipient["last_result"] == "delivered"
 
-        scenario.wait_until("both silent sources are reported", are_reported)
+        scenario.wait_until("all problems are reported", are_reported)
 
     def write_backlog(self):
-        """The upgraded Relay must report the end of one silence, and must not report the other again."""
+        """The upgraded Relay must report the end of one silence, and must not report the other problems again."""
         scenario, source, headers = self.scenario, self.sources[1], self.scenario.operator | TENANT
         recipient = {name: self.recipient[name] for name in ("id", "name", "url", "state")}
         scenario.check(
             "actions", "recipients of notices", request("GET", "/v1/notices", headers), 200, data=[recipient]
         )
+        found = scenario.call("GET", "/v1/signals", headers=TENANT)["problems"]
+        problems = [{name: each[name] for name in ("kind", "name", "cause")} for each in found]
+        assert "schema" in [each["cause"] for each in problems]
+        scenario.check("actions", "open problems", request("GET", "/v1/signals", headers), 200, problems=problems)
         # Otherwise the source could be silent again before the dispatcher checks it.
         patient = request("PATCH", f"/v1/sources/{source['id']}", headers, encode({"expect_every_seconds": 86400}))
         scenario.check("actions", "expect fewer events", patient, 200)

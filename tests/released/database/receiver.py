@@ -1,4 +1,4 @@
-"""A webhook receiver on loopback that keeps every request. It is also the chats, SQS and an OAuth2 token server."""
+"""A webhook receiver on loopback that keeps every request. It is also the chats, SQS, Pub/Sub and an OAuth2 server."""
 
 import base64
 import hashlib
@@ -54,6 +54,7 @@ class Receiver(ThreadingHTTPServer):
         self.fail_once = set()
         self.requests = []
         self.queued = []
+        self.published = []
         self.closing = threading.Event()
 
     def finish_request(self, request, client_address):
@@ -74,7 +75,12 @@ class _Handler(BaseHTTPRequestHandler):
         if self.headers["X-Amz-Target"] == "AmazonSQS.SendMessage":
             self._queue(body)
             return
-        self.server.requests.append(Request(self.command, path, query, self.headers, body))
+        request = Request(self.command, path, query, self.headers, body)
+        if path.endswith(":publish"):
+            self.server.published.append(request)
+            self._respond(200, b'{"messageIds": ["1"]}')
+            return
+        self.server.requests.append(request)
         status = self.server.statuses.get(path, 200)
         if self.headers["Relay-Delivery-Id"] in self.server.fail_once:
             self.server.fail_once.remove(self.headers["Relay-Delivery-Id"])

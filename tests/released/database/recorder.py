@@ -25,12 +25,14 @@ from tests.released.database.forwarding import Forwarding
 from tests.released.database.handlers import Handlers
 from tests.released.database.jobs import Jobs
 from tests.released.database.notices import Notices
+from tests.released.database.payload_versions import PayloadVersions
 from tests.released.database.receiver import running_receiver
 from tests.released.database.restore import SETTINGS
 from tests.released.database.scenario import Scenario
 from tests.released.database.scheduling import Scheduling
 from tests.released.database.scripts import Scripts
 from tests.released.database.search import Search
+from tests.released.database.series import Series
 from tests.released.database.source_options import SourceOptions
 from tests.released.database.vendors import Vendors
 from tests.support.installation import Installation
@@ -65,6 +67,8 @@ DEADLINE_COLUMNS = [
     ("order_timers", "wake_at"),
     ("search_blocks", "due_at"),
     ("order_changes", "next_step_at"),
+    ("producer_errors", "first_at"),
+    ("producer_errors", "last_at"),
     *((table, "next_step_at") for table in ("replays", "erasures", "recoveries", "recovery_tasks", "dead_letter_jobs")),
 ]
 DEADLINE_FIELDS = ["next_attempt_at", "previous_secret_expires_at", "scheduled_for", "deliver_at", "deliverAt"]
@@ -128,6 +132,8 @@ def _record_database(relay, kept_settings, receiver, inbox, application_dsn, tar
             Handlers(scenario),
             Formats(scenario),
             Scheduling(scenario),
+            Series(scenario),
+            PayloadVersions(scenario),
             Search(scenario, relay),
             Notices(scenario),
             Emails(scenario, inbox),
@@ -204,6 +210,8 @@ def _without_current_time(started, fields):
 
     These are a key's last use, the next attempt after the sequencer's release, and the state of a planned wait.
     """
+    if fields.get("state") == "scheduled":
+        del fields["state"]
     if fields.get("waiting_for") == "scheduled":
         del fields["waiting_for"]
         fields.pop("next_attempt_at", None)

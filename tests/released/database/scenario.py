@@ -22,6 +22,8 @@ WAIT_SECONDS = 120
 
 LATE_RETRY = {"retry": {"base_seconds": 1200, "max_seconds": 1200, "window_seconds": 86400}}
 """A retry that is due after the recording ends, and within the hour by which the restore ages it."""
+DISTANT_RETRY = {"retry": {"base_seconds": 21600, "max_seconds": 21600, "window_seconds": 86400}}
+"""A retry that is never due during the test."""
 
 
 def encode(value):
