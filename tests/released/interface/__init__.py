@@ -17,6 +17,7 @@ from tests.released.interface import (
     deliveries,
     errors,
     logs,
+    mcp_tools,
     metrics,
     openapi,
     responses,
@@ -45,6 +46,7 @@ SURFACES = {
     "command_output": command_output.collect,
     "deliveries": deliveries.collect,
     "svix": svix.collect,
+    "mcp_tools": mcp_tools.collect,
     "services": services.collect,
     "logs": logs.collect,
 }

@@ -7,6 +7,7 @@ import hmac
 import json
 import shlex
 from collections.abc import Iterator
+from datetime import UTC, datetime, timedelta
 from typing import Any
 from urllib.parse import urlsplit
 
@@ -63,6 +64,9 @@ def collect(relay: Relay) -> Iterator[Fact]:
         _planned_waits,
         _own_format,
         _notices,
+        _previews,
+        _bulk_update,
+        _catch_up,
         _backups,
     ):
         steps(recorder)
@@ -307,6 +311,8 @@ def _planned_waits(cli: _Recorder) -> None:
     cli.run_unrecorded("endpoints resume delayed")
     relay.wait_for_status(hurried, "dead")
     cli.run("deliveries list --endpoint delayed --status failed")
+    for command in ("deliveries list", "events list", "events resend --dry-run"):
+        cli.run(f"{command} --endpoint delayed --state dead")
     cli.run("events resend --status listed --endpoint delayed --since 1h --dry-run")
 
 
@@ -331,6 +337,44 @@ def _notices(cli: _Recorder) -> None:
     wait = f"--timeout {program.TIMEOUT_SECONDS}"
     for command in (f"add {{url}} --after 15m {wait}", f"test {wait}", "list", "remove {url}"):
         cli.run(f"notices {command} --tenant acct_notified", url=f"{cli.relay.receiver.url}/notices")
+
+
+def _previews(cli: _Recorder) -> None:
+    relay = cli.relay
+    relay.add_endpoint("previewed", "/previewed")
+    event = relay.write_file("event.json", "{}")
+    cli.run("send previewed {file} --channel v1", file=event)
+    relay.call("POST", "/v1/events", json={"type": "previewed"})
+    cli.run("endpoints update previewed --channel v1 --dry-run")
+    cli.run("schemas create previewed/v1 {file} --dry-run", file=relay.write_file("schema.json", '{"required": ["a"]}'))
+    config = {"endpoints": {"previewed": {"url": f"{relay.receiver.url}/previewed", "channels": ["v1"]}}}
+    cli.run("apply {harmful} --dry-run", harmful=relay.write_file("relay.json", json.dumps(config)))
+
+
+def _bulk_update(cli: _Recorder) -> None:
+    for option in ("--dry-run", "--yes"):
+        cli.run(f"endpoints update --all --where channels= --channel v1 {option} --tenant acct_saas")
+
+
+def _catch_up(cli: _Recorder) -> None:
+    """The receiver stands in for GitHub. It lists one missed event, and never redelivers it."""
+    relay, hooks = cli.relay, "/repos/acme/shop/hooks"
+    fields = {"name": "missed", "provider": "github", "secret": "a-github-secret"}
+    target = {"url": relay.call("POST", "/v1/sources", json=fields)["ingest_url"]}
+    attempt = {"id": 7, "guid": "guid-7", "event": "issues", "action": "opened", "redelivery": False}
+    failure = {
+        "status": "failed",
+        "status_code": 502,
+        "delivered_at": (datetime.now(UTC) - timedelta(hours=1)).isoformat(),
+    }
+    relay.receiver.documents |= {
+        hooks: [{"id": 1, "config": target}],
+        f"{hooks}/1/deliveries": [attempt | failure],
+        f"{hooks}/1/deliveries/7": target,
+    }
+    command = "sources catch-up missed --repo acme/shop --token-file {file} --api-url {url}"
+    for option in ("--dry-run", "--timeout 1"):
+        cli.run(f"{command} {option}", file=relay.write_file("token", "a-token"), url=relay.receiver.url)
 
 
 def _database(cli: _Recorder) -> None:

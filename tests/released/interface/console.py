@@ -44,6 +44,7 @@ _BOOKMARKS = [
     "/",
     f"/events?state=open&type=order.*&event_id=1&consumer=demo&{_PERIOD}",
     "/events?q=demo.hello",
+    "/events?delivery_state=retrying",
     f"/dead-letters?consumer=demo&reason=exhausted&type=order.*&{_PERIOD}",
     "/endpoints?state=paused",
     "/search?q=demo",

@@ -48,6 +48,9 @@ def collect(relay: Relay) -> Iterator[Fact]:
             yield from _webhook(relay, f"{profile}-rotating", {"signature": profile}, rotate=True)
     yield from _webhook(relay, "forwarded", {"headers": {"X-Team": "billing"}}, headers=_FORWARDED_HEADERS)
     yield from _webhook(relay, "ordered", {"ordering": "key"}, headers={"relay-ordering-key": "order-1"})
+    branded = {"user_agent": "Shop-Webhooks/1", "channels": ["v1"]}
+    yield from _webhook(relay, "branded", branded, headers={"relay-channels": "v1,v2"})
+    yield from _pubsub(relay)
     for transport, (url, token) in _CHATS.items():
         relay.add_endpoint(transport, "", url=url, secret=token)
         _send(relay, transport, {})
@@ -55,6 +58,17 @@ def collect(relay: Relay) -> Iterator[Fact]:
         yield f"{transport} path", request.path
         yield f"{transport} header content-type", request.headers["content-type"]
         yield from json_shape(f"{transport} body", json.loads(request.body))
+
+
+def _pubsub(relay: Relay) -> Iterator[Fact]:
+    url = "pubsub://shop-123456/orders?region=europe-west1"
+    relay.add_endpoint("pubsub", "", url=url, gcp={"endpoint_url": relay.receiver.url}, ordering="key")
+    _send(relay, "pubsub", {"relay-ordering-key": "order-1"})
+    request = relay.receiver.wait_for_request("/v1/projects/")
+    (message,) = json.loads(request.body)["messages"]
+    yield "pubsub path", request.path
+    yield "pubsub body is unchanged", base64.b64decode(message["data"]) == _BODY
+    yield from json_shape("pubsub message", message)
 
 
 def _webhook(

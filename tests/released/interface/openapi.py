@@ -8,7 +8,7 @@ from tests.released.interface.instance import Relay
 
 _PROSE = {"description", "title", "summary", "example", "examples", "deprecated"}
 _GENERATOR_HINTS = {"x-omitempty"}
-_STRUCTURE = {"properties", "required", "items", "enum", "anyOf", "oneOf", "allOf"}
+_STRUCTURE = {"properties", "required", "items", "enum", "anyOf", "oneOf", "allOf", "$defs"}
 
 
 def collect(relay: Relay) -> Iterator[Fact]:
@@ -43,17 +43,17 @@ def _request_facts(route: str, operation: dict[str, Any], schemas: dict[str, Any
     parameters = {f"{each['in']} {each['name']}": each for each in operation.get("parameters", [])}
     yield f"{route} required parameters", sorted(name for name, each in parameters.items() if each.get("required"))
     for name, parameter in parameters.items():
-        yield from _schema_facts(f"{route} parameter {name}", parameter["schema"], schemas, is_request=True)
+        yield from schema_facts(f"{route} parameter {name}", parameter["schema"], schemas, is_request=True)
     body = operation.get("requestBody", {})
     yield f"{route} requires a body", body.get("required", False)
     for media_type, content in body.get("content", {}).items():
-        yield from _schema_facts(f"{route} request {media_type} $", content.get("schema", {}), schemas, is_request=True)
+        yield from schema_facts(f"{route} request {media_type} $", content.get("schema", {}), schemas, is_request=True)
 
 
 def _response_facts(label: str, response: dict[str, Any], schemas: dict[str, Any]) -> Iterator[Fact]:
     yield label, True
     for name, header in response.get("headers", {}).items():
-        yield from _schema_facts(f"{label} header {name.lower()}", header["schema"], schemas, is_request=False)
+        yield from schema_facts(f"{label} header {name.lower()}", header["schema"], schemas, is_request=False)
     for media_type, content in response.get("content", {}).items():
         root = f"{label} {media_type} $"
         if media_type == "application/problem+json":
@@ -61,10 +61,10 @@ def _response_facts(label: str, response: dict[str, Any], schemas: dict[str, Any
             root = f"{media_type} $"
             for example in content.get("examples", {}).values():
                 yield f"{label} problem {example['value']['code']}", True
-        yield from _schema_facts(root, content.get("schema", {}), schemas, is_request=False)
+        yield from schema_facts(root, content.get("schema", {}), schemas, is_request=False)
 
 
-def _schema_facts(path: str, schema: dict[str, Any], schemas: dict[str, Any], *, is_request: bool) -> Iterator[Fact]:
+def schema_facts(path: str, schema: dict[str, Any], schemas: dict[str, Any], *, is_request: bool) -> Iterator[Fact]:
     """Yield one fact per field, with all of its constraints, so that a new limit counts as a change."""
     schema = _resolve(schema, schemas)
     children = {f"{path}.{name}": field for name, field in schema.get("properties", {}).items()}
@@ -88,7 +88,7 @@ def _schema_facts(path: str, schema: dict[str, Any], schemas: dict[str, Any], *,
         constraints["required"] = sorted(schema["required"])
     yield path, constraints
     for child_path, child in children.items():
-        yield from _schema_facts(child_path, child, schemas, is_request=is_request)
+        yield from schema_facts(child_path, child, schemas, is_request=is_request)
 
 
 def _resolve(schema: dict[str, Any], schemas: dict[str, Any]) -> dict[str, Any]:

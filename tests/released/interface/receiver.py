@@ -1,5 +1,6 @@
 """A webhook receiver on loopback that keeps every request."""
 
+import json
 import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -19,12 +20,16 @@ class Request:
 
 
 class Receiver(ThreadingHTTPServer):
-    """A server that responds to `/status/<code>` with that status, and to any other path with 200."""
+    """A server that responds to `/status/<code>` with that status, and to any other path with 200.
+
+    `documents` has the JSON that a GET request returns, by path.
+    """
 
     def __init__(self) -> None:
         super().__init__(("127.0.0.1", 0), _Handler)
         self.url = f"http://127.0.0.1:{self.server_port}"
         self.requests: list[Request] = []
+        self.documents: dict[str, object] = {}
 
     def wait_for_request(self, prefix: str) -> Request:
         """Return the first request whose path starts with `prefix`."""
@@ -38,7 +43,13 @@ class _Handler(BaseHTTPRequestHandler):
         body = self.rfile.read(int(self.headers["content-length"]))
         headers = {name.lower(): value for name, value in self.headers.items()}
         self.server.requests.append(Request(self.path, headers, body))
-        reply = b"ok" if self.path.startswith("/slack/") else b'{"ok": true}'  # Slack's and Telegram's confirmations.
+        # Slack, Telegram and Pub/Sub confirm a message with these bodies.
+        self._respond(b"ok" if self.path.startswith("/slack/") else b'{"ok": true, "messageIds": ["1"]}')
+
+    def do_GET(self) -> None:
+        self._respond(json.dumps(self.server.documents[self.path.partition("?")[0]]).encode())
+
+    def _respond(self, reply: bytes) -> None:
         self.send_response(int(self.path.removeprefix("/status/")) if self.path.startswith("/status/") else 200)
         self.send_header("content-length", str(len(reply)))
         self.end_headers()
