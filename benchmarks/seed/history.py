@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from contextlib import suppress
 from datetime import UTC, date, datetime, timedelta
 from uuid import UUID
 
-from asyncpg import Connection
+from asyncpg import Connection, LockNotAvailableError
 
 TIMEOUT_SECONDS = 600.0
+_LOCK_ATTEMPTS = 300
 
 _PARTITION = """
+set local lock_timeout = '200ms';
 create table if not exists {parent}_{day:%Y%m%d} partition of {parent}
     for values from ('{day} 00:00:00+00') to ('{next} 00:00:00+00')
 """
@@ -72,7 +75,12 @@ async def endpoint_ids(sql: Connection) -> list[UUID]:
 
 
 async def create_partition(sql: Connection, parent: str, day: date) -> None:
-    await sql.execute(_PARTITION.format(parent=parent, day=day, next=day + timedelta(days=1)))
+    """Create a day's partition. Wait only briefly for each lock, because Relay's queries take them in another order."""
+    for _ in range(_LOCK_ATTEMPTS):
+        with suppress(LockNotAvailableError):
+            await sql.execute(_PARTITION.format(parent=parent, day=day, next=day + timedelta(days=1)))
+            return
+    raise RuntimeError(f"cannot add a partition, because {parent} stays locked")
 
 
 async def attempts(sql: Connection, day: date, count: int) -> None:
