@@ -18,6 +18,7 @@ from relay.store.db.database import Database, discard_connection
 from relay.store.db.errors import NotMigrated
 from relay.store.db.migrate.access import closing_new_objects, other_grantees
 from relay.store.db.migrate.backfills import run_backfill
+from relay.store.db.migrate.cached_plans import discard_cached_plans
 from relay.store.db.migrate.files import Migration, MigrationKind, migrations, pending_migrations
 from relay.store.db.migrate.functions import declared_functions, function_sources, install_functions, outdated_functions
 from relay.store.db.migrate.indexes import run_index_migration
@@ -150,6 +151,7 @@ async def _apply_pending(
     if not pending and await outdated_functions(connection, functions):
         report("updating SQL functions")
         with session.step(FUNCTIONS_STEP):
+            await discard_cached_plans(connection)
             await _change(session, partial(install_functions, connection, functions))
         return [FUNCTIONS_STEP]
     is_new = len(pending) == len(bundled)
@@ -163,7 +165,10 @@ async def _apply_pending(
         if not is_new:
             report(f"applying {step.name}")
         with session.step(step.name):
-            await _apply_step(session, step, functions, is_last=step is steps[-1])
+            is_last = step is steps[-1]
+            if not is_new and (is_last or declared_functions(step.migrations[0], functions)):
+                await discard_cached_plans(connection)
+            await _apply_step(session, step, functions, is_last=is_last)
     if is_new and (roles := await other_grantees(connection)):
         report(
             f"Warning: default privileges give {', '.join(roles)} access to Relay's tables. "

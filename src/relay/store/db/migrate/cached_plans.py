@@ -1,0 +1,36 @@
+"""Make running processes parse their statements again before a function changes.
+
+A cached statement such as `select f(s) from state_of($1) s` remembers the columns of `s`, and PostgreSQL keeps it when
+their table gets another one. If a function that `f` inlines then reads that column, the planner indexes past the end of
+an array. That can crash the server, as in PostgreSQL 18.6.
+"""
+
+from __future__ import annotations
+
+from relay.store.db.calls import Connection
+
+# PostgreSQL discards every cached statement when any operator changes, and that locks no table.
+_DISCARD = """
+create operator ~!~ (rightarg = integer, function = int4abs);
+drop operator ~!~ (none, integer)"""
+
+# An open transaction may still be planning an old statement. The wait ends after two seconds, because one that lasts
+# longer, such as a backup's, is doing something else.
+_WAIT_FOR_OPEN_TRANSACTIONS = """
+do $$
+declare
+    earlier constant text[] := array(
+        select l.virtualxid from pg_locks l join pg_stat_activity a on a.pid = l.pid
+        where l.locktype = 'virtualxid' and a.datname = current_database() and a.pid <> pg_backend_pid());
+begin
+    for try in 1 .. 100 loop
+        exit when not exists (select from pg_locks l where l.virtualxid = any (earlier));
+        perform pg_sleep(0.02);
+    end loop;
+end $$"""
+
+
+async def discard_cached_plans(connection: Connection) -> None:
+    """Discard every session's cached statements. Call this outside a transaction, so that it takes effect at once."""
+    await connection.execute(_DISCARD)
+    await connection.execute(_WAIT_FOR_OPEN_TRANSACTIONS)
