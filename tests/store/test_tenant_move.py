@@ -15,6 +15,7 @@ from relay.store.db.calls import Connection
 from relay.store.db.database import Database
 from relay.store.erasure.expiry import PayloadExpiry
 from relay.store.journal.append import Journal, StaleSnapshot
+from relay.store.sources.sources import SourceStore
 from tests.docs.tree import ROOT
 from tests.store.harness import KEY_RETENTION_SECONDS, Harness, attempt, event, single_connection
 from tests.store.table_policies import changed_tables, declared
@@ -80,7 +81,7 @@ async def test_vendor_sources_keep_their_urls_and_secrets(source, target, databa
     await credentials.key("admin")
     vendors = [await credentials.vendor(provider, TENANT) for provider in ("github", "token")]
     assert await asyncio.to_thread(copy_tenant, database_dsn, target_dsn) == COPIED
-    moved = CredentialStore(target.database, target.vault)
+    moved = SourceStore(CredentialStore(target.database, target.vault))
     assert [await moved.source(TENANT, each.id) for each in vendors] == vendors
 
 
