@@ -23,6 +23,7 @@ from relay import __version__
 from relay.api_client.recognition import PROBE_PATH, describe, is_relays_success, parse_problem
 from relay.command_errors import WRONG_USAGE, CommandFailed
 from relay.domain.auth.references import ALL_TENANTS
+from relay.domain.causes import causes
 from relay.portability.tls import client_context
 from relay.settings import Settings
 from relay.settings.files import normalized_pem
@@ -280,9 +281,7 @@ def _cause(error: httpx.HTTPError) -> str:
 
 
 def _root_cause(error: BaseException) -> BaseException:
-    while error.__cause__ is not None or error.__context__ is not None:
-        error = error.__cause__ or error.__context__ or error
-    return error
+    return causes(error)[-1]
 
 
 def _error_message(response: httpx.Response, problem: dict[str, Any] | None, server: str) -> str:

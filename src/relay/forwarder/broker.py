@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from typing import Any, Protocol
 
 from relay.api_client import certificate_error_message
+from relay.domain.causes import causes
 
 CALL_SECONDS = 45.0
 CLOSE_SECONDS = 5.0
@@ -108,10 +109,9 @@ async def broker_call(seconds: float = CALL_SECONDS) -> AsyncIterator[None]:
 
 def certificate_failure(error: BaseException | None) -> Misconfigured | None:
     """Return the error to report if an untrusted certificate caused this one."""
-    while error is not None:
-        if isinstance(error, ssl.SSLCertVerificationError):
-            return Misconfigured(certificate_error_message("the broker", error, "the URL"))
-        error = error.__cause__ or error.__context__
+    for cause in causes(error):
+        if isinstance(cause, ssl.SSLCertVerificationError):
+            return Misconfigured(certificate_error_message("the broker", cause, "the URL"))
     return None
 
 

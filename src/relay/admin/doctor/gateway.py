@@ -13,6 +13,7 @@ import httpx
 from relay.admin.doctor.clocks import compare_clocks
 from relay.admin.doctor.findings import Finding, Findings, failure, ok, warning
 from relay.app.installation import one_line
+from relay.domain.causes import causes
 
 RESPONSE_TIMEOUT_SECONDS = 4.0
 """The timeout for the `/readyz` request. It must exceed the two seconds that `/readyz` can take, and stay below
@@ -62,10 +63,9 @@ async def diagnose_gateway(url: str, *, trust_env: bool, verify: ssl.SSLContext 
 
 def _certificate_error(error: BaseException | None) -> str | None:
     """Return the reason that certificate verification failed, or None for any other error."""
-    while error is not None:
-        if isinstance(error, ssl.SSLCertVerificationError):
-            return str(error.verify_message).rstrip(".")
-        error = error.__cause__ or error.__context__
+    for cause in causes(error):
+        if isinstance(cause, ssl.SSLCertVerificationError):
+            return str(cause.verify_message).rstrip(".")
     return None
 
 
