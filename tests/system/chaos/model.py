@@ -130,6 +130,8 @@ class Generation:
     is_bulk: bool = False
     """Whether a bulk resend, a replay or a recovery started it."""
     blocks_key: bool = False
+    is_unblocked: bool = False
+    """Whether the ordering options have let later events pass it at any time since it finished."""
     is_given_up_by_user: bool = False
 
     def __str__(self):
@@ -163,6 +165,11 @@ class Generation:
         return self.outcome not in (None, *COMPLETED, "erased") and self.discarded_at == NEVER
 
     @property
+    def holds_key(self):
+        """Whether no later event of its sequence can have passed it."""
+        return self.outcome is None or (self.is_dead_letter and self.blocks_key and not self.is_unblocked)
+
+    @property
     def may_be_replaced(self):
         """Whether it was replaced, or may have been since Relay last showed it."""
         is_outdated = self.is_dead_letter and self.endpoint.later_in_series(self.event)
@@ -178,6 +185,7 @@ class Generation:
         if self.outcome is None:
             self.finished_at = now()
             self.blocks_key = self.endpoint.on_dead_letter == "block" and outcome in BLOCKING_REASONS
+            self.is_unblocked = not self.endpoint.blocks_behind(self.event)
             self.is_given_up_by_user = outcome == "endpoint_disabled" and self.endpoint.disabled_by == "user"
         self.outcome = outcome
 
@@ -218,6 +226,7 @@ class Endpoint:
     header: Timeline = field(default_factory=lambda: Timeline(None), repr=False)
     script: Timeline = field(default_factory=lambda: Timeline(None), repr=False)
     latest_only: Timeline = field(default_factory=lambda: Timeline(False), repr=False)
+    """While it is on, it also changes with every edit of the other ordering options."""
     revision: Timeline = field(default_factory=lambda: Timeline(None), repr=False)
     """It changes with every edit."""
     deliveries: dict[Event, list[Generation]] = field(default_factory=dict, repr=False)
@@ -305,6 +314,9 @@ class Endpoint:
     def sequence_of(self, event):
         return None if event.type == TEST_TYPE else {"none": None, "key": event.key, "endpoint": "all"}[self.ordering]
 
+    def blocks_behind(self, event):
+        return self.on_dead_letter == "block" and self.sequence_of(event) is not None
+
     def queue(self, event, at):
         """Create the event's delivery, or re-drive it."""
         generations = self.deliveries.setdefault(event, [])
@@ -325,6 +337,7 @@ class Endpoint:
         """Apply the current ordering to the backlog. The guide promises no order for deliveries already attempted."""
         for event in self.deliveries:
             latest = self.latest(event)
+            latest.is_unblocked |= not self.blocks_behind(event)
             if latest.outcome is not None or latest.attempts:
                 latest.unordered_at = min(latest.unordered_at, at)
             else:

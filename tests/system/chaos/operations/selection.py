@@ -32,7 +32,10 @@ class Selection:
             (self.required if is_certain else self.optional).append(event)
 
     def without_outdated(self, world):
-        """Skip the events that have a successor. Relay may not know of one from before `latest_only` was turned on."""
+        """Skip the events that have a successor, or may have had one that was erased.
+
+        Relay may not know of a successor from before `latest_only` was turned on.
+        """
         endpoint = self.endpoint
         known = {row[0] for row in world.fetch(_IN_A_SERIES, endpoint.name)} if endpoint.is_latest_only else ()
 
@@ -41,7 +44,10 @@ class Selection:
             later = () if is_pending else successors(endpoint, event)
             return any(endpoint.had_latest_only_since(each) or each.receipt in known for each in later)
 
-        return Selection(endpoint, [each for each in self.required if not is_outdated(each)], self.optional)
+        current = [each for each in self.required if not is_outdated(each)]
+        if held := [each for each in current if _may_be_outdated(endpoint, each)]:
+            world.note(f"{endpoint} holds back {[each.id for each in held]}")
+        return Selection(endpoint, [each for each in current if each not in held], self.optional)
 
     def queue_required(self, at):
         """Update the model for a job that starts at `at`."""
@@ -60,6 +66,27 @@ class Selection:
         for event in self.required + taken:
             endpoint.latest(event).confirmed_at = now()
         return len(self.required + taken)
+
+
+def _may_be_outdated(endpoint, event):
+    """Return whether a later event of the same type was delivered and then erased, so that its key is unknown."""
+    own = endpoint.latest(event) if event in endpoint.deliveries else None
+    if not endpoint.is_latest_only or event.key is None or (own and own.holds_key):
+        return False
+
+    def may_share_key(later):
+        if later.key is None:  # Relay knows that it had none, until a change of the options reads the history again.
+            return endpoint.latest_only.changed_between(later.erased_at, NEVER)
+        delivered_at = min(endpoint.latest(later).finished_at, later.erased_at)
+        was_compared = own and own.is_dead_letter and True in endpoint.latest_only.values(delivered_at, later.erased_at)
+        return not was_compared
+
+    events = endpoint.customer.events
+    erased = [each for each in events[events.index(event) + 1 :] if each.is_erased and each in endpoint.deliveries]
+    return any(
+        each.type == event.type and endpoint.latest(each).outcome == "delivered" and may_share_key(each)
+        for each in erased
+    )
 
 
 def for_replay(endpoint, shown, mode, since):
