@@ -42,7 +42,8 @@ def change_default_channels(world):
     for channel in ("v1", "v2"):
         _set_default_channels(world, [channel])
         signature = world.deal("pinned_signature", ("relay", "svix"))
-        options = {"consumer": "push", "types": ["order.*"], "signature": signature, "channel": channel}
+        # The customer may have a vendor with the prefix `order`. The default would then skip an endpoint for `order.*`.
+        options = {"consumer": "push", "types": ["*.paid"], "signature": signature, "channel": channel}
         pinned.append(steps.create_endpoint(world, customer, inherits_channel=True, **options))
     steps.post(world, customer, [steps.new_event(world, "order.paid", channel=each) for each in ("v1", "v2", None)])
     _set_default_channels(world, None)
