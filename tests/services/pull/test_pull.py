@@ -108,6 +108,28 @@ async def test_an_expired_lease_can_only_be_acknowledged(harness):
     assert (await harness.get(f"/v1/deliveries/{first['delivery_id']}")).status == 200
 
 
+@pytest.mark.parametrize("max_attempts", [1, 3])
+@pytest.mark.parametrize("verb", ["ack", "nack"])
+async def test_a_lease_that_expires_during_a_call_can_only_be_acknowledged(
+    harness, any_disk, monkeypatch, verb, max_attempts
+):
+    consumer = await Consumer.create(harness, retry={"max_attempts": max_attempts})
+    receipt = (await harness.post_event())["receipt_id"]
+    any_disk()
+    (item,) = await consumer.receive()
+    find = harness.api.state.deps.pull.find
+
+    async def find_and_expire(*arguments, **options):
+        found = await find(*arguments, **options)
+        await expire_leases(harness)
+        return found
+
+    monkeypatch.setattr(harness.api.state.deps.pull, "find", find_and_expire)
+    applied = (await consumer.settle(verb, item))["applied"]
+    outcome = (await harness.get(f"/v1/receipts/{receipt}")).json()["outcome"]
+    assert (applied, outcome == "delivered") == ((1, True) if verb == "ack" else (0, False))
+
+
 async def test_extend_never_shortens_a_lease(harness):
     consumer = await Consumer.create(harness)
     await harness.post_event()

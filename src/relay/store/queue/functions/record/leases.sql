@@ -67,6 +67,8 @@ begin
             select from all_attempts stored
             where stored.delivery_id = a.delivery_id and stored.at = attempt_started_at(a.claimed_at, a.wait_ms)
               and coalesce(stored.lease_token = a.lease_token, true) and not stored.late
+              -- The reaper records the expiry of a pull consumer's lease with the same time and token as its ack.
+              and stored.outcome_class = a.outcome_class and stored.error_class is not distinct from a.error_class
         ) as is_recorded
         offset 0
     ) e;
