@@ -31,8 +31,7 @@ def assert_finds_the_customers_receipt(shell):
 
 
 def test_guide_delivers_to_a_customer(tmp_path, receiver):
-    pages = ("docs/guides/customers.md", "docs/guides/tenant-settings.md")
-    script = "\n".join(each.text for page in pages for each in all_blocks() if each.page == page)
+    script = "\n".join(each.text for each in all_blocks() if each.note == "tests/system/test_customers_guide.py")
     installation = Installation(tmp_path, None)
     try:
         relay = installation.up()
