@@ -49,7 +49,7 @@ LONG_RUNNING_COMMAND = re.compile(
 
 FOREIGN_URL = r"https?://(?!127\.0\.0\.1[:/])[^\s'\"]+"
 
-CUSTOMER_COMMAND = r"\bcus_42\b|relay portal settings|/portal-sessions|/secret\b"
+CUSTOMER_COMMAND = r"\bcus_4[23]\b|update --all|relay portal settings|/portal-sessions|/secret\b"
 """Matches the commands that need an organization's key."""
 
 READ_ONLY_COMMAND = re.compile(r"relay (?:doctor|admin config)|curl -sS \S+")
@@ -154,6 +154,7 @@ class ExampleEnvironment:
         yield r"\brelay top\b", f"RELAY_METRICS_BIND={urlsplit(self.metrics).netloc} relay top"
         yield r"'?postgresql://[\w:…]+@[\w.,]+/relay'?", _quoted(self.database)
         yield r"\brelay events erase (?=rcp_)", "relay events erase --yes "  # There is no terminal to confirm on.
+        yield r"\bupdate --all\b", "update --all --yes"
         yield r"rlk_…", "$(said 'rlk_[A-Za-z0-9_-]+')"
         yield from self.aliases.items()
         yield r"rcp_…", self.ids.get("rcp", "rcp_…")

@@ -35,6 +35,7 @@ NOT_RUN = {
     "relay listen": "never exits; tests/system/delivery/test_pull.py covers it",
     "relay forward": "needs a queue and never exits; tests/system/destinations/test_forward.py covers it",
     "relay admin import svix": "needs a Svix server; tests/tools/svix_import/test_import.py covers it",
+    "relay sources catch-up": "needs GitHub; tests/system/ingest/test_catch_up.py covers it",
     "relay admin restore": "needs an empty database; tests/system/backup/test_backup_and_restore.py covers it",
     "relay admin mark-restored": "needs a stopped Relay; tests/system/backup/test_backup_and_restore.py covers it",
 }
@@ -121,7 +122,7 @@ def _set_up(resources: ExampleResources, example: str) -> None:
         resources.customer(exists="tenants" not in created_kinds)
     if re.search(r"/(?:receive|ack|nack|extend|release) ", example):
         resources.create_pull_endpoint()
-    if re.search(r"sources(?: |/\w+/)test", example):
+    if re.search(r"sources(?: |/\w+/)test|expect_every_seconds", example):
         resources.create_vendor_source()
     for text, create in {
         "/listen/sign": resources.create_vendor_event,
