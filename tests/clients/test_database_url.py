@@ -89,6 +89,9 @@ def test_no_error_contains_part_of_a_password(shared_dsn, monkeypatch):
         with pytest.raises(psycopg.Error) as caught:
             connect(url)
         assert caught.value.__context__ is None
-        if "zq" in "".join(traceback.format_exception(caught.value)):
+        text = "".join(traceback.format_exception(caught.value))
+        for directory in server["host"].split("/"):  # Their random names can contain the marker.
+            text = text.replace(directory, "") if "zq" in directory else text
+        if "zq" in text:
             leaks.append((url, str(caught.value)))
     assert leaks == []
