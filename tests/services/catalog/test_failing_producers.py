@@ -102,6 +102,17 @@ async def test_a_noisy_tenant_uses_up_only_its_own_counters(harness):
     assert (await failing(harness, noisy), await failing(harness)) == ([], [("schema", 5)])
 
 
+async def test_all_tenants_share_a_limit_until_the_next_write(harness, monkeypatch):
+    monkeypatch.setattr("relay.gateway.ingest.producer_errors.MAX_COUNTERS", 1)
+    other = (await create_organization(harness, uids=())).id
+    errors = ProducerErrors("acct_default", "billing", ProducerError.SCHEMA, "invoice.paid", 5)
+    for tenant in (other, "acct_default", other):
+        harness.producers.record(errors._replace(tenant=tenant))
+    assert (await failing(harness, other), await failing(harness)) == ([("schema", 10)], [])
+    harness.producers.record(errors)
+    assert await failing(harness) == [("schema", 5)]
+
+
 async def test_gateways_add_up_and_strays_evict_no_problem(harness):
     errors = ProducerErrors("acct_default", "billing", ProducerError.SCHEMA, "invoice.paid", 2)
     for batch in ([errors], [errors], [errors], [errors._replace(producer=str(each)) for each in range(120)]):

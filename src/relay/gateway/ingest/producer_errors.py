@@ -9,6 +9,7 @@ from __future__ import annotations
 import asyncio
 import logging
 import math
+from collections import Counter
 
 from relay.domain.notices.rejections import ProducerError, ProducerErrors
 from relay.domain.runtime import Runtime
@@ -21,6 +22,8 @@ INTERVAL_SECONDS = 2.0
 LOG_INTERVAL_SECONDS = 60.0
 MAX_COUNTERS_PER_TENANT = 500
 """The most producers of one top-level tenant that are counted within one interval."""
+MAX_COUNTERS = 20_000
+"""The same limit for all tenants together."""
 
 logger = logging.getLogger(__name__)
 
@@ -31,7 +34,8 @@ class ProducerErrorRecorder:
     def __init__(self, store: SchemaStore, runtime: Runtime) -> None:
         self._store = store
         self._runtime = runtime
-        self._unwritten: dict[str, dict[tuple[str, ProducerError], ProducerErrors]] = {}
+        self._unwritten: dict[tuple[str, str, ProducerError], ProducerErrors] = {}
+        self._per_tenant: Counter[str] = Counter()
         self._writing: asyncio.Task[None] | None = None
         self._lock = asyncio.Lock()
         self._logged_at = -math.inf
@@ -45,12 +49,12 @@ class ProducerErrorRecorder:
             logger.warning("event_failed_schema", extra={"fields": fields})
 
     def record(self, errors: ProducerErrors) -> None:
-        counters = self._unwritten.setdefault(errors.tenant, {})
-        key = errors.producer, errors.cause
-        if earlier := counters.get(key):
-            counters[key] = errors._replace(events=earlier.events + errors.events)
-        elif len(counters) < MAX_COUNTERS_PER_TENANT:
-            counters[key] = errors
+        key = errors.tenant, errors.producer, errors.cause
+        if earlier := self._unwritten.get(key):
+            self._unwritten[key] = errors._replace(events=earlier.events + errors.events)
+        elif self._per_tenant[errors.tenant] < MAX_COUNTERS_PER_TENANT and len(self._unwritten) < MAX_COUNTERS:
+            self._unwritten[key] = errors
+            self._per_tenant[errors.tenant] += 1
         if self._writing is None or self._writing.done():
             self._writing = asyncio.create_task(self._write_all(), name="recording producer errors")
 
@@ -58,8 +62,9 @@ class ProducerErrorRecorder:
         """Store the counters. A failed write is not repeated, because it may have committed."""
         try:
             async with asyncio.timeout(timeout), self._lock:
-                batch = [errors for counters in self._unwritten.values() for errors in counters.values()]
-                self._unwritten = {}
+                batch = list(self._unwritten.values())
+                self._unwritten.clear()
+                self._per_tenant.clear()
                 if batch:
                     await self._store.record_producer_errors(batch)
         except Exception as error:
