@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from relay.observability.metrics.definitions import ALL_METRICS, Metric, Process
+from relay.observability.metrics.definitions import ALL_METRICS, Process
+from relay.observability.metrics.model import Metric
 
 
 def reference() -> str:

@@ -8,7 +8,8 @@ from __future__ import annotations
 
 import re
 
-from relay.observability.metrics.definitions import ALL_METRICS, MetricType
+from relay.observability.metrics.definitions import ALL_METRICS
+from relay.observability.metrics.model import MetricType
 
 BUILT_IN_SERIES = frozenset({"up", "ALERTS"})
 """Series that Prometheus generates itself."""

@@ -4,7 +4,7 @@ import pytest
 
 from relay.domain.telemetry.events import Process
 from relay.observability.metrics import definitions
-from relay.observability.metrics.definitions import Metric, MetricType
+from relay.observability.metrics.model import Metric, MetricType
 
 GATEWAY = {
     "gateway_vendor_rejects_total{provider}",

@@ -8,7 +8,8 @@ from prometheus_client.openmetrics.parser import text_string_to_metric_families
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.telemetry import events as t
 from relay.observability.metrics import Metrics
-from relay.observability.metrics.definitions import MetricType, exported_by
+from relay.observability.metrics.definitions import exported_by
+from relay.observability.metrics.model import MetricType
 from tests.observability.metrics.scraping import scrape
 
 

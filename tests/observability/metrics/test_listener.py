@@ -14,8 +14,8 @@ from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.telemetry import events as t
 from relay.domain.telemetry import maintenance as h
 from relay.observability.metrics import Metrics, definitions
-from relay.observability.metrics.definitions import Metric, MetricType
 from relay.observability.metrics.layout import label_combinations
+from relay.observability.metrics.model import Merge, Metric, MetricType
 from tests.observability.metrics.scraping import scrape
 from tests.support.attempt_facts import attempt
 
@@ -332,7 +332,7 @@ def _report(**changed: object) -> h.QueueMeasured:
 
 
 def test_example_report_sets_every_reported_gauge() -> None:
-    reported: set[Metric] = {metric for metric in definitions.ALL_METRICS if metric.merge is definitions.Merge.REPORT}
+    reported: set[Metric] = {metric for metric in definitions.ALL_METRICS if metric.merge is Merge.REPORT}
     metrics = metrics_of(DISPATCHER)
     metrics.listener(_report(unaccounted=9))
     changed = {name for (name, _), value in scrape(metrics).values.items() if value}

@@ -10,7 +10,8 @@ from itertools import pairwise
 import pytest
 
 from relay.domain.telemetry.events import Process
-from relay.observability.metrics.definitions import MetricType, exported_by
+from relay.observability.metrics.definitions import exported_by
+from relay.observability.metrics.model import MetricType
 from tests.support.installation import Installation, Service, add_endpoint, eventually, kill, metrics
 from tests.support.producer import Producer, numbered_events
 from tests.support.servers.manual_receiver import ManualReceiver

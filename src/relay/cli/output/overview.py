@@ -16,7 +16,7 @@ from rich.text import Text
 
 from relay.cli.output.tables import escaped_text, key_values, table
 from relay.observability.metrics import definitions
-from relay.observability.metrics.definitions import Metric
+from relay.observability.metrics.model import Metric
 from relay.observability.metrics.parser import MetricsSnapshot, Series, counter_increase, quantile
 from relay.wording.durations import format_duration
 from relay.wording.limits import deferral_reason

@@ -16,8 +16,8 @@ from relay.domain.telemetry import events as t
 from relay.domain.telemetry import maintenance as h
 from relay.observability.metrics import definitions
 from relay.observability.metrics.consumer_labels import ConsumerLabels
-from relay.observability.metrics.definitions import Merge, Metric, MetricType
 from relay.observability.metrics.layout import CellLayout, Labels
+from relay.observability.metrics.model import Merge, Metric, MetricType
 
 _Handler = Callable[[Any], None]
 

@@ -14,8 +14,9 @@ from prometheus_client.core import Metric as Family
 from prometheus_client.exposition import choose_encoder
 from prometheus_client.registry import Collector
 
-from relay.observability.metrics.definitions import OTHER, Merge, Metric, MetricType, exported_by
+from relay.observability.metrics.definitions import OTHER, exported_by
 from relay.observability.metrics.layout import CellLayout, Labels, label_combinations
+from relay.observability.metrics.model import Merge, Metric, MetricType
 
 WorkerCells = Sequence[float]
 

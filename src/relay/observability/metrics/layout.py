@@ -15,7 +15,8 @@ from hashlib import sha256
 from itertools import product
 
 from relay.domain.telemetry.events import Process
-from relay.observability.metrics.definitions import Merge, Metric, MetricType, exported_by
+from relay.observability.metrics.definitions import exported_by
+from relay.observability.metrics.model import Merge, Metric, MetricType
 
 Labels = tuple[str, ...]
 

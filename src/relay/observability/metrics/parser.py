@@ -9,7 +9,7 @@ from math import inf, isnan
 
 from prometheus_client.parser import text_string_to_metric_families
 
-from relay.observability.metrics.definitions import Metric, MetricType
+from relay.observability.metrics.model import Metric, MetricType
 
 LabelValues = tuple[str, ...]
 Series = Mapping[LabelValues, float]
