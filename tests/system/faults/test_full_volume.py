@@ -116,7 +116,7 @@ def test_volume_that_events_fill_delivers_them_all_and_accepts_after_retention(i
     query(volume, "update receipts set closed_at = closed_at - interval '4 days'")
     assert relay.stop() == 0
     relay = up(installation, volume, RELAY_RETAIN_DELIVERED_DAYS="1")
-    until(lambda: "days_dropped" in relay.log.read_text() and post(relay) == 202, "retention has made space")
+    until(lambda: "events_pruned" in relay.log.read_text() and post(relay) == 202, "retention has made space")
     assert {post(relay, 375_000) for _ in range(100)} == {202}
     assert "No space left" not in (volume.outside / "pg/r1.log").read_text()
 
