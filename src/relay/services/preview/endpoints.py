@@ -11,6 +11,7 @@ from relay.domain.endpoints.config import Endpoint, EndpointConfig, EndpointStat
 from relay.domain.events.operational import is_notice
 from relay.domain.events.routing import Rule, subscribes
 from relay.domain.filters.event import MAX_STEPS, FilterInput
+from relay.domain.filters.missing import missing_field
 from relay.domain.preview import Treatment, effects, interleave
 from relay.domain.transformations.script import PLACEHOLDER_CODE, Canceled, Script, ScriptFailure
 from relay.services.context import Context
@@ -191,8 +192,9 @@ def _route(version: _Version | None, event: SampledEvent, content: FilterInput |
     given.steps_left = MAX_STEPS
     if rule.accepts(given):
         return _SENT
-    if replace(rule, filter=None).accepts(given):
-        return _FILTER
+    if rule.filter and replace(rule, filter=None).accepts(given):
+        field = missing_field(rule.filter, given)
+        return _FILTER._replace(reason=f"Its payload lacks the filter's field {field!r}.") if field else _FILTER
     return _CHANNELS if event.channels else _UNLABELED
 
 
