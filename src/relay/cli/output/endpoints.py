@@ -63,7 +63,7 @@ def show_created(endpoint: Endpoint, streams: Streams) -> None:
         step, command = "send a test event", suggest("endpoints", "test", endpoint["name"])
     streams.line("")
     if endpoint.get("sign_as_vendor"):
-        streams.line("Your handler needs only the vendor's secret. It verifies these requests as it does the vendor's.")
+        streams.line("Your handler verifies these requests with the vendor's secret. It does not need the endpoint's.")
     elif endpoint.get("secret") not in (None, "***") and endpoint["url"]:
         streams.line("Copy the secret now. Your receiver verifies Relay's signature with it.")
     streams.line(f"Next, {step}: {printable(command)}")

@@ -30,7 +30,7 @@ from relay.store.journal.samples import SampledEvent
 from relay.web.problems import Problem
 from relay.wording.impact import count_events
 
-_NOT_PINNED = "Assumes that producers do not pin a version with Relay-Schema, unless they bypass one that is active."
+_NOT_PINNED = "Assumes that producers who use the newest version have not pinned it with Relay-Schema."
 _MAX_NEWER_VERSIONS = 5
 _FULL_SHARES = 5
 """More tenants than this share the candidates of this many."""

@@ -173,7 +173,7 @@ def _unrouted(receipt: ReceiptView, skipped: str) -> Diagnosis:
         "Not sent: no enabled endpoint's source, types, filter and channels matched.",
         f"The event's channels: {', '.join(map(_shorten, receipt.channels))}."
         if receipt.channels
-        else "The event has no channels, so it skips any endpoint that has them.",
+        else "The event has no channels, which matters only to endpoints that have them.",
         no_customer.CAUSE if receipt.names_no_customer else "",
         advice,
     )
