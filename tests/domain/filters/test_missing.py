@@ -14,15 +14,16 @@ PAYLOAD = b'{"amount": 5, "note": null, "customer": {"plan": "free"}, "lines": [
 @pytest.mark.parametrize(
     ("pattern", "expected"),
     [
-        ({"data": {"ammount": {"$gte": 100}}}, "ammount"),
-        ({"data": {"amount": 5, "customer": {"plna": "free"}}}, "customer.plna"),
-        ({"data": {"data": {"amount": 5}}}, "data"),
-        ({"data": {"amount": {"$gte": 100}}}, None),
-        ({"data": {"note": "a"}}, None),
-        ({"data": {"refund": {"$exist": False}, "amount": 6}}, None),
-        ({"data": {"$or": [{"total": 6}, {"amount": 6}]}}, None),
-        ({"data": {"lines": {"sku": "b"}}}, None),
-        ({"type": "other"}, None),
+        ({"data": {"ammount": {"$gte": 100}}}, ("ammount",)),
+        ({"data": {"amount": 5, "customer": {"plna": "free"}}}, ("customer", "plna")),
+        ({"data": {"customer.plan": "free"}}, ("customer.plan",)),
+        ({"data": {"data": {"amount": 5}}}, ("data",)),
+        ({"data": {"amount": {"$gte": 100}}}, ()),
+        ({"data": {"note": "a"}}, ()),
+        ({"data": {"refund": {"$exist": False}, "amount": 6}}, ()),
+        ({"data": {"$or": [{"total": 6}, {"amount": 6}]}}, ()),
+        ({"data": {"lines": {"sku": "b"}}}, ()),
+        ({"type": "other"}, ()),
     ],
 )
 def test_only_a_required_field_is_named(pattern, expected):

@@ -34,11 +34,12 @@ async def test_filter_shows_what_it_removes_and_nothing_is_stored(harness):
     assert ([await harness.count(each) for each in tables], len(harness.recorder.events)) == before
 
 
-async def test_misspelled_field_is_named(harness):
+@pytest.mark.parametrize("field", ["ammount", "amount.total"])
+async def test_misspelled_field_is_named(harness, field):
     endpoint = await harness.create()
     await post(harness, 100)
-    impact = await preview(harness, endpoint, filter={"data": {"ammount": {"$gte": 100}}})
-    assert "ammount" in impact["examples"][0]["reason"]
+    impact = await preview(harness, endpoint, filter={"data": {field: {"$gte": 100}}})
+    assert field in impact["examples"][0]["reason"]
 
 
 async def test_no_events_is_not_a_pass(harness):

@@ -9,11 +9,10 @@ from relay.domain.filters.pattern import Filter, compile_value
 from relay.domain.filters.payload import MISSING
 
 
-def missing_field(condition: Filter, event: FilterInput) -> str | None:
-    """Return the dotted path of the first such field. Arrays, operators and lazily read payloads are not searched."""
+def missing_field(condition: Filter, event: FilterInput) -> tuple[str, ...]:
+    """Return the first such field's path, or (). Arrays, operators and lazily read payloads are not searched."""
     pattern = json.loads(condition.text).get("data")
-    path = _find(pattern, event.data(), event) if pattern else ()
-    return ".".join(path) if path else None
+    return _find(pattern, event.data(), event) if pattern else ()
 
 
 def _find(pattern: object, value: object, event: FilterInput) -> tuple[str, ...]:

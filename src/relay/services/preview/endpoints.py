@@ -193,9 +193,15 @@ def _route(version: _Version | None, event: SampledEvent, content: FilterInput |
     if rule.accepts(given):
         return _SENT
     if rule.filter and replace(rule, filter=None).accepts(given):
-        field = missing_field(rule.filter, given)
-        return _FILTER._replace(reason=f"Its payload lacks the filter's field {field!r}.") if field else _FILTER
+        path = missing_field(rule.filter, given)
+        return _FILTER._replace(reason=_describe_missing(path)) if path else _FILTER
     return _CHANNELS if event.channels else _UNLABELED
+
+
+def _describe_missing(path: tuple[str, ...]) -> str:
+    if "." in path[-1]:
+        return f"Its payload has no key named {path[-1]!r}. To filter on a nested field, nest objects instead."
+    return f"Its payload lacks the filter's field {'.'.join(path)!r}."
 
 
 def _runs_alike(old: _Version, new: _Version, content: FilterInput) -> bool:
