@@ -34,6 +34,10 @@ async def failing(harness, tenant="acct_default"):
     return [(each["cause"], each["count"]) for each in json.loads(found)]
 
 
+def uncounted(caplog):
+    return [each.fields["events"] for each in caplog.records if each.msg == "producer_errors_not_recorded"]
+
+
 async def pass_hours(harness, hours):
     shift = "update producer_errors set first_at = first_at - $1::interval, last_at = last_at - $1::interval"
     await harness.sql(shift, timedelta(hours=hours))
@@ -93,24 +97,26 @@ async def test_a_flood_causes_no_write_per_request(harness, monkeypatch):
     assert await failing(harness) == [("schema", 51)]
 
 
-async def test_a_noisy_tenant_uses_up_only_its_own_counters(harness):
+async def test_a_noisy_tenant_uses_up_only_its_own_counters(harness, caplog):
     noisy = (await create_organization(harness, uids=())).id
     for each in range(MAX_COUNTERS_PER_TENANT):
         harness.producers.record(ProducerErrors(noisy, str(each), ProducerError.SCHEMA, "invoice.paid", 1))
     for tenant in (noisy, "acct_default"):
         harness.producers.record(ProducerErrors(tenant, "billing", ProducerError.SCHEMA, "invoice.paid", 5))
     assert (await failing(harness, noisy), await failing(harness)) == ([], [("schema", 5)])
+    assert uncounted(caplog) == [5]
 
 
-async def test_all_tenants_share_a_limit_until_the_next_write(harness, monkeypatch):
+async def test_all_tenants_share_a_limit_until_the_next_write(harness, monkeypatch, caplog):
     monkeypatch.setattr("relay.gateway.ingest.producer_errors.MAX_COUNTERS", 1)
     other = (await create_organization(harness, uids=())).id
     errors = ProducerErrors("acct_default", "billing", ProducerError.SCHEMA, "invoice.paid", 5)
-    for tenant in (other, "acct_default", other):
+    for tenant in (other, "acct_default", other, "acct_default"):
         harness.producers.record(errors._replace(tenant=tenant))
     assert (await failing(harness, other), await failing(harness)) == ([("schema", 10)], [])
     harness.producers.record(errors)
     assert await failing(harness) == [("schema", 5)]
+    assert uncounted(caplog) == [10]
 
 
 async def test_gateways_add_up_and_strays_evict_no_problem(harness):

@@ -36,6 +36,7 @@ class ProducerErrorRecorder:
         self._runtime = runtime
         self._unwritten: dict[tuple[str, str, ProducerError], ProducerErrors] = {}
         self._per_tenant: Counter[str] = Counter()
+        self._uncounted = 0
         self._writing: asyncio.Task[None] | None = None
         self._lock = asyncio.Lock()
         self._logged_at = -math.inf
@@ -55,6 +56,8 @@ class ProducerErrorRecorder:
         elif self._per_tenant[errors.tenant] < MAX_COUNTERS_PER_TENANT and len(self._unwritten) < MAX_COUNTERS:
             self._unwritten[key] = errors
             self._per_tenant[errors.tenant] += 1
+        else:
+            self._uncounted += errors.events
         if self._writing is None or self._writing.done():
             self._writing = asyncio.create_task(self._write_all(), name="recording producer errors")
 
@@ -65,6 +68,7 @@ class ProducerErrorRecorder:
                 batch = list(self._unwritten.values())
                 self._unwritten.clear()
                 self._per_tenant.clear()
+                self._log_uncounted()
                 if batch:
                     await self._store.record_producer_errors(batch)
         except Exception as error:
@@ -82,3 +86,9 @@ class ProducerErrorRecorder:
         while self._unwritten:
             await self.flush()
             await self._runtime.sleep(INTERVAL_SECONDS)
+
+    def _log_uncounted(self) -> None:
+        if self._uncounted:
+            fields = {"detail": "too many producers failed at once", "events": self._uncounted}
+            logger.warning("producer_errors_not_recorded", extra={"fields": fields})
+            self._uncounted = 0
