@@ -182,7 +182,8 @@ DIRECT_EVENTS: dict[str, tuple[str, str]] = {
     "event_failed_schema": ("warning", "A producer's event was rejected by its schema. At most one a minute."),
     "producer_errors_not_recorded": (
         "warning",
-        "The gateway could not count some events that failed their schema or lacked channels.",
+        "The gateway could not count some events that failed their schema or lacked channels. "
+        "A write failed, or too many producers failed at once.",
     ),
     "event_without_channels": (
         "warning",

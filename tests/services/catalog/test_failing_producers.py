@@ -1,5 +1,6 @@
 """A producer whose events keep failing is a problem, and strays are not."""
 
+import asyncio
 import json
 from datetime import timedelta
 
@@ -35,7 +36,7 @@ async def failing(harness, tenant="acct_default"):
 
 
 def uncounted(caplog):
-    return [each.fields["events"] for each in caplog.records if each.msg == "producer_errors_not_recorded"]
+    return [each.fields.get("over_limit") for each in caplog.records if each.msg == "producer_errors_not_recorded"]
 
 
 async def pass_hours(harness, hours):
@@ -117,6 +118,24 @@ async def test_all_tenants_share_a_limit_until_the_next_write(harness, monkeypat
     harness.producers.record(errors)
     assert await failing(harness) == [("schema", 5)]
     assert uncounted(caplog) == [10]
+
+
+async def test_shutdown_logs_the_excess_although_a_write_hangs(harness, monkeypatch, caplog):
+    is_writing = asyncio.Event()
+
+    async def hang(*_):
+        is_writing.set()
+        await asyncio.Future()
+
+    monkeypatch.setattr("relay.gateway.ingest.producer_errors.MAX_COUNTERS", 1)
+    monkeypatch.setattr(SchemaStore, "record_producer_errors", hang)
+    errors = ProducerErrors("acct_default", "billing", ProducerError.SCHEMA, "invoice.paid", 5)
+    harness.producers.record(errors)
+    await is_writing.wait()
+    for producer in ("billing", "shipping"):
+        harness.producers.record(errors._replace(producer=producer))
+    await harness.producers.finish(0)
+    assert 5 in uncounted(caplog)
 
 
 async def test_gateways_add_up_and_strays_evict_no_problem(harness):

@@ -63,12 +63,12 @@ class ProducerErrorRecorder:
 
     async def flush(self, timeout: float | None = None) -> None:
         """Store the counters. A failed write is not repeated, because it may have committed."""
+        self._log_uncounted()
         try:
             async with asyncio.timeout(timeout), self._lock:
                 batch = list(self._unwritten.values())
                 self._unwritten.clear()
                 self._per_tenant.clear()
-                self._log_uncounted()
                 if batch:
                     await self._store.record_producer_errors(batch)
         except Exception as error:
@@ -89,6 +89,6 @@ class ProducerErrorRecorder:
 
     def _log_uncounted(self) -> None:
         if self._uncounted:
-            fields = {"detail": "too many producers failed at once", "events": self._uncounted}
+            fields = {"detail": "too many producers failed at once", "over_limit": self._uncounted}
             logger.warning("producer_errors_not_recorded", extra={"fields": fields})
             self._uncounted = 0
