@@ -236,8 +236,8 @@ class RedriveTransaction:
         created, _ = await route_again(self._requeuer, locked, rules, is_bulk=False)
         if endpoints is not None and locked and not created:
             raise NotRedrivable(
-                f"the endpoint does not subscribe to {locked[0]['type']}, or its source or filter rejects the event; "
-                "change the endpoint first"
+                f"the endpoint does not subscribe to {locked[0]['type']}, or its channels, source or filter "
+                "exclude the event; change the endpoint first"
             )
         names = {rule.endpoint_id: rule.consumer for rule in rules.rules}
         return tuple(RedrivenDelivery(each.id, each.endpoint_id, names[each.endpoint_id], 0) for each in created)

@@ -119,9 +119,15 @@ def _print_notes(
     redriven = {each["id"] for each in response["redriven"]}
     if receipt.get("no_customer") and not redriven:
         streams.note(f"{no_customer.CAUSE} {no_customer.ADVICE}")
+    elif not deliveries and consumer is None:
+        streams.note(
+            f"This {receipt['type']} event has no subscribers. Run `relay endpoints list` to see subscriptions."
+        )
     elif not deliveries:
-        reason = "has no subscribers" if consumer is None else f"has no delivery to {consumer}"
-        streams.note(f"This {receipt['type']} event {reason}. Run `relay endpoints list` to see subscriptions.")
+        streams.note(
+            f"This {receipt['type']} event has no delivery to {consumer}. Check the endpoint's event types, channels, "
+            "source and filter. Once they match, `relay events resend --status missing` sends it."
+        )
     _note_skipped([each for each in deliveries if each["id"] not in redriven], streams)
     for note in blocked_notes(relay, deliveries):
         streams.note(note)
