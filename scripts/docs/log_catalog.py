@@ -182,8 +182,7 @@ DIRECT_EVENTS: dict[str, tuple[str, str]] = {
     "event_failed_schema": ("warning", "A producer's event was rejected by its schema. At most one a minute."),
     "producer_errors_not_recorded": (
         "warning",
-        "The gateway could not count some events that failed their schema or lacked channels. "
-        "A write failed, or too many producers failed at once.",
+        "Some schema failures or missing channels went uncounted: a write failed, or too many producers had errors.",
     ),
     "event_without_channels": (
         "warning",

@@ -36,7 +36,7 @@ async def failing(harness, tenant="acct_default"):
 
 
 def uncounted(caplog):
-    return [each.fields.get("over_limit") for each in caplog.records if each.msg == "producer_errors_not_recorded"]
+    return [each.fields.get("count") for each in caplog.records if each.msg == "producer_errors_not_recorded"]
 
 
 async def pass_hours(harness, hours):

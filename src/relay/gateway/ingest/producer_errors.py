@@ -89,6 +89,6 @@ class ProducerErrorRecorder:
 
     def _log_uncounted(self) -> None:
         if self._uncounted:
-            fields = {"detail": "too many producers failed at once", "over_limit": self._uncounted}
+            fields = {"detail": "too many producers failed at once", "count": self._uncounted}
             logger.warning("producer_errors_not_recorded", extra={"fields": fields})
             self._uncounted = 0
