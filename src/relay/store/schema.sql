@@ -2148,6 +2148,9 @@ ALTER STATISTICS public.portal_tokens_fence SET STATISTICS 0;
 CREATE STATISTICS public.portal_usage_fence ON public.passes_upgrade_fence() FROM public.portal_usage;
 ALTER STATISTICS public.portal_usage_fence SET STATISTICS 0;
 
+CREATE STATISTICS public.producer_errors_fence ON public.passes_upgrade_fence() FROM public.producer_errors;
+ALTER STATISTICS public.producer_errors_fence SET STATISTICS 0;
+
 CREATE STATISTICS public.pruned_ranges_fence ON public.passes_upgrade_fence() FROM public.pruned_ranges;
 ALTER STATISTICS public.pruned_ranges_fence SET STATISTICS 0;
 
@@ -2189,6 +2192,9 @@ ALTER STATISTICS public.search_blocks_fence SET STATISTICS 0;
 
 CREATE STATISTICS public.secrets_fence ON public.passes_upgrade_fence() FROM public.secrets;
 ALTER STATISTICS public.secrets_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.series_marks_fence ON public.passes_upgrade_fence() FROM public.series_marks;
+ALTER STATISTICS public.series_marks_fence SET STATISTICS 0;
 
 CREATE STATISTICS public.service_settings_fence ON public.passes_upgrade_fence() FROM public.service_settings;
 ALTER STATISTICS public.service_settings_fence SET STATISTICS 0;

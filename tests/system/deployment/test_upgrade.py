@@ -413,7 +413,7 @@ async def test_processes_that_reconnect_after_a_new_feature_neither_read_nor_wri
 
 
 @pytest.mark.slow
-@from_release("0.1.0", "0.3.0", "0.4.0", "0.5.0")
+@from_release("0.1.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0")
 async def test_fence_stops_the_other_releases(old, installation):
     assert installation.run("migrate").returncode == 0
     key = json.loads(installation.run("keys", "create", "--local", "--json").stdout)["secret"]
