@@ -63,53 +63,34 @@ from relay.sandbox.scripts import ScriptPool, script_pool
 from relay.services import EndpointLimits, ServiceDeps
 from relay.settings import Settings
 from relay.settings.loader import LEASE_MARGIN_SECS
-from relay.store.auth.audit import AuditLog
 from relay.store.auth.credentials import CredentialStore
 from relay.store.auth.portal import PortalSessions
 from relay.store.auth.signed_requests import SignedRequests
 from relay.store.auth.snapshot import CredentialReader
 from relay.store.auth.tenants import TenantStore
 from relay.store.backup.status import BackupStore
-from relay.store.catalog.event_types import EventTypeStore
 from relay.store.catalog.schemas import SchemaStore
 from relay.store.db.database import CommitMode, Database
-from relay.store.db.snapshots import SnapshotStore
-from relay.store.dead_letters.jobs import BulkJobStore
 from relay.store.dead_letters.listing import DeadLetters
 from relay.store.dead_letters.redrive import RedriveStore
 from relay.store.disk.forecast import DiskForecast
 from relay.store.encryption.vault import Vault
 from relay.store.endpoints.config import EndpointStore
 from relay.store.endpoints.destinations import Destinations
-from relay.store.endpoints.health import EndpointHealthReader
-from relay.store.erasure.customers import CustomerDeletions
-from relay.store.erasure.payloads import ErasureStore
 from relay.store.history.export import ExportReader
-from relay.store.history.listing import History
 from relay.store.history.receipts import ReceiptReader
 from relay.store.history.signals import GATEWAY_SESSION, SignalStore
 from relay.store.journal.append import Journal
-from relay.store.journal.feed import JournalFeed
-from relay.store.journal.matching import StoredEvents
 from relay.store.maintenance.health import DeliveryDeadlines, HealthStore
-from relay.store.notices.setup import NoticeSetup
-from relay.store.queue.acks import AckStore
 from relay.store.queue.deliveries import Queue
-from relay.store.queue.pull import PullQueue
 from relay.store.queue.wakeups import WakeupSender
 from relay.store.queue.warm_up import warm_up_gateway
-from relay.store.recoveries.jobs import RecoveryStore
-from relay.store.replays.jobs import ReplayStore
 from relay.store.replication.barrier import APPLICATION_NAME as BARRIER
 from relay.store.replication.barrier import SERVER_COMMIT_SECONDS, Barrier
 from relay.store.search.cursors import SearchCursors
 from relay.store.search.events import EventSearch
 from relay.store.sources.rejections import RejectionStore
 from relay.store.sources.sources import SourceStore
-from relay.store.svix.attempts import AttemptStore
-from relay.store.svix.imports import ImportStore
-from relay.store.svix.messages import MessageStore
-from relay.store.svix.responses import ResponseStore
 from relay.web.anonymous import AnonymousLimits
 from relay.web.auth.authenticator import Authenticator
 from relay.web.auth.caller import NO_KEY_YET, CredentialCache
@@ -214,7 +195,7 @@ async def run_gateway(
                 async with (
                     key_usage,
                     monitor_disk(deps.disk, runtime, emit),
-                    monitor_backups(deps.backups, runtime, emit),
+                    monitor_backups(deps.store(BackupStore), runtime, emit),
                 ):
                     await _serve(work, gateway, apis, deps, anonymous)
 
@@ -360,46 +341,24 @@ def _endpoint_limits(settings: Settings) -> EndpointLimits:
 def _deps(work: WorkerContext, pools: _Pools, vault: Vault, parts: _Parts) -> ServiceDeps:
     settings, gateway = work.settings, parts.gateway
     return ServiceDeps(
+        database=pools.api,
         endpoints=EndpointStore(pools.api, vault),
         destinations=Destinations(pools.api, vault, default_retry=settings.retry),
         receipts=ReceiptReader(pools.api),
-        history=History(pools.api),
-        backups=BackupStore(pools.api),
-        snapshots=SnapshotStore(pools.api),
-        notices=NoticeSetup(pools.api),
         search=EventSearch(pools.api),
         search_cursors=SearchCursors(vault),
-        event_types=EventTypeStore(pools.api),
-        imports=ImportStore(pools.api),
-        endpoints_health=EndpointHealthReader(pools.api),
         dead_letters=DeadLetters(pools.api),
-        replays=ReplayStore(pools.api),
-        recoveries=RecoveryStore(pools.api),
-        bulk_jobs=BulkJobStore(pools.api),
-        stored_events=StoredEvents(pools.api),
-        messages=MessageStore(pools.api),
-        attempts=AttemptStore(pools.api),
         exports=ExportReader(pools.api),
         redrives=RedriveStore(
             pools.api,
             entropy=gateway.runtime.entropy,
             key_retention_seconds=settings.idempotency_retention_secs,
         ),
-        deletions=CustomerDeletions(pools.api),
-        erasures=ErasureStore(pools.api),
-        acks=AckStore(pools.api),
-        audit=AuditLog(pools.api),
         queue=Queue(pools.api, pools.api),
-        pull=PullQueue(pools.api),
-        feed=JournalFeed(pools.api),
         signals=_signals(pools, settings),
-        schemas=SchemaStore(pools.api),
         validators=parts.validators,
         scripts=parts.scripts,
         credentials=CredentialStore(pools.api, vault),
-        tenants=TenantStore(pools.api),
-        responses=ResponseStore(pools.api),
-        portal_sessions=PortalSessions(pools.api),
         portal_origin=settings.portal_origin,
         authenticator=parts.authenticator,
         health=HealthStore(pools.checks),

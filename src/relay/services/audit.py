@@ -22,7 +22,7 @@ from relay.services.fields import (
     isoformat,
 )
 from relay.services.response_model import ResponseModel
-from relay.store.auth.audit import AUDIT_NEWEST, AuditCursor, AuditEntry, AuditFilter
+from relay.store.auth.audit import AUDIT_NEWEST, AuditCursor, AuditEntry, AuditFilter, AuditLog
 from relay.web import paging, timestamps
 
 _BY_TIME = paging.by_timestamp(AuditCursor)
@@ -113,7 +113,7 @@ async def list_audit(ctx: Context, params: AuditQuery) -> AuditPage:
     bound_to = (named, params.actor, params.action, params.subject, isoformat(params.since), isoformat(params.until))
     listing = paging.Paginator("audit", _BY_TIME, bound_to)
     before = AUDIT_NEWEST if params.cursor is None else listing.read_cursor(params.cursor)
-    page = await ctx.deps.audit.list(tenant, matching, before=before, limit=params.limit)
+    page = await ctx.deps.store(AuditLog).list(tenant, matching, before=before, limit=params.limit)
     return AuditPage(
         data=[AuditShown.of(entry) for entry in page.items],
         next_cursor=None if page.next is None else listing.write_cursor(page.next),

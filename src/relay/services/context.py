@@ -28,6 +28,7 @@ from relay.domain.endpoints.portal import SESSION, CustomerAccess
 from relay.services.deps import ServiceDeps
 from relay.services.parsing import MAX_ECHOED_CHARACTERS, bad_filter
 from relay.store.auth.credentials import CredentialStore
+from relay.store.auth.portal import PortalSessions
 from relay.store.auth.tenants import TenantStore
 from relay.store.catalog.schemas import SchemaStore
 from relay.store.db.errors import NoSuchTenant, OlderProcessRunning, StoreUnavailable
@@ -113,7 +114,7 @@ class Context:
 
     @property
     def schemas(self) -> SchemaStore:
-        return self.deps.schemas.with_author(self.author)
+        return self.deps.store(SchemaStore).with_author(self.author)
 
     @property
     def credentials(self) -> CredentialStore:
@@ -125,7 +126,7 @@ class Context:
 
     @property
     def tenants(self) -> TenantStore:
-        return self.deps.tenants.with_author(self.author)
+        return self.deps.store(TenantStore).with_author(self.author)
 
     def new_id(self) -> UUID:
         runtime = self.deps.runtime
@@ -138,7 +139,7 @@ class Context:
 
     async def use_quota(self, quota: PortalQuota) -> None:
         """Count a request against the tenant's quota, for any caller."""
-        used, seconds_left = await self.deps.portal_sessions.count_request(self.tenant, quota)
+        used, seconds_left = await self.deps.store(PortalSessions).count_request(self.tenant, quota)
         if used > PER_MINUTE[quota]:
             detail = f"The limit is {PER_MINUTE[quota]} {quota} a minute. Try again in {seconds_left} seconds."
             retry_after = (b"retry-after", b"%d" % seconds_left)
@@ -153,7 +154,7 @@ class Context:
         if requested is None or requested in (self.tenant, self.selected_tenant):
             return self.tenant
         if self.is_organization:
-            found = await self.deps.tenants.get(requested, self.tenant)
+            found = await self.deps.store(TenantStore).get(requested, self.tenant)
             if found is not None and found.config.parent == self.tenant:
                 return found.id
             if not self.is_operator:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from functools import cached_property
+from typing import TypeVar, cast
 from uuid import UUID
 
 from relay.domain.auth.vendor_sources import PayloadLimit
@@ -24,46 +25,29 @@ from relay.services.readiness import CHECK_SECONDS, Readiness
 from relay.services.receipts.batcher import AckBatcher
 from relay.services.signals.cache import SignalsCache
 from relay.services.waiting import MAX_LISTENERS, Watcher
-from relay.store.auth.audit import AuditLog
 from relay.store.auth.credentials import CredentialStore
-from relay.store.auth.portal import PortalSessions
-from relay.store.auth.tenants import TenantStore
-from relay.store.backup.status import BackupStore
-from relay.store.catalog.event_types import EventTypeStore
-from relay.store.catalog.schemas import SchemaStore
-from relay.store.db.snapshots import SnapshotStore
-from relay.store.dead_letters.jobs import BulkJobStore
+from relay.store.db.database import Database
 from relay.store.dead_letters.listing import DeadLetters
 from relay.store.dead_letters.redrive import RedriveStore
 from relay.store.disk.forecast import DiskForecast
 from relay.store.endpoints.config import EndpointStore
 from relay.store.endpoints.destinations import Destinations
-from relay.store.endpoints.health import EndpointHealthReader
-from relay.store.erasure.customers import CustomerDeletions
-from relay.store.erasure.payloads import ErasureStore
 from relay.store.history.export import ExportReader
-from relay.store.history.listing import History
 from relay.store.history.receipts import ReceiptReader
 from relay.store.history.signals import SignalsSnapshot, SignalStore
 from relay.store.journal.feed import JournalFeed
-from relay.store.journal.matching import StoredEvents
 from relay.store.maintenance.health import HealthStore
-from relay.store.notices.setup import NoticeSetup
 from relay.store.queue.acks import AckStore
 from relay.store.queue.deliveries import Queue
 from relay.store.queue.pull import PullQueue
-from relay.store.recoveries.jobs import RecoveryStore
-from relay.store.replays.jobs import ReplayStore
 from relay.store.replication.barrier import Barrier
 from relay.store.search.cursors import SearchCursors
 from relay.store.search.events import EventSearch
 from relay.store.sources.rejections import RejectionStore
-from relay.store.svix.attempts import AttemptStore
-from relay.store.svix.imports import ImportStore
-from relay.store.svix.messages import MessageStore
-from relay.store.svix.responses import ResponseStore
 from relay.transports.interface import Platforms
 from relay.web.auth.authenticator import Authenticator
+
+S = TypeVar("S")
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,47 +78,27 @@ class EndpointLimits:
 class ServiceDeps:
     """The dependencies of all use cases. Create one instance per process.
 
+    A feature gets its store from `store`. A store has a field here only if it takes more than the database.
+
     `wake` notifies dispatchers that deliveries are due. `is_leaving` is true once the process has been asked to stop,
     and `is_draining` once it accepts no more work. `credential_turn_seconds` limits how long a credential change waits
     for earlier changes in the same process. `portal_origin` is the base of portal links, if it is configured.
     """
 
+    database: Database
     endpoints: EndpointStore
-    endpoints_health: EndpointHealthReader
     destinations: Destinations
     receipts: ReceiptReader
-    history: History
-    backups: BackupStore
-    snapshots: SnapshotStore
-    notices: NoticeSetup
     search: EventSearch
     search_cursors: SearchCursors
     dead_letters: DeadLetters
     redrives: RedriveStore
-    erasures: ErasureStore
-    deletions: CustomerDeletions
-    replays: ReplayStore
-    recoveries: RecoveryStore
-    bulk_jobs: BulkJobStore
-    stored_events: StoredEvents
-    messages: MessageStore
-    attempts: AttemptStore
     exports: ExportReader
-    acks: AckStore
-    audit: AuditLog
     queue: Queue
-    pull: PullQueue
-    feed: JournalFeed
     signals: SignalStore
-    schemas: SchemaStore
-    event_types: EventTypeStore
-    imports: ImportStore
     validators: ValidatorPool
     scripts: ScriptPool
     credentials: CredentialStore
-    tenants: TenantStore
-    portal_sessions: PortalSessions
-    responses: ResponseStore
     authenticator: Authenticator
     health: HealthStore
     intake: HealthStore
@@ -159,7 +123,16 @@ class ServiceDeps:
     ready_check_seconds: float = CHECK_SECONDS
     credential_turn_seconds: float = 5.0
     rejection_retry_seconds: float = 10.0
-    prune_wait_seconds: float = 15.0
+
+    def store(self, store_class: Callable[[Database], S]) -> S:
+        """Return this process's instance of a store, as in `deps.store(ReplayStore)`."""
+        if store_class not in self._stores:
+            self._stores[store_class] = store_class(self.database)
+        return cast(S, self._stores[store_class])
+
+    @cached_property
+    def _stores(self) -> dict[object, object]:
+        return {}
 
     @cached_property
     def readiness(self) -> Readiness:
@@ -179,12 +152,17 @@ class ServiceDeps:
     @cached_property
     def pull_watcher(self) -> Watcher[UUID]:
         # Waking all of an endpoint's consumers for one delivery would flood the connection pool.
-        return Watcher(self.pull.ready_among, runtime=self.runtime, is_draining=self.is_draining, max_woken=4)
+        return Watcher(
+            self.store(PullQueue).ready_among, runtime=self.runtime, is_draining=self.is_draining, max_woken=4
+        )
 
     @cached_property
     def feed_watcher(self) -> Watcher[JournalPosition]:
         return Watcher(
-            self.feed.passed_among, runtime=self.runtime, is_draining=self.is_draining, max_waiters=MAX_LISTENERS
+            self.store(JournalFeed).passed_among,
+            runtime=self.runtime,
+            is_draining=self.is_draining,
+            max_waiters=MAX_LISTENERS,
         )
 
     @cached_property
@@ -205,4 +183,4 @@ class ServiceDeps:
 
     @cached_property
     def ack_batcher(self) -> AckBatcher:
-        return AckBatcher(acks=self.acks, runtime=self.runtime, emit=self.emit)
+        return AckBatcher(acks=self.store(AckStore), runtime=self.runtime, emit=self.emit)

@@ -18,7 +18,8 @@ from relay.services.fields import Timestamp, id_schema, request_config
 from relay.services.parsing import not_found
 from relay.services.request_model import RequestModel
 from relay.services.response_model import ResponseModel
-from relay.store.erasure.payloads import Erasure
+from relay.store.auth.tenants import TenantStore
+from relay.store.erasure.payloads import Erasure, ErasureStore
 from relay.web import timestamps
 
 EXAMPLE_ERASURE = "era_019ad4e0aa107c5d8e9f0a1b2c3d4e62"
@@ -72,7 +73,7 @@ class ErasureShown(ResponseModel):
 @command(on_full_disk=True)
 async def erase_payload(ctx: Context, receipt_id: UUID) -> None:
     """Erase an event's payload. Repeating the call changes nothing."""
-    closed = await ctx.deps.erasures.erase_payload(ctx.tenant, receipt_id, ctx.author)
+    closed = await ctx.deps.store(ErasureStore).erase_payload(ctx.tenant, receipt_id, ctx.author)
     if closed is None:
         raise not_found("receipt")
     _count_closed(ctx, closed)
@@ -81,14 +82,14 @@ async def erase_payload(ctx: Context, receipt_id: UUID) -> None:
 @command(is_repair=True)
 async def create_erasure(ctx: Context, new: ErasureNew, tenant: str | None = None) -> ErasureShown:
     digest, covers = subject_digest(new.subject), await _covered(ctx, tenant)
-    erasure, closed = await ctx.deps.erasures.start(ctx.tenant, ctx.new_id(), digest, ctx.author, covers)
+    erasure, closed = await ctx.deps.store(ErasureStore).start(ctx.tenant, ctx.new_id(), digest, ctx.author, covers)
     _count_closed(ctx, closed)
     return _show(erasure)
 
 
 @query()
 async def get_erasure(ctx: Context, erasure_id: UUID) -> ErasureShown:
-    erasure = await ctx.deps.erasures.get(ctx.tenant, erasure_id)
+    erasure = await ctx.deps.store(ErasureStore).get(ctx.tenant, erasure_id)
     if erasure is None:
         raise not_found("erasure")
     return _show(erasure)
@@ -101,7 +102,7 @@ async def _covered(ctx: Context, reference: str | None) -> str | AllTenants:
     reaches_all = ctx.is_operator and ctx.selected_tenant is None
     if reference == ALL_TENANTS:
         return AllTenants(None if reaches_all else ctx.tenant)
-    found = await ctx.deps.tenants.get(reference, ctx.tenant) if is_reference(reference) else None
+    found = await ctx.deps.store(TenantStore).get(reference, ctx.tenant) if is_reference(reference) else None
     if found is None or not (reaches_all or found.config.parent == ctx.tenant):
         raise not_found("tenant")
     return found.id

@@ -19,7 +19,7 @@ from relay.services.parsing import invalid_field
 from relay.services.request_model import RequestModel, could_fit_in
 from relay.services.response_model import ResponseModel
 from relay.services.schemas import ExampleWarnings, VersionText, example_warnings
-from relay.store.catalog.event_types import CatalogEntry, CatalogInherited, CatalogRow, EventType
+from relay.store.catalog.event_types import CatalogEntry, CatalogInherited, CatalogRow, EventType, EventTypeStore
 from relay.store.db.errors import LimitReached
 from relay.web import paging
 from relay.web.problems import ErrorCode, Problem, ProblemError, reject
@@ -166,7 +166,10 @@ async def check_example(ctx: Context, name: str) -> list[str]:
 async def remove_event_type(ctx: Context, name: str) -> None:
     """Remove a catalog entry. The type's schemas remain."""
     try:
-        if not (await find_event_type(ctx, name) and await ctx.deps.event_types.remove(ctx.tenant, name, ctx.author)):
+        if not (
+            await find_event_type(ctx, name)
+            and await ctx.deps.store(EventTypeStore).remove(ctx.tenant, name, ctx.author)
+        ):
             raise ProblemError(NO_SUCH_EVENT_TYPE)
     except CatalogInherited:
         raise ProblemError(_INHERITED) from None
@@ -183,7 +186,7 @@ async def get_event_type(ctx: Context, name: str) -> EventTypeShown:
 @query(portal=True)
 async def list_event_types(ctx: Context, params: PageQuery) -> EventTypePage:
     after = "" if params.cursor is None else _LISTING.read_cursor(params.cursor)
-    rows = await ctx.deps.event_types.page(ctx.tenant, after=after, limit=params.limit + 1)
+    rows = await ctx.deps.store(EventTypeStore).page(ctx.tenant, after=after, limit=params.limit + 1)
     types, cursor = _LISTING.page(rows, params.limit, lambda row: row.type)
     shown = [EventTypeShown.of(row) for row in types if is_visible(ctx, row.entry)]
     return EventTypePage(data=shown, next_cursor=cursor)
@@ -191,7 +194,7 @@ async def list_event_types(ctx: Context, params: PageQuery) -> EventTypePage:
 
 async def find_event_type(ctx: Context, name: str) -> EventType | None:
     try:
-        found = await ctx.deps.event_types.get(ctx.tenant, check_event_type(name))
+        found = await ctx.deps.store(EventTypeStore).get(ctx.tenant, check_event_type(name))
     except InvalidEventType:
         return None
     return found if found is not None and is_visible(ctx, found.entry) else None
@@ -219,7 +222,7 @@ async def store_entry(
     """Store the entry that `decide` returns for the current one, if any. Return it, and whether it is new."""
     check_name(name)
     try:
-        return await ctx.deps.event_types.put(ctx.tenant, name, decide, ctx.author)
+        return await ctx.deps.store(EventTypeStore).put(ctx.tenant, name, decide, ctx.author)
     except CatalogInherited:
         raise ProblemError(_INHERITED) from None
     except LimitReached as error:

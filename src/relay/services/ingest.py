@@ -21,6 +21,7 @@ from relay.services.fields import Idempotent, Text, request_config
 from relay.services.parsing import invalid_field
 from relay.services.publisher import EventAccepted, NewEvent
 from relay.services.request_model import RequestModel
+from relay.store.auth.audit import AuditLog
 from relay.store.db.errors import StoreUnavailable
 
 logger = logging.getLogger(__name__)
@@ -62,7 +63,9 @@ async def send_test_event(ctx: Context, endpoint_id: UUID, event_type: str | Non
 
 async def publish_test(ctx: Context, event: NewEvent, endpoint: Endpoint) -> Idempotent[EventAccepted]:
     """Publish a test event to one endpoint, and let it probe an open circuit breaker."""
-    await ctx.deps.audit.record_test(ctx.author, endpoint, event.type)  # First, so that none is sent unrecorded.
+    await ctx.deps.store(AuditLog).record_test(
+        ctx.author, endpoint, event.type
+    )  # First, so that none is sent unrecorded.
     accepted = await ctx.deps.publisher.publish_to(ctx.caller, event, endpoint.id)
     try:
         for delivery in accepted.result.deliveries:

@@ -15,7 +15,7 @@ from relay.services.context import Context, command, query
 from relay.services.fields import TYPE_HELP, PageQuery, Timestamp
 from relay.services.parsing import invalid_field
 from relay.services.response_model import ResponseModel
-from relay.store.catalog.schemas import ListedSchema, StoredSchema
+from relay.store.catalog.schemas import ListedSchema, SchemaStore, StoredSchema
 from relay.store.db.errors import SchemaLimitReached
 from relay.web import paging, timestamps
 from relay.web.problems import ErrorCode, ProblemError, invalid, reject
@@ -174,7 +174,7 @@ async def get_schema(ctx: Context, event_type: str, version: str) -> bytes:
 @query()
 async def is_own_schema(ctx: Context, name: str) -> bool:
     """Return whether the schema is the tenant's own, and not inherited from its organization."""
-    stored = await ctx.deps.schemas.read_own(ctx.tenant, read_name(name))
+    stored = await ctx.deps.store(SchemaStore).read_own(ctx.tenant, read_name(name))
     return stored is not None and stored.withdrawn_at is None
 
 

@@ -17,7 +17,9 @@ from relay.services.credentials.tenants import visible_tenant
 from relay.services.parsing import bad_filter, uuid_in
 from relay.services.receipts.models import ReceiptPage, ReceiptShown
 from relay.services.receipts.service import ReceiptQuery, list_receipts
+from relay.store.auth.tenants import TenantStore
 from relay.store.db.filters import ReceiptFilter
+from relay.store.history.listing import History
 from relay.store.history.lookup import EndpointNames, Located, TenantLabel
 from relay.web.problems import Problem, ProblemError
 
@@ -41,8 +43,10 @@ async def search(ctx: Context, text: str) -> Matches:
     within = visible_tenant(ctx)
     tenants, endpoints, events = await asyncio.gather(
         _find_tenants(ctx, text),
-        ctx.deps.history.lookup.endpoints(within, text, limit=MAX_MATCHES),
-        ctx.deps.history.receipts(AllTenants(within), ReceiptFilter(event_id=text), limit=MAX_MATCHES, deliveries=0),
+        ctx.deps.store(History).lookup.endpoints(within, text, limit=MAX_MATCHES),
+        ctx.deps.store(History).receipts(
+            AllTenants(within), ReceiptFilter(event_id=text), limit=MAX_MATCHES, deliveries=0
+        ),
     )
     receipts = [Located("receipt", each.id, each.tenant, each.type) for each in events.items]
     return Matches(tenants, [*endpoints, *receipts])
@@ -66,7 +70,7 @@ async def named_event(client: Client, params: ReceiptQuery, first_page: ReceiptP
 
 @query()
 async def label_tenants(ctx: Context, tenants: Collection[str]) -> dict[str, TenantLabel]:
-    return await ctx.deps.history.lookup.labels(visible_tenant(ctx), tenants)
+    return await ctx.deps.store(History).lookup.labels(visible_tenant(ctx), tenants)
 
 
 @query()
@@ -82,7 +86,7 @@ async def find_customer(ctx: Context, text: str) -> str:
 async def name_endpoints(ctx: Context, endpoint_ids: Iterable[str | None]) -> dict[str, EndpointNames]:
     """Return the name, description and URL of each endpoint that the caller can see, by its id."""
     wanted = {ids.parse(ids.ENDPOINT, each) for each in endpoint_ids if each}
-    found = await ctx.deps.history.lookup.endpoint_names(visible_tenant(ctx), wanted) if wanted else {}
+    found = await ctx.deps.store(History).lookup.endpoint_names(visible_tenant(ctx), wanted) if wanted else {}
     return {ids.write(ids.ENDPOINT, key): each._replace(url=mask_endpoint_url(each.url)) for key, each in found.items()}
 
 
@@ -93,10 +97,10 @@ async def client_for(ctx: Context, resource: UUID, tenant: str | None) -> Client
     Otherwise the caller stays in its current tenant, so other tenants' resources return 404.
     """
     unchanged = Client(ctx.deps, ctx.caller, ctx.selected_tenant)
-    located = None if tenant is None else await ctx.deps.history.lookup.by_id(visible_tenant(ctx), resource)
+    located = None if tenant is None else await ctx.deps.store(History).lookup.by_id(visible_tenant(ctx), resource)
     if located is None or located.tenant == ctx.tenant:
         return unchanged
-    owner = await ctx.deps.tenants.get(located.tenant)
+    owner = await ctx.deps.store(TenantStore).get(located.tenant)
     if owner is None or not (tenant == ALL_TENANTS or names_tenant(tenant or "", owner.id, owner.config.uid)):
         return unchanged
     caller = (await ctx.deps.authenticator.switch(ctx.caller, [owner.id]))[owner.id]
@@ -107,14 +111,16 @@ async def client_for(ctx: Context, resource: UUID, tenant: str | None) -> Client
 
 async def _locate(ctx: Context, text: str) -> Located | None:
     wanted = uuid_in(text)
-    return None if wanted is None else await ctx.deps.history.lookup.by_id(visible_tenant(ctx), wanted)
+    return None if wanted is None else await ctx.deps.store(History).lookup.by_id(visible_tenant(ctx), wanted)
 
 
 async def _find_tenants(ctx: Context, text: str) -> list[str]:
     """Return the tenant with this id or uid, or else those whose name, uid or id contains the text."""
     within = visible_tenant(ctx)
     for reference in svix_ids.customer_references(text):
-        found = await ctx.deps.tenants.get(reference, ctx.tenant)
+        found = await ctx.deps.store(TenantStore).get(reference, ctx.tenant)
         if found is not None and (within is None or within in (found.id, found.config.parent)):
             return [found.id]
-    return [each.id for each in await ctx.deps.tenants.page(within, search=text, after="", limit=MAX_MATCHES)]
+    return [
+        each.id for each in await ctx.deps.store(TenantStore).page(within, search=text, after="", limit=MAX_MATCHES)
+    ]

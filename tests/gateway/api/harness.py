@@ -34,52 +34,30 @@ from relay.sandbox.pool import ValidatorPool, validator_pool
 from relay.sandbox.scripts import ScriptPool, script_pool
 from relay.sandbox.workers import WorkerLimits
 from relay.services import EndpointLimits, ServiceDeps
-from relay.store.auth.audit import AuditLog
 from relay.store.auth.credentials import CredentialStore
-from relay.store.auth.portal import PortalSessions
 from relay.store.auth.signed_requests import SignedRequests
-from relay.store.auth.tenants import TenantStore
-from relay.store.backup.status import BackupStore
-from relay.store.catalog.event_types import EventTypeStore
 from relay.store.catalog.schemas import SchemaStore
 from relay.store.db.database import CommitMode, Database
-from relay.store.db.snapshots import SnapshotStore
-from relay.store.dead_letters.jobs import BulkJobStore
 from relay.store.dead_letters.listing import DeadLetters
 from relay.store.dead_letters.redrive import RedriveStore
 from relay.store.disk.forecast import DiskForecast
 from relay.store.encryption.vault import Vault, new_key
 from relay.store.endpoints.config import EndpointStore
 from relay.store.endpoints.destinations import Destinations
-from relay.store.endpoints.health import EndpointHealthReader
-from relay.store.erasure.customers import CustomerDeletions
-from relay.store.erasure.payloads import ErasureStore
 from relay.store.history.export import ExportReader
-from relay.store.history.listing import History
 from relay.store.history.receipts import ReceiptReader
 from relay.store.history.signals import SignalStore
 from relay.store.journal.append import Journal
-from relay.store.journal.feed import JournalFeed
-from relay.store.journal.matching import StoredEvents
 from relay.store.maintenance.health import HealthStore
 from relay.store.maintenance.retention import DEFAULT_RETENTION
-from relay.store.notices.setup import NoticeSetup
-from relay.store.queue.acks import AckStore
 from relay.store.queue.deliveries import Queue
-from relay.store.queue.pull import PullQueue
 from relay.store.queue.wakeups import WakeupSender
-from relay.store.recoveries.jobs import RecoveryStore
-from relay.store.replays.jobs import ReplayStore
 from relay.store.replication.barrier import APPLICATION_NAME as BARRIER
 from relay.store.replication.barrier import Barrier
 from relay.store.search.cursors import SearchCursors
 from relay.store.search.events import EventSearch
 from relay.store.sources.rejections import RejectionStore
 from relay.store.sources.sources import SourceStore
-from relay.store.svix.attempts import AttemptStore
-from relay.store.svix.imports import ImportStore
-from relay.store.svix.messages import MessageStore
-from relay.store.svix.responses import ResponseStore
 from relay.transports.interface import Platforms
 from relay.web.auth.authenticator import Authenticator
 from relay.web.auth.replay_guard import ReplayGuard
@@ -316,45 +294,23 @@ class Harness:
         )
         api = create_api(
             ServiceDeps(
+                database=database,
                 endpoints=endpoints,
                 destinations=destinations,
                 receipts=receipts,
-                history=History(database),
-                backups=BackupStore(database),
-                snapshots=SnapshotStore(database),
-                notices=NoticeSetup(database),
                 search=EventSearch(database),
                 search_cursors=SearchCursors(vault),
-                endpoints_health=EndpointHealthReader(database),
                 dead_letters=DeadLetters(database),
-                replays=ReplayStore(database),
-                recoveries=RecoveryStore(database),
-                bulk_jobs=BulkJobStore(database),
-                stored_events=StoredEvents(database),
-                messages=MessageStore(database),
-                attempts=AttemptStore(database),
                 exports=ExportReader(database, page_size=2),
                 redrives=RedriveStore(database, entropy=runtime.entropy, key_retention_seconds=86_400.0),
-                portal_sessions=PortalSessions(database),
-                deletions=CustomerDeletions(database),
-                erasures=ErasureStore(database),
                 rejections=RejectionStore(database, vault),
                 retrier=gateway.vendors.retrier,
                 source_tester=gateway.vendors.events,
-                acks=AckStore(database),
-                audit=AuditLog(database),
                 queue=queue,
-                pull=PullQueue(database),
-                feed=JournalFeed(database),
                 signals=SignalStore(database),
-                schemas=schemas,
-                event_types=EventTypeStore(database),
-                imports=ImportStore(database),
                 validators=validators,
                 scripts=resources.scripts,
                 credentials=CredentialStore(database, vault),
-                tenants=TenantStore(database),
-                responses=ResponseStore(database),
                 authenticator=authenticator,
                 health=health,
                 disk=DiskForecast(database, DEFAULT_RETENTION, runtime),

@@ -1,6 +1,7 @@
 """Tests for exporting and applying a configuration, and for withdrawing schemas."""
 
 import asyncio
+import itertools
 import re
 from dataclasses import replace
 
@@ -159,7 +160,8 @@ async def test_prune_touches_only_given_sections(harness):
 
 
 async def test_prune_refuses_undelivered_events(harness):
-    harness.api.state.deps = replace(harness.api.state.deps, prune_wait_seconds=0)
+    deps, minutes = harness.api.state.deps, itertools.count(step=60)
+    harness.api.state.deps = replace(deps, runtime=replace(deps.runtime, monotonic=lambda: next(minutes)))
     await harness.create(name="a")
     await harness.post_event()
     assert await apply(harness, {"endpoints": {}}, prune=True) == ["/config/endpoints/a"]

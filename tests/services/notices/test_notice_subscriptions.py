@@ -6,8 +6,8 @@ import pytest
 
 from relay.domain import ids
 from relay.store.dead_letters.redrive import NotRedrivable, RedriveTransaction
-from relay.store.svix.attempts import AttemptFilter
-from relay.store.svix.messages import ALL_STATUSES, Selection
+from relay.store.svix.attempts import AttemptFilter, AttemptStore
+from relay.store.svix.messages import ALL_STATUSES, MessageStore, Selection
 from tests.gateway.api.harness import ENDPOINTS
 from tests.services.config.test_config import URL, apply, export
 from tests.services.resending.test_recoveries import outage, recover
@@ -77,9 +77,11 @@ async def test_svix_lists_omit_notices(harness, organization):
     deps, tenant, key = harness.api.state.deps, endpoint["tenant"], ids.parse(ids.ENDPOINT, endpoint["id"])
     expected, selection = [ids.parse(ids.RECEIPT, events[1]["receipt_id"])], Selection(limit=10)
     for each in (None, key):
-        page = await deps.messages.list(tenant, selection, with_payload=False, endpoint=each, statuses=ALL_STATUSES)
+        page = await deps.store(MessageStore).list(
+            tenant, selection, with_payload=False, endpoint=each, statuses=ALL_STATUSES
+        )
         assert [message.id for message in page.items] == expected
-    assert len((await deps.attempts.list(tenant, selection, AttemptFilter(endpoint=key))).items) == 1
+    assert len((await deps.store(AttemptStore).list(tenant, selection, AttemptFilter(endpoint=key))).items) == 1
 
 
 async def test_a_subscription_without_operational_events_is_reported_everywhere(harness):

@@ -10,6 +10,7 @@ import pytest
 
 from relay.domain.delivery.pull import expired_attempt
 from relay.services.pull.models import MAX_RESPONSE_BYTES
+from relay.store.queue.pull import PullQueue
 from tests.gateway.api.harness import DEADLINE, ENDPOINTS, JSON, URL, new_id
 from tests.support.asgi import call, served
 from tests.support.claiming import claim_due, seconds_to_next_due
@@ -31,7 +32,7 @@ def any_disk(request, harness, tmp_path):
 async def expire_leases(harness, *, record=True):
     await harness.sql("update deliveries set lease_until = now() - interval '1 second' where lease_until is not null")
     if record:
-        leased = await harness.api.state.deps.pull.find_expired(batch=100)
+        leased = await harness.api.state.deps.store(PullQueue).find_expired(batch=100)
         policies = await harness.api.state.deps.destinations.retry_policies([each.endpoint_id for each in leased])
         await harness.queue.record([expired_attempt(each, policies[each.endpoint_id][1]) for each in leased])
 
@@ -117,14 +118,14 @@ async def test_a_lease_that_expires_during_a_call_can_only_be_acknowledged(
     receipt = (await harness.post_event())["receipt_id"]
     any_disk()
     (item,) = await consumer.receive()
-    find = harness.api.state.deps.pull.find
+    find = harness.api.state.deps.store(PullQueue).find
 
     async def find_and_expire(*arguments, **options):
         found = await find(*arguments, **options)
         await expire_leases(harness)
         return found
 
-    monkeypatch.setattr(harness.api.state.deps.pull, "find", find_and_expire)
+    monkeypatch.setattr(harness.api.state.deps.store(PullQueue), "find", find_and_expire)
     applied = (await consumer.settle(verb, item))["applied"]
     outcome = (await harness.get(f"/v1/receipts/{receipt}")).json()["outcome"]
     assert (applied, outcome == "delivered") == ((1, True) if verb == "ack" else (0, False))

@@ -40,6 +40,7 @@ from relay.services.context import Client
 from relay.services.owners import client_in_owner, generated_id
 from relay.services.parsing import bad_filter, parse_id
 from relay.store.auth.signed_requests import SignedRequest
+from relay.store.auth.tenants import TenantStore
 from relay.store.db.errors import StoreUnavailable
 from relay.web.auth.caller import Caller, require_scope, tenant_gone
 from relay.web.bodies import BodyReader, Disconnected, RequestBody
@@ -342,7 +343,7 @@ async def _open_visit(request: Request, visitor: Visitor, caller: Caller, reques
     if requested and requested != ALL_TENANTS:
         caller = await select_tenant(deps, caller, requested)
         selected = caller.tenant
-    tenant = await deps.services.tenants.get(caller.tenant)
+    tenant = await deps.services.store(TenantStore).get(caller.tenant)
     if tenant is None:
         raise ProblemError(tenant_gone(caller))
     client = Client(deps.services, caller)

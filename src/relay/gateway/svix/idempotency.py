@@ -18,7 +18,7 @@ from relay.gateway.svix.routing import Handler, Request
 from relay.services.deps import ServiceDeps
 from relay.store.db.errors import StoreUnavailable
 from relay.store.dead_letters.idempotency import RequestInProgress, StoredResponse
-from relay.store.svix.responses import KeyLease
+from relay.store.svix.responses import KeyLease, ResponseStore
 from relay.web.auth.authenticator import AUTHORIZATION
 from relay.web.problems import ErrorCode, reject
 from relay.web.responses import HttpResponse
@@ -47,10 +47,10 @@ async def run_once(handler: Handler, request: Request) -> HttpResponse:
     try:
         response = await handler(request)
     except Exception:
-        await _log_outage(deps.responses.release(lease))
+        await _log_outage(deps.store(ResponseStore).release(lease))
         raise
     encrypted = StoredResponse(response.status, cipher.encrypt(response.body))
-    await _log_outage(deps.responses.keep(lease, encrypted, RETENTION_SECONDS))
+    await _log_outage(deps.store(ResponseStore).keep(lease, encrypted, RETENTION_SECONDS))
     return response
 
 
@@ -70,7 +70,7 @@ async def _claim(deps: ServiceDeps, lease: KeyLease) -> StoredResponse | None:
     deadline = deps.runtime.monotonic() + WAIT_SECONDS
     while deps.runtime.monotonic() < deadline:
         try:
-            return await deps.responses.claim(lease, LEASE_SECONDS)
+            return await deps.store(ResponseStore).claim(lease, LEASE_SECONDS)
         except RequestInProgress:
             await deps.runtime.sleep(POLL_SECONDS)
     raise reject(ErrorCode.OVERLOADED, "A request with this Idempotency-Key is still in progress. Try again shortly.")

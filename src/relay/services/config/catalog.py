@@ -15,6 +15,7 @@ from relay.services.config.plan import Plan, diff, differing
 from relay.services.context import Context
 from relay.services.event_types import EventTypeGiven, EventTypeShown
 from relay.services.parsing import parse_body
+from relay.store.catalog.event_types import EventTypeStore
 from relay.store.catalog.schemas import MAX_SCHEMAS
 from relay.web.problems import ErrorCode, reject
 
@@ -37,7 +38,7 @@ class Catalog:
 
 async def load_catalog(ctx: Context) -> Catalog:
     catalog, after, size = Catalog({}, {}), "", 0
-    while page := await ctx.deps.event_types.page(ctx.tenant, after=after, limit=_PAGE_SIZE):
+    while page := await ctx.deps.store(EventTypeStore).page(ctx.tenant, after=after, limit=_PAGE_SIZE):
         after = page[-1].type
         for row in page:
             if row.has_entry:
@@ -53,7 +54,7 @@ async def load_catalog(ctx: Context) -> Catalog:
 async def load_type_names(ctx: Context) -> set[str]:
     names: set[str] = set()
     after = ""
-    while page := await ctx.deps.event_types.page(ctx.tenant, after=after, limit=_PAGE_SIZE):
+    while page := await ctx.deps.store(EventTypeStore).page(ctx.tenant, after=after, limit=_PAGE_SIZE):
         after = page[-1].type
         names.update(row.type for row in page if row.has_entry or row.numbers)
     return names

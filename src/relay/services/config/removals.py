@@ -22,9 +22,11 @@ from relay.services.endpoints.service import remove_endpoint
 from relay.services.parsing import invalid_field, parse_filter
 from relay.services.preview.proposal import ProposedEndpoint
 from relay.store.endpoints.config import NEWEST
+from relay.store.history.listing import History
 from relay.web import timestamps
 
 _POLL_SECONDS = 0.2
+_DRAIN_SECONDS = 15.0
 _PAGE_SIZE = 100
 
 _OPEN_STATUSES = (DeliveryStatus.PENDING, DeliveryStatus.IN_FLIGHT, DeliveryStatus.PENDING)
@@ -33,7 +35,7 @@ _OPEN_STATUSES = (DeliveryStatus.PENDING, DeliveryStatus.IN_FLIGHT, DeliveryStat
 
 async def plan_removals(client: Client, plan: Plan, endpoints: Sequence[Endpoint]) -> None:
     runtime = client.deps.runtime
-    before, deadline = ids.first_at(runtime.now()), runtime.monotonic() + client.deps.prune_wait_seconds
+    before, deadline = ids.first_at(runtime.now()), runtime.monotonic() + _DRAIN_SECONDS
     for endpoint in endpoints:
         path = ("endpoints", endpoint.config.name)
         async with plan.checking(*path):
@@ -65,7 +67,9 @@ async def _report_late_events(client: Client, plan: Plan, endpoint: Endpoint) ->
 
 async def _has_open_deliveries(client: Client, endpoint: Endpoint, before: UUID) -> bool:
     for status in _OPEN_STATUSES:
-        page = await client.deps.history.deliveries(endpoint.tenant, endpoint.id, status=status, before=before, limit=1)
+        page = await client.deps.store(History).deliveries(
+            endpoint.tenant, endpoint.id, status=status, before=before, limit=1
+        )
         if page.items:
             return True
     return False
@@ -73,7 +77,7 @@ async def _has_open_deliveries(client: Client, endpoint: Endpoint, before: UUID)
 
 async def _oldest_undelivered(client: Client, endpoint: Endpoint) -> UUID | None:
     """Return the ID of the oldest late delivery. Dead letters from before the apply have all been discarded."""
-    read = partial(client.deps.history.deliveries, endpoint.tenant, endpoint.id, limit=_PAGE_SIZE)
+    read = partial(client.deps.store(History).deliveries, endpoint.tenant, endpoint.id, limit=_PAGE_SIZE)
     oldest = NEWEST
     for status in (*_OPEN_STATUSES, DeliveryStatus.DEAD):
         while older := [each.id for each in (await read(status=status, before=oldest)).items if not each.discarded_at]:

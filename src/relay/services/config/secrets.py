@@ -15,6 +15,7 @@ from relay.domain.endpoints.format_secrets import has_one_signature
 from relay.domain.endpoints.signing import is_private_key
 from relay.services.config.plan import Plan
 from relay.services.context import Context
+from relay.store.auth.audit import AuditLog
 from relay.store.sources.source_rows import SourceRow
 from relay.transports.registry import DRIVERS
 from relay.web import timestamps
@@ -88,7 +89,7 @@ def _describe_signing(
 
 async def _describe_overwrite(ctx: Context, plan: Plan, subject: str, remedy: str) -> list[str]:
     if plan.outside_secret_changes is None:
-        plan.outside_secret_changes = await ctx.deps.audit.outside_secret_changes(ctx.tenant)
+        plan.outside_secret_changes = await ctx.deps.store(AuditLog).outside_secret_changes(ctx.tenant)
     if (at := plan.outside_secret_changes.get(subject)) is None:
         return []
     # The audit entries of 0.4.0 and earlier do not say whether an apply made them.

@@ -33,6 +33,7 @@ from relay.services.fields import without_duplicates
 from relay.services.parsing import invalid_field, not_found, parse_tenant_id
 from relay.store.auth.tenants import HasCustomers, TenantRow
 from relay.store.db.errors import NameTaken, NoSuchTenant
+from relay.store.erasure.customers import CustomerDeletions
 from relay.web import paging
 from relay.web.auth.caller import NO_SUCH_CUSTOMER, require_scope
 from relay.web.problems import ErrorCode, ProblemError, reject
@@ -161,7 +162,7 @@ async def remove_tenant(ctx: Context, reference: str) -> None:
     tenant = await find_tenant(ctx, reference)
     if tenant.config.kind is TenantKind.CUSTOMER:
         try:
-            await ctx.deps.deletions.start(tenant.id, ctx.author)
+            await ctx.deps.store(CustomerDeletions).start(tenant.id, ctx.author)
         except NoSuchTenant:
             raise ProblemError(NO_SUCH_CUSTOMER) from None
         return

@@ -12,6 +12,7 @@ from relay.domain.endpoints import portal
 from relay.domain.endpoints.config import EndpointConfig
 from relay.services.context import Context, query
 from relay.services.response_model import ResponseModel
+from relay.store.auth.tenants import TenantStore
 from relay.transports.aws.connector.client import Attempt
 from relay.transports.aws.connector.keys import Role
 from relay.transports.aws.credentials import AWS
@@ -80,7 +81,7 @@ def _resource(config: EndpointConfig) -> Resource:
 
 
 async def _external_id(ctx: Context, *, by_customer: bool) -> str:
-    return portal.external_id(await ctx.deps.tenants.external_id(ctx.tenant), by_customer=by_customer)
+    return portal.external_id(await ctx.deps.store(TenantStore).external_id(ctx.tenant), by_customer=by_customer)
 
 
 async def _verify_role(ctx: Context, role: Role) -> None:

@@ -17,6 +17,7 @@ from relay.services.deps import ServiceDeps
 from relay.services.endpoints import validation
 from relay.services.endpoints.models import EndpointChange, EndpointNew
 from relay.services.parsing import parse_body
+from relay.store.auth.tenants import TenantStore
 from relay.transports.registry import DRIVERS, option_errors
 from relay.web.problems import FieldError, ProblemError, invalid, pointer
 
@@ -83,7 +84,7 @@ async def inherited_defaults(ctx: Context) -> dict[str, Any]:
     """Return the defaults that apply in the caller's tenant. They are empty outside organizations."""
     if ctx.caller.organization is None:
         return {}
-    found = await ctx.deps.tenants.endpoint_defaults(ctx.caller.organization, ctx.tenant)
+    found = await ctx.deps.store(TenantStore).endpoint_defaults(ctx.caller.organization, ctx.tenant)
     if found is None:
         return {}
     defaults, own = _completed(ctx.deps, found[0]), found[1]

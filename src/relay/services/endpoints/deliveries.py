@@ -14,6 +14,7 @@ from relay.services.fields import PageQuery
 from relay.services.receipts.models import DeliveryPage, Status
 from relay.services.receipts.views import endpoint_delivery
 from relay.store.endpoints.config import NEWEST
+from relay.store.history.listing import History
 from relay.web import paging
 
 
@@ -45,7 +46,7 @@ async def list_deliveries(ctx: Context, endpoint_id: UUID, params: DeliveryQuery
         states = [each for each in FAILED_STATES if params.state in (None, each)]
     elif params.status is not None:
         status = DeliveryStatus(params.status)
-    page = await ctx.deps.history.deliveries(
+    page = await ctx.deps.store(History).deliveries(
         ctx.tenant, endpoint_id, status=status, states=states, before=before, limit=params.limit
     )
     return DeliveryPage(

@@ -17,7 +17,7 @@ from relay.services.endpoints.models import EndpointShown
 from relay.services.endpoints.service import EndpointListQuery, get_endpoints, list_endpoints
 from relay.services.parsing import parse_body
 from relay.services.sources.models import SourceShown
-from relay.store.history.listing import NEWEST
+from relay.store.history.listing import NEWEST, History
 from relay.transports.registry import DRIVERS
 from relay.web.paging import MAX_LIMIT
 
@@ -108,7 +108,7 @@ async def list_linked(ctx: Context, source: str) -> list[EndpointShown]:
 async def list_sent_types(ctx: Context, source: SourceShown) -> list[str]:
     """Return the types in a sample of the source's events. Tests and types with a former prefix are left out."""
     last = ids.parse(ids.RECEIPT, source.last_event.receipt_id) if source.last_event else NEWEST
-    return await ctx.deps.history.sent_types(ctx.tenant, source.name, producer_of(source).start, last)
+    return await ctx.deps.store(History).sent_types(ctx.tenant, source.name, producer_of(source).start, last)
 
 
 def producer_of(source: SourceShown) -> Producer:

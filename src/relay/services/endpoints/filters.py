@@ -16,6 +16,7 @@ from relay.services.endpoints.filter_models import FilterSample, FilterTested, F
 from relay.services.endpoints.service import load_endpoint
 from relay.services.preview.sampling import Sampler, rule_of
 from relay.store.journal.filtering import accepts
+from relay.store.journal.matching import StoredEvents
 from relay.web import timestamps
 
 MAX_EXAMINED = 1000
@@ -34,7 +35,7 @@ async def try_filter(ctx: Context, endpoint_id: UUID, given: FilterToTest) -> Fi
     examined = work = 0
     matches: list[FilterSample] = []
     while unread and work < MAX_WORK:
-        events, unread = await ctx.deps.stored_events.read(ctx.tenant, unread)
+        events, unread = await ctx.deps.store(StoredEvents).read(ctx.tenant, unread)
         for receipt, event in events.items():
             if await accepts(rule, event):
                 matches.append(

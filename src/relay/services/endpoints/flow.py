@@ -20,6 +20,7 @@ from relay.services.endpoints import source_rules, vendor_conflicts
 from relay.services.endpoints.warnings import operational_warnings
 from relay.services.parsing import not_found
 from relay.store.auth.credentials import NoSuchSource
+from relay.store.auth.tenants import TenantStore
 from relay.store.db.errors import StoreUnavailable
 from relay.store.sources.source_rows import SourceRow
 
@@ -105,7 +106,7 @@ async def check_source(ctx: Context, source: SourceRow, before: SourceRow | None
 
 
 async def load_flow(ctx: Context, tenant: str) -> Flow:
-    row = await ctx.deps.tenants.get(tenant)
+    row = await ctx.deps.store(TenantStore).get(tenant)
     is_organization = row is not None and row.config.kind is TenantKind.ORGANIZATION
     return await ctx.deps.endpoints.flows.flow(tenant, is_organization=is_organization)
 

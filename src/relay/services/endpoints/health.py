@@ -46,6 +46,7 @@ from relay.store.endpoints.health import (
     MAX_COUNTED,
     BlockedKey,
     EndpointHealth,
+    EndpointHealthReader,
     EndpointQueueHealth,
     EndpointSummary,
 )
@@ -349,7 +350,7 @@ def _failures(group: FailureGroup) -> FailuresShown:
 @query(portal=True)
 async def list_endpoint_health(ctx: Context, params: EndpointQuery) -> EndpointHealthPage:
     endpoints, cursor = await load_endpoint_page(ctx, params, ctx.tenant)
-    found = await ctx.deps.endpoints_health.get_many(ctx.tenant, [endpoint.id for endpoint in endpoints])
+    found = await ctx.deps.store(EndpointHealthReader).get_many(ctx.tenant, [endpoint.id for endpoint in endpoints])
     health = {each.queue.endpoint_id: each for each in found}
     # Skip endpoints that were removed after the page was read.
     data = [_summary(endpoint, health[endpoint.id]) for endpoint in endpoints if endpoint.id in health]
@@ -360,15 +361,18 @@ async def list_endpoint_health(ctx: Context, params: EndpointQuery) -> EndpointH
 async def summarize_endpoints(ctx: Context, endpoints: Sequence[str]) -> dict[str, EndpointSummary]:
     """Return the owner and backlog of some endpoints of the tenant or its customers, by ID."""
     keys = [ids.parse(ENDPOINT, each) for each in endpoints]
-    return {write(ENDPOINT, each.id): each for each in await ctx.deps.endpoints_health.summaries(ctx.tenant, [], keys)}
+    return {
+        write(ENDPOINT, each.id): each
+        for each in await ctx.deps.store(EndpointHealthReader).summaries(ctx.tenant, [], keys)
+    }
 
 
 @query(portal=True)
 async def get_endpoint_health(ctx: Context, endpoint_id: UUID) -> EndpointHealthShown:
     endpoint = await load_endpoint(ctx, endpoint_id)
-    health = await ctx.deps.endpoints_health.get(ctx.tenant, endpoint_id)
+    health = await ctx.deps.store(EndpointHealthReader).get(ctx.tenant, endpoint_id)
     if health is None:
         raise not_found("endpoint")
     is_ordered = endpoint.config.ordering is not Ordering.NONE
-    blocked = await ctx.deps.endpoints_health.blocked_keys(ctx.tenant, endpoint_id) if is_ordered else []
+    blocked = await ctx.deps.store(EndpointHealthReader).blocked_keys(ctx.tenant, endpoint_id) if is_ordered else []
     return _detail(endpoint, health, blocked, for_customer=ctx.customer_access is not None)

@@ -14,7 +14,7 @@ from relay.services.deps import ServiceDeps
 from relay.services.endpoints.defaults import CUSTOMER_FIELDS, FIELDS, defaults_of
 from relay.services.endpoints.models import config_fields
 from relay.services.endpoints.validation import default_in_flight
-from relay.store.auth.tenants import EndpointGroup, TenantRow
+from relay.store.auth.tenants import EndpointGroup, TenantRow, TenantStore
 from relay.store.db.errors import StoreUnavailable
 from relay.transports.registry import DRIVERS, option_errors
 from relay.wording.endpoint_flags import bulk_command
@@ -47,7 +47,7 @@ async def old_default_warnings(ctx: Context, tenant: TenantRow, changed: TenantC
         return []
     options = ["source", *(name for each in changes for name in each.old)]
     try:
-        groups, is_complete = await ctx.deps.tenants.group_endpoints(tenant.id, options, MAX_COUNTED)
+        groups, is_complete = await ctx.deps.store(TenantStore).group_endpoints(tenant.id, options, MAX_COUNTED)
     except StoreUnavailable:  # The change may already be saved, so this must not report a failure.
         return ["Existing endpoints keep the old defaults. Relay could not count them: the database is unavailable."]
     return [text for each in changes for text in _describe(tenant.id, each, groups, is_complete=is_complete)]

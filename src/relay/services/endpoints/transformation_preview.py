@@ -30,6 +30,7 @@ from relay.services.parsing import not_found
 from relay.services.receipts.models import PUBLISH
 from relay.services.receipts.requests import mask_destination, shown_headers
 from relay.services.receipts.service import get_payload
+from relay.store.journal.matching import StoredEvents
 from relay.transports.http.redaction import private_headers
 from relay.transports.message import Message
 from relay.transports.redaction import Redactor, find_credentials, with_encodings
@@ -68,7 +69,7 @@ def first_attempt(endpoint_id: UUID, event: FilterInput, receipt: UUID = _NO_ID)
 async def stored_attempt(ctx: Context, endpoint_id: UUID, receipt: UUID) -> ClaimedDelivery:
     """Return the first attempt for a stored event. Its ID is real if the endpoint has a delivery of the event."""
     await get_payload(ctx.client, receipt)  # Rejects an erased payload, and a caller who cannot read payloads.
-    events, _ = await ctx.deps.stored_events.read(ctx.tenant, [receipt])
+    events, _ = await ctx.deps.store(StoredEvents).read(ctx.tenant, [receipt])
     stored = await ctx.deps.receipts.event_of(ctx.tenant, receipt, endpoint_id)
     view = await ctx.deps.receipts.get(ctx.tenant, receipt)
     if receipt not in events or stored is None or view is None:

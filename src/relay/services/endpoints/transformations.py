@@ -34,6 +34,7 @@ from relay.services.parsing import invalid_field, parse_id
 from relay.services.preview.sampling import Sampler, rule_of
 from relay.services.receipts.service import get_payload
 from relay.store.journal.filtering import accepts
+from relay.store.journal.matching import StoredEvents
 from relay.transports.registry import DRIVERS, PULL_HAS_NO_SCRIPT
 from relay.transports.transformed import message_redactor, output_warnings
 from relay.web.auth.caller import require_permission
@@ -121,7 +122,7 @@ async def try_on_recent_events(
     unread = await Sampler(ctx).newest(rule, MAX_EXAMINED)
     results, deadline = RecentResults(), ctx.deps.runtime.monotonic() + seconds
     while unread:
-        events, unread = await ctx.deps.stored_events.read(ctx.tenant, unread)
+        events, unread = await ctx.deps.store(StoredEvents).read(ctx.tenant, unread)
         for receipt, event in events.items():
             if ctx.deps.runtime.monotonic() >= deadline:
                 return replace(results, is_complete=False)

@@ -8,6 +8,7 @@ from relay.domain.auth.tenants import TenantKind
 from relay.services.context import Context
 from relay.services.credentials import tenants
 from relay.services.notices.models import NoticeRecipient
+from relay.store.notices.setup import NoticeSetup
 
 _INSTALLATION = (
     "The disk, the backups and the database. Those notices go to the operator's tenant, so also add it with an "
@@ -25,6 +26,8 @@ async def list_gaps(ctx: Context, added: NoticeRecipient, recipients: Sequence[N
     config = (await tenants.find_tenant(ctx, ctx.tenant)).config
     if config.parent is not None:  # The installation is not a customer's business.
         return itself
-    elsewhere = _OTHER_TENANTS if await ctx.deps.notices.hears_about_installation(ctx.tenant) else _INSTALLATION
+    elsewhere = (
+        _OTHER_TENANTS if await ctx.deps.store(NoticeSetup).hears_about_installation(ctx.tenant) else _INSTALLATION
+    )
     customers = [_CUSTOMERS] if config.kind is TenantKind.ORGANIZATION else []
     return [elsewhere, *customers, *itself, _OUTAGE]

@@ -43,7 +43,8 @@ from relay.services.notices.models import (
 )
 from relay.services.parsing import invalid_field, parse_body
 from relay.services.receipts.service import get_receipt
-from relay.store.notices.setup import RecipientStatus
+from relay.store.auth.audit import AuditLog
+from relay.store.notices.setup import NoticeSetup, RecipientStatus
 from relay.transports.registry import CHAT_TRANSPORTS, DRIVERS, transport_for_url
 from relay.web import timestamps
 from relay.web.auth.origin import is_for_other_machines
@@ -78,7 +79,7 @@ async def read_notices(ctx: Context, origin: str) -> NoticesShown:
     """`origin` is the address at which the caller reached Relay."""
     recipients = await _show(ctx, await _statuses(ctx))
     config = (await tenants.find_tenant(ctx, ctx.tenant)).config
-    base_url = None if config.parent else (await ctx.deps.notices.settings()).base_url
+    base_url = None if config.parent else (await ctx.deps.store(NoticeSetup).settings()).base_url
     warnings = [] if any(each.state == "active" for each in recipients) else [_NOBODY]
     if base_url and is_for_other_machines(origin) and not is_for_other_machines(base_url):
         warnings.append(
@@ -92,7 +93,7 @@ async def read_notices(ctx: Context, origin: str) -> NoticesShown:
 @query()
 async def has_recipient(ctx: Context) -> bool:
     """Return whether anyone can get the tenant's notices."""
-    settings = await ctx.deps.notices.settings()
+    settings = await ctx.deps.store(NoticeSetup).settings()
     return any(each.is_active and (each.endpoint_id or settings.may_send_email) for each in await _statuses(ctx))
 
 
@@ -134,9 +135,9 @@ async def send_test_notice(ctx: Context, test: NoticeTest) -> NoticeTested:
     """Ask the dispatchers to send a test to each selected recipient that is active."""
     selected = await _show(ctx, await _statuses(ctx)) if test.target is None else [await _find(ctx, test.target)]
     await ctx.use_quota(PortalQuota.TEST_EVENTS)
-    await ctx.deps.audit.record_notice_test(ctx.author, ctx.tenant)  # First, so that none is sent unrecorded.
+    await ctx.deps.store(AuditLog).record_notice_test(ctx.author, ctx.tenant)  # First, so that none is sent unrecorded.
     for each in selected:
-        if each.state == "active" and await ctx.deps.notices.request_test(ctx.tenant, each.id):
+        if each.state == "active" and await ctx.deps.store(NoticeSetup).request_test(ctx.tenant, each.id):
             each.last_result, each.detail, each.last_response = "pending", _NOT_SENT_YET, None
             if each.endpoint_id:  # The test should not wait for an open circuit breaker.
                 await endpoints.probe_endpoint(ctx.client, ids.parse(ids.ENDPOINT, each.endpoint_id))
@@ -225,7 +226,7 @@ def _read_url(ctx: Context, text: str) -> tuple[str, str | None]:
 
 
 async def _statuses(ctx: Context) -> list[RecipientStatus]:
-    return await ctx.deps.notices.recipients(ctx.tenant, MAX_LISTED)
+    return await ctx.deps.store(NoticeSetup).recipients(ctx.tenant, MAX_LISTED)
 
 
 async def _find(ctx: Context, target: str) -> NoticeRecipient:
@@ -244,7 +245,7 @@ async def _find(ctx: Context, target: str) -> NoticeRecipient:
 
 
 async def _show(ctx: Context, statuses: Sequence[RecipientStatus]) -> list[NoticeRecipient]:
-    settings = await ctx.deps.notices.settings()
+    settings = await ctx.deps.store(NoticeSetup).settings()
     shown = await endpoints.get_endpoints(ctx.client, [each.endpoint_id for each in statuses if each.endpoint_id])
     by_id = {each.id: each for each in shown}
     return [

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from relay.services.context import Context, query
+from relay.store.journal.matching import StoredEvents
 
 MAX_EVENTS = 200
 
@@ -10,7 +11,7 @@ MAX_EVENTS = 200
 @query(portal=True)
 async def recent_channels(ctx: Context) -> list[str] | None:
     """Return the channels of the tenant's newest events, or None if it has no event that could show them."""
-    samples = ctx.deps.stored_events.samples
+    samples = ctx.deps.store(StoredEvents).samples
     events = await samples.describe([ctx.tenant], list(await samples.of_tenant(ctx.tenant, MAX_EVENTS)))
     if all(each.is_erased for each in events):
         return None

@@ -18,7 +18,8 @@ from relay.services.context import Client, Context, command, store_errors
 from relay.services.credentials.tenants import find_tenant, require_manager
 from relay.services.deps import ServiceDeps
 from relay.services.portal.models import PortalSessionCreated, PortalSessionNew
-from relay.store.auth.tenants import TenantRow
+from relay.store.auth.portal import PortalSessions
+from relay.store.auth.tenants import TenantRow, TenantStore
 from relay.web import timestamps
 from relay.web.auth.caller import REVOKED
 from relay.web.problems import ErrorCode, ProblemError, reject
@@ -42,7 +43,7 @@ async def create_portal_session(
         raise reject(ErrorCode.SCOPE_MISSING, detail, scope=str(Scope.PORTAL))
     customer = await _find_customer(ctx, reference)
     token, code = _new_secret(ctx.deps, TOKEN_PREFIX), _new_secret(ctx.deps, CODE_PREFIX)
-    expires_at = await ctx.deps.portal_sessions.open(
+    expires_at = await ctx.deps.store(PortalSessions).open(
         customer.id,
         ctx.new_id(),
         token=_digest(token.expose()),
@@ -62,21 +63,21 @@ async def create_portal_session(
 @command(is_repair=True)
 async def revoke_portal_sessions(ctx: Context, reference: str) -> None:
     customer = await _find_customer(ctx, reference)
-    await ctx.deps.portal_sessions.revoke(customer.id, ctx.author)
+    await ctx.deps.store(PortalSessions).revoke(customer.id, ctx.author)
 
 
 @command(Scope.READ, portal=True, on_full_disk=True)
 async def end_own_session(ctx: Context) -> bool:
     """Revoke the caller's portal session. Return false if the caller is not one."""
     if ctx.caller.portal is not None:
-        await ctx.deps.portal_sessions.revoke(ctx.tenant, ctx.author, ctx.caller.portal.id)
+        await ctx.deps.store(PortalSessions).revoke(ctx.tenant, ctx.author, ctx.caller.portal.id)
     return ctx.is_portal
 
 
 async def load_portal(deps: ServiceDeps, organization: str) -> PortalSettings | None:
     """Return an organization's portal settings, which are public, or None if there is no such organization."""
     with store_errors():
-        found = await deps.tenants.get(organization) if is_reference(organization) else None
+        found = await deps.store(TenantStore).get(organization) if is_reference(organization) else None
     if found is None or found.config.kind is not TenantKind.ORGANIZATION:
         return None
     settings = found.config.portal or PortalSettings()
@@ -88,7 +89,9 @@ async def redeem_code(deps: ServiceDeps, organization: str, code: str) -> Portal
     token, session = _new_secret(deps, TOKEN_PREFIX), None
     if is_reference(organization):
         with store_errors():
-            session = await deps.portal_sessions.redeem(organization, code=_digest(code), token=_digest(token.expose()))
+            session = await deps.store(PortalSessions).redeem(
+                organization, code=_digest(code), token=_digest(token.expose())
+            )
     if session is None:
         raise reject(ErrorCode.CREDENTIAL_INVALID, "This link has expired or was already used. Ask for a new one.")
     return PortalSignIn(token, session)

@@ -21,6 +21,7 @@ from relay.services.preview.proposal import Proposal, ProposedEndpoint
 from relay.services.preview.sampling import rule_of
 from relay.services.preview.tally import Skipped
 from relay.services.preview.trial import Trial
+from relay.store.journal.matching import StoredEvents
 from relay.store.journal.samples import SampledEvent
 from relay.transports.transformed import message_redactor, script_input
 from relay.wording.impact import count_events
@@ -124,7 +125,7 @@ async def _sample(trial: Trial, proposal: Proposal, versions: list[_Version]) ->
     sources = sorted(filter(rules[0].admits, {*proposal.type_prefixes, *proposal.removed_sources}))
     if len(sources) > _MAX_SOURCES:
         trial.tally.gaps.append(f"The sample may lack quiet sources, because over {_MAX_SOURCES} sources change.")
-    samples = ctx.deps.stored_events.samples
+    samples = ctx.deps.store(StoredEvents).samples
     groups += [list(await samples.of_source(ctx.tenant, each, limit)) for each in sources[:_MAX_SOURCES]]
     events = [
         event

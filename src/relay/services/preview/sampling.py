@@ -10,6 +10,7 @@ from relay.domain.events.routing import ALL, Rule, RuleSet
 from relay.domain.filters.pattern import check_filter
 from relay.domain.preview import interleave
 from relay.services.context import Context
+from relay.store.journal.matching import StoredEvents
 
 MAX_SCANNED = 10_000
 """Number of the newest events that are searched for a rule's types."""
@@ -41,7 +42,7 @@ class Sampler:
         self.may_miss_types = False
         self._window = window
         self._tenant = ctx.tenant
-        self._samples = ctx.deps.stored_events.samples
+        self._samples = ctx.deps.store(StoredEvents).samples
         self._recent: dict[UUID, str] | None = None
         self._stored_types: list[str] | None = None
 

@@ -24,8 +24,9 @@ from relay.services.schema_selection import (
     schema_owner,
     select_schema,
 )
-from relay.store.catalog.schemas import SchemaCatalog, StoredSchema
+from relay.store.catalog.schemas import SchemaCatalog, SchemaStore, StoredSchema
 from relay.store.db.errors import StoreUnavailable
+from relay.store.journal.matching import StoredEvents
 from relay.store.journal.samples import SampledEvent
 from relay.web.problems import Problem
 from relay.wording.impact import count_events
@@ -42,7 +43,7 @@ class SchemaTrial:
     def __init__(self, trial: Trial, proposal: Proposal, catalog: SchemaCatalog) -> None:
         self._trial = trial
         self._ctx = trial.ctx
-        self._samples = trial.ctx.deps.stored_events.samples
+        self._samples = trial.ctx.deps.store(StoredEvents).samples
         self._proposal = proposal
         self._before = catalog
         self._after = _with_proposal(catalog, trial.ctx.tenant, proposal)
@@ -140,7 +141,7 @@ class SchemaTrial:
 
     async def _load(self, owner: str, name: SchemaName) -> StoredSchema:
         if (owner, name) not in self._stored:
-            stored = await self._ctx.deps.schemas.read_own(owner, name)
+            stored = await self._ctx.deps.store(SchemaStore).read_own(owner, name)
             if stored is None:
                 raise StoreUnavailable(f"schema {name} is in the catalog but was not found in the database")
             self._stored[owner, name] = stored

@@ -19,6 +19,7 @@ from relay.services.preview.schemas import SchemaTrial
 from relay.services.preview.trial import DEFAULT_LIMITS, PreviewLimits, Trial
 from relay.services.receipts.service import get_payload
 from relay.services.schemas import check_schema, read_name, require_same
+from relay.store.catalog.schemas import SchemaStore
 from relay.web.auth.caller import require_permission
 
 
@@ -46,7 +47,7 @@ async def preview_removal(ctx: Context, endpoint_id: UUID) -> Impact:
 async def preview_schema(ctx: Context, event_type: str, version: str, text: bytes) -> Impact:
     name = read_name(f"{event_type}/{version}")
     await check_schema(ctx, text, is_preview=True)
-    if stored := await ctx.deps.schemas.read_own(ctx.tenant, name):
+    if stored := await ctx.deps.store(SchemaStore).read_own(ctx.tenant, name):
         require_same(name, stored, text)
     return await _preview(ctx, Proposal(schemas={name: text}))
 
@@ -58,7 +59,7 @@ async def _preview(ctx: Context, proposal: Proposal, limits: PreviewLimits = DEF
         trial = Trial(ctx, limits)
         parts = [partial(try_endpoint, trial, proposal, each) for each in proposal.endpoints if is_risky(each)]
         if proposal.schemas or proposal.strict_schemas:
-            turns.catalog = await ctx.deps.schemas.catalog(turns.catalog)
+            turns.catalog = await ctx.deps.store(SchemaStore).catalog(turns.catalog)
             schemas = SchemaTrial(trial, proposal, turns.catalog)
             parts = interleave([parts, [partial(schemas.try_type, each) for each in await schemas.affected_types()]])
         parts += (partial(try_endpoint, trial, proposal, each) for each in proposal.endpoints if not is_risky(each))

@@ -10,6 +10,7 @@ from relay.domain.filters.event import FilterInput
 from relay.services.context import Context
 from relay.services.preview.sampling import FIRST_SCANNED, Sampler
 from relay.services.preview.tally import Skipped, Tally
+from relay.store.journal.matching import StoredEvents
 from relay.store.journal.payload_memory import LARGE_BYTES
 from relay.store.journal.samples import SampledEvent
 
@@ -72,7 +73,7 @@ class Trial:
 
     async def describe(self, tenants: Sequence[str], receipts: Sequence[UUID]) -> Sequence[SampledEvent]:
         """Return the first events. There are up to twice `max_events`, because the caller leaves some out."""
-        return await self.ctx.deps.stored_events.samples.describe(tenants, receipts[: 2 * self.max_events])
+        return await self.ctx.deps.store(StoredEvents).samples.describe(tenants, receipts[: 2 * self.max_events])
 
     async def read(
         self, events: Sequence[SampledEvent], *, with_payloads: bool
@@ -110,7 +111,7 @@ class Trial:
         for tenant, receipts in by_tenant.items():
             contents |= dict.fromkeys(unread := receipts)
             while unread:
-                found, unread = await self.ctx.deps.stored_events.read(tenant, unread)
+                found, unread = await self.ctx.deps.store(StoredEvents).read(tenant, unread)
                 contents |= found
         return contents
 

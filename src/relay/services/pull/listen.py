@@ -30,7 +30,7 @@ from relay.services.receipts.service import get_payload
 from relay.services.request_model import RequestModel
 from relay.services.response_model import ResponseModel
 from relay.store.endpoints.rows import Subscription
-from relay.store.journal.feed import FeedEvent
+from relay.store.journal.feed import FeedEvent, JournalFeed
 from relay.transports.registry import DRIVERS
 from relay.web import timestamps
 from relay.web.problems import ErrorCode, FieldError, ProblemError, invalid, reject
@@ -122,7 +122,7 @@ async def listen(
         if options.sources and event.source not in options.sources:
             raise invalid([FieldError("/receipt_id", "The event is from another source.")])
         return await _page(ctx, options.sources, [event], event.number)
-    feed, after = ctx.deps.feed, options.after
+    feed, after = ctx.deps.store(JournalFeed), options.after
     with LongPoll(ctx, options.wait_seconds, until_disconnected) as poll:
         while True:
             timeline = ctx.deps.barrier.timeline
@@ -150,7 +150,7 @@ async def _confirmed(ctx: Context, receipts: Sequence[UUID], timeline: int) -> l
     if not await is_replicated(ctx.deps.barrier, timeline):
         raise ProblemError(NOT_REPLICATED)
     # An event cannot be voided after the confirmation, so those that are not void now are final.
-    return await ctx.deps.feed.events(ctx.tenant, receipts)
+    return await ctx.deps.store(JournalFeed).events(ctx.tenant, receipts)
 
 
 async def _page(ctx: Context, sources: Sequence[str], events: Sequence[FeedEvent], after: int) -> ListenedEvents:
@@ -190,11 +190,11 @@ async def _select(ctx: Context, options: ListenOptions, after: int, head: Journa
     """Return the receipt IDs of the matching events that fit in one response, and the number to continue after."""
     if head.number > after + MAX_BATCH:
         # A restore skips too many positions to page through.
-        after = await ctx.deps.feed.skip_gap(after, head)
+        after = await ctx.deps.store(JournalFeed).skip_gap(after, head)
     last = JournalPosition(head.partition, min(head.number, after + MAX_BATCH))
     receipts: list[UUID] = []
     size = 0
-    for entry in await ctx.deps.feed.entries(ctx.tenant, after, last):
+    for entry in await ctx.deps.store(JournalFeed).entries(ctx.tenant, after, last):
         is_selected = not options.sources or entry.source in options.sources
         if is_selected and subscribes(options.event_types, entry.type, entry.source):
             size += entry.payload_bytes

@@ -30,7 +30,7 @@ from relay.services.pull.models import (
     ReceiveOptions,
 )
 from relay.store.queue.acks import AckRequest
-from relay.store.queue.pull import PulledDelivery, dead_lettered
+from relay.store.queue.pull import PulledDelivery, PullQueue, dead_lettered
 from relay.transports.registry import DRIVERS
 from relay.web.problems import ErrorCode, ProblemError, reject
 
@@ -44,7 +44,7 @@ async def receive(
         while True:
             endpoint = await _require_pull_endpoint(ctx, endpoint_id)
             if endpoint.config.ordering is not Ordering.NONE:
-                for closed in (await ctx.deps.pull.release_ordered()).closed:
+                for closed in (await ctx.deps.store(PullQueue).release_ordered()).closed:
                     ctx.deps.emit(closed)
             token = ctx.new_id()
             pulled = await _lease(ctx, endpoint, options, token)
@@ -58,7 +58,7 @@ async def receive(
 async def _lease(ctx: Context, endpoint: Endpoint, options: ReceiveOptions, token: UUID) -> list[PulledDelivery]:
     deps, timeline = ctx.deps, ctx.deps.barrier.timeline
     policy = deps.destinations.retry_policy(endpoint.config.retry)
-    pulled, missing = await deps.pull.lease(
+    pulled, missing = await deps.store(PullQueue).lease(
         ctx.tenant,
         endpoint.id,
         batch=options.max,
@@ -93,7 +93,7 @@ async def ack(ctx: Context, endpoint_id: UUID, given: LeasesGiven) -> LeasesAppl
     """Complete deliveries. An expired lease still counts, because the consumer has done the work."""
     await _require_pull_endpoint(ctx, endpoint_id)
     deps, leases = ctx.deps, given.parsed()
-    leased = await deps.pull.find(endpoint_id, leases)
+    leased = await deps.store(PullQueue).find(endpoint_id, leases)
     result = await deps.queue.record([acked_attempt(each) for each in leased])
     unchanged = result.lost | result.acked_concurrently
     acked = [each for each in leased if each.lease not in unchanged]
@@ -117,7 +117,7 @@ async def ack(ctx: Context, endpoint_id: UUID, given: LeasesGiven) -> LeasesAppl
 
 
 async def _ack_late(ctx: Context, endpoint_id: UUID, leases: set[Lease]) -> int:
-    lapsed = await ctx.deps.pull.find_lapsed(endpoint_id, leases) if leases else {}
+    lapsed = await ctx.deps.store(PullQueue).find_lapsed(endpoint_id, leases) if leases else {}
     requests = [AckRequest(ctx.tenant, receipt_id, delivery_id, None) for delivery_id, receipt_id in lapsed.items()]
     acks = await asyncio.gather(*map(ctx.deps.ack_batcher.acknowledge, requests))
     return sum(each is not None and each.is_new for each in acks)
@@ -128,7 +128,9 @@ async def nack(ctx: Context, endpoint_id: UUID, given: LeasesGiven) -> LeasesApp
     await _require_pull_endpoint(ctx, endpoint_id)
     deps, leases = ctx.deps, given.parsed()
     _, policy = (await deps.destinations.retry_policies([endpoint_id]))[endpoint_id]
-    leased = [each for each in await deps.pull.find(endpoint_id, leases, with_origin=True) if not each.is_expired]
+    leased = [
+        each for each in await deps.store(PullQueue).find(endpoint_id, leases, with_origin=True) if not each.is_expired
+    ]
     attempts = [nacked_attempt(each, policy, deps.runtime.draw()) for each in leased]
     result = await deps.queue.record(attempts)
     for event in dead_lettered(leased, attempts, result):
@@ -140,14 +142,14 @@ async def nack(ctx: Context, endpoint_id: UUID, given: LeasesGiven) -> LeasesApp
 async def extend(ctx: Context, endpoint_id: UUID, given: LeasesToExtend) -> LeasesApplied:
     await _require_pull_endpoint(ctx, endpoint_id)
     leases = given.parsed()
-    return _applied(await ctx.deps.pull.extend(endpoint_id, leases, given.visibility_seconds), leases)
+    return _applied(await ctx.deps.store(PullQueue).extend(endpoint_id, leases, given.visibility_seconds), leases)
 
 
 @command(Scope.CONSUME, on_full_disk=True)
 async def release(ctx: Context, endpoint_id: UUID, given: LeasesGiven) -> LeasesApplied:
     await _require_pull_endpoint(ctx, endpoint_id)
     leases = given.parsed()
-    leased = await ctx.deps.pull.find(endpoint_id, leases)
+    leased = await ctx.deps.store(PullQueue).find(endpoint_id, leases)
     return _applied(await ctx.deps.queue.release([each.lease for each in leased if not each.is_expired]), leases)
 
 

@@ -45,7 +45,7 @@ from relay.services.receipts.requests import reconstruct_requests
 from relay.services.receipts.views import show_delivery, show_receipt
 from relay.store.db.filters import ReceiptFilter
 from relay.store.history.evidence import Evidence
-from relay.store.history.listing import MAX_DELIVERIES, NEWEST
+from relay.store.history.listing import MAX_DELIVERIES, NEWEST, History
 from relay.store.history.receipts import MAX_ATTEMPTS, Payload, ReceiptView
 from relay.store.queue.acks import AckRequest
 from relay.store.search.events import Position
@@ -145,7 +145,7 @@ async def _list_page(
 ) -> ReceiptPage:
     listing = paging.Paginator("receipts", paging.BY_ID, bound_to)
     before = NEWEST if params.cursor is None else listing.read_cursor(params.cursor)
-    page = await ctx.deps.history.receipts(
+    page = await ctx.deps.store(History).receipts(
         tenant, matching, before=before, limit=params.limit, deliveries=params.deliveries
     )
     return ReceiptPage(
@@ -168,7 +168,7 @@ async def _search_page(
     start = Position() if params.cursor is None else listing.read_cursor(params.cursor)
     named = uuid_in(params.search.strip())
     within = tenant if isinstance(tenant, str) else tenant.organization
-    located = None if named is None else await ctx.deps.history.lookup.by_id(within, named)
+    located = None if named is None else await ctx.deps.store(History).lookup.by_id(within, named)
     wanted = Query(tenant, params.search, matching, None if located is None else located.id)
     page = await ctx.deps.search.page(wanted, start, limit=params.limit, deliveries=params.deliveries)
     reached = params.since

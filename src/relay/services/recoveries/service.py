@@ -13,6 +13,7 @@ from relay.services.parsing import invalid_field, not_found
 from relay.services.recoveries.models import RecoveryNew, RecoveryShown
 from relay.store.db.errors import NoSuchTenant
 from relay.store.jobs.history import MAX_RUNNING, TooManyJobs
+from relay.store.recoveries.jobs import RecoveryStore
 from relay.web.problems import ErrorCode, reject
 
 RECENT = 20
@@ -36,7 +37,7 @@ async def create_recovery(ctx: Context, new: RecoveryNew, tenants: str | None = 
     since = min(max(new.since, ids.EPOCH), now)
     spec = RecoverySpec(tenant, scope, endpoint_id, since, new.dry_run)
     try:
-        recovery = await ctx.deps.recoveries.create(ctx.new_id(), spec, ctx.author)
+        recovery = await ctx.deps.store(RecoveryStore).create(ctx.new_id(), spec, ctx.author)
     except NoSuchTenant:
         raise not_found("tenant") from None
     except TooManyJobs:
@@ -47,7 +48,10 @@ async def create_recovery(ctx: Context, new: RecoveryNew, tenants: str | None = 
 
 @query(portal=True)
 async def recent_recoveries(ctx: Context) -> list[RecoveryShown]:
-    return [RecoveryShown.of(each) for each in await ctx.deps.recoveries.list(ctx.tenant, _visible_scope(ctx), RECENT)]
+    return [
+        RecoveryShown.of(each)
+        for each in await ctx.deps.store(RecoveryStore).list(ctx.tenant, _visible_scope(ctx), RECENT)
+    ]
 
 
 @query(portal=True)
@@ -57,13 +61,13 @@ async def get_recovery(ctx: Context, recovery_id: UUID) -> RecoveryShown:
 
 @command(Scope.ADMIN, Scope.SUPPORT, portal=True, on_full_disk=True)
 async def cancel_recovery(ctx: Context, recovery_id: UUID) -> RecoveryShown:
-    await ctx.deps.recoveries.cancel(await _load(ctx, recovery_id), ctx.author)
+    await ctx.deps.store(RecoveryStore).cancel(await _load(ctx, recovery_id), ctx.author)
     return RecoveryShown.of(await _load(ctx, recovery_id))
 
 
 @query(portal=True)
 async def get_manual_disabling(ctx: Context, endpoint_id: UUID) -> ManualDisabling:
-    return await ctx.deps.recoveries.manual_disabling(ctx.tenant, endpoint_id)
+    return await ctx.deps.store(RecoveryStore).manual_disabling(ctx.tenant, endpoint_id)
 
 
 @query()
@@ -80,7 +84,7 @@ def _visible_scope(ctx: Context) -> RecoveryScope:
 
 
 async def _load(ctx: Context, recovery_id: UUID) -> Recovery:
-    recovery = await ctx.deps.recoveries.get(ctx.tenant, _visible_scope(ctx), recovery_id)
+    recovery = await ctx.deps.store(RecoveryStore).get(ctx.tenant, _visible_scope(ctx), recovery_id)
     if recovery is None:
         raise not_found("recovery")
     return recovery
@@ -91,7 +95,7 @@ async def _look_up(ctx: Context, tenant: str, scope: RecoveryScope, id_or_name: 
         endpoint_id = ids.parse(ids.ENDPOINT, id_or_name)
     except ValueError:
         endpoint_id = None
-    return await ctx.deps.recoveries.find_endpoint(tenant, scope, endpoint_id, id_or_name)
+    return await ctx.deps.store(RecoveryStore).find_endpoint(tenant, scope, endpoint_id, id_or_name)
 
 
 async def _find_endpoint(ctx: Context, tenant: str, scope: RecoveryScope, id_or_name: str) -> tuple[str, UUID]:

@@ -15,6 +15,7 @@ from relay.services.parsing import invalid_field, not_found
 from relay.services.replays.models import ReplayNew, ReplayPage, ReplayShown
 from relay.store.endpoints.config import NEWEST
 from relay.store.jobs.history import MAX_RUNNING, TooManyJobs
+from relay.store.replays.jobs import ReplayStore
 from relay.web import paging
 from relay.web.problems import ErrorCode, reject
 
@@ -31,7 +32,7 @@ async def create_replay(ctx: Context, endpoint_id: UUID, new: ReplayNew) -> Repl
     since, until = (min(max(time, ids.EPOCH), now) for time in (new.since, new.until or now))
     spec = ReplaySpec(new.mode, since, until, types, new.dry_run, new.as_listed)
     try:
-        replay = await ctx.deps.replays.create(ctx.tenant, endpoint_id, ctx.new_id(), spec, ctx.author)
+        replay = await ctx.deps.store(ReplayStore).create(ctx.tenant, endpoint_id, ctx.new_id(), spec, ctx.author)
     except TooManyJobs:
         detail = f"An endpoint can have at most {MAX_RUNNING} running resends. Cancel one, or wait for one to finish."
         raise reject(ErrorCode.LIMIT_REACHED, detail) from None
@@ -45,19 +46,19 @@ async def list_replays(ctx: Context, endpoint_id: UUID, params: PageQuery) -> Re
     await load_endpoint(ctx, endpoint_id)
     listing = paging.Paginator("replays", paging.BY_ID, (endpoint_id.hex,))
     before = NEWEST if params.cursor is None else listing.read_cursor(params.cursor)
-    rows = await ctx.deps.replays.list(ctx.tenant, endpoint_id, before=before, limit=params.limit + 1)
+    rows = await ctx.deps.store(ReplayStore).list(ctx.tenant, endpoint_id, before=before, limit=params.limit + 1)
     replays, cursor = listing.page(rows, params.limit, lambda replay: replay.id)
     return ReplayPage(data=[ReplayShown.of(replay) for replay in replays], next_cursor=cursor)
 
 
 @query(portal=True)
 async def get_replay(ctx: Context, replay_id: UUID) -> ReplayShown:
-    return _shown(await ctx.deps.replays.get(ctx.tenant, replay_id))
+    return _shown(await ctx.deps.store(ReplayStore).get(ctx.tenant, replay_id))
 
 
 @command(Scope.ADMIN, Scope.SUPPORT, portal=True, on_full_disk=True)
 async def cancel_replay(ctx: Context, replay_id: UUID) -> ReplayShown:
-    return _shown(await ctx.deps.replays.cancel(ctx.tenant, replay_id, ctx.author))
+    return _shown(await ctx.deps.store(ReplayStore).cancel(ctx.tenant, replay_id, ctx.author))
 
 
 def _shown(replay: Replay | None) -> ReplayShown:

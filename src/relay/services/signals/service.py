@@ -18,7 +18,7 @@ from relay.services.fields import EXAMPLE_ENDPOINT, EXAMPLE_RECEIPT, EndpointTex
 from relay.services.response_model import ResponseModel
 from relay.services.signals.problems import OpenProblemShown
 from relay.store.db.errors import StoreUnavailable
-from relay.store.endpoints.health import EndpointSummary
+from relay.store.endpoints.health import EndpointHealthReader, EndpointSummary
 from relay.store.history.customer_totals import CustomerTotals
 from relay.store.history.signals import DeadLetterInflow, SignalsSnapshot
 from relay.store.history.workload import MAX_COUNTED, BlockedEndpoints, EndpointRef
@@ -346,14 +346,14 @@ class SignalsShown(ResponseModel):
 
 @query()
 async def find_limited_backlog(ctx: Context, endpoint_id: str) -> LimitedBacklogShown | None:
-    found = await ctx.deps.endpoints_health.limited_backlogs(ctx.tenant)
+    found = await ctx.deps.store(EndpointHealthReader).limited_backlogs(ctx.tenant)
     return next((_limited_backlog(each) for each in found if each.notice.endpoint_id == endpoint_id), None)
 
 
 @query()
 async def find_vendor_dead_letters(ctx: Context, limit: int) -> list[str]:
     """Return the names of the tenant's endpoints that have a recent dead letter of a vendor's event."""
-    return await ctx.deps.endpoints_health.with_vendor_dead_letters(ctx.tenant, limit)
+    return await ctx.deps.store(EndpointHealthReader).with_vendor_dead_letters(ctx.tenant, limit)
 
 
 @query()
@@ -374,7 +374,9 @@ async def find_troubled_endpoints(
     ]
     endpoints = [*reported[:limit], *failing[:limit], *disabled[:limit], *limited[:limit]]
     names = [each.consumer for each in read.inflow if each.consumer and each.letters][:limit]
-    return await ctx.deps.endpoints_health.summaries(ctx.tenant, names, endpoints) if names or endpoints else []
+    return (
+        await ctx.deps.store(EndpointHealthReader).summaries(ctx.tenant, names, endpoints) if names or endpoints else []
+    )
 
 
 @query()

@@ -16,6 +16,7 @@ from relay.services.context import Context
 from relay.services.endpoints.service import all_endpoints
 from relay.services.endpoints.source_rules import controls_secret
 from relay.services.parsing import invalid_field
+from relay.store.auth.audit import AuditLog
 from relay.store.journal.feed import FeedEvent
 from relay.web.problems import ErrorCode, reject
 
@@ -53,7 +54,7 @@ class Vendor:
             raise invalid_field(None, INHERITED_SCHEME)
 
     async def audit(self, ctx: Context, action: AuditAction, **details: str) -> None:
-        await ctx.deps.audit.record_source_use(ctx.author, ctx.tenant, action, self.id, self.name, **details)
+        await ctx.deps.store(AuditLog).record_source_use(ctx.author, ctx.tenant, action, self.id, self.name, **details)
 
 
 async def find_vendor(ctx: Context, name: str) -> Vendor | None:

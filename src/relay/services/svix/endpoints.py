@@ -31,6 +31,8 @@ from relay.services.ingest import publish_test
 from relay.services.parsing import invalid_field
 from relay.services.publisher import EventAccepted, NewEvent
 from relay.services.svix.event_types import load_event_type
+from relay.store.catalog.event_types import EventTypeStore
+from relay.store.endpoints.health import EndpointHealthReader
 from relay.transports.registry import DRIVERS
 
 _PING = NewEvent("svix.ping", b'{"success": true}')
@@ -70,14 +72,16 @@ async def require_registered(ctx: Context, event_types: list[str]) -> None:
     """Raise `ProblemError` (`invalid`) unless the catalog has all of these types and none is archived."""
     organization = ctx.caller.organization or ctx.tenant
     flags = None if ctx.caller.portal is None else ctx.caller.portal.feature_flags
-    if missing := await ctx.deps.event_types.unavailable(organization, event_types, flags):
+    if missing := await ctx.deps.store(EventTypeStore).unavailable(organization, event_types, flags):
         raise invalid_field("event_types", f"Create these event types first, or restore them: {', '.join(missing)}")
 
 
 @query(portal=True)
 async def count_attempts(ctx: Context, endpoint_id: UUID, since: datetime, until: datetime) -> dict[str, int]:
     """Count the attempts for the messages of a period, under the names of Svix's statuses."""
-    return await ctx.deps.endpoints_health.count_attempts(ctx.tenant, endpoint_id, first_at(since), first_at(until))
+    return await ctx.deps.store(EndpointHealthReader).count_attempts(
+        ctx.tenant, endpoint_id, first_at(since), first_at(until)
+    )
 
 
 @command(Scope.ADMIN, Scope.SUPPORT)

@@ -9,7 +9,7 @@ from typing import Any
 from relay.domain.events.routing import InvalidEventType, check_event_type
 from relay.services.context import Context, command, query
 from relay.services.event_types import NO_SUCH_EVENT_TYPE, is_visible, store_entry
-from relay.store.catalog.event_types import CatalogEntry, CatalogRow
+from relay.store.catalog.event_types import CatalogEntry, CatalogRow, EventTypeStore
 from relay.web.problems import ProblemError
 
 
@@ -57,7 +57,7 @@ async def get_event_type(ctx: Context, name: str) -> CatalogRow:
 async def list_event_types(
     ctx: Context, *, start: str | None, ascending: bool, limit: int, with_archived: bool, with_schemas: bool
 ) -> list[CatalogRow]:
-    return await ctx.deps.event_types.entries(
+    return await ctx.deps.store(EventTypeStore).entries(
         ctx.caller.organization or ctx.tenant,
         start=start,
         ascending=ascending,
@@ -70,7 +70,9 @@ async def list_event_types(
 
 async def load_event_type(ctx: Context, name: str) -> CatalogRow:
     try:
-        found = await ctx.deps.event_types.entry(ctx.caller.organization or ctx.tenant, check_event_type(name))
+        found = await ctx.deps.store(EventTypeStore).entry(
+            ctx.caller.organization or ctx.tenant, check_event_type(name)
+        )
     except InvalidEventType:
         found = None
     if found is None or not is_visible(ctx, found.entry):

@@ -10,7 +10,7 @@ from uuid import UUID
 from relay.domain.auth.credentials import Scope
 from relay.domain.endpoints.config import EndpointState
 from relay.services.context import Context, command, query
-from relay.store.svix.imports import Kind
+from relay.store.svix.imports import ImportStore, Kind
 from relay.web.problems import ErrorCode, reject
 
 # disabling_cause.sql counts the second reason as manual.
@@ -22,14 +22,14 @@ _REASONS = {
 
 @query(Scope.ADMIN)
 async def list_records(ctx: Context, kind: Kind, after: str, limit: int) -> list[dict[str, Any]]:
-    return await ctx.deps.imports.page(kind, ctx.tenant, after, limit)
+    return await ctx.deps.store(ImportStore).page(kind, ctx.tenant, after, limit)
 
 
 @command()
 async def save_record(
     ctx: Context, kind: Kind, key: str, changes: Mapping[str, object], created_at: datetime | None
 ) -> None:
-    if not (key.isprintable() and await ctx.deps.imports.save(kind, ctx.tenant, key, changes, created_at)):
+    if not (key.isprintable() and await ctx.deps.store(ImportStore).save(kind, ctx.tenant, key, changes, created_at)):
         raise reject(ErrorCode.NOT_FOUND, "No item with that id or name exists.")
 
 

@@ -23,6 +23,8 @@ from relay.services.signals.service import (
     find_vendor_dead_letters,
     read_signals,
 )
+from relay.store.backup.status import BackupStore
+from relay.store.db.snapshots import SnapshotStore
 
 PATH = "/console/"
 
@@ -46,8 +48,8 @@ async def _load(visit: PageVisit) -> Overview:
         await find_troubled_endpoints(visit.client, signals.problems, MAX_ROWS + 1),
         await find_vendor_dead_letters(visit.client, 1) if signals.depth.dead else (),
         has_no_customer=signals.depth.dead > 0 and await _latest_names_no_customer(visit),
-        backups=await visit.deps.services.backups.status() if visit.is_operator else None,
-        snapshot=await visit.deps.services.snapshots.slowing() if visit.is_operator else None,
+        backups=await visit.deps.services.store(BackupStore).status() if visit.is_operator else None,
+        snapshot=await visit.deps.services.store(SnapshotStore).slowing() if visit.is_operator else None,
         disk=await visit.deps.services.disk.status() if visit.is_operator else None,
     )
 

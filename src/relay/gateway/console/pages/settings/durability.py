@@ -10,6 +10,7 @@ from starlette.routing import Route
 from relay.gateway.console.requests import PageVisit, page_endpoint
 from relay.services.readiness import OK
 from relay.services.status import check_readiness
+from relay.store.backup.status import BackupStore
 from relay.store.db.errors import StoreUnavailable
 from relay.store.replication.commit_settings import CommitSettings
 from relay.store.replication.quorum import ReplicationStatus
@@ -66,7 +67,7 @@ async def show_durability(visit: PageVisit) -> Response:
         else:
             durability = describe_durability(await visit.deps.sight(), visit.deps.quorum)
         heartbeats = await visit.deps.services.health.heartbeats()
-        backups = await visit.deps.services.backups.status() if visit.is_operator else None
+        backups = await visit.deps.services.store(BackupStore).status() if visit.is_operator else None
     except StoreUnavailable:
         durability, heartbeats, backups = None, (), None
     return visit.page(
