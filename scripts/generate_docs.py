@@ -10,6 +10,7 @@ from dataclasses import dataclass, fields
 from pathlib import Path
 
 from relay import __version__
+from relay.app.wiring.routers import ROUTERS
 from relay.domain.auth.tenants import TenantConfig
 from relay.gateway.api.app import openapi_document
 from scripts.docs import (
@@ -68,7 +69,7 @@ COMMANDS = GeneratedSection(DOCS / "reference/cli.md", "commands", commands.refe
 OLD_SPELLINGS = GeneratedSection(DOCS / "reference/cli.md", "spellings", commands.old_spellings)
 ERROR_CODES = GeneratedSection(DOCS / "reference/errors.md", "errors", errors_table.reference)
 CALLS = GeneratedSection(
-    DOCS / "reference/api.md", "calls", lambda: api_examples.reference(openapi_document(__version__))
+    DOCS / "reference/api.md", "calls", lambda: api_examples.reference(openapi_document(ROUTERS, __version__))
 )
 RESPONSES = GeneratedSection(DOCS / "guides/retries.md", "answers", responses_table.reference)
 SCHEDULES = GeneratedSection(DOCS / "guides/retries.md", "schedules", retry_table.reference)

@@ -2,8 +2,8 @@
 
 from pydantic import BaseModel
 
+from relay.app.wiring.routers import ROUTERS
 from relay.gateway.api.lazy_route import built_routes
-from relay.gateway.api.v1 import ROUTERS
 from relay.gateway.svix.models import Body
 from relay.gateway.svix.resources import ROUTES
 

@@ -19,6 +19,7 @@ import asyncpg
 from fastapi import FastAPI
 from starlette.types import ASGIApp
 
+from relay.app.wiring.routers import ROUTERS
 from relay.domain import ids
 from relay.domain.delivery.attempt import AttemptRecord
 from relay.domain.delivery.backoff import DEFAULT
@@ -331,6 +332,7 @@ class Harness:
                 ready_check_seconds=DEADLINE,
                 credential_turn_seconds=DEADLINE,
             ),
+            ROUTERS,
             replay_guard=ReplayGuard(SignedRequests(database)),
             max_body_bytes=max_body_bytes,
             exposition=lambda accept: (f"text/plain; asked={accept!r}", b"relay_up 1\n"),

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
+from relay.app.wiring.routers import ROUTERS
 from relay.gateway.api.app import openapi_document
 
-DOCUMENT = openapi_document("1.2.3")
+DOCUMENT = openapi_document(ROUTERS, "1.2.3")
 
 
 def operations(document: Any = DOCUMENT) -> dict[str, Any]:

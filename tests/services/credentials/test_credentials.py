@@ -10,10 +10,11 @@ from typing import Any
 import asyncpg
 import pytest
 
+from relay.app.wiring.routers import ROUTERS
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope, effective_scopes
 from relay.domain.telemetry.events import RejectReason, RequestRefused
-from relay.gateway.api.authorization import required_permission, required_scope
+from relay.gateway.api.authorization import RoutePermissions
 from tests.gateway.api.harness import DEADLINE, JSON, Harness
 from tests.gateway.api.openapi_document import operations
 from tests.services.scheduling.test_never_early import in_minutes
@@ -84,7 +85,7 @@ async def test_scope_grants_exactly_its_operations(harness: Harness, scope: str)
     key = await create(harness, KEYS, name="tried", scopes=[scope], **bound)
     unknown_id = "0" * 32
     for name, operation in operations().items():
-        permission = required_permission(operation["method"], operation["path"])
+        permission = RoutePermissions(ROUTERS).required(operation["method"], operation["path"])
         if permission is None or name in ("post_event", "post_batch"):
             continue
         path = operation["path"].replace("{id}", f"rcp_{unknown_id}").replace("{type}", "a").replace("{version}", "v1")
@@ -103,7 +104,7 @@ def test_openapi_documents_required_scopes() -> None:
     for name, operation in operations().items():
         is_public = not operation["path"].startswith("/v1/")
         assert (operation["security"] == []) == is_public, name
-        scope_needed = required_scope(operation["method"], operation["path"])
+        scope_needed = RoutePermissions(ROUTERS).required_scope(operation["method"], operation["path"])
         assert is_public or f"`{scope_needed}`" in operation["description"], name
         assert ("401" in operation["responses"]) == (not is_public or name == "receive_webhook"), name
 

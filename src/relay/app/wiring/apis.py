@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 from starlette.types import ASGIApp
 
 from relay import __version__
+from relay.app.wiring.routers import ROUTERS
 from relay.gateway import svix
 from relay.gateway.api import create_api
 from relay.observability.metrics import Metrics
@@ -51,6 +52,7 @@ def create_apis(
     guard = ReplayGuard(SignedRequests(replay_pool))
     api = create_api(
         deps,
+        ROUTERS,
         replay_guard=guard,
         max_body_bytes=API_BODY_BYTES,
         exposition=metrics.exposition,

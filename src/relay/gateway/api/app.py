@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import cache, partial
 from typing import Any
 
@@ -12,13 +12,12 @@ from starlette.exceptions import HTTPException
 from starlette.routing import Match, Route
 
 from relay.gateway.api import health
-from relay.gateway.api.authorization import AuthMiddleware
+from relay.gateway.api.authorization import AuthMiddleware, RoutePermissions
 from relay.gateway.api.json_route import relative
 from relay.gateway.api.lazy_route import built_routes
 from relay.gateway.api.openapi import document as documentation
 from relay.gateway.api.openapi import page
-from relay.gateway.api.v1 import ROUTERS
-from relay.services.config.models import MAX_CONFIG_BYTES
+from relay.gateway.api.routing import Router
 from relay.services.deps import ServiceDeps
 from relay.services.parsing import body_error, filter_error
 from relay.web.auth.replay_guard import ReplayGuard
@@ -35,6 +34,7 @@ type. Each event has a receipt that tracks its deliveries."""
 
 def create_api(
     deps: ServiceDeps,
+    routers: tuple[Router, ...],
     *,
     replay_guard: ReplayGuard,
     max_body_bytes: int,
@@ -46,29 +46,34 @@ def create_api(
 
     `exposition` renders the metrics. It takes an `Accept` header and returns the content type and the body.
     """
-    app = _with_routes(version)
+    app = _with_routes(routers, version)
     app.state.deps = deps
     app.state.exposition = exposition
     app.state.public_metrics = public_metrics
     app.state.bodies = BodyReader(max_body_bytes)
-    app.state.config_bodies = BodyReader(MAX_CONFIG_BYTES)
     app.add_exception_handler(RequestValidationError, _validation_error)
     app.add_exception_handler(HTTPException, _routing_error)
-    app.add_middleware(AuthMiddleware, deps=deps, replay_guard=replay_guard, bodies=app.state.bodies)
+    app.add_middleware(
+        AuthMiddleware,
+        deps=deps,
+        permissions=RoutePermissions(routers),
+        replay_guard=replay_guard,
+        bodies=app.state.bodies,
+    )
     app.add_middleware(ErrorMiddleware)
     app.add_middleware(head_as_get)
     # Building the document takes 0.3 s and 10 MiB, so the first request for it does that in a thread.
-    app.state.document = LazyValue(partial(openapi_document, version))
+    app.state.document = LazyValue(partial(openapi_document, routers, version))
     return app
 
 
 @cache
-def openapi_document(version: str) -> dict[str, Any]:
+def openapi_document(routers: tuple[Router, ...], version: str) -> dict[str, Any]:
     """Return the OpenAPI document. It is cached, so do not modify it."""
-    return documentation.describe(_with_routes(version))
+    return documentation.describe(_with_routes(routers, version), RoutePermissions(routers))
 
 
-def _with_routes(version: str) -> FastAPI:
+def _with_routes(routers: Sequence[Router], version: str) -> FastAPI:
     app = FastAPI(
         title="Relay",
         version=version,
@@ -79,7 +84,7 @@ def _with_routes(version: str) -> FastAPI:
         telemetry={"tracing": False, "metrics": False, "logs": False, "auto_configure": False},
     )
     # `include_router` would produce 405 responses with an incomplete `Allow` header.
-    for routes in (*(router.routes for router in ROUTERS), health.router.routes, page.router.routes):
+    for routes in (*(router.routes for router in routers), health.router.routes, page.router.routes):
         app.router.routes.extend(routes)
     return app
 

@@ -7,6 +7,7 @@ checks, but running them here makes 401, 403 and 503 take precedence over routin
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 
 from starlette.types import ASGIApp, Message, Receive, Send
 from starlette.types import Scope as AsgiScope
@@ -14,8 +15,7 @@ from starlette.types import Scope as AsgiScope
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.signed_requests import fingerprint
 from relay.domain.telemetry.events import RejectReason, RequestRefused
-from relay.gateway.api.routing import CALLER, READ_METHODS
-from relay.gateway.api.v1 import ROUTERS
+from relay.gateway.api.routing import CALLER, READ_METHODS, Router
 from relay.services.context import require_quorum
 from relay.services.deps import ServiceDeps
 from relay.store.db.errors import StoreUnavailable
@@ -29,49 +29,58 @@ from relay.web.middleware import ErrorMiddleware
 from relay.web.outages import outage_problem
 from relay.web.problems import ProblemError
 
-_PERMISSIONS = [
-    (re.compile("/v1/events(/batch)?"), "POST", Permission(Scope.INGEST)),
-    *(each for router in ROUTERS for each in router.permissions),
-]
 
+class RoutePermissions:
+    """The permission that each route under `/v1` requires. A `path` may be a path template."""
 
-def required_scope(method: str, path: str) -> Scope | None:
-    """Return the scope that a request requires, or None if it is public. `path` may be a path template.
+    def __init__(self, routers: Sequence[Router]) -> None:
+        self._routes = [(re.compile("/v1/events(/batch)?"), "POST", Permission(Scope.INGEST))]
+        for router in routers:
+            self._routes.extend(router.permissions)
 
-    A path has one scope for its read methods and one for its write methods. An unknown path under `/v1` requires `read`
-    for a read and `admin` for a write.
-    """
-    if path != "/v1" and not path.startswith("/v1/"):
-        return None
-    is_read = method in READ_METHODS
-    declared = (
-        permission.scope
-        for pattern, route_method, permission in _PERMISSIONS
-        if (route_method in READ_METHODS) == is_read and pattern.fullmatch(path)
-    )
-    return next(declared, Scope.READ if is_read else Scope.ADMIN)
+    def required(self, method: str, path: str) -> Permission | None:
+        """Return the permission that a request requires, or None if it is public."""
+        for pattern, route_method, permission in self._routes:
+            if route_method == method and pattern.fullmatch(path):
+                return permission
+        scope = self.required_scope(method, path)
+        return None if scope is None else Permission(scope)
 
+    def required_scope(self, method: str, path: str) -> Scope | None:
+        """Return the scope that a request requires, or None if it is public.
 
-def required_permission(method: str, path: str) -> Permission | None:
-    """Return the permission that a request requires, or None if it is public. `path` may be a path template."""
-    for pattern, route_method, permission in _PERMISSIONS:
-        if route_method == method and pattern.fullmatch(path):
-            return permission
-    scope = required_scope(method, path)
-    return None if scope is None else Permission(scope)
+        A path has one scope for its read methods and one for its write methods. An unknown path under `/v1` requires
+        `read` for a read and `admin` for a write.
+        """
+        if path != "/v1" and not path.startswith("/v1/"):
+            return None
+        is_read = method in READ_METHODS
+        for pattern, route_method, permission in self._routes:
+            if (route_method in READ_METHODS) == is_read and pattern.fullmatch(path):
+                return permission.scope
+        return Scope.READ if is_read else Scope.ADMIN
 
 
 class AuthMiddleware:
     """Middleware that stores the authenticated caller in the ASGI scope, or raises `ProblemError`."""
 
-    def __init__(self, app: ASGIApp, *, deps: ServiceDeps, replay_guard: ReplayGuard, bodies: BodyReader) -> None:
+    def __init__(
+        self,
+        app: ASGIApp,
+        *,
+        deps: ServiceDeps,
+        permissions: RoutePermissions,
+        replay_guard: ReplayGuard,
+        bodies: BodyReader,
+    ) -> None:
         self._app = app
         self._deps = deps
+        self._permissions = permissions
         self._replay_guard = replay_guard
         self._bodies = bodies
 
     async def __call__(self, scope: AsgiScope, receive: Receive, send: Send) -> None:
-        required = required_permission(scope["method"], scope["path"]) if scope["type"] == "http" else None
+        required = self._permissions.required(scope["method"], scope["path"]) if scope["type"] == "http" else None
         if required is None:
             await self._app(scope, receive, send)
             return

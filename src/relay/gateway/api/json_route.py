@@ -51,8 +51,8 @@ class JsonRoute(APIRoute):
     NO_OBJECT: ClassVar[ErrorCode] = ErrorCode.INVALID
     # The error message for a missing body.
     NO_BODY: ClassVar[str] = "The request has no body. Send JSON."
-    # The name of the `BodyReader` in the application's state.
-    READER: ClassVar[str] = "bodies"
+    # The body's size limit, if it differs from the application's.
+    MAX_BODY_BYTES: ClassVar[int | None] = None
 
     def get_route_handler(self) -> Callable[[Request], Coroutine[Any, Any, Response]]:
         handle = super().get_route_handler()
@@ -79,8 +79,8 @@ class JsonRoute(APIRoute):
             raise reject(ErrorCode.CONTENT_TYPE, error)
         if request.headers.get("content-encoding", "identity").strip().lower() != "identity":
             raise reject(ErrorCode.CONTENT_TYPE, "Content-Encoding is not supported. Send the body uncompressed.")
-        bodies: BodyReader = getattr(request.app.state, self.READER)
-        body = await bodies.read(request_body)
+        bodies: BodyReader = request.app.state.bodies
+        body = await bodies.read(request_body, self.MAX_BODY_BYTES)
         if not body and is_required:
             raise reject(ErrorCode.MALFORMED, self.NO_BODY)
         try:
@@ -99,12 +99,6 @@ class ExactJsonRoute(JsonRoute):
 
     def _decode(self, body: bytes) -> object:
         return decode_exact(body)
-
-
-class ConfigRoute(ExactJsonRoute):
-    """A route whose body is a whole configuration, which can be larger than an event."""
-
-    READER = "config_bodies"
 
 
 class LenientJsonRoute(JsonRoute, ABC):

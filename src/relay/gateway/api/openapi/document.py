@@ -11,7 +11,7 @@ from fastapi import FastAPI
 from fastapi.openapi.utils import get_openapi
 
 from relay.domain.auth.credentials import Scope
-from relay.gateway.api.authorization import required_permission
+from relay.gateway.api.authorization import RoutePermissions
 from relay.gateway.api.lazy_route import built_routes
 from relay.gateway.api.openapi import ingest, vendors
 from relay.gateway.api.openapi.generators import for_generators
@@ -69,7 +69,7 @@ _FASTAPI_SCHEMAS = ("HTTPValidationError", "ValidationError")
 _FASTAPI_DESCRIPTION = "Successful Response"
 
 
-def describe(app: FastAPI) -> dict[str, Any]:
+def describe(app: FastAPI, permissions: RoutePermissions) -> dict[str, Any]:
     document = get_openapi(
         title=app.title,
         version=app.version,
@@ -91,7 +91,7 @@ def describe(app: FastAPI) -> dict[str, Any]:
     document["components"]["securitySchemes"] = SCHEMES
     for path, operations in document["paths"].items():
         for method, operation in operations.items():
-            permission = required_permission(method.upper(), path)
+            permission = permissions.required(method.upper(), path)
             if permission is not None:
                 _add_tenant_header(operation)
             _add_examples(operation, schemas)

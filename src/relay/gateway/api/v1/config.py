@@ -7,15 +7,21 @@ from typing import Annotated
 import msgspec
 from fastapi import Query, Request, Response
 
-from relay.gateway.api.json_route import ConfigRoute
+from relay.gateway.api.json_route import ExactJsonRoute
 from relay.gateway.api.openapi.problems import problems
 from relay.gateway.api.routing import BODY_ERRORS, ApiClient, Router
 from relay.services.config import service
-from relay.services.config.models import ApplyQuery, Config, ConfigApplied, ConfigQuery, ConfigToApply
+from relay.services.config.models import MAX_CONFIG_BYTES, ApplyQuery, Config, ConfigApplied, ConfigQuery, ConfigToApply
 from relay.web.problems import ErrorCode
 from relay.web.public_url import base_url
 
 router = Router("config")
+
+
+class ConfigRoute(ExactJsonRoute):
+    """A route whose body is a whole configuration, which can be larger than an event."""
+
+    MAX_BODY_BYTES = MAX_CONFIG_BYTES
 
 
 @router.operation(
