@@ -6,6 +6,7 @@ from relay.domain.files.text import (
     InvalidFile,
     decode_lines,
     decode_pem,
+    decode_script,
     decode_secret,
     decode_text,
     has_byte_order_mark,
@@ -86,3 +87,7 @@ def test_headers_of_an_encrypted_key_are_kept():
 )
 def test_broken_pem_is_located(data, line):
     assert rejection(decode_pem, data).line == line
+
+
+def test_script_has_the_same_text_with_any_line_ending():
+    assert decode_script(b"a\r\nb\rc\n") == "a\nb\nc\n"

@@ -7,8 +7,8 @@ from html import unescape
 import pytest
 from jinja2 import DictLoader
 
-from relay.gateway.ui.assets import Assets
 from relay.gateway.ui.rendering import Renderer, picker_value, shorten
+from relay.web.assets import Assets
 from tests.gateway.console.harness import text_of, values_of
 
 REVERSED = "a\N{RIGHT-TO-LEFT OVERRIDE}b"
@@ -16,7 +16,7 @@ REVERSED = "a\N{RIGHT-TO-LEFT OVERRIDE}b"
 
 def render(source, **view):
     loader = DictLoader({"page": '{% import "macros.html" as ui %}' + source})
-    return Renderer(Assets("/static", "relay.gateway.ui"), loader).render("page", view)
+    return Renderer(Assets("/static", ("relay.gateway.ui",)), loader).render("page", view)
 
 
 @pytest.mark.parametrize("code", [0x61C, 0x200E, 0x200F, *range(0x202A, 0x202F), *range(0x2066, 0x206A)])
@@ -37,7 +37,7 @@ def test_right_to_left_scripts_are_unchanged():
 
 
 def test_macro_rendered_for_a_stream_reveals_bidi_controls():
-    markup = Renderer(Assets("/static", "relay.gateway.ui")).render_macro("macros.html", "badge", REVERSED, "bad")
+    markup = Renderer(Assets("/static", ("relay.gateway.ui",))).render_macro("macros.html", "badge", REVERSED, "bad")
     assert text_of(markup) == "a[U+202E]b"
 
 

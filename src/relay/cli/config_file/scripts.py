@@ -5,8 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from relay.cli.config_file.yaml_text import Document
-from relay.cli.input.transformations import decode_script
-from relay.domain.files.text import InvalidFile
+from relay.domain.files.text import InvalidFile, decode_script
 from relay.domain.transformations.script import MAX_CODE_LENGTH
 
 _MAX_BYTES = 8 * MAX_CODE_LENGTH

@@ -11,7 +11,7 @@ import msgspec
 from relay.cli.input.files import read_file
 from relay.cli.output.streams import Streams
 from relay.domain.files.json_text import decode_json
-from relay.domain.files.text import InvalidFile, decode_text
+from relay.domain.files.text import InvalidFile, decode_script
 
 F = TypeVar("F", bound=Callable[..., Any])
 
@@ -33,11 +33,6 @@ def read_transformation(given: Mapping[str, Any], streams: Streams) -> dict[str,
     if given["variables_file"] is not None:
         fields["variables"] = read_file(given["variables_file"], _decode_variables, streams)
     return fields
-
-
-def decode_script(data: bytes) -> str:
-    """Normalize line endings, so that a checkout on Windows does not make a new revision."""
-    return decode_text(data).replace("\r\n", "\n").replace("\r", "\n")
 
 
 def _decode_variables(data: bytes) -> dict[str, str]:

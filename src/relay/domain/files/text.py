@@ -77,6 +77,11 @@ def decode_text(data: bytes) -> str:
         ) from None
 
 
+def decode_script(data: bytes) -> str:
+    """Normalize line endings, so that a checkout on Windows does not make a new revision."""
+    return decode_text(data).replace("\r\n", "\n").replace("\r", "\n")
+
+
 def decode_lossy(data: bytes) -> str:
     """Decode like `decode_text`, but replace invalid bytes with U+FFFD."""
     return _without_marks(data.decode(_detect_encoding(data), errors="replace"))

@@ -8,8 +8,8 @@ from __future__ import annotations
 from jinja2 import PackageLoader
 
 from relay.gateway.console.links import tenant_url
-from relay.gateway.ui.assets import Assets
 from relay.gateway.ui.rendering import Renderer
+from relay.web.assets import Assets
 from relay.wording import impact
 from relay.wording.stages import STAGE_NAMES
 
@@ -32,7 +32,7 @@ NAVIGATION_GROUPS = (
 )
 NAVIGATION = tuple(link for links in NAVIGATION_GROUPS for link in links)
 
-ASSETS = Assets("/console/static", "relay.gateway.console")
+ASSETS = Assets("/console/static", ("relay.gateway.ui", "relay.gateway.console"))
 
 
 _SECTIONS = {href: href for href, _ in NAVIGATION} | {

@@ -9,11 +9,11 @@ from starlette.responses import HTMLResponse, Response
 
 from relay.domain.auth.portal import PortalSettings
 from relay.gateway.portal.wording import warning_texts
-from relay.gateway.ui.assets import Assets
 from relay.gateway.ui.rendering import Renderer
+from relay.web.assets import Assets
 
 PREFIX = "/portal"
-ASSETS = Assets(f"{PREFIX}/static", "relay.gateway.portal")
+ASSETS = Assets(f"{PREFIX}/static", ("relay.gateway.ui", "relay.gateway.portal"))
 
 _RENDERER = Renderer(
     ASSETS,

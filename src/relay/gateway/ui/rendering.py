@@ -13,12 +13,12 @@ from pydantic import BaseModel
 from relay.domain.events.operational import NOTICE_TYPE
 from relay.domain.events.routing import SEPARATORS
 from relay.gateway.ui import payloads, wording
-from relay.gateway.ui.assets import Assets
 from relay.gateway.ui.bidi import reveal_bidi_controls
 from relay.gateway.ui.highlighting import highlight_json
 from relay.gateway.ui.own_format import format_facts
 from relay.gateway.ui.previews import one_line
 from relay.store.endpoints.health import MAX_COUNTED
+from relay.web.assets import Assets
 from relay.wording.signals import format_count
 
 _SHORT_ID_LENGTH = 20

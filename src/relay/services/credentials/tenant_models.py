@@ -23,9 +23,9 @@ from relay.domain.auth.tenants import (
 )
 from relay.domain.notices.addresses import ADDRESS, MAX_ADDRESS_LENGTH, MAX_ADDRESSES, check_address
 from relay.services.credentials.models import Name, TenantId
+from relay.services.credentials.portal_models import PortalChange, PortalShown
 from relay.services.declared_fields import add_fields, validated_type
 from relay.services.fields import FilterText, M, PageQuery, Text, Timestamp, reject_null, request_config
-from relay.services.portal.models import PortalChange, PortalShown
 from relay.services.request_model import RequestModel, could_fit_in
 from relay.services.response_model import ResponseModel
 from relay.store.auth.tenants import TenantRow

@@ -17,11 +17,11 @@ from fastapi.responses import JSONResponse
 
 from relay.gateway.api.openapi.examples import BASE, curl, example_of
 from relay.gateway.api.openapi.sections import SECTIONS
-from relay.gateway.ui.assets import Assets
+from relay.web.assets import Assets
 from relay.web.problems import ERRORS
 from relay.web.public_url import public_url
 
-_ASSETS = Assets("/docs/static", "relay.gateway.api.openapi")
+_ASSETS = Assets("/docs/static", ("relay.gateway.api.openapi",))
 
 router = APIRouter(include_in_schema=False)
 router.routes.append(_ASSETS.route())

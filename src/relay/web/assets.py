@@ -22,18 +22,20 @@ _CACHE_FOREVER = "public, max-age=31536000, immutable"
 
 @dataclass(frozen=True)
 class Assets:
-    """The files in the `static` directories of `relay.gateway.ui` and of `package`, served under the path `prefix`."""
+    """The files in the `static` directories of `relay.web` and of `packages`, served under the path `prefix`."""
 
     prefix: str
-    package: str
+    packages: tuple[str, ...]
 
     @cached_property
     def contents(self) -> dict[str, bytes]:
         """The content of each file, by name."""
-        found = (
-            each for package in ("relay.gateway.ui", self.package) for each in (files(package) / "static").iterdir()
-        )
-        return {each.name: each.read_bytes() for each in found if _extension(each.name) in _MEDIA_TYPES}
+        contents = {}
+        for package in ("relay.web", *self.packages):
+            for file in (files(package) / "static").iterdir():
+                if _extension(file.name) in _MEDIA_TYPES:
+                    contents[file.name] = file.read_bytes()
+        return contents
 
     @cached_property
     def digest(self) -> str:
