@@ -89,7 +89,8 @@ test-tools: .tools/debian .tools/github .tools/npm .tools/sqlalchemy .tools/ssh 
 .tools/%: scripts/install_test_tools.py | $(BIN)/python
 	@$(BIN)/python -m scripts.install_test_tools $*
 
-# `make test` runs tests/domain and these paths. They may need only Python packages: no root, Git history or test tools.
+RULE_TESTS := tests/domain tests/extras/svix/rules tests/extras/catch_up/test_rules.py
+# `make test` runs the rules' tests and these paths. They may need only Python packages: no root, Git history or test tools.
 CORE_TESTS := \
 	$(addprefix tests/store/,journal queue fast_paths dead_letters endpoints erasure encryption) \
 	$(addprefix tests/gateway/ingest/,routes vendors) \
@@ -99,16 +100,16 @@ CORE_TESTS := \
 	tests/system/faults/test_killed_processes.py \
 	tests/system/faults/test_killed_recovery.py \
 	tests/system/ingest/test_vendor_events.py
-CI_TESTS := tests $(addprefix --ignore=,tests/domain $(CORE_TESTS))
+CI_TESTS := tests $(addprefix --ignore=,$(RULE_TESTS) $(CORE_TESTS))
 
 .PHONY: test-fast
 test-fast: $(DEV)  ## Run the quickest directories while you edit (about a minute)
-	@$(PYTEST) -m "not slow" $(addprefix tests/,domain settings transports web wording gateway/ingest)
+	@$(PYTEST) -m "not slow" $(RULE_TESTS) $(addprefix tests/,settings transports web wording gateway/ingest extras/notices/test_wording.py)
 
 .PHONY: test
 test: $(DEV)  ## Test the rules, the store and the main jobs end to end (about three minutes)
 	@echo "[1/2] Testing the rules"
-	@$(PYTEST) -q tests/domain
+	@$(PYTEST) -q $(RULE_TESTS)
 	@echo "[2/2] Testing the store and the main jobs on PostgreSQL"
 	@$(PYTEST) -q -m "not slow" $(CORE_TESTS)
 	@printf '%s\n' '' \
@@ -135,8 +136,8 @@ SLOW_PATHS_database := tests/system/quorum tests/system/harness tests/store test
 SLOW_PATHS_deployment := tests/system/deployment tests/system/backup tests/system/clients tests/app
 SLOW_PATHS_destinations := tests/system/destinations tests/transports
 SLOW_PATHS_generators := tests/system/clients/test_generated.py
-SLOW_PATHS_browser := tests/gateway/console tests/gateway/portal
-SLOW_PATHS_xss := tests/gateway/console/browser/test_xss.py
+SLOW_PATHS_browser := tests/extras/console tests/extras/portal
+SLOW_PATHS_xss := tests/extras/console/browser/test_xss.py
 SLOW_PATHS_system := tests/system tests/ops
 SLOW_PATHS_components := tests
 OTHER_SLOW_PATHS = $(foreach part,$(filter-out $(PART),$(SLOW_PARTS)),$(SLOW_PATHS_$(part)))
@@ -223,8 +224,8 @@ test-ha: setup test-tools .tools/etcd $(HA_VENV)/.installed  ## Kill ten Patroni
 	@RELAY_TEST_HA=1 $(BIN)/python -m pytest -q -s --timeout 3600 tests/system/quorum/test_patroni.py tests/system/deployment/test_pgbouncer.py
 
 .PHONY: domain-coverage
-domain-coverage: $(DEV)  ## Run tests/domain and require 100% branch coverage of relay.domain
-	@$(BIN)/coverage run -m pytest -q tests/domain
+domain-coverage: $(DEV)  ## Run the rules' tests and require 100% branch coverage
+	@$(BIN)/coverage run -m pytest -q $(RULE_TESTS)
 	@$(BIN)/coverage report
 
 .PHONY: check

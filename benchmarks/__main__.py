@@ -27,7 +27,7 @@ from benchmarks.runner import Results, Scenario, find_scenarios, run_scenario
 from benchmarks.versions import WORKING_TREE, Version, find_version
 from relay.embedded import EmbeddedError
 from relay.embedded.programs import find_programs
-from relay.tools.loadtest.measurement.machine import this_machine
+from relay.extras.loadtest.measurement.machine import this_machine
 
 DEFAULT_SCENARIOS = "light,full,drain,idle"
 

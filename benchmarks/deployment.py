@@ -22,11 +22,11 @@ from relay.embedded import running_dsn
 from relay.embedded.credentials import SUPERUSER, read_credentials
 from relay.embedded.layout import ServerPaths
 from relay.embedded.replication.replicas import EmbeddedReplicas
+from relay.extras.loadtest.generator.client import encode_request
+from relay.extras.loadtest.installation import MAX_IN_FLIGHT, BenchEnvironment
+from relay.extras.loadtest.processes import ChildProcess
+from relay.extras.loadtest.scenarios.steady import free_port, wait_until_ready
 from relay.store.encryption.vault import new_key
-from relay.tools.loadtest.generator.client import encode_request
-from relay.tools.loadtest.installation import MAX_IN_FLIGHT, BenchEnvironment
-from relay.tools.loadtest.processes import ChildProcess
-from relay.tools.loadtest.scenarios.steady import free_port, wait_until_ready
 
 GATEWAY_WORKERS, DISPATCHER_WORKERS = 1, 2
 SINGLE_PROCESS, UP = "one process", "relay up"

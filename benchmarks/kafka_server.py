@@ -9,7 +9,7 @@ from collections.abc import Mapping
 
 from benchmarks.deployment import TIMEOUT_SECONDS, Deployment
 from benchmarks.versions import ROOT
-from relay.tools.loadtest.scenarios.steady import free_port
+from relay.extras.loadtest.scenarios.steady import free_port
 
 JARS = ROOT / ".tools" / "kafka"
 JAVA = ("java", "-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp", f"{JARS}/*")

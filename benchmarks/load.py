@@ -11,7 +11,7 @@ from dataclasses import dataclass
 
 import msgspec
 
-from relay.tools.loadtest.generator.client import LoadClient
+from relay.extras.loadtest.generator.client import LoadClient
 
 CONNECTIONS = 64
 TIMEOUT_SECONDS = 60.0

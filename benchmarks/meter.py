@@ -14,7 +14,7 @@ from pathlib import Path
 import psutil
 
 from benchmarks.deployment import UP, Deployment
-from relay.tools.loadtest.measurement.cpu import tree, tree_seconds
+from relay.extras.loadtest.measurement.cpu import tree, tree_seconds
 
 Figures = dict[str, float]
 

@@ -11,7 +11,7 @@ from pathlib import Path
 from benchmarks.report import markdown, summary
 from benchmarks.runner import Results, Scenario, find_scenarios
 from benchmarks.versions import WORKING_TREE, Version
-from relay.tools.loadtest.measurement.machine import MachineInfo
+from relay.extras.loadtest.measurement.machine import MachineInfo
 
 BEGIN, END = "<!-- figures: begin -->", "<!-- figures: end -->"
 BLOCK = re.compile(f"{BEGIN}.*?{END}", re.DOTALL)

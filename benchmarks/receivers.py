@@ -14,8 +14,8 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
 from benchmarks.deployment import Deployment
-from relay.tools.loadtest.scenarios.steady import refusing_url
-from relay.tools.loadtest.sink import Behavior, start_sink
+from relay.extras.loadtest.scenarios.steady import refusing_url
+from relay.extras.loadtest.sink import Behavior, start_sink
 
 STALL_SECONDS = 90.0
 HANG_SECONDS = 3_600.0

@@ -107,7 +107,7 @@ SECTIONS = (
     BREAKER_STATES,
 )
 
-RECEIVERS = ROOT / "src" / "relay" / "gateway" / "ui" / "receivers"
+RECEIVERS = ROOT / "src" / "relay" / "extras" / "ui" / "receivers"
 SNIPPETS = {
     "by-hand.py.txt": ("docs/guides/verify-webhooks.md", "def receive(headers"),
     "by-hand.js.txt": ("docs/guides/verify-webhooks.md", "function receive(headers"),

@@ -24,8 +24,8 @@ from playwright.async_api import Browser
 from relay.store.db.database import Database
 from scripts.sample_shop import populate_shop, running_services
 from tests.docs.tree import ROOT
-from tests.gateway.console.browser.conftest import sign_in
-from tests.gateway.console.browser.pages import key_for, patterns, urls
+from tests.extras.console.browser.conftest import sign_in
+from tests.extras.console.browser.pages import key_for, patterns, urls
 from tests.support.browser import DARK, LIGHT, PHONE, find_browser, monitored, running_browser
 from tests.support.installation import eventually, free_port
 from tests.support.showcase import WAIT_SECONDS, Showcase, standalone_installation, standalone_showcase, start_services

@@ -15,7 +15,7 @@ from dataclasses import dataclass, field
 from benchmarks.deployment import Deployment
 from benchmarks.meter import Figures
 from benchmarks.seed.customers import ORGANIZATION
-from relay.tools.loadtest.sink_server import FAILED, RESPONSE
+from relay.extras.loadtest.sink_server import FAILED, RESPONSE
 
 Step = tuple[float, Sequence[str]]
 """A pause in seconds, and the event types of the batch that follows it."""

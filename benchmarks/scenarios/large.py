@@ -10,7 +10,7 @@ from benchmarks.load import Load
 from benchmarks.meter import Figures
 from benchmarks.receivers import HANG_SECONDS, Receivers
 from benchmarks.seed.customers import ORGANIZATION, copy_endpoint
-from relay.tools.loadtest.measurement.cpu import tree
+from relay.extras.loadtest.measurement.cpu import tree
 
 CASES = {"200": {"endpoints": 200}, "2000": {"endpoints": 2_000}}
 

@@ -13,7 +13,7 @@ from benchmarks.meter import Figures
 from benchmarks.receivers import HANG_SECONDS, Receivers
 from benchmarks.seed.customers import add_customers, as_customer, copy_endpoint, customer_id
 from benchmarks.traffic import Traffic, latencies
-from relay.tools.loadtest.scenarios.steady import free_port
+from relay.extras.loadtest.scenarios.steady import free_port
 
 _ONE_CUSTOMER = {
     "slow": {},

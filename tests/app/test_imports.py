@@ -30,7 +30,7 @@ GATEWAY = [
         {"asyncpg", "cryptography", "starlette", "pydantic"},
     ),
     (["relay.app.gateway"], {"fastapi", "pycurl", "relay.dispatcher"}),
-    (["relay.app.wiring.apis"], {"relay.gateway.console", "relay.gateway.portal", "relay.gateway.svix.app"}),
+    (["relay.app.wiring.apis"], {"relay.extras.console", "relay.extras.portal", "relay.extras.svix.api.app"}),
 ]
 DISPATCHER = [
     (

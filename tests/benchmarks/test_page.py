@@ -8,7 +8,7 @@ from benchmarks.__main__ import parse_options
 from benchmarks.page import BEGIN, BOTH_LAYOUTS, END, WORKLOADS, Workload, write_page
 from benchmarks.runner import run_scenario
 from benchmarks.versions import ROOT
-from relay.tools.loadtest.measurement.machine import this_machine
+from relay.extras.loadtest.measurement.machine import this_machine
 
 PAGE = ROOT / "docs/reference/performance.md"
 

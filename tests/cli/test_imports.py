@@ -22,9 +22,9 @@ ALLOWED_LATE_IMPORTS = {
     # `keys create --local` writes to the database.
     ("relay.cli.commands.resources.keys", "relay.admin.local_key"),
     # `apply` needs the request models for a variable that is not text.
-    ("relay.cli.config_file.variables", "relay.cli.config_file.field_types"),
+    ("relay.extras.config_files.parsing.variables", "relay.extras.config_files.parsing.field_types"),
     # The MCP SDK needs pydantic and starlette.
-    ("relay.cli.commands.failures.mcp", "relay.tools.mcp.server"),
+    ("relay.cli.commands.failures.mcp", "relay.extras.mcp.server"),
 }
 
 

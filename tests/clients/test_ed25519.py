@@ -8,7 +8,7 @@ from standardwebhooks import WebhookAsymmetric
 
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import SignatureProfile
-from relay.testkit import verification
+from relay.extras.testkit import verification
 from relay_client import InvalidSignature, verify
 from relay_client.testing import sign
 from tests.clients.signed import BODY, KEYS, OLD, PUBLIC_KEYS, ed25519_cases, signed

@@ -12,7 +12,6 @@ from urllib.parse import urlsplit
 import msgspec
 
 from relay.broker.address import InvalidBrokerUrl, parse_broker_url
-from relay.cli.config_file import openapi, yaml_text
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery import retry_after
 from relay.domain.delivery.headers import InvalidHeaders, check_custom_headers
@@ -34,6 +33,7 @@ from relay.domain.vendors.outcomes import VendorEvent
 from relay.domain.vendors.providers import PROVIDERS
 from relay.domain.vendors.receive import receive
 from relay.domain.vendors.request import VendorRequest
+from relay.extras.config_files.parsing import openapi, yaml_text
 from relay.gateway.ingest.parsing import cloudevents, digest, headers, payload
 from relay.gateway.ingest.parsing.batch import BatchEvent, parse_batch, parse_cloudevents_batch
 from relay.net.request import header_lines

@@ -6,8 +6,8 @@ from dataclasses import replace
 import pycurl
 import pytest
 
+from relay.extras.loadtest.sink import Behavior, start_sink
 from relay.net import tls_buffers
-from relay.tools.loadtest.sink import Behavior, start_sink
 from tests.net.certificate_authority import CertificateAuthority
 from tests.net.conftest import LONG_TIMEOUTS, request, sending
 from tests.support.servers.scripted_server import ScriptedServer

@@ -169,7 +169,7 @@ CORRECTIONS = {
                 f"{_BATCH_ITEM}.subject": _TEXT_OR_NULL | {"minLength": 1, "maxLength": 255},
             },
             # An erased message used to keep its channels. They are now null, as for a message without any.
-            # A null is recorded without a type, so tests/gateway/svix/test_erasure.py checks the value.
+            # A null is recorded without a type, so tests/extras/svix/api/test_erasure.py checks the value.
             "svix": {
                 "GET /app/{app}/msg/{msg} without content: response $.channels": "<any>",
                 "GET /app/{app}/msg/{msg} without content: response $.channels[]": REMOVED,

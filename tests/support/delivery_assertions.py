@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterable, Mapping
 
-from relay.testkit.arrivals import Arrival
+from relay.extras.testkit.arrivals import Arrival
 from tests.support.producer import Event
 from tests.support.raw_http import Reply
 

@@ -2,8 +2,8 @@
 
 from relay.app.wiring.notices import notice_stores
 from relay.app.wiring.runtime import system_runtime
-from relay.dispatcher.maintenance.notifier import Notifier
 from relay.domain.disk import MIB, DiskSpace, DiskStatus
+from relay.extras.notices.notifier import Notifier
 from relay.store.disk.forecast import DiskForecast
 from relay.store.maintenance.retention import DEFAULT_RETENTION
 

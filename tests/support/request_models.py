@@ -3,9 +3,9 @@
 from pydantic import BaseModel
 
 from relay.app.wiring.routers import ROUTERS
+from relay.extras.svix.api.models import Body
+from relay.extras.svix.api.resources import ROUTES
 from relay.gateway.api.lazy_route import built_routes
-from relay.gateway.svix.models import Body
-from relay.gateway.svix.resources import ROUTES
 
 assert ROUTES, "importing the routes defines the subclasses of Body"
 

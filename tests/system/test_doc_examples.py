@@ -29,12 +29,12 @@ from tests.system.conftest import managed
 pytestmark = pytest.mark.requires_tool("bash", "curl", "jq", "openssl")
 
 NOT_RUN = {
-    "relay admin loadtest": "too slow; tests/tools/loadtest runs a small version",
+    "relay admin loadtest": "too slow; tests/extras/loadtest runs a small version",
     "relay admin reencrypt": "needs a key rotation; tests/system/security/test_encryption_key_rotation.py covers it",
     "relay admin outbox": "needs an application's database; tests/system/clients/test_forward_outbox.py covers it",
     "relay listen": "never exits; tests/system/delivery/test_pull.py covers it",
     "relay forward": "needs a queue and never exits; tests/system/destinations/test_forward.py covers it",
-    "relay admin import svix": "needs a Svix server; tests/tools/svix_import/test_import.py covers it",
+    "relay admin import svix": "needs a Svix server; tests/extras/svix/importer/test_import.py covers it",
     "relay sources catch-up": "needs GitHub; tests/system/ingest/test_catch_up.py covers it",
     "relay admin restore": "needs an empty database; tests/system/backup/test_backup_and_restore.py covers it",
     "relay admin mark-restored": "needs a stopped Relay; tests/system/backup/test_backup_and_restore.py covers it",

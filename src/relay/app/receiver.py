@@ -11,13 +11,13 @@ import time
 from functools import partial
 
 from relay.app.receiver_secrets import read_receiver_secrets, write_receiver_secrets
+from relay.extras.testkit.app import ReceiverApp
+from relay.extras.testkit.keyring import Keyring
+from relay.extras.testkit.server import serve
 from relay.process.context import WorkerContext
 from relay.process.roles import Role
 from relay.process.worker import main
 from relay.settings import Settings
-from relay.testkit.app import ReceiverApp
-from relay.testkit.keyring import Keyring
-from relay.testkit.server import serve
 
 
 async def run_receiver(context: WorkerContext) -> None:

@@ -12,8 +12,8 @@ from pathlib import Path
 
 from relay.domain.auth.secret import Secret
 from relay.embedded.files import read_or_none, write_atomically
+from relay.extras.testkit.keyring import RegisteredSecrets
 from relay.process.errors import CannotRun
-from relay.testkit.keyring import RegisteredSecrets
 
 SECRETS_FILE = "receiver-secrets"
 

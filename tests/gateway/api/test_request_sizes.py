@@ -11,9 +11,9 @@ from hypothesis import strategies as st
 from pydantic import ValidationError
 
 from relay.domain.events.unicode import replace_lone_surrogates
+from relay.extras.svix.api.resources.authentication import AppPortalAccessIn
 from relay.gateway.ingest.parsing.batch import parse_batch
 from relay.gateway.ingest.routes.batch import BYTES_PER_TURN, read_cloudevents
-from relay.gateway.svix.resources.authentication import AppPortalAccessIn
 from relay.sandbox.json_schema import MAX_EXPLAINED_SCHEMA_BYTES, SchemaCompileError, check_draft_7
 from relay.services.credentials.tenant_models import MAX_METADATA_BYTES, TenantChange
 from relay.services.endpoints.models import EndpointNew

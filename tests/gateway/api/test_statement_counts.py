@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from relay.gateway.svix.app import SvixApi
+from relay.extras.svix.api.app import SvixApi
 from relay.store.db import statements
 from relay.store.db.database import Database
 from tests.gateway.api.harness import DEADLINE, JSON, URL, Harness

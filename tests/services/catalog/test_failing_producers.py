@@ -7,8 +7,8 @@ from datetime import timedelta
 import pytest
 
 from relay.domain.notices.rejections import ProducerError, ProducerErrors
+from relay.extras.svix.api.app import SvixApi
 from relay.gateway.ingest.producer_errors import MAX_COUNTERS_PER_TENANT
-from relay.gateway.svix.app import SvixApi
 from relay.store.catalog.schemas import SchemaStore
 from tests.gateway.api.harness import JSON, MAX_BODY_BYTES
 from tests.support.asgi import call

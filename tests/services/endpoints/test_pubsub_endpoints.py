@@ -5,9 +5,9 @@ import json
 import pytest
 from cryptography.hazmat.primitives.asymmetric import ed25519, rsa
 
-from relay.gateway.ui.credential_fields import edited_body, form_values
+from relay.extras.ui.credential_fields import edited_body, form_values
+from tests.extras.config_files.test_config import apply, export
 from tests.gateway.api.harness import ENDPOINTS
-from tests.services.config.test_config import apply, export
 from tests.services.endpoints.test_declared_transports import offer, rejected, use_customer_key
 from tests.services.portal.test_portal_endpoints import change, sign_in
 from tests.support.credentials import bearer

@@ -6,7 +6,7 @@ A change to retries, the circuit breaker or disabling must serve every row of `S
 import pytest
 
 from relay.domain.delivery.request import ErrorClass
-from relay.domain.svix.endpoints import LIMITS as SVIX_OPTIONS
+from relay.extras.svix.rules.endpoints import LIMITS as SVIX_OPTIONS
 from tests.services.resending.test_recoveries import recover
 from tests.support.credentials import bearer
 from tests.support.harness_vendor import create_vendor

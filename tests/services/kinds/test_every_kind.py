@@ -15,11 +15,11 @@ import httpx
 import pytest
 
 from relay.store.dead_letters.jobs import BulkSteps
+from tests.extras.console.harness import Page
+from tests.extras.notices.test_emails import scene
+from tests.extras.notices.test_problem_notices import team
 from tests.gateway.api.scopes.applications import SESSIONS, Site
-from tests.gateway.console.harness import Page
 from tests.services.kinds.kinds import STATES, Handler, PullHandler
-from tests.services.notices.test_emails import scene
-from tests.services.notices.test_problem_notices import team
 from tests.services.resending import test_recoveries, test_replays
 from tests.services.signals.test_doctor import doctor, levels
 from tests.support.consistency import assert_consistent

@@ -12,7 +12,7 @@ from relay.domain import ids
 from relay.domain.delivery.diagnosis_codes import DiagnosisCode
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import EndpointFeedback, OutcomeClass
-from relay.gateway.ui.wording import has_failed
+from relay.extras.ui.wording import has_failed
 from relay.services.receipts.models import DeliveryShown
 from relay.services.receipts.views import list_delivery
 from relay.store.queue.acks import AckStore

@@ -4,7 +4,7 @@ import pytest
 
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
-from relay.gateway.ui.wording import attempt_note
+from relay.extras.ui.wording import attempt_note
 from relay.services.receipts.models import AttemptShown
 from tests.gateway.api.harness import attempt_record
 

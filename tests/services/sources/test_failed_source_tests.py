@@ -9,8 +9,8 @@ from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.telemetry.events import DeadLettered
 from relay.store.queue.acks import AckStore
 from relay.store.queue.expiry import ExpiryStore
+from tests.extras.notices.test_problem_notices import team
 from tests.gateway.api.harness import attempt_record, new_id
-from tests.services.notices.test_problem_notices import team
 from tests.services.resending.test_recoveries import recover
 from tests.services.sources.test_source_tests import create, send_real, send_test
 from tests.support.claiming import claim_due

@@ -6,9 +6,9 @@ import asyncio
 from uuid import UUID
 
 from relay.domain.delivery.lifecycle import DeliveryStatus
+from relay.extras.loadtest.scenarios.floors import delivered
 from relay.store.db.database import Database
 from relay.store.history.receipts import ReceiptView
-from relay.tools.loadtest.scenarios.floors import delivered
 from tests.support.claiming import claim_due
 from tests.support.deliveries import new_id
 from tests.support.dispatching import DispatchHarness

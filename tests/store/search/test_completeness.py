@@ -9,7 +9,7 @@ from urllib.parse import quote, quote_plus
 import pytest
 
 from relay.domain.search.matching import SearchText
-from relay.gateway.ui.payloads import shown
+from relay.extras.ui.payloads import shown
 from relay.store.search.events import SearchLimits
 from tests.store.search.support import build_index, event_at, pages, store
 from tests.support.variants import slow_after

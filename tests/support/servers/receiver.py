@@ -20,11 +20,11 @@ from typing import Self
 import uvloop
 
 from relay.domain.auth.secret import Secret
+from relay.extras.testkit.app import ReceiverApp
+from relay.extras.testkit.arrivals import Arrival
+from relay.extras.testkit.keyring import Keyring
+from relay.extras.testkit.server import serve
 from relay.process.sockets import BACKLOG
-from relay.testkit.app import ReceiverApp
-from relay.testkit.arrivals import Arrival
-from relay.testkit.keyring import Keyring
-from relay.testkit.server import serve
 from relay.web.server.tls import TlsConfig
 from tests.support.certificates import ServerCertificate, issue
 

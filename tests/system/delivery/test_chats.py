@@ -10,7 +10,7 @@ from typing import Any
 import httpx
 import pytest
 
-from relay.gateway.ui.transformations import TEMPLATES
+from relay.extras.ui.transformations import TEMPLATES
 from tests.support.doc_blocks import block
 from tests.support.installation import (
     NO_CA_CONTEXT,

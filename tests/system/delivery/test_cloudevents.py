@@ -12,7 +12,7 @@ from cloudevents.core.bindings.http import HTTPMessage
 from cloudevents.core.v1.event import CloudEvent
 
 from relay.domain.delivery.trace_context import parse_traceparent
-from relay.testkit.arrivals import Arrival
+from relay.extras.testkit.arrivals import Arrival
 from tests.support.installation import Service, add_endpoint, api
 from tests.support.servers.manual_receiver import ManualReceiver
 from tests.support.servers.receiver import Receiver

@@ -15,9 +15,9 @@ import pytest
 
 from benchmarks.load import Load
 from benchmarks.payloads import order_event
-from relay.tools.loadtest.generator.client import encode_request
-from relay.tools.loadtest.measurement.memory import tree_mib
-from relay.tools.loadtest.sink import Behavior, start_sink
+from relay.extras.loadtest.generator.client import encode_request
+from relay.extras.loadtest.measurement.memory import tree_mib
+from relay.extras.loadtest.sink import Behavior, start_sink
 from tests.net.certificate_authority import CertificateAuthority
 from tests.support.installation import LOOPBACK, Service, api, eventually, free_port
 from tests.system.conftest import LONG_TIMEOUTS

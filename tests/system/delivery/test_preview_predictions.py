@@ -8,7 +8,7 @@ from random import Random
 
 import pytest
 
-from tests.gateway.svix.conftest import organization, server
+from tests.extras.svix.api.conftest import organization, server
 from tests.services.preview.support import script
 from tests.support.installation import UNLIMITED, eventually
 

@@ -10,7 +10,7 @@ from urllib.parse import urlsplit
 import httpx
 import pytest
 
-from relay.gateway.console.sessions import COOKIE
+from relay.extras.console.sessions import COOKIE
 from tests.support.installation import NO_CA_CONTEXT, Service
 from tests.support.raw_http import request
 from tests.system.conftest import Production, SharedRelay

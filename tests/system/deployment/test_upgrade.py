@@ -21,7 +21,7 @@ from relay.domain.auth.sso import UserSession, parse_role
 from relay.store.auth.sessions import Sessions
 from relay.store.db.database import Database
 from relay.store.db.migrate import migrate
-from tests.gateway.svix.harness import Server
+from tests.extras.svix.api.harness import Server
 from tests.released.database.vendors import ingest_path, sign
 from tests.support.installation import Installation, add_endpoint, api, eventually, kill
 from tests.support.releases import RELEASES, ROOT, ReleasedCode

@@ -10,9 +10,9 @@ from uuid import uuid4
 import pika
 import pytest
 
-from relay.forwarder.broker import BrokerError, Standby
-from relay.forwarder.queues import find_queue
-from relay.forwarder.rabbitmq import MAX_REDELIVERIES, PREFETCH_BYTES, PREFETCH_MESSAGES
+from relay.extras.forwarder.broker import BrokerError, Standby
+from relay.extras.forwarder.queues import find_queue
+from relay.extras.forwarder.rabbitmq import MAX_REDELIVERIES, PREFETCH_BYTES, PREFETCH_MESSAGES
 from tests.support.forwarding import (
     DEADLINE,
     KafkaTopic,

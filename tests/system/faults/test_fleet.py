@@ -16,7 +16,7 @@ from itertools import pairwise
 
 import pytest
 
-from relay.testkit.arrivals import Arrival
+from relay.extras.testkit.arrivals import Arrival
 from tests.support.database import Server
 from tests.support.delivery_assertions import assert_all_delivered
 from tests.support.installation import (

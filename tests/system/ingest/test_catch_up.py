@@ -12,8 +12,8 @@ import pytest
 from joserfc.jwk import RSAKey
 
 from relay.command_errors import CommandFailed
-from relay.domain.vendors.catch_up import Selection, select_missed
-from relay.tools.catch_up.github import GitHub
+from relay.extras.catch_up.github import GitHub
+from relay.extras.catch_up.rules import Selection, select_missed
 from tests.cli.in_process import run_in_process
 from tests.support import systemd_units
 from tests.support.doc_blocks import block

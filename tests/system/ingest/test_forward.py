@@ -2,7 +2,7 @@
 
 from contextlib import AsyncExitStack
 
-from relay.forwarder.queues import find_queue
+from relay.extras.forwarder.queues import find_queue
 from tests.support.forwarding import SqsQueue, item, payloads, start, stop, wait_for
 
 EXACT = rb'{"id":  123456789012345678901234567890, "total": 1.10, "text": "\ud800"}'

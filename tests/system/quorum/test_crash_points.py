@@ -12,7 +12,7 @@ from functools import partial
 
 import pytest
 
-from relay.testkit.arrivals import Arrival
+from relay.extras.testkit.arrivals import Arrival
 from tests.support.delivery_assertions import event_id_of
 from tests.support.installation import Installation, Service, add_endpoint, eventually
 from tests.support.producer import Event, numbered_events, post_once, post_until_accepted

@@ -10,7 +10,7 @@ import pytest
 import svix.webhooks
 from standardwebhooks import Webhook, WebhookAsymmetric, WebhookVerificationError
 
-from relay.gateway.ui.snippets import endpoint_snippets
+from relay.extras.ui.snippets import endpoint_snippets
 from tests.clients.signed import KEYS, NEW, PUBLIC_KEYS
 from tests.support.doc_blocks import block
 from tests.support.installation import api

@@ -6,7 +6,7 @@ import re
 import pytest
 
 from relay.domain.events.operational import NOTICE_TYPE, OPERATIONAL_SOURCE
-from relay.testkit.chat import discord, slack, telegram
+from relay.extras.testkit.chat import discord, slack, telegram
 from tests.transports.chats import BOT, DISCORD, HOOK, SLACK, TELEGRAM, event, message
 
 URL = "https://relay.example/console/dead-letters?endpoint=ep_1&since=1h"

@@ -9,7 +9,7 @@ from starlette.types import ASGIApp
 
 from relay import __version__
 from relay.app.wiring.routers import ROUTERS
-from relay.gateway import svix
+from relay.extras.svix import api as svix
 from relay.gateway.api import create_api
 from relay.observability.metrics import Metrics
 from relay.portability.imports import LazyModule, require_module
@@ -25,12 +25,13 @@ from relay.web.lazy_app import LazyApp
 from relay.web.middleware import mount, route_by_prefix
 
 if TYPE_CHECKING:
-    from relay.gateway import console, portal
-    from relay.gateway.svix import app as svix_app
+    from relay.extras import console
+    from relay.extras.portal import app as portal
+    from relay.extras.svix.api import app as svix_app
 else:
     require_module("jinja2")
-    console, portal = LazyModule("relay.gateway.console"), LazyModule("relay.gateway.portal")
-    svix_app = LazyModule("relay.gateway.svix.app")
+    console, portal = LazyModule("relay.extras.console"), LazyModule("relay.extras.portal.app")
+    svix_app = LazyModule("relay.extras.svix.api.app")
 
 API_BODY_BYTES = 1024 * 1024
 """The maximum size of an API request body. The largest valid endpoint definition is about a tenth of this size."""

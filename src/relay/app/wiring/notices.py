@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from relay.app.wiring.sender import private_cas
-from relay.dispatcher.maintenance.notifier import NoticeStores, Notifier
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener
+from relay.extras.notices.notifier import NoticeStores, Notifier
 from relay.portability.imports import LazyModule
 from relay.settings import Settings
 from relay.store.backup.status import BackupStore
@@ -19,9 +19,9 @@ from relay.store.notices.recipients import RecipientStore
 from relay.store.notices.setup import NoticeSetup
 
 if TYPE_CHECKING:
-    from relay.net import smtp
+    from relay.extras.notices import smtp
 else:
-    smtp = LazyModule("relay.net.smtp")
+    smtp = LazyModule("relay.extras.notices.smtp")
 
 
 def notice_stores(database: Database, disk: DiskForecast) -> NoticeStores:

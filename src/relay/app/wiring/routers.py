@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
+from relay.extras.config_files import routes as config
+from relay.extras.notices import routes as notices
+from relay.extras.portal import routes as portal
 from relay.gateway.api.v1 import (
     aws,
-    config,
     credentials,
     endpoints,
     erasures,
     export,
-    notices,
-    portal,
     pull,
     receipts,
     recoveries,

@@ -10,18 +10,18 @@ from relay.domain.auth.sso import UserSession, parse_role
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.egress.masking import mask_url
-from relay.gateway import svix
+from relay.extras.console import IdentityProvider, OidcOptions
+from relay.extras.console.app import ROUTES as CONSOLE_ROUTES
+from relay.extras.portal.app import ROUTES as PORTAL_ROUTES
+from relay.extras.portal.app import create_portal
+from relay.extras.svix import api as svix
+from relay.extras.svix.api.app import SvixApi
+from relay.extras.svix.api.resources import ROUTES as SVIX_ROUTES
 from relay.gateway.api.lazy_route import built_routes
-from relay.gateway.console import IdentityProvider, OidcOptions
-from relay.gateway.console.app import ROUTES as CONSOLE_ROUTES
-from relay.gateway.portal.app import ROUTES as PORTAL_ROUTES
-from relay.gateway.portal.app import create_portal
-from relay.gateway.svix.app import SvixApi
-from relay.gateway.svix.resources import ROUTES as SVIX_ROUTES
 from relay.store.auth.sessions import Sessions
 from relay.web.middleware import route_by_prefix
+from tests.extras.console.harness import FORM, Browser, ConsoleHarness
 from tests.gateway.api.harness import JSON, MAX_BODY_BYTES
-from tests.gateway.console.harness import FORM, Browser, ConsoleHarness
 from tests.support.asgi import call
 from tests.support.credentials import bearer
 

@@ -5,10 +5,10 @@ from dataclasses import replace
 
 import pytest
 
+from tests.extras.console.harness import Page
+from tests.extras.console.pages.test_endpoint_forms import form_fields
 from tests.gateway.api.scopes.applications import CREDENTIAL, SESSIONS, Site
 from tests.gateway.api.scopes.test_every_route import ALLOWED, outcome, valid_fields
-from tests.gateway.console.harness import Page
-from tests.gateway.console.pages.test_endpoint_forms import form_fields
 
 PRIVATE = "zebra"
 """A word in the organization's key name, and in the header, script and variable that it sets on the endpoint."""

@@ -4,13 +4,13 @@ import re
 
 import pytest
 
-from relay.gateway import svix
-from relay.gateway.svix.app import SvixApi
+from relay.extras.svix import api as svix
+from relay.extras.svix.api.app import SvixApi
 from relay.web.middleware import route_by_prefix
 from relay.web.public_url import PublicUrlMiddleware
+from tests.extras.console.harness import ConsoleHarness
 from tests.gateway.api.harness import JSON, MAX_BODY_BYTES
 from tests.gateway.api.scopes.test_every_route import PROTECTED
-from tests.gateway.console.harness import ConsoleHarness
 from tests.support.asgi import call
 from tests.support.credentials import bearer
 

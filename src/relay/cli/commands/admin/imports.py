@@ -16,10 +16,10 @@ from relay.cli.output.tables import show, table
 from relay.command_errors import CommandFailed
 from relay.domain.egress.rejection import EgressRejection
 from relay.domain.egress.url import parse_url
-from relay.tools.svix_import.client import Json, Server, connect
-from relay.tools.svix_import.copies import Options
-from relay.tools.svix_import.importer import Importer
-from relay.tools.svix_import.report import OUTCOMES, Report
+from relay.extras.svix.importer.client import Json, Server, connect
+from relay.extras.svix.importer.copies import Options
+from relay.extras.svix.importer.importer import Importer
+from relay.extras.svix.importer.report import OUTCOMES, Report
 
 PROGRESS_SECONDS = 2.0
 MAX_SHOWN_WARNINGS = 20

@@ -1,4 +1,4 @@
-"""`relay admin loadtest`: options and output of the load tests in `relay.tools.loadtest`."""
+"""`relay admin loadtest`: options and output of the load tests in `relay.extras.loadtest`."""
 
 from __future__ import annotations
 
@@ -17,14 +17,14 @@ from relay.cli.output.streams import Streams
 from relay.command_errors import CommandFailed
 from relay.domain.auth.credentials import Proof
 from relay.embedded import EmbeddedError
-from relay.tools.loadtest.backlog import BacklogShape
-from relay.tools.loadtest.generator.schedule import Arrivals
-from relay.tools.loadtest.receivers import ReceiverBehavior, TimedShare, parse_share
-from relay.tools.loadtest.reports import bench as bench_report
-from relay.tools.loadtest.reports import steady as steady_report
-from relay.tools.loadtest.reports import sweep as sweep_report
-from relay.tools.loadtest.results import write_atomically
-from relay.tools.loadtest.scenarios import bench, fairness, fanout, quorum, steady, sweep
+from relay.extras.loadtest.backlog import BacklogShape
+from relay.extras.loadtest.generator.schedule import Arrivals
+from relay.extras.loadtest.receivers import ReceiverBehavior, TimedShare, parse_share
+from relay.extras.loadtest.reports import bench as bench_report
+from relay.extras.loadtest.reports import steady as steady_report
+from relay.extras.loadtest.reports import sweep as sweep_report
+from relay.extras.loadtest.results import write_atomically
+from relay.extras.loadtest.scenarios import bench, fairness, fanout, quorum, steady, sweep
 
 F = TypeVar("F", bound=Callable[..., Any])
 

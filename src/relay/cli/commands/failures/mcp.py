@@ -29,7 +29,7 @@ def command(payloads: bool) -> None:
         import_module("mcp.server.mcpserver")  # Version 1 of the SDK lacks this module.
     except ModuleNotFoundError:
         raise CommandFailed(f"`relay mcp` needs Relay's [mcp] extra. Run `{_install_command()}`.") from None
-    import_module("relay.tools.mcp.server").serve(read_settings(), payloads=payloads)
+    import_module("relay.extras.mcp.server").serve(read_settings(), payloads=payloads)
 
 
 def _install_command() -> str:

@@ -13,9 +13,6 @@ import httpx
 import msgspec
 
 from relay.api_client import TIMEOUT, ApiError, connect
-from relay.cli.config_file import openapi, yaml_text
-from relay.cli.config_file.scripts import insert_scripts
-from relay.cli.config_file.variables import Variables
 from relay.cli.input.files import display_name, read_bytes
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
@@ -26,6 +23,9 @@ from relay.cli.output.streams import Streams
 from relay.command_errors import CommandFailed
 from relay.domain.egress.masking import MASK
 from relay.domain.files.text import InvalidFile
+from relay.extras.config_files.parsing import openapi, yaml_text
+from relay.extras.config_files.parsing.scripts import insert_scripts
+from relay.extras.config_files.parsing.variables import Variables
 
 _TIMEOUT = httpx.Timeout(600.0, connect=TIMEOUT.connect)
 _SIGNS = {"create": "+", "change": "~", "remove": "-"}

@@ -8,9 +8,9 @@ import msgspec
 from relay.api_client import ApiClient
 from relay.cli.api import exact_json
 from relay.cli.api.command import api_command
-from relay.cli.config_file import variables, yaml_text
 from relay.cli.output.streams import Streams
 from relay.domain.events.exact_json import decode_exact
+from relay.extras.config_files.parsing import variables, yaml_text
 
 
 @api_command(None, "export", "relay export --brief > relay.yaml", decode=decode_exact)

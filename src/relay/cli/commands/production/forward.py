@@ -18,12 +18,12 @@ from relay.cli.input.settings import read_settings
 from relay.cli.output.streams import Streams
 from relay.domain.events.routing import check_event_type
 from relay.domain.events.type_from import TypeHeader, parse_type_from
-from relay.forwarder.forwarder import Forwarder
-from relay.forwarder.items import MessageFormat
-from relay.forwarder.outbox import forward_outbox, is_outbox_url
-from relay.forwarder.progress import Progress
-from relay.forwarder.queues import find_queue
-from relay.forwarder.window import MIB, Capacity
+from relay.extras.forwarder.forwarder import Forwarder
+from relay.extras.forwarder.items import MessageFormat
+from relay.extras.forwarder.outbox import forward_outbox, is_outbox_url
+from relay.extras.forwarder.progress import Progress
+from relay.extras.forwarder.queues import find_queue
+from relay.extras.forwarder.window import MIB, Capacity
 
 MAX_PREFIX_CHARACTERS = 100
 

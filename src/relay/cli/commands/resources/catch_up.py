@@ -26,10 +26,10 @@ from relay.cli.output.suggestions import suggest
 from relay.command_errors import CommandFailed
 from relay.domain.events.routing import InvalidPattern, check_pattern
 from relay.domain.files.text import decode_secret
-from relay.domain.vendors.catch_up import GITHUB_HISTORY, Selection, deduplication_window, points_to
 from relay.domain.vendors.setup import Document, review_setup
-from relay.tools.catch_up.github import API_URL, APP_HOOK, GitHub, app_tokens
-from relay.tools.catch_up.run import CatchUp, Redelivery, Result, having
+from relay.extras.catch_up.github import API_URL, APP_HOOK, GitHub, app_tokens
+from relay.extras.catch_up.rules import GITHUB_HISTORY, Selection, deduplication_window, points_to
+from relay.extras.catch_up.run import CatchUp, Redelivery, Result, having
 from relay.wording.impact import count_events
 
 _NAME = r"\.*[A-Za-z0-9_-][A-Za-z0-9_.-]*"

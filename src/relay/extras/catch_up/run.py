@@ -1,0 +1,146 @@
+"""Find a source's missed events, request their redelivery, and confirm that they arrive.
+
+GitHub's 202 does not prove arrival, but a receipt does. If receipts cannot identify a webhook's events, a new 2xx in
+GitHub's list counts instead. Relay's deduplication then drops the events that it already has.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass
+from datetime import datetime
+from enum import StrEnum
+
+from relay.api_client import PAGE_SIZE, ApiClient
+from relay.command_errors import CommandFailed
+from relay.domain.vendors.setup import Document
+from relay.extras.catch_up.github import GitHub
+from relay.extras.catch_up.rules import MissedEvent, Selection, select_missed, timed_out_before_move
+
+_FIRST_BATCH, _BATCH = 3, 50
+_FIRST_POLL_SECONDS, _MAX_POLL_SECONDS = 0.25, 5.0
+
+
+class Result(StrEnum):
+    """How far a missed event got. The values appear in the command's JSON."""
+
+    NOT_REQUESTED = "not_requested"
+    TOO_LARGE = "too_large"
+    REJECTED = "rejected"
+    NOT_ARRIVED = "not_arrived"
+    RECOVERED = "recovered"
+
+
+@dataclass
+class Redelivery:
+    """A missed event and its result so far."""
+
+    event: MissedEvent
+    result: Result
+    error: str | None = None
+
+
+class CatchUp:
+    """One run for a source and the webhooks that point to it."""
+
+    def __init__(
+        self, relay: ApiClient, github: GitHub, source: Document, hooks: Sequence[str], *, ignore_receipts: bool
+    ) -> None:
+        self._relay, self._github, self._hooks = relay, github, hooks
+        self._of_source = {"source": source["name"], "deliveries": "0"}
+        self._newest_listed: dict[str, datetime] = {}
+        has_own_ids = (source["id_from"] or "").lower() not in ("", "header:x-github-delivery")
+        self._uses_receipts = not (ignore_receipts or has_own_ids or len(hooks) > 1 or self._has_repeated_ids())
+
+    def find(self, selection: Selection) -> tuple[list[Redelivery], list[MissedEvent]]:
+        """Return the missed events, oldest first, and those that the handler probably got before the webhook moved."""
+        missed: set[MissedEvent] = set()
+        skipped: list[MissedEvent] = []
+        for hook in self._hooks:
+            attempts = list(self._github.attempts(hook, selection.since))
+            self._newest_listed[hook] = attempts[0].delivered_at if attempts else selection.since
+            failed = _oldest_first(select_missed(hook, attempts, selection))
+            absent = [each for each in failed if not (self._uses_receipts and self._has_receipt(each))]
+            skipped += timed_out_before_move(absent, self._github.original_url)
+            missed.update(absent)
+        redeliveries = [
+            Redelivery(each, Result.TOO_LARGE if each.is_too_large else Result.NOT_REQUESTED)
+            for each in _oldest_first(missed.difference(skipped))
+        ]
+        return redeliveries, skipped
+
+    def redeliver(self, missed: Sequence[Redelivery], timeout: float, on_request: Callable[[], None]) -> None:
+        """Update each event's result. Raise `CommandFailed` if the run stops early."""
+        size = _FIRST_BATCH
+        while batch := having(missed, Result.NOT_REQUESTED)[:size]:
+            if not self._send(batch, timeout, on_request):
+                self._probe(missed, timeout, on_request)
+            size = _BATCH
+        self._confirm(missed)
+
+    def _probe(self, missed: Sequence[Redelivery], timeout: float, on_request: Callable[[], None]) -> None:
+        """Stop the run unless the oldest or the newest of the least tried events arrives.
+
+        The oldest events may never arrive, as when a firewall blocks them. They must not stop every run.
+        """
+        for events in (missed, missed[::-1]):
+            rest = having(events, Result.NOT_REQUESTED)
+            if not rest or self._send([min(rest, key=lambda each: len(each.event.attempts))], timeout, on_request):
+                return
+        raise CommandFailed("Stopped early, because the redeliveries are not arriving.")
+
+    def _send(self, batch: Sequence[Redelivery], timeout: float, on_request: Callable[[], None]) -> bool:
+        """Request a batch and wait for it. Return whether any event arrived."""
+        try:
+            for each in batch:
+                each.error = self._github.redeliver(each.event)
+                each.result = Result.REJECTED if each.error else Result.NOT_ARRIVED
+                on_request()
+        except CommandFailed:
+            if self._uses_receipts:
+                self._wait_for(batch, timeout)
+            raise
+        self._wait_for(batch, timeout)
+        return bool(having(batch, Result.RECOVERED))
+
+    def _wait_for(self, batch: Sequence[Redelivery], timeout: float) -> None:
+        deadline, pause = time.monotonic() + timeout, _FIRST_POLL_SECONDS
+        self._confirm(batch)
+        while having(batch, Result.NOT_ARRIVED) and (left := deadline - time.monotonic()) > 0:
+            time.sleep(min(pause, left))
+            pause = min(pause * 2, _MAX_POLL_SECONDS)
+            self._confirm(batch)
+
+    def _confirm(self, batch: Sequence[Redelivery]) -> None:
+        waiting = having(batch, Result.NOT_ARRIVED)
+        if self._uses_receipts:
+            for each in waiting:
+                if self._has_receipt(each.event):
+                    each.result = Result.RECOVERED
+            return
+        for hook in self._hooks:
+            by_guid = {each.event.original.guid: each for each in waiting if each.event.hook == hook}
+            attempts = self._github.attempts(hook, self._newest_listed[hook])
+            while by_guid and (attempt := next(attempts, None)):
+                # Only an event's newest attempt can be this run's.
+                found = by_guid.pop(attempt.guid, None)
+                if found and attempt.succeeded and attempt not in found.event.attempts:
+                    found.result = Result.RECOVERED
+
+    def _has_receipt(self, event: MissedEvent) -> bool:
+        return any(self._relay.pages("/v1/receipts", {**self._of_source, "event_id": event.original.guid}, size=1))
+
+    def _has_repeated_ids(self) -> bool:
+        """Return whether the latest events reveal a second webhook, such as an organization's beside a repository's."""
+        receipts = next(self._relay.whole_pages("/v1/receipts", self._of_source, size=PAGE_SIZE))["data"]
+        ids = [each["event_id"] for each in receipts if not each.get("test")]
+        return len(set(ids)) < len(ids)
+
+
+def _oldest_first(events: Iterable[MissedEvent]) -> list[MissedEvent]:
+    return sorted(events, key=lambda each: (each.original.delivered_at, each.original.id))
+
+
+def having(redeliveries: Sequence[Redelivery], result: Result) -> list[Redelivery]:
+    return [each for each in redeliveries if each.result is result]

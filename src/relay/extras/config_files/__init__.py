@@ -1,0 +1,1 @@
+"""Configuration files: `relay export`, `relay apply` and their routes."""

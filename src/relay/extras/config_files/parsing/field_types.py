@@ -1,0 +1,51 @@
+"""Find the JSON types that a field of a configuration accepts, from the API's request models."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from functools import cache
+from typing import Any
+
+from pydantic import BaseModel
+
+from relay.extras.config_files.parsing.yaml_text import Path
+from relay.services.credentials.tenant_models import TenantChange
+from relay.services.endpoints.models import EndpointNew
+from relay.services.event_types import EventTypeGiven
+from relay.services.sources.models import SourceNew
+
+_ENTRIES: dict[str, type[BaseModel]] = {"endpoints": EndpointNew, "sources": SourceNew, "event_types": EventTypeGiven}
+
+
+def accepted_types(path: Path) -> set[str]:
+    """Return types such as `string` and `number`. The set is empty in free-form JSON, and for an unknown field."""
+    match path:
+        case (_,) | ("schemas", _):
+            return {"object"}
+        case ("settings", "endpoint_defaults", *fields):
+            return set(_types(_schema(EndpointNew), _schema(EndpointNew), fields))
+        case ("settings", *fields):
+            return set(_types(_schema(TenantChange), _schema(TenantChange), fields))
+        case (section, _, *fields) if section in _ENTRIES:
+            return set(_types(_schema(_ENTRIES[section]), _schema(_ENTRIES[section]), fields))
+        case _:
+            return set()
+
+
+@cache
+def _schema(model: type[BaseModel]) -> dict[str, Any]:
+    return model.model_json_schema()
+
+
+def _types(root: dict[str, Any], schema: dict[str, Any], fields: list[str]) -> Iterator[str]:
+    if "$ref" in schema:
+        schema = root["$defs"][schema["$ref"].rpartition("/")[2]]
+    for alternative in schema.get("anyOf", ()):
+        yield from _types(root, alternative, fields)
+    if fields:
+        child = schema.get("properties", {}).get(fields[0]) or schema.get("items") or schema.get("additionalProperties")
+        for each in (child, *schema.get("patternProperties", {}).values()):
+            if isinstance(each, dict):
+                yield from _types(root, each, fields[1:])
+    elif "type" in schema:
+        yield schema["type"]

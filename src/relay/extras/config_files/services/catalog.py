@@ -1,0 +1,146 @@
+"""The `event_types` and `schemas` sections."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from functools import partial
+
+import msgspec
+
+from relay.domain.events.routing import MAX_EVENT_TYPES
+from relay.domain.schemas.name import SchemaName, format_version
+from relay.extras.config_files.services.models import MAX_CONFIG_BYTES, Config, Fields
+from relay.extras.config_files.services.plan import Plan, diff, differing
+from relay.services import event_types, schemas
+from relay.services.context import Context
+from relay.services.event_types import EventTypeGiven, EventTypeShown
+from relay.services.parsing import parse_body
+from relay.store.catalog.event_types import EventTypeStore
+from relay.store.catalog.schemas import MAX_SCHEMAS
+from relay.web.problems import ErrorCode, reject
+
+_PAGE_SIZE = 100
+_MAX_NAMED = 20
+_MAX_LOADED_BYTES = 4 * MAX_CONFIG_BYTES  # Stored schemas can be indented.
+
+
+@dataclass(frozen=True, slots=True)
+class Catalog:
+    """A tenant's catalog entries and schemas. Planning updates them to their state after the apply."""
+
+    entries: dict[str, Fields]
+    schemas: dict[SchemaName, bytes]
+
+    def newest(self) -> dict[str, SchemaName]:
+        """Return each event type's default version."""
+        return {name.type: name for name in sorted(self.schemas, key=lambda name: (name.type, name.number))}
+
+
+async def load_catalog(ctx: Context) -> Catalog:
+    catalog, after, size = Catalog({}, {}), "", 0
+    while page := await ctx.deps.store(EventTypeStore).page(ctx.tenant, after=after, limit=_PAGE_SIZE):
+        after = page[-1].type
+        for row in page:
+            if row.has_entry:
+                catalog.entries[row.type] = EventTypeShown.of(row).model_dump(include=set(EventTypeGiven.model_fields))
+                size = _bounded(size + len(row.entry.description) + len(row.entry.example or b""))
+            for name in (SchemaName(row.type, number) for number in row.numbers):
+                if stored := await ctx.schemas.read(ctx.tenant, name):
+                    catalog.schemas[name] = stored.text
+                    size = _bounded(size + len(stored.text))
+    return catalog
+
+
+async def load_type_names(ctx: Context) -> set[str]:
+    names: set[str] = set()
+    after = ""
+    while page := await ctx.deps.store(EventTypeStore).page(ctx.tenant, after=after, limit=_PAGE_SIZE):
+        after = page[-1].type
+        names.update(row.type for row in page if row.has_entry or row.numbers)
+    return names
+
+
+def _bounded(size: int) -> int:
+    if size > _MAX_LOADED_BYTES:
+        detail = "The catalog and schemas are too large for a configuration file. Manage them individually."
+        raise reject(ErrorCode.LIMIT_REACHED, detail, limit=_MAX_LOADED_BYTES)
+    return size
+
+
+async def plan_event_types(plan: Plan, catalog: Catalog, given: dict[str, Fields], *, prune: bool) -> None:
+    for name in sorted(catalog.entries.keys() - given.keys()) if prune else ():
+        del catalog.entries[name]
+        plan.add("remove", ("event_types", name), partial(event_types.remove_event_type, name=name))
+    for name, fields in given.items():
+        async with plan.checking("event_types", name):
+            event_types.check_name(name)
+            old = catalog.entries.get(name)
+            resolved = plan.resolve_omitted(("event_types", name), fields, old or {}, dict(EventTypeGiven()))
+            entry = parse_body(EventTypeGiven, (old or {}) | resolved)
+            new = catalog.entries[name] = dict(entry)
+            write = partial(event_types.put_event_type, name=name, given=entry)
+            if old is None:
+                plan.add("create", ("event_types", name), write, diff(None, new, fields))
+            elif names := differing(old, new):
+                plan.add("change", ("event_types", name), write, diff(old, new, names))
+    if len(catalog.entries) > MAX_EVENT_TYPES:
+        plan.reject(("event_types",), f"A catalog can have at most {MAX_EVENT_TYPES:,} event types.")
+
+
+async def plan_schemas(ctx: Context, plan: Plan, catalog: Catalog, given: Fields, *, prune: bool) -> None:
+    added: dict[SchemaName, bytes] = {}
+    checked, restored = {}, 0
+    for key, schema in given.items():
+        async with plan.checking("schemas", key):
+            name, text = schemas.read_name(key), msgspec.json.encode(schema)
+            if stored := await ctx.schemas.read_own(ctx.tenant, name):
+                schemas.require_same(name, stored, text)
+            if stored is None or stored.withdrawn_at is not None:
+                checked[name] = await schemas.check_schema(ctx, text)
+                added[name] = text
+                restored += stored is not None
+    if (new := len(added) - restored) and await ctx.schemas.count(ctx.tenant) + new > MAX_SCHEMAS:
+        plan.reject(("schemas",), f"A tenant can have at most {MAX_SCHEMAS:,} schemas, including withdrawn ones.")
+    # Add the newest first and withdraw the oldest first, so that no other version is briefly the default.
+    for name in sorted(added, key=lambda name: (name.type, -name.number)):
+        put = partial(
+            schemas.put_schema,
+            event_type=name.type,
+            version=format_version(name.number),
+            text=added[name],
+            checked=checked[name],
+        )
+        plan.add("create", ("schemas", str(name)), put)
+    for name in [name for name in catalog.schemas if prune and str(name) not in given]:
+        del catalog.schemas[name]
+        plan.proposal.schemas[name] = None
+        withdraw = partial(schemas.withdraw_schema, event_type=name.type, version=format_version(name.number))
+        plan.add("remove", ("schemas", str(name)), withdraw)
+    catalog.schemas.update(added)
+    plan.proposal.schemas.update(added)
+
+
+def warn_of_unlisted_schemas(plan: Plan, catalog: Catalog, config: Config) -> None:
+    """Name the default versions that the file does not list. An older one applies only if a producer selects it.
+
+    A file without `schemas` covers only the event types that it describes.
+    """
+    has_section = "schemas" in config.model_fields_set
+    covered = (name for name in catalog.newest().values() if has_section or name.type in config.event_types)
+    names = [str(name) for name in covered if str(name) not in config.schemas]
+    prune = "--prune" if has_section else "--prune with `schemas: {}`,"
+    plan.warnings += (
+        f"{name} is not in the file, but stays active: Relay still validates events against it. "
+        f"To withdraw it, use {prune} or `relay schemas delete {name}`."
+        for name in names[:_MAX_NAMED]
+    )
+    if len(names) > _MAX_NAMED:
+        plan.warnings.append(f"In all, {len(names):,} schemas that are not in the file stay active.")
+
+
+async def check_examples(ctx: Context, plan: Plan, catalog: Catalog) -> None:
+    newest = catalog.newest()
+    for event_type, entry in catalog.entries.items():
+        if entry["example"] is not None and (name := newest.get(event_type)):
+            example = msgspec.json.encode(entry["example"])
+            plan.warnings += await schemas.example_warnings(ctx, name, catalog.schemas[name], example)

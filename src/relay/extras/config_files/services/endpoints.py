@@ -1,0 +1,435 @@
+"""The `endpoints` section. Endpoints are matched by name. Their state, such as paused, is not configuration."""
+
+from __future__ import annotations
+
+from collections.abc import Set as AbstractSet
+from dataclasses import replace
+from functools import partial
+
+from pydantic_core import to_jsonable_python
+
+from relay.domain.auth.secret import Secret
+from relay.domain.auth.tenants import TenantConfig, TenantKind
+from relay.domain.delivery.headers import PUBLIC_HEADERS, mask_headers
+from relay.domain.delivery.vendor_retries import endpoint_policy
+from relay.domain.egress.export_masking import mask_for_export
+from relay.domain.egress.masking import MASK
+from relay.domain.endpoints.config import (
+    DEFAULT_TRANSPORT,
+    OPTIONS,
+    Endpoint,
+    EndpointConfig,
+    EndpointState,
+    SignatureProfile,
+)
+from relay.domain.endpoints.default_format import usable_defaults
+from relay.domain.endpoints.destination import Destination
+from relay.domain.endpoints.ed25519 import PRIVATE_PREFIX
+from relay.domain.endpoints.flow import MAX_CHECKED, Subscriber
+from relay.domain.endpoints.format_secrets import rotation_warning
+from relay.domain.endpoints.handlers import FIELDS as RULE_FIELDS
+from relay.domain.endpoints.handlers import HandlerDefaults, retry_warnings
+from relay.domain.endpoints.implied_links import named_sources
+from relay.domain.endpoints.operational import OperationalEvents, for_own_endpoint
+from relay.domain.endpoints.own_format import is_same_format
+from relay.domain.endpoints.pinning import can_pin, default_warnings, recovery_warnings
+from relay.domain.endpoints.source_link import follows_secret
+from relay.domain.events.operational import RESERVED_PREFIX, SVIX_PREFIX
+from relay.domain.events.routing import matching_patterns
+from relay.extras.config_files.services import handlers, links
+from relay.extras.config_files.services.models import MAX_ENTRIES, FieldDiff, Fields
+from relay.extras.config_files.services.plan import Plan, diff, differing, with_floats, without_defaults
+from relay.extras.config_files.services.removals import plan_removals
+from relay.extras.config_files.services.secrets import warn_of_endpoint_secret
+from relay.services.context import Context
+from relay.services.endpoints import (
+    access,
+    portal,
+    secret_changes,
+    service,
+    transformation_rules,
+    validation,
+)
+from relay.services.endpoints.auth_models import OAuth2Shown
+from relay.services.endpoints.defaults import defaults_of, with_defaults
+from relay.services.endpoints.handlers import handler_defaults
+from relay.services.endpoints.models import EndpointChange, EndpointNew, Transport, config_fields
+from relay.services.endpoints.rotation import generate_secret, is_rotation, planned_overlap, rotation_for_change
+from relay.services.endpoints.secret_models import SecretGiven
+from relay.services.endpoints.verification import verify_credentials
+from relay.services.endpoints.warnings import endpoint_warnings, operational_warnings, unsigned_warnings
+from relay.services.parsing import invalid_field, parse_body
+from relay.services.preview.proposal import ProposedEndpoint
+from relay.store.endpoints.config import Rotation
+from relay.transports.registry import CREDENTIALS, DRIVERS, option_errors
+from relay.web.problems import ErrorCode, reject
+
+_ED25519 = "ed25519"
+_MASKED_SECRET = {"secret": MASK}
+_SCRIPT_DEFAULTS: dict[str, Fields] = {"transformation": {"variables": {}, "enabled": True}}
+_NULL_IF_OMITTED = ("url", *(option.name for option in OPTIONS if option.default_setting and not option.nullable))
+
+
+async def load_endpoints(ctx: Context, sources: AbstractSet[str] | None = None) -> dict[str, Endpoint]:
+    """Return the endpoints by name. With `sources`, skip the unrelated ones that the warnings would not check."""
+    found: list[Endpoint] = []
+    async for endpoint in service.all_endpoints(ctx, ctx.tenant):
+        if sources is None or len(found) <= MAX_CHECKED or {endpoint.config.name, endpoint.config.source} & sources:
+            found.append(endpoint)
+        if len(found) > MAX_ENTRIES:
+            detail = "The tenant has too many endpoints for a configuration file. Manage them individually."
+            raise reject(ErrorCode.LIMIT_REACHED, detail, limit=MAX_ENTRIES)
+    return {each.config.name: each for each in sorted(found, key=lambda each: each.config.name)}
+
+
+async def export_endpoints(ctx: Context, tenant: TenantConfig, *, brief: bool) -> Fields:
+    exported = {}
+    for name, endpoint in (await load_endpoints(ctx)).items():
+        exported[name] = export_endpoint(endpoint.config)
+        if brief:
+            defaults = _default_fields(ctx, tenant, endpoint.config, exported[name], _is_linked_to_vendor(endpoint))
+            inferred = {"transport": DEFAULT_TRANSPORT}
+            if endpoint.config.source is None and named_sources(endpoint.config):
+                del defaults["source"]  # Without it, the entry would imply a link.
+            exported[name] = without_defaults(exported[name], defaults | inferred)
+        if endpoint.public_key and endpoint.config.signature is SignatureProfile.SVIX:
+            exported[name]["key_type"] = _ED25519
+        await ctx.deps.runtime.sleep(0)  # A large export must not stall other requests.
+    return exported
+
+
+def export_endpoint(config: EndpointConfig) -> Fields:
+    """Return the fields that would create the endpoint, with possible credentials masked."""
+    headers = {
+        name: MASK if value and name.lower() not in PUBLIC_HEADERS else value for name, value in config.headers.items()
+    }
+    shown = config_fields(replace(config, headers=headers), full_url=False)
+    if config.transformation:
+        shown["transformation"] = shown["transformation"].model_dump(exclude={"revision"})
+    driver = DRIVERS[config.transport]
+    if driver.is_webhook:
+        shown["url"] = mask_for_export(config.url)
+    if config.oauth2:
+        shown["oauth2"] = shown["oauth2"].model_copy(update={"token_url": mask_for_export(config.oauth2.token_url)})
+    if driver.has_token:
+        shown |= _MASKED_SECRET  # Relay cannot generate a chat's token.
+    fields = {name: shown[name] for name in EndpointNew.model_fields if name in shown and name != "name"}
+    unsupported = {name for name, _ in option_errors(driver, fields)}
+    unsupported |= CREDENTIALS.keys() - {each.name for each in driver.credentials}
+    return {name: to_jsonable_python(value) for name, value in fields.items() if name not in unsupported}
+
+
+async def plan_endpoints(
+    ctx: Context,
+    plan: Plan,
+    tenant: TenantConfig,
+    existing: dict[str, Endpoint],
+    given: dict[str, Fields],
+    types: set[str],
+    *,
+    prune: bool,
+) -> None:
+    """Plan removals last, so that no event is unrouted while one endpoint replaces another."""
+    plan.endpoint_ids = {name: each.id for name, each in existing.items()}
+    pruned = sorted(existing.keys() - given.keys()) if prune else []
+    # A very large plan can fail between transactions. A tenant over its limit must not keep growing that way.
+    replacing = len(pruned) if len(existing) <= (tenant.max_endpoints or 0) else 0
+    patterns = {pattern for each in types for pattern in matching_patterns(each)}
+    has_events = tenant.operational_events or tenant.kind is TenantKind.ORGANIZATION
+    events = OperationalEvents.ON if has_events else OperationalEvents.OFF
+    uids = {each.config.uid: name for name, each in existing.items()}
+    for name, entry in given.items():
+        async with plan.checking("endpoints", name):
+            fields = _resolve_key_type(ctx, with_floats(entry), existing.get(name))
+            if fields.setdefault("name", name) != name:
+                raise invalid_field("name", "The entry's key is the endpoint's name. Remove this field.")
+            overlap = parse_body(SecretGiven, {"overlap_seconds": fields.pop("overlap_seconds", None)}).overlap_seconds
+            if overlap is not None and fields.get("secret") in (None, MASK):
+                plan.warnings.append(f"{name}: `overlap_seconds` has no effect without `secret`. Add the secret.")
+            if name in existing:
+                config = await _plan_change(ctx, plan, tenant, existing[name], fields, overlap=overlap)
+            else:
+                config = await _plan_creation(ctx, plan, tenant, fields, replacing)
+            await verify_credentials(ctx, existing[name].config if name in existing else None, config)
+            if config.uid is not None and uids.setdefault(config.uid, name) != name:
+                raise service.UidTaken
+            plan.proposal.endpoints.append(ProposedEndpoint(existing.get(name), config))
+            plan.subscribers[name] = Subscriber.of(
+                config, existing[name].state if name in existing else EndpointState.ACTIVE
+            )
+            plan.warnings += (
+                f"{name}: {each}" for each in endpoint_warnings(config) + operational_warnings(config, events)
+            )
+            if config.source in plan.vendors and (name not in existing or config.retry != existing[name].config.retry):
+                policy = endpoint_policy(ctx.deps.limits.retry, config)
+                plan.warnings += (f"{name}: {each}" for each in retry_warnings(policy.for_vendors or policy))
+            plan.warnings += (
+                f"{name}: {each} matches no event type in the catalog. Check its spelling."
+                for each in config.event_types
+                if patterns
+                and config.source not in plan.vendors
+                and each not in patterns
+                and not each.startswith((RESERVED_PREFIX, SVIX_PREFIX))
+            )
+    for name in () if prune else sorted(existing.keys() - given.keys()):
+        async with plan.checking("endpoints", name):
+            _plan_unlisted(plan, existing[name])
+    total = len(existing.keys() | given.keys())
+    if tenant.max_endpoints is not None and total > max(tenant.max_endpoints + replacing, len(existing)):
+        plan.reject(("endpoints",), f"The tenant's max_endpoints is {tenant.max_endpoints}. Remove an endpoint first.")
+    await plan_removals(ctx.client, plan, [existing[name] for name in pruned])
+
+
+def _plan_unlisted(plan: Plan, endpoint: Endpoint) -> None:
+    """Keep an endpoint that the file does not list. Its types follow its source's prefix."""
+    config = endpoint.config
+    fields = links.following_fields(plan, config, config.source)
+    if fields and (names := differing(old := export_endpoint(config), fields)):
+        change = parse_body(EndpointChange, fields)
+        write = partial(service.change_endpoint, endpoint_id=endpoint.id, change=change)
+        plan.add("change", ("endpoints", config.name), write, diff(old, fields, names))
+        config = replace(config, **validation.given_fields(change))
+    plan.proposal.endpoints.append(ProposedEndpoint(endpoint, config))
+    plan.subscribers[config.name] = Subscriber.of(config, endpoint.state)
+
+
+def _resolve_key_type(ctx: Context, entry: Fields, current: Endpoint | None) -> Fields:
+    """Remove `key_type`, and generate the private key that it asks for if the endpoint would have none."""
+    fields = dict(entry)
+    if (key_type := fields.pop("key_type", None)) is None:
+        return fields
+    if key_type != _ED25519 or fields.get("signature") != SignatureProfile.SVIX:
+        raise invalid_field("key_type", "The only key type is ed25519, with `signature: svix`. Otherwise, omit it.")
+    if fields.get("secret") not in (None, MASK):
+        if not str(fields["secret"]).startswith(PRIVATE_PREFIX):
+            raise invalid_field("secret", "The key type ed25519 needs a whsk_ key. Remove `secret` or `key_type`.")
+    elif current is None or current.public_key is None:
+        fields["secret"] = generate_secret(ctx, ed25519=True).expose()
+    return fields
+
+
+async def _plan_creation(
+    ctx: Context, plan: Plan, tenant: TenantConfig, fields: Fields, replacing: int
+) -> EndpointConfig:
+    if fields.get("secret") == MASK:
+        raise invalid_field("secret", f"A new endpoint has no stored value for {MASK}. Set the real secret.")
+    new, config = _read_new(ctx, tenant, fields)
+    await transformation_rules.check_given(ctx, None, new.transformation)
+    access.check_operator_fields(ctx, config)
+    secret = validation.read_secret(new)
+    implied = links.implied_link(plan, config, secret) if links.LINK_FIELDS.isdisjoint(fields) else {}
+    if DRIVERS[config.transport].is_webhook and implied.get("source", config.source) in plan.vendors:
+        implied |= handlers.new_rules(_handler_defaults(ctx, tenant), fields)
+    if "channels" not in fields:
+        implied |= _default_channels(plan, tenant, replace(config, source=implied.get("source", config.source)))
+    if implied:
+        fields = fields | implied
+        new, config = _read_new(ctx, tenant, fields)
+    links.check_link(plan, fields, None, config)
+    links.check_conflicts(plan, fields, None, config)
+    links.check_secret(plan, fields, config, secret)
+    shares_secret = DRIVERS[config.transport].signs and config.signature is not SignatureProfile.ED25519
+    if config.source and config.sign_as_vendor:
+        vendor = plan.vendors.get(config.source)
+        if vendor and vendor.secret is None and follows_secret(config, vendor):
+            plan.warnings.append(f"{config.name} gets the secret of the source {vendor.name} once that secret is set.")
+    elif secret is None and shares_secret:
+        command = "secret" if ctx.is_organization else "rotate-secret"
+        plan.warnings.append(f"{config.name} has no `secret`, so Relay generates one. Use `relay endpoints {command}`.")
+    shown = export_endpoint(config) | _MASKED_SECRET
+    names = [name for name in fields if name in shown]
+    new = new.model_copy(update={"channels": list(config.channels)})  # The write may not see the planned sources.
+    create = partial(service.create_endpoint, new=new, replacing=replacing)
+    plan.add("create", ("endpoints", config.name), create, diff(None, shown, names))
+    return config
+
+
+def _default_channels(plan: Plan, tenant: TenantConfig, config: EndpointConfig) -> Fields:
+    channels, endpoint = (tenant.endpoint_defaults or {}).get("channels"), Subscriber.of(config)
+    if not channels or not can_pin(endpoint, plan.sources.values()):
+        return {}
+    plan.warnings += (f"{config.name}: {each}" for each in default_warnings(endpoint, plan.sources.values()))
+    return {"channels": channels}
+
+
+def _read_new(ctx: Context, tenant: TenantConfig, fields: Fields) -> tuple[EndpointNew, EndpointConfig]:
+    new = parse_body(EndpointNew, fields)
+    new = with_defaults(for_own_endpoint(defaults_of(ctx.deps, tenant), new.event_types), new)
+    return new, validation.read_new(ctx, new)
+
+
+def _is_linked_to_vendor(endpoint: Endpoint) -> bool:
+    return endpoint.config.source is not None and endpoint.has_vendor_source
+
+
+def _handler_defaults(ctx: Context, tenant: TenantConfig) -> HandlerDefaults:
+    return handler_defaults(ctx, defaults_of(ctx.deps, tenant))
+
+
+async def _plan_change(
+    ctx: Context, plan: Plan, tenant: TenantConfig, endpoint: Endpoint, fields: Fields, *, overlap: float | None
+) -> EndpointConfig:
+    old, secret = endpoint.config, fields.pop("secret", None)
+    if fields.pop("transport", old.transport) != old.transport:
+        raise invalid_field("transport", "An endpoint's transport cannot change. Add an endpoint with another name.")
+    # Where only a new endpoint accepts null, it means the same as omitting the field.
+    fields = {name: value for name, value in fields.items() if value is not None or name not in _NULL_IF_OMITTED}
+    fields = _resolve_omitted(ctx, plan, tenant, endpoint, fields)
+    requested = parse_body(EndpointChange, fields)
+    if requested.headers:
+        fields["headers"] = _with_plain_values(requested.headers, old)
+        requested = parse_body(EndpointChange, fields)
+    validation.check_change(ctx.deps, requested)
+    new = (await portal.read_change(ctx, endpoint, requested))(old)
+    new = replace(new, hmac=old.hmac) if is_same_format(old.hmac, new.hmac) else new
+    stopped = links.check_conflicts(plan, fields, old, new)
+    fields, new = fields | stopped, replace(new, **stopped)
+    plan.warnings += (f"{old.name}: {each}" for each in unsigned_warnings(old, new))
+    has_default = bool((tenant.endpoint_defaults or {}).get("channels"))
+    warnings = recovery_warnings(Subscriber.of(old, endpoint.state), new.channels, has_default=has_default)
+    plan.warnings += (f"{old.name}: {each}" for each in warnings)
+    visible = differing(export_endpoint(old), export_endpoint(new))
+    given = None if secret in (None, MASK) else parse_body(SecretGiven, {"secret": secret, "overlap_seconds": overlap})
+    supplied = None if given is None else validation.read_rotation(new, given)
+    links.check_link(plan, fields, old, new)
+    links.check_secret(plan, fields, new, supplied)
+    links.check_signing(plan, old, new, supplied)
+    rotation, rotated = None, diff(_MASKED_SECRET, _MASKED_SECRET, ["secret"])
+    if names := [name for name in fields if name in visible or _value(old, name) != _value(new, name)]:
+        if {"signature", "hmac"}.intersection(names) and DRIVERS[old.transport].signs:
+            rotation = await _rotation_for_format(ctx, plan, endpoint, new, supplied, overlap)
+        # `adaptive_concurrency` can replace `max_in_flight`. Send the file's value with it, or show the new one.
+        sent = {*names, "max_in_flight"} if "adaptive_concurrency" in names else set(names)
+        if "source" in names:  # Becoming a handler would replace the rules that are not sent.
+            sent |= set(RULE_FIELDS)
+        change = parse_body(EndpointChange, {name: fields[name] for name in fields.keys() & (sent | links.LINK_FIELDS)})
+        becomes_adaptive = new.adaptive_concurrency and not old.adaptive_concurrency
+        if becomes_adaptive and new.max_in_flight == old.max_in_flight < ctx.deps.limits.max_in_flight:
+            plan.warnings.append(f"{old.name} keeps `max_in_flight: {old.max_in_flight}`. Raise it to allow growth.")
+        names += (name for name in ("max_in_flight", "sign_as_vendor") if name in visible and name not in names)
+        write = partial(service.change_endpoint, endpoint_id=endpoint.id, change=change, secret=supplied)
+        plan.add(
+            "change", ("endpoints", old.name), write, _diff_endpoint(old, new, names) + (rotated if rotation else [])
+        )
+    if given and not rotation:
+        await _plan_rotation(ctx, plan, endpoint, new, given)
+    elif rotation and (old.hmac or new.hmac) and not rotation.overlap_seconds:
+        plan.warnings.append(f"{old.name}: The old secret does not fit the new format, so it stops signing at once.")
+    return new
+
+
+async def _rotation_for_format(
+    ctx: Context, plan: Plan, endpoint: Endpoint, new: EndpointConfig, supplied: Secret | None, overlap: float | None
+) -> Rotation | None:
+    """Return the rotation that a new `signature` or `hmac` includes, if any, and warn about its effects."""
+    current = await _read_destination(ctx, endpoint)
+    if rotation := rotation_for_change(ctx, current, new, supplied):
+        if overlap not in (None, rotation.overlap_seconds):
+            raise invalid_field("overlap_seconds", "This change of signature decides the overlap. Omit the field.")
+        await warn_of_endpoint_secret(ctx, plan, endpoint, current, new, rotation.secret, rotation.overlap_seconds)
+    return rotation
+
+
+async def _plan_rotation(ctx: Context, plan: Plan, endpoint: Endpoint, new: EndpointConfig, given: SecretGiven) -> None:
+    current, secret = await _read_destination(ctx, endpoint), validation.read_rotation(new, given)
+    if not is_rotation(current, secret, given.overlap_seconds):
+        return
+    overlap = planned_overlap(ctx, current, new, secret, given.overlap_seconds)
+    rotate = partial(secret_changes.rotate_secret, endpoint_id=endpoint.id, given=given, overlap_seconds=overlap)
+    plan.add("change", ("endpoints", new.name), rotate, diff(_MASKED_SECRET, _MASKED_SECRET, ["secret"]))
+    if secret is not None:
+        await warn_of_endpoint_secret(ctx, plan, endpoint, current, new, secret, overlap)
+    if warning := rotation_warning(
+        new.signature, new.hmac, overlap, is_overlapping=current.previous_secret is not None
+    ):
+        remedy = " If the receiver already has the new secret, add `overlap_seconds: 0`." if overlap else ""
+        plan.warnings.append(f"{new.name}: {warning}{remedy}")
+
+
+def _resolve_omitted(ctx: Context, plan: Plan, tenant: TenantConfig, endpoint: Endpoint, entry: Fields) -> Fields:
+    """Report or reset the omitted fields in which the endpoint differs from a new one, and add those that follow."""
+    old, source = endpoint.config, entry.get("source", endpoint.config.source)
+    is_vendors = isinstance(source, str) and source in plan.vendors
+    following = links.following_fields(plan, old, source)
+    current, parts, rules = export_endpoint(old) | following, dict(_SCRIPT_DEFAULTS), {}
+    defaults = _default_fields(ctx, tenant, old, entry, is_vendors)
+    if endpoint.public_key:
+        defaults.pop("hmac", None)
+    if "adaptive_concurrency" in entry and validation.has_default_in_flight(ctx.deps, old):
+        current["max_in_flight"] = defaults["max_in_flight"]  # The change itself moves the limit.
+    if entry.get("source") is None:
+        defaults = {name: each for name, each in defaults.items() if name not in links.LINK_FIELDS}
+    if is_vendors and DRIVERS[old.transport].is_webhook:
+        was_handler = _is_linked_to_vendor(endpoint) or source == old.source
+        starting = _handler_defaults(ctx, tenant)
+        rules = handlers.changed_rules(starting, entry, old, was_handler=was_handler, resets=plan.resets_omitted)
+        if "source" in entry and entry.get("retry") and "preset" not in entry["retry"]:
+            parts["retry"] = handlers.new_rules(starting, entry)["retry"]
+    return following | plan.resolve_omitted(("endpoints", old.name), rules | entry, current, defaults, parts) | rules
+
+
+def _default_fields(
+    ctx: Context, tenant: TenantConfig, old: EndpointConfig, fields: Fields, has_vendor: bool
+) -> Fields:
+    """Return the optional fields of a new endpoint of the same kind."""
+    driver = DRIVERS[old.transport]
+    given: Fields = {"transport": Transport(old.transport)}
+    chosen = {"sign_as_vendor": old.sign_as_vendor, **fields, "metadata": old.metadata}
+    types = fields.get("event_types")
+    defaults = for_own_endpoint(defaults_of(ctx.deps, tenant), types if isinstance(types, list) else old.event_types)
+    inherited = usable_defaults(defaults, chosen, is_webhook=driver.is_webhook)
+    blank = with_defaults(inherited, EndpointNew.model_construct(**given))
+    url = fields.get("url")
+    values = {**driver.defaults_for(url if isinstance(url, str) else old.url), **validation.given_fields(blank)}
+    adaptive = fields.get("adaptive_concurrency", values.get("adaptive_concurrency")) is True
+    in_flight = validation.default_in_flight(ctx.deps, adaptive=adaptive)
+    if has_vendor and DRIVERS[old.transport].is_webhook:
+        values |= _handler_defaults(ctx, tenant).rules
+    initial: Fields = {"name": old.name, "url": old.url, "max_in_flight": in_flight, **values}
+    required = {"url", "secret", "transport", *(each.name for each in driver.required_credentials)}
+    if defaults.get("channels") and not has_vendor:
+        required.add("channels")  # A reset would send the receiver another version of its payloads.
+    return {name: each for name, each in export_endpoint(EndpointConfig(**initial)).items() if name not in required}
+
+
+def _value(config: EndpointConfig, field: str) -> object:
+    return config.credentials.get(field) if field in CREDENTIALS else getattr(config, field)
+
+
+def _diff_endpoint(old: EndpointConfig, new: EndpointConfig, names: list[str]) -> list[FieldDiff]:
+    """List the parts of a credential separately, so that hiding a secret does not hide a change beside it."""
+    before, after = export_endpoint(old), export_endpoint(new)
+    objects = [name for name in ("oauth2", *CREDENTIALS) if before.get(name) and after.get(name)]
+    found = diff(before, after, (name for name in names if name not in objects))
+    for name in objects:
+        stored, given = (_parts(name, _unmasked(each, name)) for each in (old, new))
+        changed = [part for part in stored | given if stored.get(part) != given.get(part)]
+        found += diff(_parts(name, before[name]), _parts(name, after[name]), changed)
+    return found
+
+
+def _unmasked(config: EndpointConfig, credential: str) -> Fields:
+    if values := config.credentials.get(credential):
+        return {**values.plain, **values.secrets}
+    return {name: getattr(config.oauth2, name) for name in OAuth2Shown.model_fields}
+
+
+def _parts(prefix: str, fields: Fields) -> Fields:
+    """Flatten an object to names such as `oauth2.params.audience`."""
+    parts: Fields = {}
+    for name, value in fields.items():
+        parts |= _parts(f"{prefix}.{name}", value) if isinstance(value, dict) else {f"{prefix}.{name}": value}
+    return parts
+
+
+def _with_plain_values(headers: dict[str, str], stored: EndpointConfig) -> dict[str, str]:
+    """Restore the values that only an export masks. An update would store their masks literally."""
+    shown = {name.lower(): value for name, value in mask_headers(stored.headers).items()}
+    return {name: shown.get(name.lower(), MASK) if value == MASK else value for name, value in headers.items()}
+
+
+async def _read_destination(ctx: Context, endpoint: Endpoint) -> Destination:
+    found = (await ctx.deps.destinations.read([endpoint.id])).get(endpoint.id)
+    if not isinstance(found, Destination):
+        raise invalid_field(None, "The endpoint's stored secrets cannot be read. Run `relay doctor`.")
+    return found

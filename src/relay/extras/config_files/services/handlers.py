@@ -1,0 +1,58 @@
+"""Spell out a handler's delivery rules in its entry, so that the plan shows what will be stored."""
+
+from __future__ import annotations
+
+from pydantic_core import to_jsonable_python
+
+from relay.domain.endpoints.config import EndpointConfig
+from relay.domain.endpoints.handlers import FIELDS, PLAIN_RULES, HandlerDefaults, Rules, rules_of
+from relay.extras.config_files.services.models import Fields
+from relay.services.endpoints import validation
+from relay.services.endpoints.models import EndpointChange
+from relay.services.parsing import parse_body
+
+
+def new_rules(defaults: HandlerDefaults, entry: Fields) -> Fields:
+    """Return all of a new handler's rules. An entry without `source` was written for 0.4.0."""
+    given = _given(entry)
+    is_literal = "source" in entry and not _is_ordinary_export(entry)
+    return _as_json(defaults.override(defaults.rules, given) if is_literal else _from_older_entry(defaults, given))
+
+
+def changed_rules(
+    defaults: HandlerDefaults, entry: Fields, old: EndpointConfig, *, was_handler: bool, resets: bool
+) -> Fields:
+    """Return the rules that the entry sets, and those that the endpoint gains by becoming a handler."""
+    given, stored = _given(entry), rules_of(old)
+    if was_handler and given == stored:
+        return _as_json(given)  # An unchanged export is no change, even before a dispatcher has stored the rules.
+    current = defaults.starting_rules(stored, was_handler=was_handler)
+    if _is_ordinary_export(entry):
+        return _as_json(_from_older_entry(defaults, given))
+    if "source" not in entry and _from_older_entry(defaults, given) == current:
+        # The handler still has the rules that this entry gave it in 0.4.0, so the omitted ones have not drifted.
+        given = current | {name: each for name, each in given.items() if name != "retry"}
+    rules = defaults.override(defaults.rules if resets else current, given)
+    return _as_json({name: rules[name] for name in FIELDS if name in given or current[name] != getattr(old, name)})
+
+
+def _is_ordinary_export(entry: Fields) -> bool:
+    """Return whether the entry was exported before the endpoint was a handler, such as by 0.4.0.
+
+    It lists an ordinary endpoint's defaults, which did not apply to vendors' events and must not start to.
+    """
+    return entry.keys() >= set(FIELDS) and ("source" not in entry or entry["retry"] is None)
+
+
+def _from_older_entry(defaults: HandlerDefaults, given: Rules) -> Fields:
+    return defaults.from_older_release(
+        {name: given.get(name, defaults.inherited.get(name, PLAIN_RULES[name])) for name in FIELDS}
+    )
+
+
+def _given(entry: Fields) -> Fields:
+    return validation.given_fields(parse_body(EndpointChange, {name: entry[name] for name in FIELDS if name in entry}))
+
+
+def _as_json(rules: Rules) -> Fields:
+    return {name: to_jsonable_python(each) for name, each in rules.items()}

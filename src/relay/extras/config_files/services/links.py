@@ -1,0 +1,170 @@
+"""Connect a file's endpoints to its sources, which are planned first.
+
+A source's `forward_to` becomes an ordinary entry of `endpoints`. An entry that omits `source` keeps it, even with
+`reset_omitted`, because the endpoint would otherwise get every source's events.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Container, Mapping
+from dataclasses import replace
+
+from relay.domain.auth.secret import Secret
+from relay.domain.endpoints.config import Endpoint, EndpointConfig
+from relay.domain.endpoints.implied_links import (
+    IGNORED_METADATA,
+    SECRET_SOURCE,
+    with_requested_link,
+    without_implied_link,
+)
+from relay.domain.endpoints.source_link import follows_secret, forwarding_fields, with_prefix
+from relay.domain.endpoints.vendor_conflicts import added_conflicts, describe_conflict, find_conflicts
+from relay.extras.config_files.services.models import Fields
+from relay.extras.config_files.services.plan import Plan
+from relay.services.context import Context
+from relay.services.endpoints.source_rules import NEEDS_NEW_SECRET
+from relay.services.parsing import invalid_field
+from relay.services.sources.forwarding import FORMER_HANDLER
+from relay.transports.registry import WEBHOOKS
+
+LINK_FIELDS = frozenset({"source", "sign_as_vendor"})
+
+
+async def expand_forwarding(
+    plan: Plan, sources: Mapping[str, Fields], given: dict[str, Fields], existing: Mapping[str, Endpoint]
+) -> dict[str, Fields]:
+    """Return the file's endpoints with those of `forward_to`. An entry of the same name adds options to one."""
+    entries = dict(given)
+    for source, fields in sources.items():
+        if (url := fields.get("forward_to")) is None or source in plan.invalid_sources:
+            continue
+        async with plan.checking("sources", source):
+            if source not in plan.vendors:
+                raise invalid_field("forward_to", "This needs a provider. Add an endpoint with this `source` instead.")
+            if not isinstance(url, str):
+                raise invalid_field("forward_to", "Give one URL. List other handlers under `endpoints`, with `source`.")
+            name = source if source in given else _handler_name(source, url, existing)
+            implied = forwarding_fields(source, plan.vendors[source].provider, url) | {"name": name}
+            entries[name] = _merged(implied, entries.get(name, {}), existing.get(name))
+            plan.origins["endpoints", name, *(["url"] if name in given else [])] = ("sources", source, "forward_to")
+    return entries
+
+
+def _handler_name(source: str, url: str, existing: Mapping[str, Endpoint]) -> str:
+    """Return the source's name, unless its handler at this URL has another one."""
+    names = [name for name, each in existing.items() if (each.config.source, each.config.url) == (source, url)]
+    return names[0] if names and source not in names else source
+
+
+def _merged(implied: Fields, entry: Fields, current: Endpoint | None) -> Fields:
+    name = implied["name"]
+    for field in ("url", "source", "sign_as_vendor"):
+        if entry.get(field, implied[field]) != implied[field]:
+            raise invalid_field("forward_to", f"The endpoint {name} sets another `{field}`. Remove one or the other.")
+    if current is None:
+        return implied | entry
+    if current.config.source != implied["source"] and "source" not in entry:
+        detail = f"The endpoint {name} does not have this source. Rename it, or set its `source` under `endpoints`."
+        raise invalid_field("forward_to", detail)
+    # A handler may already verify the profile that it has.
+    is_kept = implied.get("signature") != current.config.signature
+    return {field: each for field, each in implied.items() if not (is_kept and field == "signature")} | entry
+
+
+def implied_link(plan: Plan, config: EndpointConfig, secret: Secret | None) -> Fields:
+    """Return the link of a new entry that is written as in 0.4.0, which had neither of the `LINK_FIELDS`.
+
+    The metadata counts only if this file also decides the source's secret, which 0.4.0 then gave to the endpoint.
+    """
+    linked, asked = with_requested_link(config, secret, plan.vendors, WEBHOOKS), config.metadata.get(SECRET_SOURCE)
+    if linked.source is None and asked in plan.supplied_secrets:
+        trusted = with_requested_link(replace(config, source=asked), secret, plan.vendors, WEBHOOKS)
+        linked = trusted if trusted.sign_as_vendor else linked
+    if asked is not None and not linked.sign_as_vendor:
+        plan.warnings.append(f"{config.name}: {IGNORED_METADATA}")
+    return (
+        {} if linked.source not in plan.sources else {"source": linked.source, "sign_as_vendor": linked.sign_as_vendor}
+    )
+
+
+def following_fields(plan: Plan, old: EndpointConfig, source: object) -> Fields:
+    """Return the fields that change along with an endpoint's source or its prefix, unless the file sets them."""
+    if old.source is None or source is None:
+        return {}
+    if source != old.source:
+        moved = without_implied_link(old, old.source)
+        return {"filter": moved.filter, "metadata": moved.metadata}
+    if old.source not in plan.changed_prefixes:
+        return {}
+    return {"event_types": list(with_prefix(old.event_types, *plan.changed_prefixes[old.source]))}
+
+
+def check_link(plan: Plan, fields: Fields, old: EndpointConfig | None, new: EndpointConfig) -> None:
+    """Reject a link to a source that will not exist, or that has no vendor to sign as."""
+    if old is not None and old.source is not None and new.source is None:
+        plan.warnings.append(f"{new.name} loses `source: {old.source}`, so it can get the events of every source.")
+    if new.source is None or new.source in plan.invalid_sources:
+        return
+    if old is not None and new.source == old.source and new.sign_as_vendor <= old.sign_as_vendor:
+        if "source" not in fields:
+            plan.warnings.append(f"{new.name} keeps `source: {new.source}`, which the file omits. Export it again.")
+    elif new.source not in plan.sources:
+        raise invalid_field("source", f"No source is named {new.source}. Add it under `sources`.")
+    elif new.sign_as_vendor and new.source not in plan.vendors:
+        raise invalid_field("sign_as_vendor", f"The source {new.source} has no provider. Turn this option off.")
+
+
+def check_conflicts(plan: Plan, fields: Fields, old: EndpointConfig | None, new: EndpointConfig) -> Fields:
+    """Warn about settings that conflict with the vendor's signature, and return any field that resolves them."""
+    vendor = plan.vendors.get(new.source or "")
+    if vendor is None or not new.sign_as_vendor:
+        return {}
+    options = plan.vendor_options.get(vendor.name)
+    added = added_conflicts(old, new, options, vendor.secret) if old and LINK_FIELDS.isdisjoint(fields) else []
+    for each in added or find_conflicts(new, options, vendor.secret):
+        plan.warnings.append(f"{new.name}: {describe_conflict(each, is_signing=not added)}")
+    return {"sign_as_vendor": False} if added else {}
+
+
+def check_signing(plan: Plan, old: EndpointConfig, new: EndpointConfig, supplied: Secret | None) -> None:
+    """Warn if Relay will replace an endpoint's copy of the vendor's secret with one that the user has not seen."""
+    followed, follows = (follows_secret(each, plan.vendors.get(each.source or "")) for each in (old, new))
+    if followed and not follows and supplied is None and (new.source != old.source or not new.sign_as_vendor):
+        plan.warnings.append(f"{new.name}: {NEEDS_NEW_SECRET}")
+
+
+def check_secret(plan: Plan, fields: Fields, config: EndpointConfig, secret: Secret | None) -> None:
+    """Reject another secret for an endpoint that signs with its source's. A file for 0.4.0 only gets a warning."""
+    vendor = plan.vendors.get(config.source or "")
+    if vendor is None or vendor.secret is None or secret in (None, vendor.secret) or not follows_secret(config, vendor):
+        return
+    if not LINK_FIELDS.isdisjoint(fields):
+        detail = f"The profile {config.signature} signs with the source's secret. Omit `secret`, or change `signature`."
+        raise invalid_field("secret", detail)
+    plan.warnings.append(f"{config.name} has another `secret` than {vendor.name}, so it stops signing as the vendor.")
+
+
+async def warn_of_adoptions(
+    ctx: Context, plan: Plan, old_sources: Container[str], existing: dict[str, Endpoint]
+) -> None:
+    """Name the handlers whose deleted source the file creates again. Only the write compares the two sources."""
+    for name, each in existing.items():
+        source = each.config.source or ""
+        if source not in plan.sources or source in old_sources:
+            continue
+        if source not in plan.vendors:
+            if each.config.transport in WEBHOOKS and await ctx.sources.was_vendor_source(ctx.tenant, source):
+                plan.warnings.append(f"{name}: {FORMER_HANDLER}")
+        elif each.config.sign_as_vendor:
+            plan.warnings.append(
+                f"{name}: Its source is created again. With another secret, it no longer gets the earlier events. "
+                "With another provider, Relay may turn off `sign_as_vendor`."
+            )
+
+
+def fold_forwarding(sources: Fields, endpoints: Fields) -> None:
+    """Replace each endpoint of a brief export with its source's `forward_to`, if that says the same."""
+    for name, source in sources.items():
+        entry = {"name": name, **endpoints.get(name, {})}
+        if "provider" in source and entry == forwarding_fields(name, source["provider"], entry.get("url", "")):
+            source["forward_to"] = endpoints.pop(name)["url"]

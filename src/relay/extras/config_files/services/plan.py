@@ -1,0 +1,146 @@
+"""Collect the changes that a configuration needs, and its errors, before anything is written."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
+from contextlib import asynccontextmanager
+from dataclasses import dataclass, field
+from datetime import datetime
+from decimal import Decimal
+from itertools import count
+from typing import Any
+from uuid import UUID
+
+import msgspec
+
+from relay.domain.endpoints.flow import Producer, Subscriber
+from relay.domain.endpoints.source_link import VendorSecret
+from relay.domain.runtime import Runtime
+from relay.domain.vendors.options import VendorOptions
+from relay.extras.config_files.services.models import Action, ConfigDiff, ConfigOmission, FieldDiff, Fields
+from relay.services.context import Client
+from relay.services.parsing import invalid_field
+from relay.services.preview.proposal import Proposal
+from relay.web.problems import MAX_FIELD_ERRORS, FieldError, ProblemError, invalid, pointer
+
+Write = Callable[[Client], Awaitable[object]]
+Path = tuple[str, ...]
+
+_MAX_FLOATS = 2_500
+"""Converting floats blocks the event loop. No valid endpoint or settings section has this many."""
+
+
+@dataclass(slots=True)
+class Plan:
+    """The steps of one apply. Each writes through an ordinary use case, which authorizes and audits it."""
+
+    runtime: Runtime
+    resets_omitted: bool
+    omitted: list[ConfigOmission] = field(default_factory=list)
+    endpoint_ids: dict[str, UUID] = field(default_factory=dict)
+    final_checks: list[Write] = field(default_factory=list)  # They run after the commit, and add warnings.
+    steps: list[tuple[ConfigDiff, Write]] = field(default_factory=list)
+    warnings: list[str] = field(default_factory=list)
+    errors: list[FieldError] = field(default_factory=list)
+    proposal: Proposal = field(default_factory=Proposal)  # It also lists the unchanged endpoints.
+    # The tenant's sources and endpoints after the apply.
+    sources: dict[str, Producer] = field(default_factory=dict)
+    vendors: dict[str, VendorSecret] = field(default_factory=dict)
+    vendor_options: dict[str, VendorOptions | None] = field(default_factory=dict)
+    subscribers: dict[str, Subscriber] = field(default_factory=dict)
+    changed_prefixes: dict[str, tuple[str, str]] = field(default_factory=dict)  # The old and new one, by source.
+    supplied_secrets: set[str] = field(default_factory=set)  # The sources whose secrets this file sets or leaves unset.
+    invalid_sources: set[str] = field(default_factory=set)
+    outside_secret_changes: dict[str, datetime] | None = None  # Read from the audit log when a secret first differs.
+    # Where the file has the shorthand that an entry or a field comes from. Errors point there.
+    origins: dict[Path, Path] = field(default_factory=dict)
+
+    def add(self, action: Action, path: Path, write: Write, fields: Iterable[FieldDiff] = ()) -> None:
+        self.steps.append((ConfigDiff(action=action, path=list(path), fields=list(fields)), write))
+
+    def add_warnings(self, warnings: Iterable[str]) -> None:
+        """Add a write's warnings once, even if its transaction is repeated."""
+        self.warnings += [each for each in warnings if each not in self.warnings]
+
+    def resolve_omitted(
+        self, path: Path, given: Fields, current: Fields, defaults: Fields, parts: dict[str, Fields] | None = None
+    ) -> Fields:
+        """Report or reset the omitted fields that differ from `defaults`, and return the fields to apply.
+
+        `parts` has the defaults inside the objects that a change merges instead of replacing.
+        """
+        resets = _resets(given, current, defaults)
+        names = list(resets)
+        for name, inner in (parts or {}).items():
+            if isinstance(given.get(name), dict) and current.get(name):
+                found = _resets(given[name], current[name], inner)
+                resets[name] = given[name] | found
+                names += (f"{name}.{part}" for part in found)
+        if self.resets_omitted:
+            return given | resets
+        if names:
+            self.omitted.append(ConfigOmission(path=list(path), fields=names))
+        return given
+
+    def reject(self, path: Path, detail: str) -> None:
+        self.errors.append(FieldError(pointer("config", *path), detail))
+
+    @asynccontextmanager
+    async def checking(self, *path: str) -> AsyncIterator[None]:
+        """Record a rejection in the `with` block as errors under `path`, so that later entries are checked too."""
+        if len(self.errors) >= MAX_FIELD_ERRORS:
+            raise invalid(self.errors)
+        await self.runtime.sleep(0)  # A large configuration must not stall other requests.
+        try:
+            yield
+        except ProblemError as error:
+            if error.problem.kind.status >= 500:
+                raise
+            listed: Any = error.problem.extra.get("errors") or [{"pointer": "", "detail": error.problem.detail}]
+            self.errors += (FieldError(self._locate(path, each["pointer"]), each["detail"]) for each in listed)
+
+    def _locate(self, path: Path, inner: str) -> str:
+        origin = self.origins.get(path) or self.origins.get((*path, inner.removeprefix("/")))
+        return pointer("config", *origin) if origin else pointer("config", *path) + inner
+
+
+def without_defaults(fields: Fields, defaults: Fields) -> Fields:
+    return {name: each for name, each in fields.items() if name not in defaults or each != defaults[name]}
+
+
+def _resets(given: Fields, current: Fields, defaults: Fields) -> Fields:
+    return {name: each for name, each in defaults.items() if name not in given and current.get(name, each) != each}
+
+
+def differing(old: Fields, new: Fields) -> list[str]:
+    """Return the fields of `new` that differ as JSON, in which `true` is not `1`."""
+    return [name for name in new if _json(old.get(name)) != _json(new[name])]
+
+
+def diff(old: Fields | None, new: Fields, names: Iterable[str]) -> list[FieldDiff]:
+    return [
+        FieldDiff(field=name, old=None if old is None else _json(old.get(name)), new=_json(new.get(name)))
+        for name in names
+    ]
+
+
+def with_floats(fields: Fields) -> Fields:
+    """Convert exact numbers to floats, as the routes for tenants and endpoints do."""
+    converted = count()
+
+    def convert(digits: str) -> float:
+        if next(converted) >= _MAX_FLOATS:
+            raise invalid_field(None, f"This entry has more than {_MAX_FLOATS:,} numbers. Shorten it.")
+        return _stored_number(digits)
+
+    return msgspec.json.Decoder(Fields, float_hook=convert).decode(msgspec.json.encode(fields))
+
+
+def _stored_number(digits: str) -> float:
+    """Return the number as PostgreSQL's jsonb would, which turns 1e+22 into an integer."""
+    number = float(digits)
+    return int(Decimal(repr(number))) if "e+" in repr(number) else number
+
+
+def _json(value: object) -> str:
+    return msgspec.json.encode(value, order="sorted").decode()

@@ -1,0 +1,91 @@
+"""Remove the endpoints that a file does not list, unless that would abandon a backlog.
+
+A busy endpoint is never idle, so only events from before the apply count as its backlog. A later event that misses the
+removal becomes a dead letter, and the apply's warning says how to send it to another endpoint.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from datetime import timedelta
+from functools import partial
+from uuid import UUID
+
+from relay.domain import ids
+from relay.domain.delivery.lifecycle import DeliveryStatus
+from relay.domain.endpoints.config import Endpoint, EndpointState
+from relay.extras.config_files.services.plan import Plan
+from relay.services.context import Client
+from relay.services.dead_letters.models import DeadLetterQuery
+from relay.services.dead_letters.service import list_dead_letters
+from relay.services.endpoints.service import remove_endpoint
+from relay.services.parsing import invalid_field, parse_filter
+from relay.services.preview.proposal import ProposedEndpoint
+from relay.store.endpoints.config import NEWEST
+from relay.store.history.listing import History
+from relay.web import timestamps
+
+_POLL_SECONDS = 0.2
+_DRAIN_SECONDS = 15.0
+_PAGE_SIZE = 100
+
+_OPEN_STATUSES = (DeliveryStatus.PENDING, DeliveryStatus.IN_FLIGHT, DeliveryStatus.PENDING)
+"""Pending deliveries are read twice, because one can move either way between two queries."""
+
+
+async def plan_removals(client: Client, plan: Plan, endpoints: Sequence[Endpoint]) -> None:
+    runtime = client.deps.runtime
+    before, deadline = ids.first_at(runtime.now()), runtime.monotonic() + _DRAIN_SECONDS
+    for endpoint in endpoints:
+        path = ("endpoints", endpoint.config.name)
+        async with plan.checking(*path):
+            await _require_drained(client, endpoint, before, deadline)
+            plan.add("remove", path, partial(remove_endpoint, endpoint_id=endpoint.id))
+            plan.proposal.endpoints.append(ProposedEndpoint(endpoint, None))
+            plan.final_checks.append(partial(_report_late_events, plan=plan, endpoint=endpoint))
+
+
+async def _require_drained(client: Client, endpoint: Endpoint, before: UUID, deadline: float) -> None:
+    runtime = client.deps.runtime
+    while await _has_open_deliveries(client, endpoint, before):
+        if endpoint.state is not EndpointState.ACTIVE or runtime.monotonic() >= deadline:
+            raise invalid_field(None, "The endpoint has a backlog. Let it drain, or remove the endpoint individually.")
+        await runtime.sleep(_POLL_SECONDS)
+    if await _has_dead_letters(client, endpoint):
+        raise invalid_field(None, "The endpoint has dead letters. Resend or discard them.")
+
+
+async def _report_late_events(client: Client, plan: Plan, endpoint: Endpoint) -> None:
+    if oldest := await _oldest_undelivered(client, endpoint):
+        since = timestamps.write(ids.EPOCH + timedelta(milliseconds=ids.unix_ms(oldest)))
+        plan.warnings.append(
+            f"{endpoint.config.name} got events during its removal, which can become dead letters. If another "
+            "endpoint replaces it, send them there with `relay events resend --endpoint NAME --status missing "
+            f"--since {since} --tenant {endpoint.tenant}`."
+        )
+
+
+async def _has_open_deliveries(client: Client, endpoint: Endpoint, before: UUID) -> bool:
+    for status in _OPEN_STATUSES:
+        page = await client.deps.store(History).deliveries(
+            endpoint.tenant, endpoint.id, status=status, before=before, limit=1
+        )
+        if page.items:
+            return True
+    return False
+
+
+async def _oldest_undelivered(client: Client, endpoint: Endpoint) -> UUID | None:
+    """Return the ID of the oldest late delivery. Dead letters from before the apply have all been discarded."""
+    read = partial(client.deps.store(History).deliveries, endpoint.tenant, endpoint.id, limit=_PAGE_SIZE)
+    oldest = NEWEST
+    for status in (*_OPEN_STATUSES, DeliveryStatus.DEAD):
+        while older := [each.id for each in (await read(status=status, before=oldest)).items if not each.discarded_at]:
+            oldest = min(older)
+    return None if oldest == NEWEST else oldest
+
+
+async def _has_dead_letters(client: Client, endpoint: Endpoint) -> bool:
+    # The name alone also matches a removed endpoint that had it.
+    params = {"consumer": endpoint.config.name, "since": timestamps.write(endpoint.created_at), "limit": 1}
+    return bool((await list_dead_letters(client, parse_filter(DeadLetterQuery, params))).data)

@@ -1,0 +1,101 @@
+"""Say what a file's new secret does to the secrets that a source or an endpoint already has.
+
+These are warnings, because only the user knows whether the file or Relay has the right secret.
+"""
+
+from __future__ import annotations
+
+from datetime import timedelta
+
+from relay.domain import ids
+from relay.domain.auth.secret import Secret
+from relay.domain.endpoints.config import Endpoint, EndpointConfig, SignatureProfile
+from relay.domain.endpoints.destination import Destination
+from relay.domain.endpoints.format_secrets import has_one_signature
+from relay.domain.endpoints.signing import is_private_key
+from relay.extras.config_files.services.plan import Plan
+from relay.services.context import Context
+from relay.store.auth.audit import AuditLog
+from relay.store.sources.source_rows import SourceRow
+from relay.transports.registry import DRIVERS
+from relay.web import timestamps
+
+_RETURNS = "The file returns to the secret that the last rotation replaced."
+
+
+async def warn_of_source_secret(ctx: Context, plan: Plan, source: SourceRow, secret: Secret, overlap: float) -> None:
+    """Describe the replacement of a vendor source's secret. Call this before the plan records the new one."""
+    revoke = f"run `relay sources update {source.name} --secret-file FILE`"
+    remedy = f"If the file's secret is outdated or has leaked, correct the file, and {revoke} to revoke it."
+    warnings = await _describe_overwrite(ctx, plan, ids.write(ids.SOURCE, source.id), remedy)
+    stored, until = plan.vendors.get(source.name), source.previous_secret_expires_at
+    if stored and secret == stored.previous_secret:
+        warnings.append(_RETURNS)
+    elif until is not None and until > ctx.deps.runtime.now():
+        warnings.append(
+            f"This change ends the overlap that was to last until {timestamps.write(until)}. "
+            "Relay rejects the oldest secret at once, so make sure that the vendor no longer uses it."
+        )
+    if overlap:
+        warnings.append(
+            f"The replaced secret stays valid until {_time_after(ctx, overlap)}. "
+            f"To revoke it now, {revoke} with the new secret."
+        )
+    else:
+        warnings.append("Relay rejects the replaced secret at once.")
+    plan.warnings += (f"{source.name}: {each}" for each in warnings)
+
+
+async def warn_of_endpoint_secret(
+    ctx: Context,
+    plan: Plan,
+    endpoint: Endpoint,
+    current: Destination,
+    new: EndpointConfig,
+    secret: Secret,
+    overlap: float,
+) -> None:
+    """Describe the replacement of an endpoint's secret. `rotation_warning` describes an `hmac` with one signature."""
+    if secret == current.secret:
+        return
+    remedy = "If the file's secret is outdated or has leaked, correct the file and apply it."
+    warnings = await _describe_overwrite(ctx, plan, ids.write(ids.ENDPOINT, endpoint.id), remedy)
+    if secret == current.previous_secret:
+        warnings.append(_RETURNS)
+    if DRIVERS[new.transport].signs and not has_one_signature(new.hmac):
+        if overlap and new.signature is SignatureProfile.GITHUB:
+            warnings.append("The `github` profile has one signature, so the new secret signs it at once.")
+        if new.hmac or new.signature not in (SignatureProfile.GITHUB, SignatureProfile.NONE):
+            warnings += _describe_signing(ctx, endpoint, current, new, secret, overlap)
+    plan.warnings += (f"{new.name}: {each}" for each in warnings)
+
+
+def _describe_signing(
+    ctx: Context, endpoint: Endpoint, current: Destination, new: EndpointConfig, secret: Secret, overlap: float
+) -> list[str]:
+    warnings, until = [], endpoint.previous_secret_expires_at
+    if until is not None and current.previous_secret not in (None, secret):
+        warnings.append(
+            f"This change ends the overlap that was to last until {timestamps.write(until)}. "
+            "The oldest secret stops signing at once, so make sure that the receiver no longer needs it."
+        )
+    if overlap:
+        # Relay may have generated a first key pair, which the user then cannot apply again.
+        is_first_key = endpoint.public_key is None and is_private_key(new.signature, secret.expose())
+        remedy = "" if is_first_key else " To stop that now, apply the new `secret` with `overlap_seconds: 0`."
+        warnings.append(f"The replaced secret also signs until {_time_after(ctx, overlap)}.{remedy}")
+    return warnings
+
+
+async def _describe_overwrite(ctx: Context, plan: Plan, subject: str, remedy: str) -> list[str]:
+    if plan.outside_secret_changes is None:
+        plan.outside_secret_changes = await ctx.deps.store(AuditLog).outside_secret_changes(ctx.tenant)
+    if (at := plan.outside_secret_changes.get(subject)) is None:
+        return []
+    # The audit entries of 0.4.0 and earlier do not say whether an apply made them.
+    when = timestamps.write(at)
+    return [f"The file overwrites a secret that was changed at {when}, apparently outside `relay apply`. {remedy}"]
+
+
+def _time_after(ctx: Context, seconds: float) -> str:
+    return timestamps.write(ctx.deps.runtime.now() + timedelta(seconds=seconds))

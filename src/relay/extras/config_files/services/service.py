@@ -1,0 +1,116 @@
+"""Export and apply the configuration of an organization or a standard tenant."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import msgspec
+
+from relay.domain.auth.tenants import TenantConfig
+from relay.extras.config_files.services.catalog import (
+    check_examples,
+    load_catalog,
+    load_type_names,
+    plan_event_types,
+    plan_schemas,
+    warn_of_unlisted_schemas,
+)
+from relay.extras.config_files.services.endpoints import export_endpoints, load_endpoints, plan_endpoints
+from relay.extras.config_files.services.impact import preview_plan
+from relay.extras.config_files.services.links import expand_forwarding, fold_forwarding, warn_of_adoptions
+from relay.extras.config_files.services.models import ConfigApplied, ConfigToApply, Fields
+from relay.extras.config_files.services.plan import Plan
+from relay.extras.config_files.services.settings import brief_settings, export_settings, plan_settings
+from relay.extras.config_files.services.sources import export_sources, load_sources, plan_sources
+from relay.extras.config_files.services.writing import write_plan
+from relay.services.context import Context, command, query
+from relay.services.credentials.tenants import find_tenant
+from relay.services.endpoints.flow import load_flow
+from relay.store.auth.tenants import TenantRow
+from relay.web.problems import ErrorCode, invalid, reject
+
+
+@query()
+async def export_config(ctx: Context, *, brief: bool = False) -> Fields:
+    tenant, catalog = await _load_tenant(ctx), await load_catalog(ctx)
+    endpoints = await export_endpoints(ctx, tenant.config, brief=brief)
+    sources = await export_sources(ctx, brief=brief)
+    if brief:
+        fold_forwarding(sources, endpoints)
+    return {
+        "settings": brief_settings(ctx, tenant) if brief else export_settings(tenant),
+        "event_types": catalog.entries,
+        "schemas": {str(name): msgspec.Raw(text) for name, text in catalog.schemas.items()},
+        "endpoints": endpoints,
+        "sources": sources,
+    }
+
+
+@command(confirms_itself=True)
+async def apply_config(ctx: Context, request: ConfigToApply, base_url: str, *, preview: bool = False) -> ConfigApplied:
+    plan = await _plan(ctx, request, base_url)
+    if plan.errors:
+        raise invalid(plan.errors)
+    impact = await preview_plan(ctx.client, plan) if preview or request.dry_run else None
+    if not request.dry_run:
+        await write_plan(ctx.client, plan)
+    return ConfigApplied(
+        tenant=ctx.tenant,
+        dry_run=request.dry_run,
+        changes=[change for change, _ in plan.steps],
+        omitted=plan.omitted,
+        warnings=plan.warnings,
+        impact=impact,
+    )
+
+
+async def _plan(ctx: Context, request: ConfigToApply, base_url: str) -> Plan:
+    """Plan schemas before `strict_schemas` can require them, and settings before the endpoints that they govern."""
+    plan, config, tenant = Plan(ctx.deps.runtime, request.reset_omitted), request.config, await _load_tenant(ctx)
+    sections, settings = config.model_fields_set, tenant.config
+    if sections & {"event_types", "schemas"}:
+        catalog = await load_catalog(ctx)
+        await plan_event_types(plan, catalog, config.event_types, prune=request.prune and "event_types" in sections)
+        await plan_schemas(ctx, plan, catalog, config.schemas, prune=request.prune and "schemas" in sections)
+        warn_of_unlisted_schemas(plan, catalog, config)
+        await check_examples(ctx, plan, catalog)
+        types = {*catalog.entries, *(name.type for name in catalog.schemas)}
+    else:
+        types = await load_type_names(ctx)
+    if "settings" in sections:
+        async with plan.checking("settings"):
+            settings = await plan_settings(ctx, plan, tenant, config.settings)
+    if settings.strict_schemas != tenant.config.strict_schemas:
+        plan.proposal.strict_schemas = settings.strict_schemas
+    if sections & {"endpoints", "sources"}:
+        await _plan_flow(ctx, plan, request, settings, types, base_url)
+    return plan
+
+
+async def _plan_flow(
+    ctx: Context, plan: Plan, request: ConfigToApply, tenant: TenantConfig, types: set[str], base_url: str
+) -> None:
+    """Plan the sources and then the endpoints, and warn about those that will not reach each other."""
+    config, before = request.config, await load_flow(ctx, ctx.tenant)
+    sections = config.model_fields_set
+    pruned = sections if request.prune else set()
+    # A section that the file omits may have more entries than a file can.
+    named = {str(each["source"]) for each in config.endpoints.values() if "source" in each}
+    sources = await load_sources(ctx, None if "sources" in sections else named)
+    affected = {*config.sources, *(sources if "sources" in pruned else ())}
+    existing = await load_endpoints(ctx, None if "endpoints" in sections else affected)
+    await plan_sources(ctx, plan, sources, config.sources, base_url, prune="sources" in pruned)
+    entries = await expand_forwarding(plan, config.sources, config.endpoints, existing)
+    await plan_endpoints(ctx, plan, tenant, existing, entries, types, prune="endpoints" in pruned)
+    plan.steps.sort(key=lambda step: step[0].path[0] == "sources")  # The response lists sections in a file's order.
+    after = replace(before, sources=plan.sources, endpoints=plan.subscribers)
+    plan.warnings += (*after.warnings(), *after.disconnected_since(before), *after.unchecked(after.sources))
+    if request.dry_run:
+        await warn_of_adoptions(ctx, plan, sources.keys(), existing)
+
+
+async def _load_tenant(ctx: Context) -> TenantRow:
+    tenant = await find_tenant(ctx, ctx.tenant)
+    if tenant.config.parent is not None:
+        raise reject(ErrorCode.SCOPE_MISSING, "A customer has no configuration file. Act in its organization.")
+    return tenant

@@ -1,0 +1,73 @@
+"""The `settings` section: the tenant's fields that the API can both show and change."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from relay.domain.auth.credentials import Scope
+from relay.domain.auth.tenants import TenantConfig
+from relay.extras.config_files.services.models import Fields
+from relay.extras.config_files.services.plan import Plan, diff, differing, with_floats, without_defaults
+from relay.services.context import Context
+from relay.services.credentials.tenant_models import TenantChange, TenantShown
+from relay.services.credentials.tenants import change_tenant, require_changeable, with_fields
+from relay.services.endpoints import defaults
+from relay.services.endpoints.old_defaults import old_default_warnings
+from relay.services.parsing import invalid_field, parse_body
+from relay.store.auth.tenants import TenantRow
+from relay.web.auth.caller import require_scope
+
+_IDENTITY = ("name", "kind", "uid")
+_MERGED = ("endpoint_defaults", "portal")
+
+
+def export_settings(tenant: TenantRow) -> Fields:
+    """Omit `limits`, which each installation's operator sets. An admin key could not apply them elsewhere."""
+    return {name: value for name, value in _settings(tenant).items() if name != "limits"}
+
+
+def brief_settings(ctx: Context, tenant: TenantRow) -> Fields:
+    starting = _starting_settings(ctx, tenant)
+    changed = without_defaults(export_settings(tenant), starting)
+    return changed | {
+        name: without_defaults(changed[name], starting[name] or {}) for name in _MERGED if changed.get(name)
+    }
+
+
+def _starting_settings(ctx: Context, tenant: TenantRow) -> Fields:
+    config = with_fields(ctx, TenantConfig(tenant.config.name, tenant.config.kind), TenantChange())
+    return export_settings(replace(tenant, config=config))
+
+
+def _settings(tenant: TenantRow) -> Fields:
+    fields = TenantShown.of(tenant).model_dump(mode="json", include=TenantChange.model_fields.keys() - _IDENTITY)
+    if fields["endpoint_defaults"] is not None:
+        # An omitted default would keep its value in the tenant that the export is applied to.
+        fields["endpoint_defaults"] = dict.fromkeys(defaults.FIELDS) | fields["endpoint_defaults"]
+    return fields
+
+
+async def plan_settings(ctx: Context, plan: Plan, tenant: TenantRow, given: Fields) -> TenantConfig:
+    """Plan the change and return the resulting settings. Only the fields that differ need a permission."""
+    for name in _IDENTITY:
+        if name in given:
+            raise invalid_field(name, "This field identifies the tenant. Set it with `relay admin tenants update`.")
+    starting = _starting_settings(ctx, tenant)
+    parts = {name: starting[name] or {} for name in _MERGED}
+    given = plan.resolve_omitted(("settings",), with_floats(given), export_settings(tenant), starting, parts)
+    config = with_fields(ctx, tenant.config, parse_body(TenantChange, given))
+    old, new = _settings(tenant), _settings(replace(tenant, config=config))
+    if names := [name for name in differing(old, new) if name in given]:
+        require_changeable(ctx, names)
+        if "limits" in names:
+            require_scope(ctx.caller, Scope.OPERATOR)
+        change = parse_body(TenantChange, {name: given[name] for name in names})
+        plan.add(
+            "change", ("settings",), lambda client: change_tenant(client, tenant.id, change), diff(old, new, names)
+        )
+        if tenant.config.restrict_customer_keys and not config.restrict_customer_keys:
+            plan.warnings.append(
+                "This lifts the restrictions on customers' API keys. To keep them, set `restrict_customer_keys: true`."
+            )
+        plan.warnings += await old_default_warnings(ctx, tenant, config)
+    return config

@@ -1,0 +1,230 @@
+"""The `sources` section. Sources are matched by name, so each keeps its ingest URL. The URL is not configuration."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Set as AbstractSet
+from functools import partial
+
+from relay.domain.auth.credentials import Proof
+from relay.domain.auth.secret import Secret
+from relay.domain.auth.vendor_sources import MAX_VENDOR_SOURCES, stored_options
+from relay.domain.egress.masking import MASK
+from relay.domain.endpoints.flow import MAX_CHECKED, Producer
+from relay.domain.endpoints.source_link import VendorSecret
+from relay.domain.vendors.option_fields import EXPECT_EVERY
+from relay.domain.vendors.options import (
+    OPTION_NAMES,
+    InvalidOption,
+    VendorOptions,
+    changed_overrides,
+    check_key,
+    keep_equivalent,
+    parse_options,
+)
+from relay.extras.config_files.services.models import MAX_ENTRIES, ConfigDiff, Fields
+from relay.extras.config_files.services.plan import Plan, diff, differing, with_floats, without_defaults
+from relay.extras.config_files.services.secrets import warn_of_source_secret
+from relay.services.context import Client, Context
+from relay.services.credentials.changes import FIRST_KEY
+from relay.services.endpoints.flow import producer
+from relay.services.parsing import invalid_field, parse_body
+from relay.services.sources import sources, vendors
+from relay.services.sources.models import SourceChange, SourceChanged, SourceNew, SourceRotated
+from relay.services.sources.vendor_models import SETTING_NAMES, SourceRotation
+from relay.services.sources.waiting import warn_of_waiting_events
+from relay.store.endpoints.config import NEWEST
+from relay.store.sources.source_rows import SourceRow, VendorRow
+from relay.web.problems import ErrorCode, ProblemError, reject
+
+_PAGE_SIZE = 100
+_MASKED_SECRET = {"secret": MASK}
+# `hmac` has no default, because its provider requires it.
+_VENDOR_DEFAULTS: Fields = {name: None for name in SETTING_NAMES if name != "hmac"} | {"keep_rejected": True}
+
+
+async def load_sources(ctx: Context, needed: AbstractSet[str] | None = None) -> dict[str, SourceRow]:
+    """Return the sources by name. With `needed`, skip the others that the warnings would not check."""
+    found: list[SourceRow] = []
+    before = NEWEST
+    while page := await ctx.sources.sources(ctx.tenant, before=before, limit=_PAGE_SIZE):
+        found += [each for each in page if needed is None or len(found) <= MAX_CHECKED or each.name in needed]
+        before = page[-1].id
+        if len(found) > MAX_ENTRIES:
+            detail = "The tenant has too many sources for a configuration file. Manage them individually."
+            raise reject(ErrorCode.LIMIT_REACHED, detail, limit=MAX_ENTRIES)
+    return {each.name: each for each in sorted(found, key=lambda each: each.name)}
+
+
+async def export_sources(ctx: Context, *, brief: bool) -> Fields:
+    export = _export_briefly if brief else _export_source
+    return {name: export(each) for name, each in (await load_sources(ctx)).items()}
+
+
+def _export_briefly(source: SourceRow) -> Fields:
+    """Return the fields whose values differ in effect from their defaults."""
+    fields = _export_source(source)
+    if source.vendor is not None:
+        fields |= _keep_equivalent(source.vendor, _VENDOR_DEFAULTS, source.vendor.overrides)
+    return without_defaults(fields, {**_VENDOR_DEFAULTS, "hmac": None})
+
+
+def _keep_equivalent(vendor: VendorRow, old: Mapping[str, object], new: Mapping[str, object]) -> Fields:
+    kept = keep_equivalent(vendor.provider, old, new, has_former_types=not vendor.created_since_0_5)
+    return {name: kept.get(name) for name in OPTION_NAMES}
+
+
+def _export_source(source: SourceRow) -> Fields:
+    """Return the fields that would create the source. An option that was left to its provider is null."""
+    vendor = source.vendor
+    if vendor is None:
+        subject = {"certificate_subject": source.certificate_subject} if source.certificate_subject else {}
+        return {"auth": list(source.auth), **subject, "type_from": source.type_from}
+    # Without a `url_token`, the secret is the URL, which Relay generates.
+    secret = {} if vendor.url_token is None else _MASKED_SECRET
+    options = {name: vendor.overrides.get(name) for name in OPTION_NAMES}
+    return {"provider": vendor.provider, **secret, **options, EXPECT_EVERY.name: vendor.expect_every_seconds}
+
+
+async def plan_sources(
+    ctx: Context, plan: Plan, existing: dict[str, SourceRow], given: dict[str, Fields], base_url: str, *, prune: bool
+) -> None:
+    """Plan the entries, except their `forward_to`, and record the resulting sources for the endpoints' plan."""
+    plan.sources = {name: producer(each) for name, each in existing.items()}
+    plan.vendors = dict(await ctx.sources.vendor_secrets(ctx.tenant))
+    for name, each in existing.items():
+        if each.vendor:
+            plan.vendor_options[name] = stored_options(each.vendor.provider, each.vendor.overrides)
+    plan.invalid_sources = set(given)
+    for name, entry in given.items():
+        async with plan.checking("sources", name):
+            fields = with_floats(entry)
+            fields.pop("forward_to", None)
+            for field in ("name", "tenant"):
+                if field in fields:
+                    raise invalid_field(field, "A file does not accept this field. Remove it.")
+            if fields.get("secret") in (None, MASK):
+                fields.pop("secret", None)
+            with sources.source_errors():
+                if name in existing:
+                    await _plan_change(ctx, plan, existing[name], fields, base_url)
+                else:
+                    await _plan_creation(ctx, plan, name, fields, base_url)
+            plan.invalid_sources.remove(name)
+    added = sum("provider" in entry for name, entry in given.items() if name not in existing)
+    if added and added + sum(each.vendor is not None for each in existing.values()) > MAX_VENDOR_SOURCES:
+        plan.reject(("sources",), f"A tenant can have {MAX_VENDOR_SOURCES} vendor sources. Remove one first.")
+    for name in sorted(existing.keys() - given.keys()) if prune else ():
+        plan.add("remove", ("sources", name), partial(sources.remove_source, source_id=existing[name].id))
+        plan.proposal.removed_sources.add(name)
+        del plan.sources[name]
+        plan.vendors.pop(name, None)
+
+
+async def _plan_creation(ctx: Context, plan: Plan, name: str, fields: Fields, base_url: str) -> None:
+    new = parse_body(SourceNew, {**fields, "name": name})
+    if new.provider is None:
+        config = sources.read_new(new)
+        plan.sources[name] = Producer(name)
+        await _check_subject(ctx, config.certificate_subject)
+        if set(config.auth) != {Proof.MTLS}:
+            plan.warnings.append(f"Relay generates the secret of {name}. Get one with `relay sources rotate-secret`.")
+    else:
+        options, secret = vendors.read_new(new.provider, new)
+        check_key(options, secret)
+        if options.provider.needs_secret and secret is None:
+            plan.warnings.append(f"{name} has no `secret`, so it accepts no events until you set one.")
+        plan.sources[name] = Producer(
+            name, options.type_prefix, options.provider.name, new.type_from is None, options.ordering_key_from is None
+        )
+        plan.vendors[name] = VendorSecret(name, options.provider.name, secret)
+        plan.supplied_secrets.add(name)
+        plan.vendor_options[name] = options
+    if await ctx.credentials.is_open():
+        raise ProblemError(FIRST_KEY)
+    names = [field for field, value in fields.items() if value is not None]
+    shown = diff(None, fields | _MASKED_SECRET, names)
+    change = ConfigDiff(action="create", path=["sources", name], fields=list(shown))
+
+    async def create(client: Client) -> None:
+        created = await sources.create_source(client, new, base_url)
+        plan.add_warnings(created.warnings)
+        if created.ingest_url is not None:
+            # A repeated transaction generates another URL.
+            change.fields[len(shown) :] = diff(None, {"ingest_url": created.ingest_url}, ["ingest_url"])
+
+    plan.steps.append((change, create))
+
+
+async def _plan_change(ctx: Context, plan: Plan, source: SourceRow, fields: Fields, base_url: str) -> None:
+    old, vendor, path = _export_source(source), source.vendor, ("sources", source.name)
+    if fields.pop("provider", old.get("provider")) != old.get("provider"):
+        raise invalid_field("provider", "A source's provider cannot change. Add a source with another name.")
+    defaults = {"type_from": None} if vendor is None else _VENDOR_DEFAULTS
+    fields = plan.resolve_omitted(path, fields, _export_briefly(source), defaults)
+    requested, secret = parse_body(SourceChange, fields), None
+    if vendor is None:
+        config = sources.read_change(requested, source)
+        new = {"auth": list(config.auth), "certificate_subject": config.certificate_subject}
+        new["type_from"] = config.type_from
+        if config.certificate_subject != source.certificate_subject:
+            await _check_subject(ctx, config.certificate_subject)
+        if config.needs_new_secret(source.config):
+            plan.warnings.append(f"{source.name} loses its secret. Get a new one with `relay sources rotate-secret`.")
+    else:
+        secret = vendors.read_secret(vendor.provider, requested)
+        overrides = changed_overrides(vendor.provider, vendor.overrides, requested.overrides())
+        new = _keep_equivalent(vendor, vendor.overrides, overrides)
+        new[EXPECT_EVERY.name] = requested.settings().get(EXPECT_EVERY.name, vendor.expect_every_seconds)
+        if differing(old, new) or secret not in (None, vendor.secret):
+            options = parse_options(vendor.provider, overrides)
+            check_key(options, secret or vendor.secret)
+            if not _fits(options, vendor.secret):
+                new["secret"] = MASK  # The old secret cannot overlap, so the change itself replaces it.
+        if secret is not None and vendor.secret not in (None, secret):
+            overlap = 0.0 if "secret" in new else ctx.deps.secret_overlap_seconds
+            await warn_of_source_secret(ctx, plan, source, secret, overlap)
+        plan.warnings += [f"{source.name}: {each}" for each in await warn_of_waiting_events(ctx, source, secret)]
+        _record_vendor(plan, source.name, vendor, overrides, secret)
+    names = differing(old | {"secret": None}, new)
+    if names:
+        change = parse_body(SourceChange, {name: fields[name] for name in names if name in fields})
+        write = partial(sources.change_source, source_id=source.id, change=change, base_url=base_url)
+        plan.add("change", path, partial(_write_and_warn, plan, write), diff(old, new, names))
+    if vendor is not None and secret not in (None, vendor.secret) and "secret" not in names:
+        rotation = SourceRotation(secret=requested.secret)
+        rotate = partial(sources.rotate_source, source_id=source.id, rotation=rotation, base_url=base_url)
+        plan.add(
+            "change", path, partial(_write_and_warn, plan, rotate), diff(_MASKED_SECRET, _MASKED_SECRET, ["secret"])
+        )
+
+
+async def _write_and_warn(
+    plan: Plan, write: Callable[[Client], Awaitable[SourceChanged | SourceRotated]], client: Client
+) -> None:
+    plan.add_warnings((await write(client)).warnings)
+
+
+def _record_vendor(plan: Plan, name: str, vendor: VendorRow, overrides: Fields, secret: Secret | None) -> None:
+    old, new = (each.get("type_prefix") or vendor.provider for each in (vendor.overrides, overrides))
+    has_new_types = vendor.created_since_0_5 and "type_from" not in overrides
+    plan.vendor_options[name] = stored_options(vendor.provider, overrides)
+    plan.sources[name] = Producer(name, new, vendor.provider, has_new_types, "ordering_key_from" not in overrides)
+    plan.vendors[name] = VendorSecret(name, vendor.provider, secret or vendor.secret, vendor.url_token)
+    if new != old:
+        plan.changed_prefixes[name] = (old, new)
+    if secret is not None or vendor.secret is None:
+        plan.supplied_secrets.add(name)
+
+
+def _fits(options: VendorOptions, secret: Secret | None) -> bool:
+    try:
+        check_key(options, secret)
+    except InvalidOption:
+        return False
+    return True
+
+
+async def _check_subject(ctx: Context, subject: str | None) -> None:
+    if subject is not None and not ctx.is_operator and await ctx.credentials.is_shared():
+        raise invalid_field("certificate_subject", "Only an operator can set this when there are several tenants.")

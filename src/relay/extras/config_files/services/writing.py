@@ -1,0 +1,109 @@
+"""Write a plan in one transaction, or in several if it is very large."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from enum import IntEnum, auto
+from uuid import UUID
+
+from relay.domain.endpoints.implied_links import named_sources
+from relay.extras.config_files.services.models import ConfigDiff
+from relay.extras.config_files.services.plan import Plan, Write
+from relay.services.context import Client, Context, command
+from relay.services.credentials.changes import apply_change
+from relay.services.endpoints.service import all_endpoints
+from relay.web.auth.caller import ANONYMOUS
+from relay.web.problems import ProblemError
+
+MAX_ATOMIC_CHANGES = 250
+"""The most changes in one transaction. The tenant's other changes wait for its locks."""
+
+
+class _Phase(IntEnum):
+    """The order of writes. An endpoint needs its source, and nothing can bring back a removed source's ingest URL."""
+
+    UNLOCKED = auto()
+    SOURCES = auto()
+    ENDPOINTS = auto()
+    SOURCE_REMOVALS = auto()
+
+
+async def write_plan(client: Client, plan: Plan) -> None:
+    steps = sorted(plan.steps, key=lambda step: _phase(plan, step[0]))
+    for done in range(0, len(steps), MAX_ATOMIC_CHANGES):
+        try:
+            await _write_together(client, plan, steps[done : done + MAX_ATOMIC_CHANGES])
+        except ProblemError as error:
+            if not done:
+                raise
+            progress = f"The first {done:,} of {len(steps):,} changes were made."
+            if any((change.action, change.path[0]) == ("remove", "endpoints") for change, _ in steps[:done]):
+                progress += (
+                    " Check the dead-letter queue for the last events of the removed endpoints. "
+                    "`relay events resend --status missing` sends them to another endpoint."
+                )
+            raise _prefixed(error, progress) from None
+    for check in plan.final_checks:
+        await check(client)
+
+
+@command()
+async def _write_together(ctx: Context, plan: Plan, steps: Sequence[tuple[ConfigDiff, Write]]) -> None:
+    paths = [change.path for change, _ in steps]
+    endpoint_ids = await _affected_endpoints(ctx, plan, paths)
+    client = replace(ctx.client, is_planned=True)
+
+    async def write_all(credentials_version: int | None) -> None:
+        async with ctx.endpoints.shared_transaction(ctx.tenant):
+            if credentials_version is not None:
+                await ctx.credentials.require_unchanged(credentials_version, _watched_tenants(ctx))
+            # Endpoints are locked late, because the events that wait for a removed one become dead letters.
+            await _write_each(client, [step for step in steps if _phase(plan, step[0]) is _Phase.UNLOCKED])
+            await ctx.endpoints.lock_for_changes(ctx.tenant, endpoint_ids)
+            await _write_each(client, [step for step in steps if _phase(plan, step[0]) is not _Phase.UNLOCKED])
+
+    if any(path[0] in ("settings", "sources") for path in paths):
+        await apply_change(ctx, write_all, takes_turn=False)
+    else:
+        await write_all(None)
+    ctx.deps.wake()
+
+
+async def _write_each(client: Client, steps: Sequence[tuple[ConfigDiff, Write]]) -> None:
+    for change, write in steps:
+        try:
+            await write(client)
+        except ProblemError as error:
+            raise _prefixed(error, f"Rolled back at {' '.join(change.path)}.") from None
+
+
+def _phase(plan: Plan, change: ConfigDiff) -> _Phase:
+    match change.path, change.action:
+        case ["sources", _], "remove":
+            return _Phase.SOURCE_REMOVALS
+        case ["sources", _], _:
+            return _Phase.SOURCES
+        case ["endpoints", name], action if action != "create" or plan.subscribers[name].source is not None:
+            return _Phase.ENDPOINTS
+        case _:
+            return _Phase.UNLOCKED
+
+
+def _watched_tenants(ctx: Context) -> list[str] | None:
+    """Return the tenants in which a credential change repeats the apply. Any first key ends anonymous access."""
+    return None if ctx.caller.actor == ANONYMOUS.actor else [ctx.tenant, ctx.caller.actors_tenant]
+
+
+async def _affected_endpoints(ctx: Context, plan: Plan, paths: Sequence[Sequence[str]]) -> set[UUID]:
+    """Return the existing endpoints that the changes name, and those that follow a named source."""
+    names, sources = ({path[1] for path in paths if path[0] == section} for section in ("endpoints", "sources"))
+    found = {each for name, each in plan.endpoint_ids.items() if name in names}
+    if sources:
+        endpoints = all_endpoints(ctx, ctx.tenant)
+        found |= {each.id async for each in endpoints if not sources.isdisjoint(named_sources(each.config))}
+    return found
+
+
+def _prefixed(error: ProblemError, sentence: str) -> ProblemError:
+    return ProblemError(replace(error.problem, detail=f"{sentence} {error.problem.detail}"))

@@ -1,0 +1,81 @@
+"""Build the charts of throughput, failures and latency that the overview and each endpoint's page show."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from datetime import datetime
+from uuid import UUID
+
+from relay.domain.telemetry.attempt_stats import AttemptCounts, Period
+from relay.extras.console.requests import PageVisit
+from relay.services.parsing import bad_filter
+from relay.services.signals.charts import read_attempt_counts
+from relay.web import timestamps
+
+RANGE = "range"
+"""The query parameter that selects the period."""
+
+_RANGES = {
+    "1h": (Period.HOUR, "1 hour", "minute"),
+    "24h": (Period.DAY, "24 hours", "hour"),
+    "30d": (Period.MONTH, "30 days", "day (UTC)"),
+}
+
+
+@dataclass(frozen=True, slots=True)
+class Point:
+    """The attempts in the interval that starts at `at`. The percentiles are None if there were no attempts."""
+
+    at: str
+    succeeded: int
+    failed: int
+    p50_ms: float | None
+    p95_ms: float | None
+
+
+@dataclass(frozen=True, slots=True)
+class Charts:
+    """The content of `charts.html`. `links` has the URL and name of each period, and `url` is the current one."""
+
+    url: str
+    links: Sequence[tuple[str, str]]
+    period: str
+    interval: str
+    points: Sequence[Point]
+    total: Point
+
+
+async def load_charts(visit: PageVisit, endpoint_id: UUID | None = None) -> Charts:
+    """Load the charts of an endpoint or of the tenant. Raise `ProblemError` if the requested period is unknown."""
+    selected = visit.query(RANGE) or "1h"
+    if selected not in _RANGES:
+        raise bad_filter(RANGE, f"Use one of {', '.join(_RANGES)}.")
+    period, name, interval = _RANGES[selected]
+    counts = await read_attempt_counts(visit.client, period, endpoint_id)
+    urls = {each: f"{visit.request.url.path}?{RANGE}={each}#charts" for each in _RANGES}
+    return Charts(
+        url=urls[selected],
+        links=[(urls[each], label) for each, (_, label, _) in _RANGES.items()],
+        period=name.removeprefix("1 "),
+        interval=interval,
+        points=[_point(at, each) for at, each in counts.items()],
+        total=_total(counts),
+    )
+
+
+def _total(counts: Mapping[datetime, AttemptCounts]) -> Point:
+    total = AttemptCounts()
+    for each in counts.values():
+        total.add(each)
+    return _point(min(counts), total)
+
+
+def _point(at: datetime, counts: AttemptCounts) -> Point:
+    p50, p95 = (counts.percentile(each) for each in (0.5, 0.95))
+    return Point(timestamps.write(at), counts.attempts - counts.failed, counts.failed, _ms(p50), _ms(p95))
+
+
+def _ms(seconds: float | None) -> float | None:
+    """Convert to milliseconds with two significant digits, which is all the precision that the estimate has."""
+    return None if seconds is None else float(f"{seconds * 1000:.2g}")

@@ -1,0 +1,88 @@
+"""Show how a form's change would affect recent events. `templates/impact.html` renders the result.
+
+`static/impact.js` requests a preview while the user edits. If the user saves before it appears, the next page shows a
+harmful impact instead. A preview that fails or takes too long becomes a note, and never prevents the change.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+from starlette.responses import Response
+
+from relay.extras.console.requests import PageVisit
+from relay.extras.ui.rendering import as_json
+from relay.services.preview import trial
+from relay.services.preview.models import Impact
+from relay.services.search import label_tenants
+from relay.store.db.errors import StoreUnavailable
+from relay.web.outages import outage_problem
+from relay.web.problems import INTERNAL_ERROR, Problem, ProblemError
+from relay.wording.impact import is_harmful
+
+logger = logging.getLogger(__name__)
+
+SEEN = "impact_seen"
+"""The browser adds this field if the page shows the impact of the submitted values."""
+
+MAX_SECONDS = trial.MAX_SECONDS + 3
+"""The time that a page waits. It exceeds the preview's own budget, which ends with a partial result."""
+
+Preview = Callable[[PageVisit], Awaitable[Impact | None]]
+"""Previews the change that a request describes. Returns None if it cannot affect any event."""
+
+
+@dataclass(frozen=True, slots=True)
+class ImpactView:
+    """An impact in its JSON form, or the `problem` that prevented the preview."""
+
+    impact: Mapping[str, Any] | None = None
+    customers: Mapping[str, str] = field(default_factory=dict)
+    """The names, by id, of the examples' tenants other than the page's own."""
+    problem: str = ""
+
+
+async def load_impact(visit: PageVisit, preview: Preview, *, seconds: float = MAX_SECONDS) -> ImpactView | None:
+    try:
+        async with asyncio.timeout(seconds):
+            if (impact := await preview(visit)) is None:
+                return None
+            others = {each.tenant for each in impact.examples} - {visit.caller.tenant}
+            labels = await label_tenants(visit.organization_client, others) if others else {}
+    except ProblemError as rejection:
+        return ImpactView(problem=_describe(rejection.problem))
+    except StoreUnavailable as error:
+        return ImpactView(problem=outage_problem(error).detail)
+    except TimeoutError:
+        return ImpactView(problem="The check took too long.")
+    except Exception:
+        logger.exception("request_met_bug")
+        return ImpactView(problem=INTERNAL_ERROR.detail)
+    return ImpactView(as_json(impact), {tenant: label.name for tenant, label in labels.items()})
+
+
+async def unseen_harm(visit: PageVisit, preview: Preview) -> ImpactView | None:
+    """Return a submitted form's impact if it is harmful and the user has not seen it. Call this before saving."""
+    view = None if visit.form.has(SEEN) else await load_impact(visit, preview)
+    return view if view and view.impact and is_harmful(view.impact) else None
+
+
+async def impact_fragment(visit: PageVisit, preview: Preview, *, in_editor: bool = False) -> Response:
+    return visit.page("impact_fragment.html", impact=await load_impact(visit, preview), in_editor=in_editor)
+
+
+def saved_page(
+    visit: PageVisit, title: str, back: str, harm: ImpactView | None, warnings: Sequence[str] = ()
+) -> Response:
+    return visit.page("saved.html", title=title, back=back, impact=harm, warnings=warnings)
+
+
+def _describe(problem: Problem) -> str:
+    errors: Any = problem.extra.get("errors")
+    if not errors:
+        return problem.detail
+    return ": ".join(filter(None, (errors[0]["pointer"].removeprefix("/"), errors[0]["detail"])))

@@ -1,0 +1,101 @@
+"""List the customers with their health, and the endpoints of all customers. Open a customer's portal."""
+
+from __future__ import annotations
+
+from starlette.responses import RedirectResponse, Response
+from starlette.routing import Route
+
+from relay.domain.auth.credentials import Scope
+from relay.domain.auth.references import ALL_TENANTS
+from relay.extras.console.lists import FROM, ListRequest, filter_errors
+from relay.extras.console.requests import PageVisit, page_endpoint
+from relay.extras.portal.services.models import PortalSessionNew
+from relay.extras.portal.services.sessions import create_portal_session
+from relay.services.credentials.tenant_models import TenantQuery
+from relay.services.endpoints.service import EndpointListQuery, list_endpoints
+from relay.services.fields import PageQuery
+from relay.services.parsing import parse_tenant_id
+from relay.services.search import label_tenants
+from relay.services.signals.customers import CustomerPage, list_customers, list_failing_customers
+from relay.web.problems import ProblemError
+from relay.web.public_url import base_url
+
+PATH = "/console/customers"
+FAILING = "/console/customers/failing"
+ENDPOINTS = "/console/customers/endpoints"
+
+PAGE_SIZE = 50
+FAILING_PREVIEW_SIZE = 25
+
+
+async def show_customers(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
+    """Show a page of customers. The first page starts with the failing ones. `errors` are those of a submitted form."""
+    listing = ListRequest.read(PATH, visit.request.query_params, ("search",))
+    failing = customers = CustomerPage((), None)
+    status = 422 if errors else 200
+    try:
+        customers = await list_customers(visit.own_client, listing.params(TenantQuery, limit=PAGE_SIZE))
+    except ProblemError as rejection:
+        status, errors = 400, {"": " ".join(filter_errors(rejection, ("search",)).values())}
+    if customers.data and not listing.given and not listing.cursors:
+        failing = await list_failing_customers(visit.own_client, PageQuery(limit=FAILING_PREVIEW_SIZE))
+    return visit.page(
+        "customers/health.html",
+        status=status,
+        title="Customers",
+        listing=listing,
+        form=visit.form,
+        errors=errors or {},
+        rows={each.tenant: each for each in (*failing.data, *customers.data)}.values(),
+        more_failing=failing.next_cursor and customers.next_cursor,
+        links=listing.links(customers.next_cursor),
+    )
+
+
+async def show_failing(visit: PageVisit) -> Response:
+    listing = ListRequest.read(FAILING, visit.request.query_params, ())
+    failing = await list_failing_customers(visit.own_client, listing.params(PageQuery, limit=PAGE_SIZE))
+    return visit.page(
+        "customers/health.html",
+        title="Failing customers",
+        listing=listing,
+        errors={},
+        rows=failing.data,
+        more_failing=False,
+        links=listing.links(failing.next_cursor),
+    )
+
+
+async def show_endpoints(visit: PageVisit) -> Response:
+    listing = ListRequest.read(ENDPOINTS, visit.request.query_params, ("state",))
+    result = await list_endpoints(
+        visit.own_client, listing.params(EndpointListQuery, limit=PAGE_SIZE, tenant=ALL_TENANTS)
+    )
+    return visit.page(
+        "customers/endpoints.html",
+        title="Endpoints of all customers",
+        rows=result.data,
+        labels=await label_tenants(visit.own_client, {each.tenant for each in result.data}),
+        links=listing.links(result.next_cursor),
+        url=listing.url(),
+    )
+
+
+async def open_portal(visit: PageVisit) -> Response:
+    """Create a read-only portal session, and send the browser to it."""
+    request = visit.request
+    base = base_url(request.scope)
+    customer = parse_tenant_id(request.path_params["id"])
+    session = await create_portal_session(visit.own_client, customer, PortalSessionNew(read_only=True), base)
+    if session.url.startswith(f"{base}/"):
+        return RedirectResponse(session.url.removeprefix(base), 303)
+    # The Content Security Policy does not let a form redirect to another origin.
+    return visit.page("customers/portal.html", title="Customer portal", url=session.url)
+
+
+routes = [
+    Route(PATH, page_endpoint(show_customers, "search", FROM), methods=["GET"]),
+    Route(FAILING, page_endpoint(show_failing, FROM), methods=["GET"]),
+    Route(ENDPOINTS, page_endpoint(show_endpoints, "state", FROM), methods=["GET"]),
+    Route(f"{PATH}/{{id}}/portal", page_endpoint(open_portal, form_scope=Scope.SUPPORT), methods=["POST"]),
+]

@@ -1,0 +1,231 @@
+"""Confirm a bulk re-drive or discard, start it as a background job, and watch or stop the job."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from datetime import datetime
+from typing import Any
+from uuid import UUID
+
+from starlette.responses import RedirectResponse, Response
+from starlette.routing import Route
+
+from relay.domain import ids
+from relay.domain.auth.credentials import Scope
+from relay.domain.endpoints.config import EndpointState
+from relay.extras.console.lists import ListRequest, filter_errors
+from relay.extras.console.pages.dead_letters.routes import (
+    DISCARD,
+    FIELDS,
+    PATH,
+    REDRIVE,
+    TIME_FIELDS,
+    DeadLetterGroup,
+    DeadLetterRow,
+    dead_letter_rows,
+    load_groups,
+)
+from relay.extras.console.requests import PageVisit, page_endpoint
+from relay.services.dead_letters.jobs import cancel_bulk_job, get_bulk_job, running_bulk_jobs, start_bulk_job
+from relay.services.dead_letters.models import DeadLetterQuery, DeadLettersCounted, DeadLettersWanted
+from relay.services.dead_letters.redrive import count_dead_letters
+from relay.services.dead_letters.service import list_dead_letters
+from relay.services.endpoints.service import EndpointListQuery, list_endpoints
+from relay.services.fields import PageQuery
+from relay.services.parsing import parse_filter
+from relay.web import timestamps
+from relay.web.auth.caller import require_scope
+from relay.web.problems import ErrorCode, ProblemError, reject
+
+PREVIEW_SIZE = 10
+MAX_INACTIVE_ENDPOINTS = 100
+
+JOBS = f"{PATH}/jobs"
+
+_MAX_DIGITS = 13
+_OLD_PARAMETERS = ("as_of", "run", "total", "more", "step", "done", "cursor", "clock", "base")
+"""The progress that earlier releases kept in the URL of a stopped job. That URL now asks to confirm the rest."""
+
+
+@dataclass(frozen=True, slots=True)
+class BulkAction:
+    """A bulk re-drive or discard: its URL path, the scope that it needs, and the verb forms shown on its pages."""
+
+    path: str
+    scope: Scope
+    verb: str
+    past: str
+
+
+_REDRIVE = BulkAction(REDRIVE, Scope.SUPPORT, "Resend", "resent")
+_DISCARD = BulkAction(DISCARD, Scope.ADMIN, "Discard", "discarded")
+
+
+def _number(text: str) -> int | None:
+    return int(text) if text.isascii() and text.isdigit() and len(text) <= _MAX_DIGITS else None
+
+
+def job_url(job_id: UUID) -> str:
+    return f"{JOBS}/{ids.write(ids.BULK_JOB, job_id)}"
+
+
+async def _count(visit: PageVisit, kind: BulkAction, selection: Mapping[str, str]) -> DeadLettersCounted:
+    wanted = parse_filter(DeadLettersWanted, {**selection, "limit": visit.deps.bulk.max_counted})
+    return await count_dead_letters(visit.client, wanted, discard=kind is _DISCARD)
+
+
+async def _matching_groups(visit: PageVisit, fields: Mapping[str, str]) -> tuple[list[DeadLetterGroup], bool]:
+    """Return dead-letter counts by endpoint and reason for this filter, and whether the list was truncated."""
+    groups, next_cursor = await load_groups(visit.client, PageQuery(limit=visit.deps.bulk.max_groups))
+    found = [
+        group
+        for group in groups
+        if fields["consumer"] in {"", group.consumer} and fields["reason"] in {"", group.reason}
+    ]
+    return found, next_cursor is not None
+
+
+async def _inactive_endpoints(visit: PageVisit) -> tuple[dict[str, str], bool]:
+    """Return the state of each paused or disabled endpoint, and whether the list was truncated."""
+    inactive: dict[str, str] = {}
+    has_more = False
+    for state in (EndpointState.PAUSED, EndpointState.DISABLED):
+        page = await list_endpoints(visit.client, EndpointListQuery(state=state, limit=MAX_INACTIVE_ENDPOINTS))
+        inactive |= {each.name: state for each in page.data}
+        has_more = has_more or page.next_cursor is not None
+    return inactive, has_more
+
+
+async def _preview(visit: PageVisit, selection: Mapping[str, str]) -> list[DeadLetterRow]:
+    page = await list_dead_letters(visit.client, parse_filter(DeadLetterQuery, {**selection, "limit": PREVIEW_SIZE}))
+    return await dead_letter_rows(visit.client, page.data)
+
+
+async def _confirmation_context(visit: PageVisit, kind: BulkAction, listing: ListRequest) -> dict[str, Any]:
+    selection = listing.filter
+    counted = await _count(visit, kind, selection)
+    groups, has_more_groups = await _matching_groups(visit, listing.fields)
+    # A second count is needed to find how many dead letters a re-drive skips.
+    is_expensive = _is_count_expensive(selection, groups, visit.deps.bulk.max_counted, has_more_groups=has_more_groups)
+    can_count_skipped = kind is _REDRIVE and not counted.more and not is_expensive
+    all_matching = await _count(visit, _DISCARD, selection) if can_count_skipped else counted
+    inactive, has_more_inactive = await _inactive_endpoints(visit) if kind is _REDRIVE else ({}, False)
+    return {
+        "inactive": inactive,
+        "has_more_inactive": has_more_inactive,
+        "counted": counted,
+        "cutoff": _cutoff(selection, counted),
+        "skipped_count": all_matching.count - counted.count,
+        "is_exact": can_count_skipped and not all_matching.more,
+        "groups": groups,
+        "has_more_groups": has_more_groups,
+        "letters": await _preview(visit, selection) if kind is _DISCARD and counted.count else [],
+    }
+
+
+def _is_count_expensive(
+    selection: Mapping[str, str], groups: Sequence[DeadLetterGroup], max_counted: int, *, has_more_groups: bool
+) -> bool:
+    """Return whether counting may be slow, which is the case when many dead letters must be filtered by event type."""
+    is_large = has_more_groups or any(each.more for each in groups) or sum(each.count for each in groups) > max_counted
+    # Filtering by event type has to read the receipt of every dead letter.
+    return "type" in selection and "receipt_id" not in selection and is_large
+
+
+def _cutoff(selection: Mapping[str, str], counted: DeadLettersCounted) -> str:
+    """Return the job's cutoff time: the time of the count, or the filter's `until` if that is earlier.
+
+    The job skips dead letters created after the cutoff, so a delivery that fails again is not re-driven twice.
+    """
+    now = counted.as_of
+    until = selection.get("until")
+    try:
+        return now if until is None or datetime.fromisoformat(until) > datetime.fromisoformat(now) else until
+    except ValueError:
+        # The service accepts a few forms that Python does not, such as a space in place of the plus sign.
+        raise reject(ErrorCode.BAD_FILTER, "until: End the time with Z or an offset such as +01:00.") from None
+
+
+async def _confirm(visit: PageVisit, kind: BulkAction, listing: ListRequest, errors: Mapping[str, str]) -> Response:
+    require_scope(visit.caller, kind.scope)
+    all_errors, found = dict(errors), dict[str, Any](counted=None)
+    try:
+        found = await _confirmation_context(visit, kind, listing)
+    except ProblemError as rejection:
+        all_errors |= filter_errors(rejection, FIELDS)
+    return visit.page(
+        "dead_letters/confirm.html",
+        status=400 if all_errors else 200,
+        title=f"{kind.verb} dead letters",
+        kind=kind,
+        is_redrive=kind is _REDRIVE,
+        listing=listing,
+        errors=all_errors,
+        is_by_group=listing.given.keys() <= {"consumer", "reason"},
+        running=[job_url(job.id) for job in await running_bulk_jobs(visit.client)],
+        back=listing.url(),
+        **found,
+    )
+
+
+async def _start(visit: PageVisit, kind: BulkAction) -> Response:
+    form = visit.form
+    listing = ListRequest(PATH, {name: form.text(name) for name in FIELDS}, time_fields=frozenset(TIME_FIELDS))
+    if kind is _DISCARD and not form.has("sure"):
+        return await _confirm(visit, kind, listing, {"sure": "Select this checkbox to confirm."})
+    selection = parse_filter(DeadLettersWanted, {**listing.filter, "until": form.text("as_of")})
+    job = await start_bulk_job(visit.client, selection, is_discard=kind is _DISCARD, total=_number(form.text("total")))
+    return visit.with_cookie(RedirectResponse(job_url(job.id), 303))
+
+
+async def show_job(visit: PageVisit) -> Response:
+    job = await get_bulk_job(visit.client, visit.path_id(ids.BULK_JOB))
+    kind, filters = _DISCARD if job.is_discard else _REDRIVE, job.filters
+    fields = {
+        "consumer": filters.consumer,
+        "reason": filters.reason,
+        "type": filters.type,
+        "receipt_id": None if filters.receipt is None else ids.write(ids.RECEIPT, filters.receipt),
+        "since": timestamps.write_optional(filters.since),
+        "until": timestamps.write_optional(filters.until),
+    }
+    return visit.page(
+        "dead_letters/progress.html",
+        title=f"{kind.verb} dead letters",
+        kind=kind,
+        job=job,
+        url=job_url(job.id),
+        listing=ListRequest(PATH, {name: text or "" for name, text in fields.items()}),
+        may_stop=kind.scope in visit.caller.scopes,
+    )
+
+
+async def cancel_job(visit: PageVisit) -> Response:
+    job_id = visit.path_id(ids.BULK_JOB)
+    await cancel_bulk_job(visit.client, job_id)
+    return visit.with_cookie(RedirectResponse(job_url(job_id), 303))
+
+
+def _routes_for(kind: BulkAction) -> list[Route]:
+    async def confirm(visit: PageVisit) -> Response:
+        return await _confirm(
+            visit, kind, ListRequest.read(PATH, visit.request.query_params, FIELDS, time_fields=TIME_FIELDS), {}
+        )
+
+    async def start(visit: PageVisit) -> Response:
+        return await _start(visit, kind)
+
+    return [
+        Route(kind.path, page_endpoint(confirm, *FIELDS), methods=["GET"]),
+        Route(kind.path, page_endpoint(start, form_scope=kind.scope), methods=["POST"]),
+        Route(f"{kind.path}/stopped", page_endpoint(confirm, *FIELDS, *_OLD_PARAMETERS), methods=["GET"]),
+    ]
+
+
+routes = [
+    *_routes_for(_REDRIVE),
+    *_routes_for(_DISCARD),
+    Route(f"{JOBS}/{{id}}", page_endpoint(show_job), methods=["GET"]),
+    Route(f"{JOBS}/{{id}}/cancel", page_endpoint(cancel_job, form_scope=Scope.SUPPORT), methods=["POST"]),
+]

@@ -1,0 +1,189 @@
+"""List dead letters, both individually and grouped by endpoint and reason."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, replace
+
+from starlette.responses import Response
+from starlette.routing import Route
+
+from relay.domain.auth.references import ALL_TENANTS
+from relay.domain.delivery.lifecycle import DeadReason
+from relay.extras.console.catalog import event_type_names
+from relay.extras.console.lists import FROM, RESUME, ListRequest, PageLinks, filter_errors
+from relay.extras.console.requests import SCOPE, PageVisit, page_endpoint
+from relay.extras.ui import wording
+from relay.services.context import Client
+from relay.services.dead_letters.models import DeadGroupShown, DeadLetterPage, DeadLetterQuery, DeadLetterShown
+from relay.services.dead_letters.service import group_dead_letters, list_dead_letters
+from relay.services.fields import PageQuery
+from relay.services.parsing import bad_filter
+from relay.services.search import label_tenants, name_endpoints
+from relay.web.problems import ProblemError
+
+PATH = "/console/dead-letters"
+ALL_CUSTOMERS = "/console/customers/dead-letters"
+REDRIVE = f"{PATH}/redrive"
+DISCARD = f"{PATH}/discard"
+FIELDS = ("consumer", "reason", "type", "since", "until", "receipt_id")
+TIME_FIELDS = ("since", "until")
+
+PAGE_SIZE = 50
+MAX_GROUPS = 50
+
+_REASON_CHOICES = (("", "Any"), *((reason.value, wording.error_label(reason)) for reason in DeadReason))
+_FAILED_ATTEMPTS = (DeadReason.EXHAUSTED, DeadReason.PERMANENT_FAILURE)
+_BY = "by"
+_GROUPS = "groups"
+_MAX_CURSOR_CHARACTERS = 300
+
+
+@dataclass(frozen=True, slots=True)
+class DeadLetterGroup:
+    """A summary of the dead letters with the same endpoint and reason. `more` is true if `count` was capped."""
+
+    consumer: str | None
+    label: str
+    reason: DeadReason
+    count: int
+    more: bool
+    is_removed: bool
+    oldest_at: str
+    newest_at: str
+    listing: ListRequest
+
+
+@dataclass(frozen=True, slots=True)
+class DeadLetterRow:
+    """A row in the list of dead letters. `label` names its endpoint, and `cause` is its most specific error code."""
+
+    letter: DeadLetterShown
+    label: str
+    cause: str
+    can_be_redriven: bool
+    listing: ListRequest
+
+
+def _reason_filter(reason: DeadReason) -> str:
+    """Omit a later release's reason, which the filter would reject."""
+    return reason if reason.is_known else ""
+
+
+def _merge_groups(listed: Iterable[DeadGroupShown], labels: Mapping[str | None, str]) -> list[DeadLetterGroup]:
+    """Combine dead-letter counts that have the same endpoint name and reason, and sort them newest first."""
+    found: dict[tuple[str | None, str], DeadLetterGroup] = {}
+    for each in listed:
+        key = (each.consumer, each.reason)
+        previous = found.get(key)
+        found[key] = DeadLetterGroup(
+            consumer=each.consumer,
+            reason=each.reason,
+            label=labels.get(each.endpoint_id, ""),
+            count=each.count + (previous.count if previous else 0),
+            more=each.more or (previous is not None and previous.more),
+            is_removed=each.removed and (previous is None or previous.is_removed),
+            oldest_at=min(each.oldest_at, previous.oldest_at) if previous else each.oldest_at,
+            newest_at=max(each.newest_at, previous.newest_at) if previous else each.newest_at,
+            listing=ListRequest(PATH, {"consumer": each.consumer or "", "reason": _reason_filter(each.reason)}),
+        )
+    return sorted(found.values(), key=lambda group: group.newest_at, reverse=True)
+
+
+async def _endpoint_labels(client: Client, rows: Iterable[DeadLetterShown | DeadGroupShown]) -> dict[str | None, str]:
+    names = await name_endpoints(client, (each.endpoint_id for each in rows))
+    return {endpoint_id: wording.endpoint_label(each) for endpoint_id, each in names.items()}
+
+
+async def load_groups(client: Client, page: PageQuery) -> tuple[list[DeadLetterGroup], str | None]:
+    """Return a page of groups, and the cursor of the next page."""
+    found = await group_dead_letters(client, page)
+    return _merge_groups(found.data, await _endpoint_labels(client, found.data)), found.next_cursor
+
+
+async def dead_letter_rows(client: Client, letters: Sequence[DeadLetterShown]) -> list[DeadLetterRow]:
+    labels = await _endpoint_labels(client, letters)
+    return [
+        DeadLetterRow(
+            letter=each,
+            label=labels.get(each.endpoint_id, ""),
+            cause=(each.reason in _FAILED_ATTEMPTS and wording.error_code(each.last_error)) or each.reason,
+            can_be_redriven=each.reason != DeadReason.ENDPOINT_REMOVED,
+            listing=ListRequest(
+                PATH,
+                {"receipt_id": each.receipt_id, "consumer": each.consumer or "", "reason": _reason_filter(each.reason)},
+            ),
+        )
+        for each in letters
+    ]
+
+
+async def show_dead_letters(visit: PageVisit) -> Response:
+    """Show the tenant's dead letters, or their counts by endpoint and reason.
+
+    An organization starts with those of all customers. A filter selects its own, as it does for a bulk action.
+    """
+    listing = ListRequest.read(PATH, visit.request.query_params, FIELDS, time_fields=TIME_FIELDS)
+    is_own = not visit.spans_customers or listing.given or listing.cursors
+    if visit.query(_BY) not in {None, "endpoint"}:
+        raise bad_filter(_BY, "Use `endpoint`, or omit the parameter.")
+    if (visit.query(_BY) or visit.query(_GROUPS)) and not listing.given:
+        return await _show_groups(visit, listing)
+    return await _show_list(visit, visit.client, listing) if is_own else await show_all_customers(visit)
+
+
+async def _show_groups(visit: PageVisit, listing: ListRequest) -> Response:
+    cursor = (visit.query(_GROUPS) or "")[:_MAX_CURSOR_CHARACTERS]
+    groups: list[DeadLetterGroup] = []
+    next_cursor, errors = None, {}
+    try:
+        groups, next_cursor = await load_groups(visit.client, PageQuery(limit=MAX_GROUPS, cursor=cursor or None))
+    except ProblemError as rejection:
+        errors = filter_errors(rejection, FIELDS)
+    return visit.page(
+        "dead_letters/groups.html",
+        status=400 if errors else 200,
+        title="Dead letters",
+        listing=listing,
+        errors=errors,
+        groups=groups,
+        more_groups=None if next_cursor is None else listing.url(**{_GROUPS: next_cursor}),
+        is_first_page=not cursor,
+    )
+
+
+async def show_all_customers(visit: PageVisit) -> Response:
+    """Show the dead letters of an organization and its customers. Each row's actions lead to its tenant."""
+    listing = ListRequest.read(ALL_CUSTOMERS, visit.request.query_params, FIELDS, time_fields=TIME_FIELDS)
+    client = visit.organization_client if visit.caller.is_organization else visit.own_client
+    return await _show_list(visit, client, listing, tenant=ALL_TENANTS)
+
+
+async def _show_list(visit: PageVisit, client: Client, listing: ListRequest, **scope: str) -> Response:
+    result, errors = DeadLetterPage(data=[], next_cursor=None), {}
+    try:
+        result = await list_dead_letters(client, listing.params(DeadLetterQuery, limit=PAGE_SIZE, **scope))
+    except ProblemError as rejection:
+        errors = filter_errors(rejection, FIELDS)
+    is_own = visit.caller.is_organization and not scope
+    pages = replace(listing, fields={**listing.fields, SCOPE: "own" if is_own else ""})
+    letters = await dead_letter_rows(client, result.data)
+    return visit.page(
+        "dead_letters/list.html",
+        status=400 if errors else 200,
+        title="Dead letters",
+        listing=listing,
+        errors=errors,
+        letters=letters,
+        endpoint_labels={each.letter.consumer: each.label for each in letters if each.letter.consumer},
+        customers=await label_tenants(client, {each.tenant for each in result.data}) if scope else None,
+        links=PageLinks() if errors else pages.scan_links(result.next_cursor, len(result.data), PAGE_SIZE),
+        reasons=_REASON_CHOICES,
+        event_types=await event_type_names(visit),
+    )
+
+
+routes = [
+    Route(PATH, page_endpoint(show_dead_letters, *FIELDS, _BY, _GROUPS, SCOPE, FROM, RESUME), methods=["GET"]),
+    Route(ALL_CUSTOMERS, page_endpoint(show_all_customers, *FIELDS, FROM, RESUME), methods=["GET"]),
+]

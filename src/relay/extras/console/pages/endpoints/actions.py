@@ -1,0 +1,348 @@
+"""Pause, disable, resume, test or remove an endpoint, or rotate its secret.
+
+Every action but the probe has a confirmation page. A new secret is shown only once. Resubmitting the rotation form has
+no effect, because a second rotation would invalidate the secret that the receiver still uses.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from datetime import datetime
+from urllib.parse import urlencode
+
+from starlette.responses import RedirectResponse, Response
+from starlette.routing import Route
+
+from relay.domain import ids
+from relay.domain.auth.credentials import Scope
+from relay.extras.console.catalog import current_types
+from relay.extras.console.impact import ImpactView, load_impact, saved_page
+from relay.extras.console.lists import form_errors
+from relay.extras.console.pages.endpoints.view import DISABLED_EFFECTS, PATH, endpoint_title, endpoint_url
+from relay.extras.console.pages.events.routes import receipt_url
+from relay.extras.console.requests import PageVisit, page_endpoint
+from relay.extras.ui import wording
+from relay.extras.ui.rendering import format_capped
+from relay.extras.ui.snippets import endpoint_snippets, has_vendors_secret
+from relay.extras.ui.wording import overlap_end
+from relay.services.endpoints.flow import endpoint_removal_warnings
+from relay.services.endpoints.health import get_endpoint_health
+from relay.services.endpoints.models import EndpointShown
+from relay.services.endpoints.secret_changes import rotate_secret
+from relay.services.endpoints.secret_models import SecretGiven
+from relay.services.endpoints.service import (
+    Versioned,
+    disable_endpoint,
+    get_endpoint,
+    pause_endpoint,
+    probe_endpoint,
+    remove_endpoint,
+    resume_endpoint,
+)
+from relay.services.ingest import send_test_event
+from relay.services.parsing import parse_body, parse_id
+from relay.services.preview.service import preview_removal
+from relay.services.receipts.service import get_receipt
+from relay.transports.registry import DRIVERS
+from relay.web.auth.caller import require_scope
+from relay.web.problems import ErrorCode, ProblemError, reject
+
+_HANDLER_TEST = "It is retried like an ordinary event, not for three days, unless you changed the retry window."
+_NO_VENDOR_SIGNATURE = (
+    "It is not signed as the vendor, so the handler may reject it. An admin can test the source instead."
+)
+_STALE_FORM = (
+    "The secret was not rotated because the endpoint changed after you opened this page. Review it and try again."
+)
+
+
+@dataclass(frozen=True, slots=True)
+class Confirmation:
+    """The content of a confirmation page. `danger` marks an action that cannot be undone."""
+
+    verb: str
+    paragraphs: tuple[str, ...]
+    danger: bool = False
+    warnings: Sequence[str] = ()
+    impact: ImpactView | None = None
+
+
+def current_endpoint_url(visit: PageVisit, action: str = "") -> str:
+    return endpoint_url(visit.request.path_params["id"], action)
+
+
+async def current_endpoint(visit: PageVisit, scope: Scope = Scope.ADMIN) -> Versioned[EndpointShown]:
+    """Load the endpoint whose id is in the URL. Raise `ProblemError` unless the user has the scope."""
+    require_scope(visit.caller, scope)
+    return await get_endpoint(visit.client, visit.path_id(ids.ENDPOINT))
+
+
+def etag(endpoint: Versioned[EndpointShown]) -> str:
+    """Return the endpoint's ETag. Forms submit it in their `seen` field so that concurrent changes are detected."""
+    return f'"{endpoint.revision}"'
+
+
+def has_token(endpoint: EndpointShown) -> bool:
+    return DRIVERS[endpoint.transport].has_token
+
+
+async def confirm_change(visit: PageVisit, changed: EndpointShown, harm: ImpactView | None) -> Response:
+    """Return to the endpoint's page, unless the change has an impact or warnings that the page would not show."""
+    back = current_endpoint_url(visit)
+    if harm or (changed.warnings and changed.warnings != (await current_endpoint(visit)).value.warnings):
+        return saved_page(visit, "Endpoint updated", back, harm, changed.warnings)
+    return visit.redirect_with_notice(back, "endpoint_changed")
+
+
+async def show_pause(visit: PageVisit) -> Response:
+    endpoint = (await current_endpoint(visit)).value
+    if endpoint.state == "disabled":
+        effect = "This endpoint is disabled, so nothing is sent to it. It will remain disabled."
+    else:
+        effect = "Attempts in progress will finish. All other deliveries wait until you resume the endpoint."
+    queueing = (
+        "New events are still queued for this endpoint. Waiting deliveries do not use up attempts and are not lost."
+    )
+    return _confirm(visit, endpoint, "pause", Confirmation("Pause endpoint", (effect, queueing)))
+
+
+async def pause(visit: PageVisit) -> Response:
+    state = (await pause_endpoint(visit.client, visit.path_id(ids.ENDPOINT))).value.state
+    return visit.redirect_with_notice(
+        current_endpoint_url(visit), "endpoint_paused" if state == "paused" else "endpoint_still_disabled"
+    )
+
+
+async def show_disable(visit: PageVisit) -> Response:
+    endpoint = (await current_endpoint(visit)).value
+    skips = endpoint.when_disabled == "skip"
+    warnings = await endpoint_removal_warnings(visit.client, visit.path_id(ids.ENDPOINT)) if skips else []
+    paragraphs = ("Attempts in progress will finish.", DISABLED_EFFECTS[endpoint.when_disabled])
+    return _confirm(visit, endpoint, "disable", Confirmation("Disable endpoint", paragraphs, warnings=warnings))
+
+
+async def disable(visit: PageVisit) -> Response:
+    await disable_endpoint(visit.client, visit.path_id(ids.ENDPOINT))
+    return visit.redirect_with_notice(current_endpoint_url(visit), "endpoint_disabled")
+
+
+async def show_resume(visit: PageVisit) -> Response:
+    endpoint = (await current_endpoint(visit)).value
+    effect = "Relay starts sending the waiting deliveries immediately, within the endpoint's rate limit."
+    return _confirm(visit, endpoint, "resume", Confirmation("Resume endpoint", (effect,)))
+
+
+async def resume(visit: PageVisit) -> Response:
+    await resume_endpoint(visit.client, visit.path_id(ids.ENDPOINT))
+    return visit.redirect_with_notice(current_endpoint_url(visit), "endpoint_resumed")
+
+
+async def try_now(visit: PageVisit) -> Response:
+    """Probe an endpoint before its circuit breaker's cooldown ends, unless someone has stopped it meanwhile."""
+    if (await current_endpoint(visit, Scope.SUPPORT)).value.state != "active":
+        return visit.redirect_with_notice(current_endpoint_url(visit), "endpoint_not_tried")
+    await probe_endpoint(visit.client, visit.path_id(ids.ENDPOINT))
+    return visit.redirect_with_notice(current_endpoint_url(visit), "endpoint_tried")
+
+
+async def show_rotate(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
+    current = await current_endpoint(visit)
+    endpoint = current.value
+    confirmation = Confirmation(
+        "Change token" if has_token(endpoint) else "Rotate secret",
+        tuple(_rotation_effects(endpoint, visit.client.deps.runtime.now())),
+    )
+    return _confirm(visit, endpoint, "rotate", confirmation, errors, seen=etag(current))
+
+
+def _rotation_effects(endpoint: EndpointShown, now: datetime) -> Iterator[str]:
+    if has_token(endpoint):
+        yield "The new token replaces the old one, starting with the next message."
+        return
+    if has_vendors_secret(endpoint):
+        yield "Another secret turns off Sign as vendor. To change the vendor's secret, open the source instead."
+    if endpoint.public_key:
+        yield "Relay generates a new key pair, unless you enter a whsk_ key, or a whsec_ secret to switch to HMAC."
+    else:
+        yield "Unless you enter your own, Relay generates a new secret. It is shown once, on the next page."
+    if endpoint.signature == "github":
+        yield "The old secret stops signing the github format immediately, because it allows only one signature."
+    if endpoint.rotation_warning:
+        yield endpoint.rotation_warning
+        return
+    if endpoint.hmac:
+        yield f"Until the old secret expires, {endpoint.hmac['header']} lists the signatures of both secrets."
+    elif endpoint.signature != "github":
+        yield "Until the old secret expires, requests are signed with both secrets, so you can switch at any time."
+    if overlap_end(endpoint, now):
+        yield "The secret from before the last rotation is still valid. Rotating again invalidates it."
+
+
+async def rotate(visit: PageVisit) -> Response:
+    current = await current_endpoint(visit)
+    if visit.form.text("seen") != etag(current):
+        return await show_rotate(visit, {"": _STALE_FORM})
+    await visit.reject_duplicate()
+    try:
+        overlap = {"overlap_seconds": 0} if visit.form.has("switch_now") else {}
+        given = parse_body(SecretGiven, {**visit.form.filled("secret"), **overlap})
+        rotated = (
+            await rotate_secret(visit.client, visit.path_id(ids.ENDPOINT), given, frozenset({current.revision}))
+        ).value
+    except ProblemError as rejection:
+        if rejection.problem.code is ErrorCode.PRECONDITION_FAILED:
+            return await show_rotate(visit, {"": _STALE_FORM})
+        return await show_rotate(visit, form_errors(rejection, ("secret",)))
+    endpoint = (await current_endpoint(visit)).value
+    if has_token(endpoint):
+        return visit.redirect_with_notice(current_endpoint_url(visit), "endpoint_token_changed")
+    until = overlap_end(endpoint, visit.client.deps.runtime.now())
+    title = f"New {'key' if rotated.public_key else 'secret'}"
+    return show_secret(visit, endpoint, title, rotated.secret, until=until)
+
+
+def show_secret(
+    visit: PageVisit,
+    endpoint: EndpointShown,
+    title: str,
+    secret: str,
+    *,
+    until: str | None = None,
+    harm: ImpactView | None = None,
+) -> Response:
+    """Render the page that shows a new signing secret."""
+    return visit.page(
+        "endpoints/secret.html",
+        title=title,
+        endpoint=endpoint,
+        back=endpoint_url(endpoint.id),
+        secret=secret,
+        impact=harm,
+        snippets=[] if endpoint.sign_as_vendor else endpoint_snippets(endpoint, secret),
+        until=None if endpoint.signature == "github" and not endpoint.hmac else until,
+    )
+
+
+async def show_test(visit: PageVisit) -> Response:
+    endpoint = (await current_endpoint(visit, Scope.SUPPORT)).value
+    receipt_id = visit.query("receipt")
+    confirmation = Confirmation(
+        "Send test event",
+        (
+            "Relay sends an event of type relay.test to this endpoint only, regardless of its subscriptions.",
+            _HANDLER_TEST if endpoint.sign_as_vendor else "The event is signed, retried and listed like any other.",
+            "It is sent even if the circuit breaker is open, but not while the endpoint is paused or disabled.",
+            *([_NO_VENDOR_SIGNATURE] if endpoint.sign_as_vendor else []),
+        ),
+    )
+    test_result = None if receipt_id is None else await _test_result(visit, receipt_id, endpoint.id)
+    types = await current_types(visit)
+    examples = [(each.type, each.type) for each in types if each.example is not None]
+    return _confirm(visit, endpoint, "test", confirmation, test_result=test_result, examples=examples)
+
+
+async def test(visit: PageVisit) -> Response:
+    await visit.reject_duplicate()
+    event_type = visit.form.text("type") or None
+    accepted = (await send_test_event(visit.client, visit.path_id(ids.ENDPOINT), event_type)).result
+    return visit.with_cookie(RedirectResponse(test_result_url(visit, accepted.receipt_id), 303))
+
+
+def test_result_url(visit: PageVisit, receipt_id: str) -> str:
+    return f"{current_endpoint_url(visit, 'test')}?{urlencode({'receipt': receipt_id})}"
+
+
+async def _test_result(visit: PageVisit, receipt_id: str, endpoint_id: str) -> dict[str, object]:
+    receipt = await get_receipt(visit.client, parse_id(ids.RECEIPT, receipt_id))
+    deliveries = [each for each in receipt.deliveries if each.endpoint_id == endpoint_id]
+    if not deliveries:
+        raise reject(ErrorCode.NOT_FOUND, "No such test event was sent to this endpoint.")
+    delivery = deliveries[0]
+    return {
+        "href": receipt_url(receipt_id),
+        "here": test_result_url(visit, receipt_id),
+        "status": delivery.status,
+        "state": wording.delivery_status(delivery),
+        "last_error": delivery.last_error,
+        "should_poll": delivery.status in {"pending", "in_flight"} and not delivery.last_error,
+    }
+
+
+async def show_remove(visit: PageVisit) -> Response:
+    endpoint = (await current_endpoint(visit)).value
+    health = await get_endpoint_health(visit.client, visit.path_id(ids.ENDPOINT))
+    confirmation = Confirmation(
+        "Delete endpoint",
+        (
+            backlog_warning(health.pending + health.scheduled + health.in_flight),
+            "The delivery history is kept. You cannot restore a deleted endpoint.",
+        ),
+        danger=True,
+        warnings=await endpoint_removal_warnings(visit.client, visit.path_id(ids.ENDPOINT)),
+        impact=await load_impact(visit, lambda _: preview_removal(visit.client, visit.path_id(ids.ENDPOINT))),
+    )
+    return _confirm(visit, endpoint, "remove", confirmation)
+
+
+def backlog_warning(backlog: int) -> str:
+    if not backlog:
+        return "This endpoint has no pending deliveries."
+    if backlog == 1:
+        return "Its 1 pending delivery becomes a dead letter, unless it completes first."
+    return f"Its {format_capped(backlog)} waiting deliveries become dead letters, unless they complete first."
+
+
+async def remove(visit: PageVisit) -> Response:
+    clean_up = await remove_endpoint(visit.client, visit.path_id(ids.ENDPOINT))
+    await clean_up()
+    return visit.redirect_with_notice(PATH, "endpoint_removed")
+
+
+def _confirm(
+    visit: PageVisit,
+    endpoint: EndpointShown,
+    action: str,
+    confirmation: Confirmation,
+    errors: dict[str, str] | None = None,
+    test_result: dict[str, object] | None = None,
+    *,
+    seen: str = "",
+    examples: Sequence[tuple[str, str]] = (),
+) -> Response:
+    return visit.page(
+        "endpoints/confirm.html",
+        status=422 if errors else 200,
+        title=confirmation.verb,
+        label=endpoint_title(endpoint),
+        endpoint=endpoint,
+        action=current_endpoint_url(visit, action),
+        back=current_endpoint_url(visit),
+        confirmation=confirmation,
+        seen=seen,
+        asks_secret=action == "rotate",
+        has_token=has_token(endpoint),
+        test_result=test_result,
+        examples=examples,
+        errors=errors or {},
+    )
+
+
+_ACTIONS = {
+    "pause": (show_pause, pause),
+    "disable": (show_disable, disable),
+    "resume": (show_resume, resume),
+    "rotate": (show_rotate, rotate),
+    "remove": (show_remove, remove),
+}
+
+routes = [
+    *(
+        Route(f"{PATH}/{{id}}/{name}", page_endpoint(handler), methods=[method])
+        for name, handlers in _ACTIONS.items()
+        for method, handler in zip(("GET", "POST"), handlers, strict=True)
+    ),
+    Route(f"{PATH}/{{id}}/test", page_endpoint(show_test, "receipt"), methods=["GET"]),
+    Route(f"{PATH}/{{id}}/test", page_endpoint(test, form_scope=Scope.SUPPORT), methods=["POST"]),
+    Route(f"{PATH}/{{id}}/try-now", page_endpoint(try_now, form_scope=Scope.SUPPORT), methods=["POST"]),
+]

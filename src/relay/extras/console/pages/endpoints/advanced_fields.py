@@ -1,0 +1,122 @@
+"""Convert an endpoint's filter, channels, success statuses, metadata, TLS and OAuth2 to and from form values."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from typing import Any
+
+import msgspec
+
+from relay.domain.delivery.oauth2 import PUBLIC_PARAMS
+from relay.domain.egress.masking import MASK
+from relay.extras.console.requests import Form
+
+_TLS = ("ca", "client_certificate", "client_key")
+_OAUTH2 = ("token_url", "client_id", "client_secret", "scopes", "params")
+_GROUPS = {
+    "filter": ("filter",),
+    "channels": ("channels",),
+    "success_statuses": ("success_statuses",),
+    "metadata": ("metadata",),
+    "tls": _TLS,
+    "oauth2": _OAUTH2,
+}
+"""The form fields that make up each field of the request body."""
+
+FIELDS = tuple(name for names in _GROUPS.values() for name in names)
+
+
+def form_values(endpoint: Mapping[str, Any]) -> dict[str, str]:
+    tls, oauth2 = endpoint["tls"] or {}, endpoint["oauth2"] or {}
+    return {
+        "filter": filter_text(endpoint["filter"]),
+        "channels": ", ".join(endpoint["channels"]),
+        "success_statuses": ", ".join(map(str, endpoint["success_statuses"])),
+        "metadata": _pairs_text(endpoint["metadata"]),
+        **{name: tls.get(name) or "" for name in _TLS},
+        **{name: oauth2.get(name, "") for name in _OAUTH2},
+        "scopes": " ".join(oauth2.get("scopes", ())),
+        "params": _pairs_text(oauth2.get("params", {})),
+    }
+
+
+def cleared_secrets(form: Form) -> dict[str, str]:
+    """Return an empty value for each submitted field that holds a secret and must not be displayed again."""
+    secrets = [name for name in ("client_key", "client_secret") if form.text(name) != MASK]
+    params = {
+        name: value if name in PUBLIC_PARAMS or value == MASK else ""
+        for name, value in _read_pairs(form, "params", {})[0].items()
+    }
+    return {"params": _pairs_text(params)} | dict.fromkeys(
+        [*secrets, *(name for name in _TLS if "PRIVATE KEY" in form.text(name))], ""
+    )
+
+
+def edited_body(
+    form: Form, before: Mapping[str, str], endpoint: Mapping[str, Any]
+) -> tuple[dict[str, Any], dict[str, str]]:
+    """Return the request fields whose form values differ from `before`, and any errors by field."""
+    oauth2 = form.filled(*_OAUTH2)
+    pattern, errors = read_filter(form)
+    metadata, is_metadata_valid = _read_pairs(form, "metadata", endpoint.get("metadata", {}))
+    params, are_params_valid = _read_pairs(form, "params", (endpoint.get("oauth2") or {}).get("params", {}))
+    values = {
+        "filter": pattern,
+        "channels": form.text("channels").replace(",", " ").split(),
+        "success_statuses": [_status(word) for word in form.text("success_statuses").replace(",", " ").split()],
+        "metadata": metadata,
+        "tls": form.filled(*_TLS) or None,
+        "oauth2": {**oauth2, "scopes": form.text("scopes").split(), "params": params} if oauth2 else None,
+    }
+    # Browsers submit line breaks as CRLF, so compare lines.
+    body = {
+        field: values[field]
+        for field, names in _GROUPS.items()
+        if any(_split_lines(form.text(name)) != _split_lines(before.get(name, "").strip()) for name in names)
+    }
+    for field, name, is_valid in (("metadata", "metadata", is_metadata_valid), ("oauth2", "params", are_params_valid)):
+        if field in body and not is_valid:
+            errors[name] = "Write each line as name=value."
+    return body, errors
+
+
+def _read_pairs(form: Form, field: str, stored: Mapping[str, str]) -> tuple[dict[str, str], bool]:
+    """Return a text area's pairs, and whether every line is one.
+
+    A stored pair whose text is unedited is kept as it is, because line breaks, `=` and outer spaces would not survive.
+    """
+    text = "\n{}\n".format("\n".join(_split_lines(form.raw(field))))
+    kept = {}
+    for name, value in stored.items():
+        shown = "\n{}\n".format("\n".join(_split_lines(f"{name}={value}")))
+        if shown in text:
+            kept[name], text = value, text.replace(shown, "\n", 1)
+    lines = [line.partition("=") for line in text.split("\n") if line.strip()]
+    return kept | {name.strip(): value.strip() for name, _, value in lines}, all(equals for _, equals, _ in lines)
+
+
+def _pairs_text(pairs: Mapping[str, str]) -> str:
+    return "\n".join(f"{name}={value}" for name, value in pairs.items())
+
+
+def filter_text(pattern: Mapping[str, object] | None) -> str:
+    return json.dumps(pattern, ensure_ascii=False, indent=2) if pattern else ""
+
+
+def read_filter(form: Form) -> tuple[object, dict[str, str]]:
+    """Return the JSON value of the `filter` field, or None if it is empty, and any errors by field."""
+    try:
+        return msgspec.json.decode(form.text("filter") or "null"), {}
+    except (msgspec.DecodeError, RecursionError) as error:
+        return None, {"filter": f"Enter a JSON object. {error}."}
+
+
+def _status(word: str) -> int | str:
+    """Parse a status code. Other text is returned unchanged, so that validation reports it."""
+    return int(word) if word.isdecimal() and len(word) <= len("999") else word
+
+
+def _split_lines(text: str) -> list[str]:
+    """Split a text area's value. `str.splitlines` would also split at characters that a value may contain."""
+    return text.replace("\r\n", "\n").replace("\r", "\n").split("\n")

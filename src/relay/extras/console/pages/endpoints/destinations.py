@@ -1,0 +1,91 @@
+"""The destination picker, and the fields that say where a new endpoint's events go.
+
+A page that embeds them passes `destination_view` to the macros in `endpoints/destination.html`, and submits its form to
+`create_from_form`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from urllib.parse import urlencode
+
+from relay.domain.auth.credentials import Scope
+from relay.domain.endpoints.config import DEFAULT_TRANSPORT
+from relay.extras.console.lists import form_errors
+from relay.extras.console.pages.endpoints.fields import FIELDS, new_body
+from relay.extras.console.requests import PageVisit
+from relay.extras.ui import credential_fields
+from relay.extras.ui.transformations import CHAT_SCRIPTS
+from relay.services.endpoints.aws import get_aws_identity
+from relay.services.endpoints.credentials import TOKEN_URL_PREFIX
+from relay.services.endpoints.models import EndpointCreated, EndpointNew
+from relay.services.endpoints.service import create_endpoint, list_transports
+from relay.services.parsing import bad_filter, parse_body
+from relay.transports.interface import TransportDriver
+from relay.transports.registry import CHAT_TRANSPORTS, CREDENTIALS, DRIVERS, transport_for_url
+from relay.web.problems import ErrorCode, ProblemError
+
+TRANSPORT = "transport"
+"""The query parameter and form field that select a destination."""
+
+
+@dataclass(frozen=True, slots=True)
+class DestinationView:
+    """The selected destination, and the picker's links to the others."""
+
+    driver: TransportDriver
+    choices: list[tuple[str, TransportDriver]]
+    credentials: list[credential_fields.Section]
+    trust_policy: Mapping[str, object] | None
+    webhook_example: str
+    """The form of a chat's own webhook URL, or an empty string if the destination has none."""
+    has_template: bool
+
+
+async def destination_view(visit: PageVisit, page: str, transport: str = "", **params: str) -> DestinationView:
+    """Describe `transport`, or else the destination that the request selects. Links go to `page` with `params`."""
+    allowed = await list_transports(visit.client)
+    if (linked := visit.query(TRANSPORT)) and linked not in allowed:
+        raise bad_filter(TRANSPORT, f"Use one of: {', '.join(allowed)}.")
+    submitted = visit.form.text(TRANSPORT) or transport_for_url(visit.form.text("url"))
+    driver = DRIVERS[transport or linked or (submitted if submitted in allowed else DEFAULT_TRANSPORT)]
+    kept = {name: text for name, text in params.items() if text}
+    drivers = sorted((DRIVERS[name] for name in allowed), key=_picker_order)
+    chat = CHAT_TRANSPORTS.get(driver.name)
+    return DestinationView(
+        driver=driver,
+        choices=[(f"{page}?{urlencode({**kept, TRANSPORT: each.name})}", each) for each in drivers],
+        credentials=list(credential_fields.sections([driver.name], is_operator=Scope.OPERATOR in visit.caller.scopes)),
+        trust_policy=(await get_aws_identity(visit.client)).trust_policy if driver.credentials else None,
+        webhook_example=chat.webhook_example if chat else "",
+        has_template=driver.name in CHAT_SCRIPTS,
+    )
+
+
+def _picker_order(driver: TransportDriver) -> tuple[bool, bool, bool, bool]:
+    """Put HTTP first, then the chats that need only a pasted URL, then other chats, pull and queues."""
+    chat = CHAT_TRANSPORTS.get(driver.name)
+    return not driver.is_webhook, not (chat and chat.webhook_example), not chat, driver.is_queue
+
+
+async def create_from_form(visit: PageVisit) -> tuple[EndpointCreated | None, dict[str, str]]:
+    """Create the endpoint that the submitted form describes. Return it, or the errors by field."""
+    body, errors = new_body(visit.form)
+    if errors:
+        return None, errors
+    await visit.reject_duplicate()
+    try:
+        return (await create_endpoint(visit.client, parse_body(EndpointNew, body))).value, {}
+    except ProblemError as rejection:
+        return None, errors_by_field(rejection)
+
+
+def errors_by_field(rejection: ProblemError) -> dict[str, str]:
+    if rejection.problem.code is ErrorCode.URL_REFUSED:
+        # This error has no JSON Pointer to name its field.
+        detail = rejection.problem.detail
+        if name := credential_fields.refused_input(detail):
+            return {name: detail}
+        return {"token_url" if detail.startswith(TOKEN_URL_PREFIX) else "url": detail.removeprefix(TOKEN_URL_PREFIX)}
+    return form_errors(rejection, (*FIELDS, "tls", "oauth2", *CREDENTIALS), nested=("/retry/", "/tls/", "/oauth2/"))

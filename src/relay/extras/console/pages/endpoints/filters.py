@@ -1,0 +1,70 @@
+"""Try an endpoint's payload filter on recent events, and save it."""
+
+from __future__ import annotations
+
+from starlette.responses import Response
+from starlette.routing import Route
+
+from relay.domain import ids
+from relay.extras.console.impact import load_impact, unseen_harm
+from relay.extras.console.lists import form_errors
+from relay.extras.console.pages.endpoints.actions import confirm_change, current_endpoint, current_endpoint_url
+from relay.extras.console.pages.endpoints.advanced_fields import filter_text, read_filter
+from relay.extras.console.pages.endpoints.impact import preview_subscription
+from relay.extras.console.pages.endpoints.view import PATH
+from relay.extras.console.pages.events.routes import receipt_url
+from relay.extras.console.requests import PageVisit, page_endpoint
+from relay.services.endpoints.filter_models import FilterTested, FilterToTest
+from relay.services.endpoints.filters import try_filter
+from relay.services.endpoints.models import EndpointChange
+from relay.services.endpoints.service import change_endpoint
+from relay.services.parsing import parse_body
+from relay.web.problems import ProblemError
+
+
+async def show(visit: PageVisit) -> Response:
+    return await _page(visit, None, {})
+
+
+async def submit(visit: PageVisit) -> Response:
+    endpoint_id = visit.path_id(ids.ENDPOINT)
+    pattern, errors = read_filter(visit.form)
+    tested = None
+    if not errors:
+        try:
+            if visit.form.has("save"):
+                harm = await unseen_harm(visit, preview_subscription)
+                changed = await change_endpoint(
+                    visit.client, endpoint_id, parse_body(EndpointChange, {"filter": pattern})
+                )
+                return await confirm_change(visit, changed.value, harm)
+            tested = await try_filter(visit.client, endpoint_id, parse_body(FilterToTest, {"filter": pattern}))
+        except ProblemError as rejection:
+            # Without a list of fields, each message keeps the JSON Pointer to its place in the filter.
+            errors = {"filter": form_errors(rejection, ())[""]}
+    return await _page(visit, visit.form.text("filter"), errors, tested)
+
+
+async def _page(
+    visit: PageVisit, text: str | None, errors: dict[str, str], tested: FilterTested | None = None
+) -> Response:
+    endpoint = (await current_endpoint(visit)).value
+    return visit.page(
+        "endpoints/filter.html",
+        status=422 if errors else 200,
+        title=f"Filter for “{endpoint.name}”",
+        endpoint=endpoint,
+        action=current_endpoint_url(visit, "filter"),
+        back=current_endpoint_url(visit),
+        text=filter_text(endpoint.filter) if text is None else text,
+        errors=errors,
+        tested=tested,
+        impact=await load_impact(visit, preview_subscription) if tested else None,
+        receipt_url=receipt_url,
+    )
+
+
+routes = [
+    Route(f"{PATH}/{{id}}/filter", page_endpoint(show), methods=["GET"]),
+    Route(f"{PATH}/{{id}}/filter", page_endpoint(submit), methods=["POST"]),
+]

@@ -1,0 +1,214 @@
+"""The forms that create and edit an endpoint.
+
+A secret appears only in the response that created it. Submitting a form twice has no further effect. An edit is
+rejected if the endpoint changed after the form was opened.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from starlette.responses import Response
+from starlette.routing import Route
+
+from relay.domain import ids
+from relay.domain.auth.credentials import Scope
+from relay.domain.events.operational import NOTICE_TYPE
+from relay.domain.events.routing import InvalidPattern, check_pattern
+from relay.domain.vendors.option_fields import ENDPOINT_HMAC_FIELDS
+from relay.extras.console.catalog import all_sources, event_type_choices, find_source
+from relay.extras.console.impact import ImpactView, unseen_harm
+from relay.extras.console.pages.endpoints import settings
+from relay.extras.console.pages.endpoints.actions import (
+    confirm_change,
+    current_endpoint,
+    current_endpoint_url,
+    etag,
+    show_secret,
+)
+from relay.extras.console.pages.endpoints.destinations import (
+    TRANSPORT,
+    create_from_form,
+    destination_view,
+    errors_by_field,
+)
+from relay.extras.console.pages.endpoints.fields import (
+    change_body,
+    form_values,
+    option_fields,
+    retry_choices,
+    submitted_values,
+    with_summary,
+)
+from relay.extras.console.pages.endpoints.impact import SUBSCRIPTION_FIELDS, preview_subscription
+from relay.extras.console.pages.endpoints.view import PATH, endpoint_url
+from relay.extras.console.requests import Form, PageVisit, page_endpoint
+from relay.extras.ui.rendering import as_json
+from relay.extras.ui.snippets import has_vendors_secret
+from relay.services.endpoints.fan_out import list_sent_types, producer_of
+from relay.services.endpoints.models import EndpointChange, EndpointShown
+from relay.services.endpoints.secret_changes import rotate_secret
+from relay.services.endpoints.secret_models import SecretGiven
+from relay.services.endpoints.service import change_endpoint
+from relay.services.endpoints.source_rules import NEEDS_NEW_SECRET
+from relay.services.parsing import bad_filter, parse_body
+from relay.services.sources.models import SourceShown
+from relay.transports.registry import DRIVERS, unsupported_fields
+from relay.web.auth.caller import require_scope
+from relay.web.problems import ErrorCode, ProblemError, reject
+
+NEW = f"{PATH}/new"
+
+REFRESH = "refresh"
+"""A form with this field is only shown again, with the types and defaults of the source that it selects."""
+
+_STALE_FORM = "Nothing was saved because the endpoint changed while you were editing. These are its current values."
+
+
+def _suggested_pattern(visit: PageVisit) -> str:
+    """Return the pattern that a link prefills. Anyone can write a link, so reject any other text."""
+    pattern = visit.query("event_types")
+    try:
+        return check_pattern(pattern) if pattern else ""
+    except InvalidPattern as error:
+        raise reject(ErrorCode.BAD_FILTER, f"Invalid event_types: {error}.") from None
+
+
+async def show_new(visit: PageVisit) -> Response:
+    require_scope(visit.caller, Scope.ADMIN)
+    source = visit.query("source") or ""
+    if source and await find_source(visit, source) is None:
+        raise bad_filter("source", "No source has this name.")
+    values = submitted_values(Form({"event_types": [_suggested_pattern(visit)], "source": [source]}), visit.client.deps)
+    return await _form(visit, values, {})
+
+
+async def create(visit: PageVisit) -> Response:
+    if visit.form.has(REFRESH):
+        return await _form(visit, submitted_values(visit.form, visit.client.deps), {})
+    created, errors = await create_from_form(visit)
+    if created is None:
+        return await _form(visit, submitted_values(visit.form, visit.client.deps), with_summary(errors))
+    if not DRIVERS[created.transport].signs or has_vendors_secret(created):
+        return visit.redirect_with_notice(endpoint_url(created.id), "endpoint_made")
+    return show_secret(visit, created, "Endpoint created", created.secret)
+
+
+async def show_edit(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
+    current = await current_endpoint(visit)
+    return await _form(visit, form_values(as_json(current.value)), errors or {}, current.value, etag(current))
+
+
+async def change(visit: PageVisit) -> Response:
+    current = await current_endpoint(visit)
+    if visit.form.has(REFRESH):
+        return await _form(
+            visit, submitted_values(visit.form, visit.client.deps), {}, current.value, visit.form.text("seen")
+        )
+    # The changed fields are found by comparison, so the form must have been filled from this revision.
+    if visit.form.text("seen") != etag(current):
+        return await show_edit(visit, {"": _STALE_FORM})
+    body, errors = change_body(visit.form, as_json(current.value))
+    if body.get("retry"):
+        body["retry"] = await _with_default_numbers(visit, current.value, body["retry"])
+    if not errors:
+        try:
+            changes = parse_body(EndpointChange, body)
+            harm = await unseen_harm(visit, preview_subscription)
+            changed = await change_endpoint(
+                visit.client, visit.path_id(ids.ENDPOINT), changes, frozenset({current.revision})
+            )
+        except ProblemError as rejection:
+            if rejection.problem.code is ErrorCode.PRECONDITION_FAILED:
+                return await show_edit(visit, {"": _STALE_FORM})
+            errors = errors_by_field(rejection)
+        else:
+            if NEEDS_NEW_SECRET in changed.value.warnings:
+                return await _show_new_secret(visit, changed.value, harm)
+            return await confirm_change(visit, changed.value, harm)
+    return await _form(
+        visit, submitted_values(visit.form, visit.client.deps), with_summary(errors), current.value, etag(current)
+    )
+
+
+async def _show_new_secret(visit: PageVisit, changed: EndpointShown, harm: ImpactView | None) -> Response:
+    """Rotate the secret that has replaced the vendor's, because a change does not return it."""
+    given = parse_body(SecretGiven, {"overlap_seconds": 0})
+    rotated = (await rotate_secret(visit.client, visit.path_id(ids.ENDPOINT), given)).value
+    changed.warnings.remove(NEEDS_NEW_SECRET)
+    return show_secret(visit, changed, "Endpoint updated", rotated.secret, harm=harm)
+
+
+async def _with_default_numbers(visit: PageVisit, endpoint: EndpointShown, retry: dict[str, Any]) -> dict[str, Any]:
+    """Spell out the defaults of a handler's empty fields, because it keeps the numbers that a change omits."""
+    driver, source = DRIVERS[endpoint.transport], await find_source(visit, visit.form.text("source"))
+    if not settings.is_handler(driver, source):
+        return retry
+    return dict((await settings.load_defaults(visit.client, driver, endpoint.url, source)).whole_retry(retry))
+
+
+async def _type_picker(visit: PageVisit, source: SourceShown | None) -> dict[str, object]:
+    """Offer the types that the source has sent, and those in the catalog that it can send."""
+    start = producer_of(source).start if source else ""
+    sent = await list_sent_types(visit.client, source) if source else []
+    catalog = {name: text for name, text in await event_type_choices(visit) if name.startswith(start)}
+    if catalog and source is None:  # Without a catalog, the form has no picker, and its hint names the type.
+        catalog.setdefault(NOTICE_TYPE, "Relay's notices about problems, such as a failing endpoint")
+    return {"catalog": list((dict.fromkeys(sent, "") | catalog).items()), "type_start": start, "sent_types": sent}
+
+
+async def _form(
+    visit: PageVisit,
+    fields: dict[str, str],
+    errors: dict[str, str],
+    endpoint: EndpointShown | None = None,
+    seen: str = "",
+) -> Response:
+    transport, url = (endpoint.transport, endpoint.url) if endpoint else ("", "")
+    sources = {
+        each.name: each for each in await all_sources(visit, fields["source"], endpoint.source if endpoint else None)
+    }
+    source = sources.get(fields["source"])
+    linked = {"event_types": visit.query("event_types") or "", "source": source.name if source else ""}
+    destination = await destination_view(visit, NEW, transport, **linked)
+    driver = destination.driver
+    defaults = await settings.load_defaults(visit.client, driver, url, source)
+    is_handler = settings.is_handler(driver, source)
+    saved = settings.describe_settings(as_json(endpoint), defaults) if endpoint else []
+    return visit.page(
+        "endpoints/form.html",
+        status=422 if errors else 200,
+        title="Edit endpoint" if endpoint else "New endpoint",
+        endpoint=endpoint,
+        action=current_endpoint_url(visit, "edit") if endpoint else NEW,
+        back=current_endpoint_url(visit) if endpoint else PATH,
+        seen=seen,
+        subscription_fields=SUBSCRIPTION_FIELDS,
+        destination=destination,
+        unsupported=unsupported_fields(driver),
+        options=list(option_fields(driver, defaults, is_new=endpoint is None)),
+        retries=retry_choices(defaults.whole_retry(None if endpoint else defaults.values["retry"])),
+        retry_defaults={name: settings.input_text(name, defaults.retry.get(name)) for name in settings.RETRY_LABELS},
+        vendor_rules=settings.vendor_rules_text(as_json(endpoint)) if endpoint and not is_handler else "",
+        source_choices=[(name, name) for name in sources],
+        may_become_handler=endpoint
+        and driver.is_webhook
+        and not settings.is_handler(driver, sources.get(endpoint.source or "")),
+        hmac_options=ENDPOINT_HMAC_FIELDS,
+        default_hmac=None if endpoint else defaults.values.get("hmac"),
+        default_channels=None if endpoint or (source and source.provider) else defaults.values.get("channels"),
+        retry_labels=settings.RETRY_LABELS,
+        sections=settings.SECTIONS,
+        changed_settings=[each for each in saved if not each.is_default],
+        fields=fields,
+        errors=errors,
+        **await _type_picker(visit, source),
+    )
+
+
+routes = [
+    Route(NEW, page_endpoint(show_new, "event_types", "source", TRANSPORT), methods=["GET"]),
+    Route(NEW, page_endpoint(create), methods=["POST"]),
+    Route(f"{PATH}/{{id}}/edit", page_endpoint(show_edit), methods=["GET"]),
+    Route(f"{PATH}/{{id}}/edit", page_endpoint(change), methods=["POST"]),
+]

@@ -1,0 +1,136 @@
+"""The endpoint list and detail pages. Their cost does not depend on the size of an endpoint's backlog."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from starlette.responses import Response
+from starlette.routing import Route
+
+from relay.domain import ids
+from relay.domain.auth.references import ALL_TENANTS
+from relay.domain.egress.masking import mask_endpoint_url
+from relay.extras.console.catalog import find_source
+from relay.extras.console.charts import RANGE, load_charts
+from relay.extras.console.lists import FROM, RESUME, ListRequest, PageLinks, filter_errors
+from relay.extras.console.pages.endpoints import settings, view
+from relay.extras.console.pages.endpoints.view import PATH
+from relay.extras.console.pages.events.rows import LIMITS, EventRow
+from relay.extras.console.requests import SCOPE, PageVisit, page_endpoint
+from relay.extras.ui import wording
+from relay.extras.ui.previews import PREVIEW_BYTES, previews
+from relay.extras.ui.rendering import as_json
+from relay.extras.ui.snippets import endpoint_snippets, has_vendors_secret
+from relay.services.endpoints.deliveries import DeliveryQuery, list_deliveries
+from relay.services.endpoints.health import get_endpoint_health, summarize_endpoints
+from relay.services.endpoints.models import EndpointPage
+from relay.services.endpoints.service import EndpointListQuery, get_endpoint, list_endpoints
+from relay.services.endpoints.transformations import may_transform
+from relay.services.receipts.service import get_payload_starts
+from relay.services.recoveries.service import get_manual_disabling
+from relay.services.signals.service import find_limited_backlog
+from relay.store.endpoints.health import MAX_BLOCKED_KEYS
+from relay.transports.registry import DRIVERS
+from relay.web.problems import ProblemError
+
+FILTERS = ("search", "state", "source")
+FAILING = "failing"
+PAGE_SIZE = 25
+RECENT_EVENTS = 10
+
+_STATES = {"": "All", FAILING: "Failing", "paused": "Paused", "disabled": "Disabled"}
+
+
+async def show_endpoints(visit: PageVisit) -> Response:
+    listing = ListRequest.read(PATH, visit.request.query_params, (*FILTERS, SCOPE))
+    spans_customers = visit.spans_customers
+    errors: dict[str, str] = {}
+    try:
+        page = await _list(visit, listing, ALL_TENANTS if spans_customers else visit.caller.tenant)
+    except ProblemError as rejection:
+        page, errors = EndpointPage(data=[], next_cursor=None), filter_errors(rejection, FILTERS)
+    summaries = await summarize_endpoints(visit.client, [each.id for each in page.data])
+    failing_first = sorted(page.data, key=lambda each: wording.endpoint_status(each).tone != "bad")
+    return visit.page(
+        "endpoints/list.html",
+        status=400 if errors else 200,
+        title="Endpoints",
+        listing=listing,
+        states=[(listing.url(state=state), label) for state, label in _STATES.items()],
+        spans_customers=spans_customers,
+        errors=errors,
+        # An endpoint that was just deleted has no summary.
+        rows=[(each, summaries[each.id]) for each in failing_first if each.id in summaries],
+        links=listing.links(page.next_cursor),
+        limits=LIMITS,
+        short_address=view.short_address,
+        dead_letters_url=view.dead_letters_url,
+    )
+
+
+async def _list(visit: PageVisit, listing: ListRequest, tenant: str) -> EndpointPage:
+    is_failing = listing.fields["state"] == FAILING
+    fields = {name: listing.fields[name] for name in FILTERS} | ({"state": "active"} if is_failing else {})
+    params = replace(listing, fields=fields).params(EndpointListQuery, limit=PAGE_SIZE, tenant=tenant)
+    return await list_endpoints(visit.organization_client, params, failing=is_failing)
+
+
+async def show_endpoint(visit: PageVisit) -> Response:
+    endpoint_id = visit.path_id(ids.ENDPOINT)
+    endpoint = (await get_endpoint(visit.client, endpoint_id)).value
+    health = await get_endpoint_health(visit.client, endpoint_id)
+    driver = DRIVERS[endpoint.transport]
+    listing = ListRequest.read(view.endpoint_url(endpoint.id), visit.request.query_params, ("state", "status"))
+    errors: dict[str, str] = {}
+    try:
+        deliveries, links = await _recent_events(visit, listing)
+    except ProblemError as rejection:
+        deliveries, links, errors = [], PageLinks(), filter_errors(rejection, ("state", "status"))
+    source = await find_source(visit, endpoint.source)
+    defaults = await settings.load_defaults(visit.client, driver, endpoint.url, source)
+    return visit.page(
+        "endpoints/detail.html",
+        status=400 if errors else 200,
+        title=view.endpoint_title(endpoint),
+        endpoint=endpoint,
+        url=view.endpoint_url(endpoint.id),
+        driver=driver,
+        source=source,
+        is_handler=settings.is_handler(driver, source),
+        verifies_vendor=view.verifies_vendor(endpoint, source),
+        has_vendors_secret=has_vendors_secret(endpoint),
+        may_transform=await may_transform(visit.client, endpoint_id),
+        address=mask_endpoint_url(endpoint.url),
+        why=view.blocked_reason(endpoint),
+        backlog=await find_limited_backlog(visit.client, endpoint.id),
+        is_recoverable=endpoint.state == "disabled"
+        and not (await get_manual_disabling(visit.client, endpoint_id)).is_current,
+        primary=view.primary_action(endpoint, health),
+        sections=settings.SECTIONS,
+        settings=settings.describe_settings(as_json(endpoint), defaults),
+        snippets=endpoint_snippets(endpoint),
+        dead_href=view.dead_letters_url(endpoint.name),
+        health=health,
+        max_blocked_keys=MAX_BLOCKED_KEYS,
+        failures=view.failure_rows(health.failures),
+        charts=await load_charts(visit, endpoint_id),
+        listing=listing,
+        errors=errors,
+        deliveries=deliveries,
+        links=links,
+    )
+
+
+async def _recent_events(visit: PageVisit, listing: ListRequest) -> tuple[list[EventRow], PageLinks]:
+    params = listing.params(DeliveryQuery, limit=RECENT_EVENTS)
+    page = await list_deliveries(visit.client, visit.path_id(ids.ENDPOINT), params)
+    starts = await get_payload_starts(visit.client, {*map(view.receipt_key, page.data)}, PREVIEW_BYTES)
+    lines = previews(starts)
+    rows = [view.delivery_row(each, lines.get(view.receipt_key(each))) for each in page.data]
+    return rows, listing.scan_links(page.next_cursor, len(rows), RECENT_EVENTS)
+
+
+routes = [
+    Route(PATH, page_endpoint(show_endpoints, *FILTERS, SCOPE, FROM), methods=["GET"]),
+    Route(f"{PATH}/{{id}}", page_endpoint(show_endpoint, "state", "status", RANGE, FROM, RESUME), methods=["GET"]),
+]

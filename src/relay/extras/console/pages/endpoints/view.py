@@ -1,0 +1,127 @@
+"""Format endpoints, their health and their deliveries for display."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from datetime import timedelta
+from urllib.parse import quote, urlencode
+from uuid import UUID
+
+from relay.domain import ids
+from relay.domain.egress.masking import mask_endpoint_url
+from relay.domain.endpoints.config import WhenDisabled
+from relay.domain.vendors.providers import PROVIDERS
+from relay.extras.console.pages.events.routes import receipt_url
+from relay.extras.console.pages.events.rows import EventRow, delivery_badge
+from relay.extras.ui import wording
+from relay.services.endpoints.health import EndpointHealthShown, FailuresShown
+from relay.services.endpoints.models import EndpointShown
+from relay.services.receipts.models import EndpointDelivery
+from relay.services.sources.models import SourceShown
+from relay.transports.registry import DRIVERS
+from relay.web import timestamps
+from relay.wording.limits import describe_limit
+
+PATH = "/console/endpoints"
+
+DISABLED_EFFECTS = {
+    WhenDisabled.HOLD: "Its deliveries are on hold until it is resumed.",
+    WhenDisabled.SKIP: "Its pending deliveries become dead letters, and it receives no new events until it is resumed.",
+}
+
+_MAX_TITLE_LENGTH = 100
+
+
+@dataclass(frozen=True, slots=True)
+class FailureRow:
+    """The number of an endpoint's failed attempts with one error code, and a link to the latest."""
+
+    code: str
+    count: int
+    last_at: str
+    href: str
+
+
+def endpoint_url(endpoint_id: str, action: str = "") -> str:
+    return f"{PATH}/{quote(endpoint_id, safe='')}" + (f"/{action}" if action else "")
+
+
+def dead_letters_url(consumer: str) -> str:
+    return f"/console/dead-letters?{urlencode({'consumer': consumer})}"
+
+
+def endpoint_title(endpoint: EndpointShown) -> str:
+    """Return the endpoint's label, cut to a length that suits a heading."""
+    label = wording.endpoint_label(endpoint)
+    return label if len(label) <= _MAX_TITLE_LENGTH else f"{label[:_MAX_TITLE_LENGTH]}\N{HORIZONTAL ELLIPSIS}"
+
+
+def short_address(endpoint: EndpointShown) -> str:
+    """Return the endpoint's masked URL without `https://`, or the name of its transport if it has no URL."""
+    url = mask_endpoint_url(endpoint.url)
+    return url.removeprefix("https://").removeprefix("http://") or DRIVERS[endpoint.transport].label
+
+
+def verifies_vendor(endpoint: EndpointShown, source: SourceShown | None) -> bool:
+    """Return whether the receiver checks the vendor's authentication, and so needs no code for Relay's signature."""
+    provider = PROVIDERS.get(source.provider or "") if source else None
+    return endpoint.sign_as_vendor and (provider is None or provider.needs_secret)
+
+
+def blocked_reason(endpoint: EndpointShown) -> str:
+    """Explain why Relay is not sending to the endpoint, or return "" if nothing prevents sending."""
+    if endpoint.state == "paused":
+        return "This endpoint is paused. Its deliveries are on hold until it is resumed."
+    if endpoint.state == "disabled":
+        return f"This endpoint is disabled ({endpoint.state_reason}). {DISABLED_EFFECTS[endpoint.when_disabled]}"
+    if endpoint.closed_by == "breaker":
+        return "Deliveries keep failing, so Relay is waiting before it tries again."
+    limit = endpoint.closed_by
+    return "" if limit is None else f"Deliveries are waiting because {describe_limit(limit)}."
+
+
+def primary_action(endpoint: EndpointShown, health: EndpointHealthShown) -> str:
+    """Choose the next step toward a working endpoint. Dead letters come last, because they would fail again."""
+    if endpoint.state != "active":
+        return "resume"
+    # If every delivery has a later retry time of its own, ending the wait would send nothing.
+    is_held_up = health.next_attempt_at is not None and health.next_attempt_at == health.opens_at
+    if is_held_up and health.closed_by in ("breaker", "retry_after"):
+        return "recover" if health.closed_by == "breaker" else "resume"
+    return "redrive" if health.dead and endpoint.health != "failing" else "test"
+
+
+def failure_rows(groups: Sequence[FailuresShown]) -> list[FailureRow]:
+    """Merge the groups that have the same error code."""
+    rows: dict[str, FailureRow] = {}
+    for group in sorted(groups, key=lambda each: each.last_at):
+        code = group.error_class or (f"http_{group.status_code}" if group.status_code else _script_or_consumer(group))
+        row = FailureRow(code, group.count, group.last_at, receipt_url(group.receipt_id))
+        rows[code] = replace(row, count=row.count + rows[code].count) if code in rows else row
+    return sorted(rows.values(), key=lambda each: -each.count)
+
+
+def _script_or_consumer(group: FailuresShown) -> str:
+    return "transformation_failed" if (group.reason or "").startswith("not sent") else "rejected"
+
+
+def receipt_key(delivery: EndpointDelivery) -> UUID:
+    return ids.parse(ids.RECEIPT, delivery.receipt_id)
+
+
+def delivery_row(delivery: EndpointDelivery, preview: str | None) -> EventRow:
+    """Build an event's row with the status of its delivery to this endpoint. An erased payload has no preview."""
+    received_at = ids.EPOCH + timedelta(milliseconds=ids.unix_ms(receipt_key(delivery)))
+    return EventRow(
+        receipt_id=delivery.receipt_id,
+        event_id=delivery.event_id,
+        type=delivery.type,
+        source="",
+        customer=None,
+        received_at=timestamps.write(received_at),
+        status=delivery_badge(delivery),
+        progress=f"{delivery.attempts} attempt{'' if delivery.attempts == 1 else 's'}",
+        preview=preview,
+        is_test=delivery.test,
+    )

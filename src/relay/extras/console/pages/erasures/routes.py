@@ -1,0 +1,73 @@
+"""Erase one event's payload or a subject's events. The subject is only ever posted, so it appears in no URL."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from starlette.responses import RedirectResponse, Response
+from starlette.routing import Route
+
+from relay.domain import ids
+from relay.domain.auth.credentials import Scope
+from relay.extras.console.lists import form_errors
+from relay.extras.console.pages.events.routes import receipt_url
+from relay.extras.console.pages.receipts.routes import PATH as RECEIPT
+from relay.extras.console.requests import PageVisit, page_endpoint
+from relay.services import erasure
+from relay.services.parsing import parse_body
+from relay.services.receipts.service import get_receipt
+from relay.web.auth.caller import require_scope
+from relay.web.problems import ProblemError
+
+PATH = "/console/erasures"
+
+
+async def confirm_payload(visit: PageVisit) -> Response:
+    require_scope(visit.caller, Scope.ADMIN)
+    receipt = await get_receipt(visit.client, visit.path_id(ids.RECEIPT))
+    url = receipt_url(receipt.receipt_id)
+    return visit.page("erasures/payload.html", title="Erase the payload", receipt=receipt, url=url)
+
+
+async def erase_payload(visit: PageVisit) -> Response:
+    receipt_id = visit.path_id(ids.RECEIPT)
+    await erasure.erase_payload(visit.client, receipt_id)
+    return visit.redirect_with_notice(receipt_url(ids.write(ids.RECEIPT, receipt_id)), "payload_erased")
+
+
+async def show_form(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
+    require_scope(visit.caller, Scope.ADMIN)
+    status = 422 if errors else 200
+    return visit.page(
+        "erasures/form.html",
+        status=status,
+        title="Erase a subject's events",
+        errors=errors or {},
+        is_organization=visit.client.caller.is_organization,
+        covers=visit.form.text("covers"),
+    )
+
+
+async def create_erasure(visit: PageVisit) -> Response:
+    try:
+        new = parse_body(erasure.ErasureNew, {"subject": visit.form.text("subject").strip()})
+        # The form offers one organization, so an operator's `*` must not mean every tenant.
+        client = replace(visit.client, selected_tenant=visit.client.caller.tenant)
+        created = await erasure.create_erasure(client, new, visit.form.text("covers"))
+    except ProblemError as rejection:
+        return await show_form(visit, form_errors(rejection, ("subject",)))
+    return visit.with_cookie(RedirectResponse(f"{PATH}/{created.id}", 303))
+
+
+async def show_erasure(visit: PageVisit) -> Response:
+    found = await erasure.get_erasure(visit.client, visit.path_id(ids.ERASURE))
+    return visit.page("erasures/progress.html", title="Erasure", erasure=found)
+
+
+routes = [
+    Route(f"{RECEIPT}/erase", page_endpoint(confirm_payload), methods=["GET"]),
+    Route(f"{RECEIPT}/erase", page_endpoint(erase_payload), methods=["POST"]),
+    Route(PATH, page_endpoint(show_form), methods=["GET"]),
+    Route(PATH, page_endpoint(create_erasure), methods=["POST"]),
+    Route(f"{PATH}/{{id}}", page_endpoint(show_erasure), methods=["GET"]),
+]

@@ -1,0 +1,89 @@
+"""Read the event list's URL, and list the events that match it."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+
+from relay.domain.auth.references import ALL_TENANTS
+from relay.extras.console.lists import ListRequest, PageLinks, filter_errors
+from relay.extras.console.pages.events.rows import EventRow
+from relay.extras.console.requests import SCOPE, PageVisit
+from relay.services.fields import FilterText
+from relay.services.parsing import bad_filter
+from relay.services.receipts.models import ReceiptPage
+from relay.services.receipts.service import ReceiptQuery, list_receipts
+from relay.services.search import find_customer
+from relay.store.history.listing import MAX_DELIVERIES
+from relay.web.problems import ProblemError
+
+PATH = "/console/events"
+TAIL = "/console/tail"
+"""The same page with live updates on."""
+
+LIVE = "live"
+FILTERS = ("q", "state", "delivery_state", "type", "event_id", "customer", "source", "consumer", "since", "until")
+FIELDS = (*FILTERS, SCOPE, LIVE)
+
+PAGE_SIZE = 50
+
+
+class EventQuery(ReceiptQuery):
+    """The API's filter for receipts, and the console's additions."""
+
+    customer: FilterText | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Results:
+    """The part of the page that live updates replace."""
+
+    rows: Sequence[EventRow]
+    has_customers: bool
+    is_filtered: bool
+    clear_url: str
+    links: PageLinks
+    searched_to: str | None
+
+    @classmethod
+    def of(cls, visit: PageVisit, listing: ListRequest, page: ReceiptPage, rows: Sequence[EventRow]) -> Results:
+        static = replace(listing, fields={**listing.fields, LIVE: ""})
+        links = static.scan_links(page.next_cursor, len(page.data), PAGE_SIZE)
+        if listing.fields[LIVE]:  # The next update would remove the rest of the page.
+            links = replace(links, rest=None)
+        return cls(
+            rows=rows,
+            has_customers=visit.spans_customers,
+            is_filtered=bool(listing.given.keys() - {LIVE} or listing.cursors),
+            clear_url=ListRequest(PATH, {LIVE: listing.fields[LIVE]}).url(),
+            links=links,
+            searched_to=page.searched_to,
+        )
+
+
+def read_listing(visit: PageVisit) -> ListRequest:
+    listing = ListRequest.read(PATH, visit.request.query_params, FIELDS, time_fields=("since", "until"))
+    if listing.fields[LIVE] not in ("", "on"):
+        raise bad_filter(LIVE, "Use `on`, or omit the parameter.")
+    return replace(listing, fields={**listing.fields, LIVE: "on"}) if visit.request.url.path == TAIL else listing
+
+
+async def list_events(visit: PageVisit, listing: ListRequest, limit: int = PAGE_SIZE) -> ReceiptPage:
+    """Return a page of events. Raise `ProblemError` if the filter is invalid."""
+    return await list_receipts(visit.organization_client, await event_query(visit, listing, limit))
+
+
+async def event_query(visit: PageVisit, listing: ListRequest, limit: int = PAGE_SIZE) -> EventQuery:
+    """Convert the form to the API's filter, whose `search` is the form's `q`."""
+    fields = {"search" if name == "q" else name: listing.fields[name] for name in FILTERS}
+    deliveries = MAX_DELIVERIES if fields["consumer"] else 0
+    params = replace(listing, fields=fields).params(EventQuery, limit=limit, deliveries=deliveries)
+    params.tenant = ALL_TENANTS if visit.spans_customers else visit.caller.tenant
+    if params.customer is not None:
+        params.tenant = await find_customer(visit.organization_client, params.customer)
+    return params
+
+
+def field_errors(rejection: ProblemError) -> dict[str, str]:
+    errors = filter_errors(rejection, ("search", *FILTERS))
+    return {"q" if name == "search" else name: text for name, text in errors.items()}

@@ -1,0 +1,64 @@
+"""Poll the event list's first page for live updates.
+
+Each update is the whole page, so a browser that reconnects, to any process, needs no cursor.
+"""
+
+from __future__ import annotations
+
+import math
+
+from relay.domain.telemetry.maintenance import poll_delay
+from relay.extras.console.lists import ListRequest
+from relay.extras.console.pages.events.listing import Results, list_events
+from relay.extras.console.pages.events.rows import event_rows
+from relay.extras.console.rendering import render_macro
+from relay.extras.console.requests import PageVisit
+from relay.web.problems import ErrorCode, ProblemError, reject
+
+POLL_SECONDS = 1.0
+
+MAX_REST_SECONDS = 10.0
+"""Maximum pause between polls. Polling backs off after slow polls to limit the database load."""
+
+
+class LivePoller:
+    """Returns the list's HTML, or None if it is unchanged or the poller is backing off."""
+
+    def __init__(self, visit: PageVisit, listing: ListRequest) -> None:
+        self._visit = visit
+        self._listing = listing
+        self._shown: Results | None = None
+        self._rests_until = -math.inf
+        self._last_duration = 0.0
+
+    async def __call__(self) -> str | None:
+        monotonic = self._visit.deps.runtime.monotonic
+        began = monotonic()
+        if began < self._rests_until:
+            return None
+        results = await self._read()
+        duration = monotonic() - began
+        rest = poll_delay(duration, interval=0.0, maximum=MAX_REST_SECONDS, previous_duration=self._last_duration)
+        self._rests_until, self._last_duration = monotonic() + rest, duration
+        if results is None or results == self._shown:
+            return None
+        self._shown = results
+        return render_macro("events/rows.html", "event_results", results)
+
+    async def _read(self) -> Results | None:
+        """Read the list. Return None if it has new events that too few database replicas have confirmed."""
+        barrier = self._visit.deps.services.barrier
+        timeline = barrier.timeline
+        try:
+            page = await list_events(self._visit, self._listing)
+        except ProblemError as rejection:
+            if rejection.problem.code is ErrorCode.BAD_FILTER:  # The customer was deleted or renamed.
+                raise reject(ErrorCode.NOT_FOUND, rejection.problem.detail) from None
+            raise
+        shown = {row.receipt_id for row in self._shown.rows} if self._shown else set()
+        needs_quorum = barrier.standbys_needed and any(each.receipt_id not in shown for each in page.data)
+        if needs_quorum and (barrier.missing is not None or not await barrier.confirmed(timeline)):
+            return None
+        # The rows omit events that were voided before the confirmation. None can be voided after it.
+        rows = await event_rows(self._visit, page.data, self._listing.fields["consumer"])
+        return Results.of(self._visit, self._listing, page, rows)

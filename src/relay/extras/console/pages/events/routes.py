@@ -1,0 +1,120 @@
+"""List and search events. A search for an exact id opens its receipt, and any other text is looked for in events."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from urllib.parse import quote
+
+from starlette.responses import RedirectResponse, Response
+from starlette.routing import Route
+
+from relay.domain import ids
+from relay.extras.console.feeds import ServerSentEvent, ended_stream
+from relay.extras.console.links import tenant_url
+from relay.extras.console.lists import FROM, RESUME, ListRequest
+from relay.extras.console.pages.events.filters import filter_menus
+from relay.extras.console.pages.events.listing import (
+    FIELDS,
+    LIVE,
+    PAGE_SIZE,
+    PATH,
+    TAIL,
+    Results,
+    event_query,
+    field_errors,
+    list_events,
+    read_listing,
+)
+from relay.extras.console.pages.events.live import POLL_SECONDS, LivePoller
+from relay.extras.console.pages.events.rows import event_rows
+from relay.extras.console.pages.receipts.panel import load_panel
+from relay.extras.console.pages.receipts.view import Story
+from relay.extras.console.requests import PageVisit, if_found, page_endpoint
+from relay.services.parsing import parse_id
+from relay.services.receipts.models import ReceiptPage
+from relay.services.search import named_event
+from relay.web.problems import ProblemError
+
+STREAM = f"{TAIL}/live"
+SELECTED = "event"
+"""The query parameter for the receipt whose details are shown beside the list."""
+
+
+async def show_events(visit: PageVisit) -> Response:
+    listing = read_listing(visit)
+    text = listing.fields["q"]
+    is_new_search = bool(text) and not (listing.cursors or listing.resume)
+    result, errors = await _list(visit, listing)
+    if is_new_search and (found := await _shortcut(visit, listing, result)):
+        return visit.with_cookie(RedirectResponse(found, 303))
+    if is_new_search and text.startswith(ids.RECEIPT) and not (result.data or result.incomplete or errors):
+        errors = {"q": f"No event in this list has the receipt {text}. It may be past the retention period."}
+    rows = await event_rows(visit, result.data, listing.fields["consumer"])
+    selected = visit.query(SELECTED)
+    return visit.page(
+        "events/list.html",
+        status=400 if errors else 200,
+        title="Events",
+        listing=listing,
+        errors=errors,
+        results=Results.of(visit, listing, result, rows),
+        filters=await filter_menus(visit, listing, rows),
+        live_url=listing.url(path=STREAM) if listing.fields[LIVE] and not (errors or listing.cursors) else None,
+        selected=selected,
+        panel=await if_found(_panel(visit, listing, selected)) if selected else None,
+    )
+
+
+async def _list(visit: PageVisit, listing: ListRequest, limit: int = PAGE_SIZE) -> tuple[ReceiptPage, dict[str, str]]:
+    """Return a page of events, or an empty page and the filter's errors."""
+    try:
+        return await list_events(visit, listing, limit), {}
+    except ProblemError as rejection:
+        return ReceiptPage(data=[], next_cursor=None, searched_to=None), field_errors(rejection)
+
+
+async def _shortcut(visit: PageVisit, search: ListRequest, found: ReceiptPage) -> str | None:
+    """Return the URL of the event that the text names, or of the type filter if the text is an event type."""
+    has_results = found.data or found.incomplete  # An invalid filter has none.
+    if has_results and (event := await named_event(visit.organization_client, await event_query(visit, search), found)):
+        return _url_in_tenant(visit, event.receipt_id, event.tenant)
+    if search.fields["type"]:
+        return None
+    text = search.fields["q"]
+    by_type = replace(search, fields={**search.fields, "q": "", "type": text})
+    page, _ = await _list(visit, by_type, limit=1)
+    return by_type.url() if page.data or ("*" in text and page.incomplete) else None
+
+
+async def _panel(visit: PageVisit, listing: ListRequest, selected: str) -> Story:
+    back = tenant_url(listing.url(listing.cursors, event=selected), visit.selected_tenant)
+    return await load_panel(visit, parse_id(ids.RECEIPT, selected), back)
+
+
+async def stream_events(visit: PageVisit) -> Response:
+    """Stream the list's first page whenever it changes."""
+    if visit.query("after"):
+        return ended_stream()  # The page is from a release that streamed single rows.
+    listing = read_listing(visit)
+    await list_events(visit, listing, limit=1)  # Reject an invalid filter before the stream starts.
+    key = ("events", listing.url())
+    return visit.stream(
+        key, LivePoller(visit, listing), interval=POLL_SECONDS, write=lambda html: [ServerSentEvent("results", html)]
+    )
+
+
+def _url_in_tenant(visit: PageVisit, receipt_id: str, tenant: str) -> str:
+    return tenant_url(receipt_url(receipt_id), None if tenant == visit.caller.tenant else tenant)
+
+
+def receipt_url(receipt_id: str) -> str:
+    return f"/console/receipts/{quote(receipt_id, safe='')}"
+
+
+routes = [
+    *(
+        Route(path, page_endpoint(show_events, *FIELDS, SELECTED, FROM, RESUME), methods=["GET"])
+        for path in (PATH, TAIL)
+    ),
+    Route(STREAM, page_endpoint(stream_events, *FIELDS, "after"), methods=["GET"]),
+]

@@ -1,0 +1,140 @@
+"""The rows of a table of events. Render them with the macro `event_table` in `events/rows.html`."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass
+
+from relay.domain import ids
+from relay.domain.delivery.lifecycle import DeliveryState
+from relay.extras.console.requests import PageVisit
+from relay.extras.ui import wording
+from relay.extras.ui.previews import PREVIEW_BYTES, previews
+from relay.extras.ui.wording import Status
+from relay.services.receipts.models import DeliveryShown, ReceiptShown, SearchMatch
+from relay.services.receipts.service import get_payload_starts
+from relay.services.receipts.views import WAITS_FOR_SCHEDULE
+from relay.services.search import label_tenants
+from relay.store.history.lookup import TenantLabel
+from relay.store.history.statuses import EventStatus
+from relay.wording.limits import DISABLED, PAUSED, wait_reason
+
+_OUTCOMES: Mapping[str, Status] = {
+    "delivered": Status("Delivered", "good"),
+    "delivered_after_redrive": Status("Delivered", "good", "After a resend"),
+    "closed_incomplete": Status("Discarded", "wait"),
+    "no_subscribers": Status("No subscribers", "wait"),
+    "expired": Status("Expired", "bad"),
+}
+
+LIMITS = {
+    DISABLED: "Endpoint disabled",
+    PAUSED: "Endpoint paused",
+    "breaker": "Circuit breaker open",
+    "rate_limit": "Rate limited",
+    "retry_after": "Asked to slow down",
+    "order": "Behind an earlier event",
+    "endpoint_concurrency": "At concurrency limit",
+    "dispatcher_capacity": "Dispatcher busy",
+}
+"""The reasons that a delivery may be blocked. If several apply, the first one is shown."""
+
+
+@dataclass(frozen=True, slots=True)
+class EventRow:
+    """An event in a table. `customer` is None for the page's own tenant, and `preview` is None if erased."""
+
+    receipt_id: str
+    event_id: str
+    type: str
+    source: str
+    customer: TenantLabel | None
+    received_at: str
+    status: Status
+    progress: str
+    preview: str | None
+    is_test: bool
+    match: SearchMatch | None = None
+
+
+async def event_rows(visit: PageVisit, receipts: Sequence[ReceiptShown], endpoint: str = "") -> list[EventRow]:
+    """Return the rows for a page of `list_receipts`. This takes at most four queries.
+
+    With an endpoint's name, each row has that endpoint's status. Only then do the receipts need their deliveries.
+    """
+    if not receipts:
+        return []
+    listed = {ids.parse(ids.RECEIPT, each.receipt_id): each for each in receipts}
+    tenants = {each.tenant for each in receipts}
+    statuses = await visit.deps.statuses.summarize(tenants, listed)
+    waiting = [key for key, each in statuses.items() if each.outcome is None and not each.dead]
+    limits = await visit.deps.statuses.blocking_limits(tenants, waiting)
+    lines = previews(await get_payload_starts(visit.client, listed, PREVIEW_BYTES))
+    customers = tenants - {visit.caller.tenant}
+    labels = await label_tenants(visit.organization_client, customers) if customers else {}
+    return [
+        EventRow(
+            receipt_id=each.receipt_id,
+            event_id=each.event_id,
+            type=each.type,
+            source=each.source,
+            customer=labels.get(each.tenant),
+            received_at=each.received_at,
+            status=_row_status(each, statuses[key], limits.get(key, ()), endpoint),
+            progress=_progress(statuses[key]),
+            preview=lines.get(key),
+            is_test=each.test,
+            match=each.match,
+        )
+        for key, each in listed.items()
+        if key in statuses
+    ]
+
+
+def delivery_badge(delivery: DeliveryShown) -> Status:
+    """Return a delivery's status, with the reason that it failed or waits."""
+    note = wording.failure_cause(delivery) or LIMITS.get(wait_reason(dict(delivery)) or "", "")
+    reason = wording.error_label(delivery.reason) if delivery.reason else ""
+    return wording.delivery_status(delivery)._replace(explanation=note or reason)
+
+
+def _row_status(receipt: ReceiptShown, status: EventStatus, limits: Collection[str], endpoint: str) -> Status:
+    overall = _status(status, limits, is_erased=receipt.erased_at is not None)
+    if not endpoint or status.expected == 1:
+        return overall
+    # A list has only the first deliveries of a large fan-out.
+    own = [each for each in receipt.deliveries if each.consumer == endpoint]
+    return delivery_badge(own[-1]) if own else overall._replace(explanation="Across all endpoints")
+
+
+def _status(status: EventStatus, limits: Collection[str], *, is_erased: bool) -> Status:
+    if status.is_canceled:
+        state = DeliveryState.REPLACED if status.replaced == status.expected else DeliveryState.CANCELED
+        return _badge(state, "" if status.had_cancellation else "By a script")
+    if is_erased and not 0 < status.acked == status.expected:
+        return wording.ERASED
+    if status.outcome is not None:
+        is_partial = status.outcome == "closed_incomplete" and 0 < status.acked == status.expected
+        finished = wording.PARTLY_CANCELED if is_partial else _OUTCOMES[status.outcome]
+        note = f"{status.canceled} of {status.expected} canceled or replaced"
+        return Status(finished.label, finished.tone, note) if status.canceled and status.had_cancellation else finished
+    cause = wording.stored_error_label(status.last_error)
+    if status.dead or status.reason is not None:
+        return _badge(DeliveryState.DEAD, cause if status.reason is None else "No matching endpoint")
+    unlabeled = min(set(limits) - {*LIMITS, WAITS_FOR_SCHEDULE}, default="")
+    limit = next((text for each, text in LIMITS.items() if each in limits), unlabeled)
+    if status.retrying:
+        return _badge(DeliveryState.RETRYING, limit if DISABLED in limits or PAUSED in limits else cause or limit)
+    if WAITS_FOR_SCHEDULE in limits and not limit:
+        return _badge(DeliveryState.SCHEDULED, "")
+    return _badge(DeliveryState.PENDING, limit or ("Waiting for ack" if status.received else ""))
+
+
+def _badge(state: DeliveryState, note: str) -> Status:
+    return wording.STATES[state]._replace(explanation=note)
+
+
+def _progress(status: EventStatus) -> str:
+    text = f"{status.acked - status.canceled} of {status.expected} delivered"
+    others = ((status.dead + status.retrying, "failed"), (status.canceled, "canceled"))
+    return ", ".join([text, *(f"{count} {name}" for count, name in others if count)])

@@ -1,0 +1,42 @@
+"""Show the export form, and stream the file once the form has chosen a format."""
+
+from __future__ import annotations
+
+from starlette.responses import Response
+from starlette.routing import Route
+
+from relay.domain.auth.references import ALL_TENANTS
+from relay.extras.console.requests import PageVisit, page_endpoint
+from relay.services.export.service import ExportQuery, export_attempts
+from relay.services.parsing import parse_filter
+from relay.web.downloads import DownloadResponse
+from relay.web.problems import ProblemError
+
+_FILTERS = ("format", "endpoint", "since", "until")
+_FIELDS = (*_FILTERS, "customers")
+
+
+async def export(visit: PageVisit) -> Response:
+    if visit.query("format") is None:
+        return _form(visit, {})
+    params = {name: visit.query(name) for name in _FILTERS}
+    params["tenant"] = ALL_TENANTS if visit.query("customers") == "all" else None
+    try:
+        download = await export_attempts(visit.client, parse_filter(ExportQuery, params))
+    except ProblemError as rejection:
+        return _form(visit, {"": rejection.problem.detail}, rejection.problem.kind.status)
+    return DownloadResponse(download.for_spreadsheets())
+
+
+def _form(visit: PageVisit, errors: dict[str, str], status: int = 200) -> Response:
+    return visit.page(
+        "export/form.html",
+        status=status,
+        title="Export attempts",
+        values={name: visit.query(name) or "" for name in _FIELDS},
+        offers_customers=visit.caller.is_organization and not visit.is_operator,
+        errors=errors,
+    )
+
+
+routes = [Route("/console/export", page_endpoint(export, *_FIELDS), methods=["GET"])]

@@ -1,0 +1,83 @@
+"""The overview page and its live updates."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from starlette.responses import Response
+from starlette.routing import Route
+
+from relay.extras.console.charts import RANGE, load_charts
+from relay.extras.console.feeds import ServerSentEvent
+from relay.extras.console.pages.overview.view import MAX_ROWS, Overview, overview
+from relay.extras.console.pages.start.progress import is_first_run
+from relay.extras.console.pages.start.routes import show_start
+from relay.extras.console.rendering import render
+from relay.extras.console.requests import PageVisit, page_endpoint
+from relay.extras.notices.services.service import has_recipient
+from relay.services.dead_letters.models import DeadLetterQuery
+from relay.services.dead_letters.service import list_dead_letters
+from relay.services.signals.service import (
+    SignalsQuery,
+    find_troubled_endpoints,
+    find_vendor_dead_letters,
+    read_signals,
+)
+from relay.store.backup.status import BackupStore
+from relay.store.db.snapshots import SnapshotStore
+
+PATH = "/console/"
+
+POLL_SECONDS = 2.0
+
+_SCOPE = SignalsQuery(include_customers=True)
+
+
+async def _latest_names_no_customer(visit: PageVisit) -> bool:
+    if not visit.caller.is_organization:
+        return False
+    latest = await list_dead_letters(visit.client, DeadLetterQuery.model_validate({"reason": "no_route", "limit": 1}))
+    return any(each.no_customer for each in latest.data)
+
+
+async def _load(visit: PageVisit) -> Overview:
+    signals = await read_signals(visit.client, _SCOPE)
+    return overview(
+        visit.caller.tenant,
+        signals,
+        await find_troubled_endpoints(visit.client, signals.problems, MAX_ROWS + 1),
+        await find_vendor_dead_letters(visit.client, 1) if signals.depth.dead else (),
+        has_no_customer=signals.depth.dead > 0 and await _latest_names_no_customer(visit),
+        backups=await visit.deps.services.store(BackupStore).status() if visit.is_operator else None,
+        snapshot=await visit.deps.services.store(SnapshotStore).slowing() if visit.is_operator else None,
+        disk=await visit.deps.services.disk.status() if visit.is_operator else None,
+    )
+
+
+async def show_overview(visit: PageVisit) -> Response:
+    """Show the overview, or the first run to an admin whose tenant has had no event. A `range` skips the first run."""
+    now, charts = await _load(visit), await load_charts(visit)
+    is_idle = not (charts.total.succeeded or charts.total.failed or now.needs_action)
+    if is_idle and visit.may_change and not visit.query(RANGE) and await is_first_run(visit):
+        return await show_start(visit)
+    lacks_notices = visit.caller.customer is None and not await has_recipient(visit.client)
+    return visit.page("overview/page.html", title="Overview", now=now, charts=charts, lacks_notices=lacks_notices)
+
+
+async def watch_overview(visit: PageVisit) -> Response:
+    async def poll() -> Overview:
+        return await _load(visit)
+
+    def write(snapshot: Overview) -> Iterator[ServerSentEvent]:
+        yield ServerSentEvent(
+            "alerts", render("overview/alerts.html", {"now": snapshot, "may_support": visit.may_support})
+        )
+        yield ServerSentEvent("now", render("overview/signals.html", {"now": snapshot}))
+
+    return visit.stream(("overview", visit.is_operator), poll, interval=POLL_SECONDS, write=write)
+
+
+routes = [
+    Route(PATH, page_endpoint(show_overview, RANGE), methods=["GET"]),
+    Route(f"{PATH}overview/live", page_endpoint(watch_overview), methods=["GET"]),
+]

@@ -1,0 +1,375 @@
+"""Build the overview: what needs action, the backlog and the health signals.
+
+Values are rounded to their displayed precision, so two snapshots that look the same compare equal.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from datetime import datetime
+from typing import NamedTuple
+from urllib.parse import urlencode
+
+from relay.domain import ids
+from relay.domain.backups import BackupState, BackupStatus
+from relay.domain.disk import DiskState, DiskStatus
+from relay.domain.notices.notice import Kind
+from relay.domain.notices.rejections import ProducerError
+from relay.domain.notices.summary import is_grouped
+from relay.domain.snapshots import OldSnapshot
+from relay.extras.console.links import tenant_url
+from relay.extras.console.pages.overview.disk import DiskCard, disk_card
+from relay.extras.console.pages.overview.signals import (
+    DEAD_LETTERS,
+    STATES,
+    SignalCard,
+    commit_card,
+    dead_letters_url,
+    inflow_card,
+    oldest_card,
+)
+from relay.extras.ui.wording import FAILING, Status, endpoint_label
+from relay.services.signals.problems import OpenProblemShown
+from relay.services.signals.service import CustomersShown, InflowShown, LimitedBacklogShown, SignalsShown
+from relay.store.endpoints.health import EndpointSummary
+from relay.wording import snapshots
+from relay.wording.backups import backup_title, describe_backups
+from relay.wording.disk import REMEDY, TITLES
+from relay.wording.limits import DISABLED, PAUSED
+from relay.wording.signals import describe_customers, format_count, format_seconds, suggest_remedy
+
+ENDPOINTS = "/console/endpoints"
+
+MAX_ROWS, MAX_PROBLEMS, MAX_BACKLOGS = 5, 5, 3
+
+SLOW_COMMIT_SECONDS = 1.0
+"""Faster commits need no action, so only their signal shows them."""
+
+STALE_SECONDS = 90.0
+"""The age at which the stored totals of an organization's customers cause a warning."""
+
+_HOLDS = {
+    PAUSED: "paused",
+    DISABLED: "disabled",
+    "breaker": "failing",
+    "rate_limit": "rate-limited",
+    "retry_after": "throttled",
+}
+"""An adjective for the endpoints that each limit blocks. The others are busy."""
+
+
+class Link(NamedTuple):
+    """A link's text and target."""
+
+    name: str
+    url: str
+
+
+_PROCESSES = Link("View settings", "/console/settings")
+
+
+@dataclass(frozen=True, slots=True)
+class Alert:
+    """A condition that needs action, and its next step. `error` is an error code."""
+
+    kind: str
+    tone: str
+    title: str
+    action: Link
+    advice: str = ""
+    error: str | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Row:
+    """An endpoint that needs action. `customer` is None for the tenant's own, and `error` is an error code."""
+
+    endpoint: Link
+    customer: Link | None
+    status: Status
+    error: str | None
+    since: str | None
+    pending: int
+    dead: int
+    dead_url: str
+
+
+class Statistic(NamedTuple):
+    """A labeled number in the backlog."""
+
+    name: str
+    value: str
+    note: str = ""
+    url: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class Overview:
+    """The content of the overview page. `rows` belong below the alert of the kind `failing`."""
+
+    is_organization: bool
+    alerts: Sequence[Alert]
+    rows: Sequence[Row]
+    more: Link | None
+    backlog: Sequence[Statistic]
+    holds: Sequence[Link]
+    limited: Sequence[tuple[Link, LimitedBacklogShown]]
+    more_limited: int
+    commit: SignalCard
+    oldest: SignalCard
+    inflow: SignalCard
+    customer_letters: int
+    processes: str
+    disk: DiskCard | None
+    backups: str | None
+
+    @property
+    def needs_action(self) -> bool:
+        """Whether the tenant has a problem of its own. Slow commits and low disk space do not stop its events."""
+        return any(each.kind not in {"commit", "disk-low"} for each in self.alerts)
+
+
+def overview(
+    tenant: str,
+    signals: SignalsShown,
+    troubled: Sequence[EndpointSummary] = (),
+    with_vendor_dead_letters: Sequence[str] = (),
+    *,
+    disk: DiskStatus | None = None,
+    backups: BackupStatus | None = None,
+    snapshot: OldSnapshot | None = None,
+    has_no_customer: bool = False,
+) -> Overview:
+    customers, processes = signals.customers, signals.processes
+    rows = _rows(tenant, signals, troubled)
+    commit, oldest = commit_card(signals.commit_latency), oldest_card(signals)
+    volume = None if disk is None else disk_card(disk)
+    alerts = [
+        *_disk_alerts(volume),
+        *_process_alerts(signals),
+        *_failure_alerts(customers, rows),
+        *_problem_alerts(tenant, signals),
+        *_dead_letter_alerts(signals, bool(with_vendor_dead_letters), has_no_customer),
+        *_backup_alerts(backups),
+        *_snapshot_alerts(snapshot),
+        *_delay_alerts(signals, commit, oldest, is_explained=any(each.pending for each in rows)),
+    ]
+    return Overview(
+        is_organization=customers is not None,
+        alerts=sorted(alerts, key=lambda each: each.tone != "bad"),
+        rows=rows[:MAX_ROWS],
+        more=_more(customers, rows),
+        backlog=_backlog(signals),
+        holds=_holds(signals),
+        limited=[(_limited_link(tenant, each, troubled), each) for each in signals.limited_backlogs[:MAX_BACKLOGS]],
+        more_limited=len(signals.limited_backlogs[MAX_BACKLOGS:]),
+        disk=volume,
+        backups=None if backups is None or backups.state is BackupState.EXTERNAL else describe_backups(backups),
+        commit=commit,
+        oldest=oldest,
+        inflow=inflow_card(signals),
+        customer_letters=sum(customers.new_dead_letters.values()) if customers else 0,
+        processes=f"{_count(processes.gateways, 'gateway')} and {_count(processes.dispatchers, 'dispatcher')}",
+    )
+
+
+def _rows(tenant: str, signals: SignalsShown, troubled: Sequence[EndpointSummary]) -> list[Row]:
+    """Return a row for each of the tenant's own endpoints, then one for each customer. The most severe come first."""
+    inflows = {each.consumer: each for each in signals.dead_letter_inflow.data if each.letters}
+    rows = [row for each in troubled if (row := _row(tenant, each, inflows))]
+    rows.sort(
+        key=lambda row: (row.customer is not None, row.status.tone != "bad", -row.pending - row.dead, row.endpoint)
+    )
+    first: dict[Link, Row] = {}
+    for row in rows:
+        first.setdefault(row.customer or row.endpoint, row)
+    return list(first.values())
+
+
+def _row(tenant: str, endpoint: EndpointSummary, inflows: Mapping[str | None, InflowShown]) -> Row | None:
+    """Return None if the endpoint needs no action, for example because it recovered after the signals were read."""
+    customer = None if endpoint.tenant == tenant else endpoint.tenant
+    inflow = None if customer else inflows.get(endpoint.name)
+    error = endpoint.last_error if endpoint.failing_since else None
+    if endpoint.state == DISABLED:
+        status = Status("Disabled", "bad")
+    elif endpoint.failing_since and endpoint.state != PAUSED:
+        # A first failure is retried soon, so it needs no action yet.
+        status = FAILING if endpoint.has_open_breaker or endpoint.dead else FAILING._replace(tone="warn")
+    elif inflow and endpoint.dead:
+        status = Status("Has dead letters", "bad" if inflow.verdict == "page" else "warn")
+    else:
+        return None
+    if inflow and not error:
+        error = max(inflow.reasons, key=inflow.reasons.__getitem__)
+    return Row(
+        endpoint=Link(endpoint_label(endpoint), tenant_url(f"{ENDPOINTS}/{_id(endpoint)}", customer)),
+        customer=Link(endpoint.tenant_name, tenant_url(ENDPOINTS, customer)) if customer else None,
+        status=status,
+        error=error,
+        since=endpoint.failing_since.isoformat() if endpoint.failing_since else None,
+        pending=endpoint.pending,
+        dead=endpoint.dead,
+        dead_url=tenant_url(dead_letters_url(endpoint.name), customer),
+    )
+
+
+def _id(endpoint: EndpointSummary) -> str:
+    return ids.write(ids.ENDPOINT, endpoint.id)
+
+
+def _more(customers: CustomersShown | None, rows: Sequence[Row]) -> Link | None:
+    if customers and customers.failing > sum(each.customer is not None for each in rows[:MAX_ROWS]):
+        return Link("View all failing customers", "/console/customers/failing")
+    return Link("View all endpoints", ENDPOINTS) if len(rows) > MAX_ROWS else None
+
+
+def _disk_alerts(disk: DiskCard | None) -> Iterator[Alert]:
+    if disk is not None and disk.state is not DiskState.OK:
+        action = Link("View disk space", "#disk")
+        yield Alert(f"disk-{disk.state}", disk.badge.tone, TITLES[disk.state], action, REMEDY)
+
+
+def _backup_alerts(status: BackupStatus | None) -> Iterator[Alert]:
+    if status is not None and status.needs_attention:
+        yield Alert("backups", "warn", backup_title(status), _PROCESSES, describe_backups(status))
+
+
+def _snapshot_alerts(snapshot: OldSnapshot | None) -> Iterator[Alert]:
+    if snapshot is not None:
+        yield Alert("old-snapshot", "warn", snapshots.TITLE, _PROCESSES, snapshots.describe_snapshot(snapshot))
+
+
+def _process_alerts(signals: SignalsShown) -> Iterator[Alert]:
+    depth, check = signals.depth, "Check that a dispatcher is running."
+    if not signals.processes.dispatchers and depth.pending + depth.scheduled + depth.in_flight:
+        yield Alert("dispatcher", "bad", "No dispatcher is running", _PROCESSES, "Start one to resume deliveries.")
+    if signals.customers_unmeasured:
+        yield Alert("totals", "warn", "Your customers are not in these totals yet", _PROCESSES, check)
+    elif signals.customers:
+        age = (datetime.fromisoformat(signals.at) - datetime.fromisoformat(signals.customers.at)).total_seconds()
+        if age >= STALE_SECONDS:
+            yield Alert("totals", "warn", f"The customers' totals are {format_seconds(age)} old", _PROCESSES, check)
+
+
+def _failure_alerts(customers: CustomersShown | None, rows: Sequence[Row]) -> Iterator[Alert]:
+    """Yield the alert that heads the table. A few failing customers are their own problem, so they are a warning."""
+    own = [each for each in rows if each.customer is None]
+    advice = "Fix the cause, then recover to send what was missed."
+    began = min((each.since for each in rows if each.since), default=None)
+    recover = Link("Recover", "/console/recoveries" + (f"?{urlencode({'began': began})}" if began else ""))
+    if customers and customers.failing and (customers.verdict == "page" or not own):
+        title = describe_customers(customers.active, customers.failing, None)
+        if customers.verdict == "page":
+            advice = f"{suggest_remedy(customers.shared_symptom)}, then recover."
+            yield Alert("failing", "bad", title, recover, advice, customers.common_error)
+        else:
+            yield Alert("failing", "warn", title, Link("View customers", "/console/customers/failing"))
+    elif rows:
+        tone = "bad" if any(each.status.tone == "bad" for each in own) else "warn"
+        number = f"More than {MAX_ROWS} endpoints" if len(rows) > MAX_ROWS else _count(len(rows), "endpoint")
+        yield Alert("failing", tone, f"{number} {'needs' if len(rows) == 1 else 'need'} attention", recover, advice)
+
+
+def _dead_letter_alerts(signals: SignalsShown, are_vendors: bool, has_no_customer: bool) -> Iterator[Alert]:
+    """Yield nothing once the queue is empty, although the inflow still counts what was resent or discarded."""
+    dead = signals.depth.dead
+    if not dead:
+        return
+    unrouted = sum(each.letters for each in signals.dead_letter_inflow.data if each.consumer is None)
+    if unrouted:
+        title = f"{_count(unrouted, 'event')} matched no endpoint in the last 15 minutes"
+        advice = "Subscribe an endpoint, then resend."
+        if has_no_customer:
+            advice = "The latest named no customer. If it is for one, publish it again with Relay-Tenant."
+        yield Alert("unrouted", "bad", title, Link("View events", dead_letters_url(None)), advice)
+    if dead > unrouted or are_vendors:
+        title = f"{_capped(dead, signals)} dead {'letter is' if dead == 1 else 'letters are'} waiting"
+        advice = "Relay does not retry them until you resend them."
+        if are_vendors:
+            advice = "A vendor will not send its events again, because Relay accepted them."
+        yield Alert("vendor" if are_vendors else "dead", "warn", title, Link("Review", DEAD_LETTERS), advice)
+
+
+def _problem_alerts(tenant: str, signals: SignalsShown) -> Iterator[Alert]:
+    """Yield the problems of notices, except those that the table and the count of dead letters show."""
+    problems = [
+        each
+        for each in signals.problems
+        if each.kind != Kind.UNROUTED_EVENTS and not is_grouped(each.kind, blocks_events=each.blocks_events)
+    ]
+    for each in problems[:MAX_PROBLEMS]:
+        link = _problem_link(each)
+        link = link._replace(url=tenant_url(link.url, None if each.tenant == tenant else each.tenant))
+        tone = "bad" if each.blocks_events or each.kind == Kind.PRODUCER_FAILING else "warn"
+        yield Alert("blocked" if each.blocks_events else each.kind, tone, each.title, link, each.advice)
+    if problems[MAX_PROBLEMS:] or signals.problems_incomplete:
+        link = Link("View endpoints", ENDPOINTS)
+        yield Alert("more", "warn", "This list is incomplete", link, "Run relay doctor to check for more problems.")
+
+
+def _problem_link(problem: OpenProblemShown) -> Link:
+    if problem.blocks_events:
+        return Link("Review", dead_letters_url(problem.name))
+    if problem.kind in (Kind.SOURCE_REJECTING, Kind.SOURCE_SILENT):
+        return Link("View the source", f"/console/settings/sources/{problem.subject_id}")
+    if problem.subject_id is not None:
+        return Link("View the endpoint", f"{ENDPOINTS}/{problem.subject_id}")
+    if problem.cause == ProducerError.SCHEMA:
+        return Link("View schemas", "/console/settings/schemas")
+    return Link("View events", "/console/events")
+
+
+def _delay_alerts(
+    signals: SignalsShown, commit: SignalCard, oldest: SignalCard, *, is_explained: bool
+) -> Iterator[Alert]:
+    """An old event is no news if the table already shows an endpoint with a backlog."""
+    if oldest.url and oldest.state in (STATES["warn"], STATES["page"]) and not is_explained:
+        title = f"An event has been pending for {oldest.value}"
+        yield Alert("oldest", oldest.state.tone, title, Link("View the event", oldest.url))
+    if commit.state.tone == "warn" and (signals.commit_latency.p99_seconds or 0) >= SLOW_COMMIT_SECONDS:
+        advice = f"Senders wait up to {commit.value}. Check the database's load and disk."
+        yield Alert("commit", "warn", "Events are stored slowly", Link("View the signal", "#commit"), advice)
+
+
+def _backlog(signals: SignalsShown) -> list[Statistic]:
+    depth, throughput = signals.depth, signals.throughput
+    sending = f"and {_capped(depth.in_flight, signals)} being sent" if depth.in_flight else ""
+    return [
+        Statistic("Waiting", _capped(depth.pending, signals), sending),
+        *([Statistic("Scheduled", _capped(depth.scheduled, signals), "not due yet")] if depth.scheduled else []),
+        Statistic("Dead letters", _capped(depth.dead, signals), url=DEAD_LETTERS if depth.dead else ""),
+        Statistic("Lag", format_seconds(round(signals.late_seconds, 1)), "behind schedule"),
+        Statistic("Accepted", f"{throughput.accepted_per_second:.1f}", "per second"),
+        Statistic("Delivered", f"{throughput.acked_per_second:.1f}", "per second"),
+    ]
+
+
+def _holds(signals: SignalsShown) -> list[Link]:
+    """Count the endpoints whose due deliveries are blocked, by reason. A count of one links to its endpoint."""
+    links = []
+    for limit, blocked in sorted(signals.blocked_endpoints.items()):
+        url = f"{ENDPOINTS}?state={limit}" if limit in {PAUSED, DISABLED} else ENDPOINTS
+        if blocked.total == 1:
+            only = blocked.first[0]
+            url = tenant_url(f"{ENDPOINTS}/{only.endpoint_id}", only.tenant if signals.customers else None)
+        links.append(Link(_count(blocked.total, f"{_HOLDS.get(limit, 'busy')} endpoint"), url))
+    return links
+
+
+def _limited_link(tenant: str, backlog: LimitedBacklogShown, troubled: Sequence[EndpointSummary]) -> Link:
+    name = next((endpoint_label(each) for each in troubled if _id(each) == backlog.endpoint_id), backlog.consumer)
+    url = f"{ENDPOINTS}/{backlog.endpoint_id}"
+    if backlog.tenant == tenant:
+        return Link(name, url)
+    return Link(f"{backlog.tenant_name} / {name}", tenant_url(url, backlog.tenant))
+
+
+def _count(number: int, noun: str) -> str:
+    return f"{format_count(number)} {noun}{'' if number == 1 else 's'}"
+
+
+def _capped(number: int, signals: SignalsShown) -> str:
+    cap = signals.depth.counted_up_to
+    return f"{format_count(cap)}+" if number >= cap else format_count(number)

@@ -1,0 +1,378 @@
+"""Re-drive or resend an event, discard its dead letters, or acknowledge, cancel or send one delivery.
+
+Each action has a confirmation page that lists the affected deliveries, although resending a failed event needs none. A
+discard skips dead letters created after that page was rendered. Submitting a form twice has no further effect.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from datetime import datetime
+from urllib.parse import quote
+from uuid import UUID
+
+from pydantic import BaseModel, RootModel
+from starlette.responses import Response
+from starlette.routing import Route
+
+from relay.domain import ids
+from relay.domain.auth.credentials import Scope
+from relay.domain.auth.references import ALL_TENANTS
+from relay.extras.console.links import tenant_url
+from relay.extras.console.pages.receipts.loader import endpoint_label, load_endpoints, require_consumer
+from relay.extras.console.pages.receipts.routes import PATH
+from relay.extras.console.pages.receipts.verdict import can_redrive, can_resend
+from relay.extras.console.pages.receipts.view import BACK, event_url
+from relay.extras.console.pages.sign_in.routes import safe_redirect
+from relay.extras.console.requests import PageVisit, page_endpoint
+from relay.extras.console.sessions import new_token
+from relay.extras.ui import wording
+from relay.extras.ui.rendering import as_json
+from relay.services.dead_letters.models import MAX_LIMIT, DeadLettersWanted
+from relay.services.dead_letters.redrive import (
+    cancel_delivery,
+    discard_dead_letters,
+    redrive_delivery,
+    redrive_receipt,
+    request_key,
+    send_delivery_now,
+)
+from relay.services.parsing import parse_body, parse_delivery_id, parse_filter
+from relay.services.receipts.models import AckGiven, DeliveryShown, ReceiptShown, ReceiptToRedrive
+from relay.services.receipts.service import acknowledge, get_receipt
+from relay.store.dead_letters.idempotency import RequestKey
+from relay.web.auth.caller import require_scope
+from relay.wording.durations import format_timestamp
+from relay.wording.limits import describe_limit
+from relay.wording.stages import has_no_endpoint, is_dead, is_withdrawn, state_text
+
+MAX_LISTED = 50
+
+_TITLES = {
+    "redrive": "Resend",
+    "resend": "Resend",
+    "discard": "Discard",
+    "ack": "Acknowledge",
+    "cancel": "Cancel delivery",
+    "send-now": "Send now",
+}
+
+
+@dataclass(frozen=True, slots=True)
+class DeliveryEffect:
+    """A line on a confirmation page that says what the action will do to one delivery."""
+
+    delivery: DeliveryShown
+    summary: str
+
+
+@dataclass(frozen=True, slots=True)
+class ActionPreview:
+    """The deliveries that an action would and would not affect. The `more_` fields count deliveries not listed."""
+
+    affected: tuple[DeliveryEffect, ...]
+    unaffected: tuple[DeliveryEffect, ...]
+    more_affected: int
+    more_unaffected: int
+
+
+def _completion(delivery: DeliveryShown) -> str:
+    return "already acknowledged" if delivery.state == "delivered" else state_text(as_json(delivery))
+
+
+def redrive_plan(receipt: ReceiptShown, consumer: str | None, limits: Mapping[str, str | None]) -> ActionPreview:
+    """Preview a re-drive. `limits` maps endpoint ids to the reason for a delay, such as an open circuit breaker."""
+    affected, unaffected = [], []
+    for each in receipt.deliveries:
+        if consumer in (None, each.consumer) and can_redrive(each):
+            effect = _redrive_effect(each, limits.get(each.endpoint_id, each.waiting_for))
+            affected.append(DeliveryEffect(each, effect))
+        else:
+            unaffected.append(DeliveryEffect(each, _redrive_skip_reason(each, consumer)))
+    return _plan(affected, unaffected)
+
+
+def _plan(affected: list[DeliveryEffect], unaffected: list[DeliveryEffect]) -> ActionPreview:
+    return ActionPreview(
+        tuple(affected[:MAX_LISTED]),
+        tuple(unaffected[:MAX_LISTED]),
+        max(len(affected) - MAX_LISTED, 0),
+        max(len(unaffected) - MAX_LISTED, 0),
+    )
+
+
+def _send_time(delivery: DeliveryShown, limit: str | None) -> str:
+    """Describe when a re-driven delivery will be sent, given its endpoint's state and limits."""
+    state = delivery.endpoint_state
+    if state != "active":
+        return f"on hold until you resume the endpoint, which is {state}"
+    if limit == "breaker":
+        return f"sent as the next probe, because {describe_limit(limit)}"
+    if limit == "retry_after":
+        return f"delayed because {describe_limit(limit)}; resume the endpoint to send it now"
+    return "due immediately"
+
+
+def _redrive_effect(delivery: DeliveryShown, limit: str | None) -> str:
+    when = _send_time(delivery, limit)
+    return f"discarded earlier; {when}" if delivery.discarded_at else when
+
+
+def _redrive_skip_reason(delivery: DeliveryShown, consumer: str | None) -> str:
+    if consumer not in (None, delivery.consumer):
+        return "not selected"
+    if delivery.status == "delivered":
+        return _completion(delivery)
+    if has_no_endpoint(as_json(delivery)):
+        return "endpoint removed"
+    if delivery.status == "in_flight":
+        return "attempt in progress"
+    return "first attempt already scheduled"
+
+
+async def confirm_redrive(visit: PageVisit) -> Response:
+    require_scope(visit.caller, Scope.SUPPORT)
+    receipt, consumer = await _load_selection(visit)
+    plan = redrive_plan(receipt, consumer, await _blocking_limits(visit, receipt, consumer))
+    return await _confirm(visit, receipt, consumer, "redrive", plan)
+
+
+async def _blocking_limits(visit: PageVisit, receipt: ReceiptShown, consumer: str | None) -> dict[str, str | None]:
+    """Map the id of each dead letter's endpoint to the reason it is blocked, such as an open circuit breaker."""
+    selected = [each for each in receipt.deliveries if consumer in (None, each.consumer)]
+    # Only pending deliveries report why they are blocked, so the endpoints of dead letters must be loaded.
+    dead = [each for each in selected if each.status == "dead" and can_redrive(each)][:MAX_LISTED]
+    return {name: each.closed_by for name, each in (await load_endpoints(visit.client, dead)).items()}
+
+
+async def redrive(visit: PageVisit) -> Response:
+    receipt_id = visit.path_id(ids.RECEIPT)
+    target = parse_filter(ReceiptToRedrive, visit.form.filled("consumer"))
+    result = (await redrive_receipt(visit.client, receipt_id, target, _idempotency_key(visit, target))).result
+    return visit.redirect_with_notice(
+        _return_url(visit, result.receipt_id), "redriven" if result.redriven else "nothing_redriven"
+    )
+
+
+def resend_plan(receipt: ReceiptShown, consumer: str | None, now: datetime) -> ActionPreview:
+    """Preview sending finished deliveries again. One resend covers at most `MAX_LISTED` of them."""
+    affected: list[DeliveryEffect] = []
+    unaffected = []
+    for each in receipt.deliveries:
+        if consumer not in (None, each.consumer):
+            unaffected.append(DeliveryEffect(each, "not selected"))
+        elif not can_resend(receipt, each):
+            reason = "endpoint removed or payload erased" if each.status == "delivered" else "not delivered yet"
+            unaffected.append(DeliveryEffect(each, reason))
+        elif consumer is None and is_withdrawn(as_json(each)):
+            unaffected.append(DeliveryEffect(each, f"{_completion(each)}; select it on the event's page to send it"))
+        elif len(affected) == MAX_LISTED:
+            unaffected.append(DeliveryEffect(each, "select it on the event's page to resend it"))
+        elif each.scheduled_for and datetime.fromisoformat(each.scheduled_for) > now:
+            affected.append(DeliveryEffect(each, f"still scheduled for {format_timestamp(each.scheduled_for)}"))
+        else:
+            affected.append(DeliveryEffect(each, _send_time(each, None)))
+    return _plan(affected, unaffected)
+
+
+async def confirm_resend(visit: PageVisit) -> Response:
+    require_scope(visit.caller, Scope.SUPPORT)
+    receipt, consumer = await _load_selection(visit)
+    return await _confirm(visit, receipt, consumer, "resend", resend_plan(receipt, consumer, visit.deps.runtime.now()))
+
+
+async def resend(visit: PageVisit) -> Response:
+    receipt = await _receipt(visit)
+    target = parse_filter(ReceiptToRedrive, visit.form.filled("consumer"))
+    affected = resend_plan(receipt, target.consumer, visit.deps.runtime.now()).affected
+    for each in affected:
+        await redrive_delivery(visit.client, UUID(each.delivery.id), _idempotency_key(visit, target, each.delivery.id))
+    return visit.redirect_with_notice(
+        _return_url(visit, receipt.receipt_id), "resent" if affected else "nothing_resent"
+    )
+
+
+def discard_plan(receipt: ReceiptShown, consumer: str | None) -> ActionPreview:
+    affected, unaffected = [], []
+    for each in receipt.deliveries:
+        if consumer in (None, each.consumer) and is_dead(as_json(each)):
+            affected.append(DeliveryEffect(each, _discard_effect(each)))
+        else:
+            unaffected.append(DeliveryEffect(each, _discard_skip_reason(each, consumer)))
+    return _plan(affected, unaffected)
+
+
+def _discard_effect(delivery: DeliveryShown) -> str:
+    permanence = "; permanent, because the endpoint was removed" if has_no_endpoint(as_json(delivery)) else ""
+    return wording.error_label(delivery.reason or "") + permanence
+
+
+def _discard_skip_reason(delivery: DeliveryShown, consumer: str | None) -> str:
+    if consumer not in (None, delivery.consumer):
+        return "not selected"
+    if delivery.status == "dead":
+        return "already discarded"
+    return _completion(delivery) if delivery.status == "delivered" else "still in progress"
+
+
+async def confirm_discard(visit: PageVisit) -> Response:
+    require_scope(visit.caller, Scope.ADMIN)
+    receipt, consumer = await _load_selection(visit)
+    dry_run = parse_filter(DeadLettersWanted, {**_dead_letter_filter(receipt.receipt_id, consumer), "dry_run": True})
+    counted = (await discard_dead_letters(visit.client, dry_run)).result
+    # Read the receipt again, so that the page lists every dead letter created before the cutoff.
+    until, plan = counted.as_of, discard_plan(await _receipt(visit), consumer)
+    return await _confirm(visit, receipt, consumer, "discard", plan, until)
+
+
+async def discard(visit: PageVisit) -> Response:
+    receipt_id = (await _receipt(visit)).receipt_id
+    matching = _dead_letter_filter(receipt_id, visit.form.text("consumer"))
+    selection = parse_filter(DeadLettersWanted, {**matching, "until": visit.form.text("until"), "limit": MAX_LIMIT})
+    result = (await discard_dead_letters(visit.client, selection, _idempotency_key(visit, selection))).result
+    return visit.redirect_with_notice(
+        _return_url(visit, receipt_id), "discarded" if result.count else "nothing_discarded"
+    )
+
+
+def _dead_letter_filter(receipt_id: str, consumer: str | None) -> dict[str, object]:
+    return {"receipt_id": receipt_id, "consumer": consumer} if consumer else {"receipt_id": receipt_id}
+
+
+async def confirm_ack(visit: PageVisit) -> Response:
+    require_scope(visit.caller, Scope.INGEST)
+    receipt, consumer = await _load_selection(visit)
+    # A removed endpoint may have had the same name.
+    named = [each for each in receipt.deliveries if each.consumer == consumer]
+    selected = sorted(named, key=lambda each: (has_no_endpoint(as_json(each)), each.status == "delivered"))[:1]
+    affected, unaffected = [], []
+    for each in receipt.deliveries:
+        if each in selected and each.status != "delivered":
+            affected.append(DeliveryEffect(each, "acknowledged manually and not sent again"))
+        else:
+            summary = _completion(each) if each.status == "delivered" else "not selected"
+            unaffected.append(DeliveryEffect(each, summary))
+    return await _confirm(visit, receipt, consumer, "ack", _plan(affected, unaffected))
+
+
+async def ack(visit: PageVisit) -> Response:
+    receipt_id = visit.path_id(ids.RECEIPT)
+    result = await acknowledge(
+        visit.client, receipt_id, parse_body(AckGiven, {"delivery_id": visit.form.text("delivery_id")})
+    )
+    return visit.redirect_with_notice(_return_url(visit, result.receipt_id), "acked")
+
+
+def _waiting_plan(receipt: ReceiptShown, consumer: str | None, effect: Callable[[DeliveryShown], str]) -> ActionPreview:
+    """Preview an action on the pending delivery to one endpoint. A removed endpoint may have had the same name."""
+    pending = [each for each in receipt.deliveries if each.consumer == consumer and each.status == "pending"]
+    selected = sorted(pending, key=lambda each: has_no_endpoint(as_json(each)))[:1]
+    unaffected = [
+        DeliveryEffect(each, "not waiting" if each.status != "pending" else "not selected")
+        for each in receipt.deliveries
+        if each not in selected
+    ]
+    return _plan([DeliveryEffect(each, effect(each)) for each in selected], unaffected)
+
+
+async def confirm_cancel(visit: PageVisit) -> Response:
+    require_scope(visit.caller, Scope.ADMIN)
+    receipt, consumer = await _load_selection(visit)
+    plan = _waiting_plan(receipt, consumer, lambda _: "no more attempts")
+    return await _confirm(visit, receipt, consumer, "cancel", plan)
+
+
+async def cancel(visit: PageVisit) -> Response:
+    # A repeated request can return a result that 0.5.0 stored, which lacks fields of today's model.
+    result = json.loads((await cancel_delivery(visit.client, *_chosen_delivery(visit))).body)
+    return visit.redirect_with_notice(_return_url(visit, result["receipt_id"]), "delivery_canceled")
+
+
+def _send_now_effect(delivery: DeliveryShown) -> str:
+    if delivery.waiting_for_event:
+        return "sent once the earlier events of its ordering key are sent or replaced"
+    return _send_time(delivery, delivery.waiting_for)
+
+
+async def confirm_send_now(visit: PageVisit) -> Response:
+    require_scope(visit.caller, Scope.SUPPORT)
+    receipt, consumer = await _load_selection(visit)
+    return await _confirm(visit, receipt, consumer, "send-now", _waiting_plan(receipt, consumer, _send_now_effect))
+
+
+async def send_now(visit: PageVisit) -> Response:
+    result = json.loads((await send_delivery_now(visit.client, *_chosen_delivery(visit))).body)
+    notice = "delivery_due" if result["waiting_for"] in (None, "retry") else "delivery_still_waits"
+    return visit.redirect_with_notice(_return_url(visit, result["receipt_id"]), notice)
+
+
+def _chosen_delivery(visit: PageVisit) -> tuple[UUID, RequestKey]:
+    """Return the form's delivery and idempotency key."""
+    delivery = parse_delivery_id(visit.form.text("delivery_id"))
+    return delivery, _idempotency_key(visit, RootModel[UUID](delivery))
+
+
+async def _confirm(
+    visit: PageVisit, receipt: ReceiptShown, consumer: str | None, action: str, plan: ActionPreview, until: str = ""
+) -> Response:
+    endpoints = await load_endpoints(visit.client, (each.delivery for each in (*plan.affected, *plan.unaffected)))
+    return visit.page(
+        "receipts/confirm.html",
+        title=_TITLES[action],
+        receipt=receipt,
+        url=_return_url(visit, receipt.receipt_id),
+        back=visit.query(BACK),
+        form_url=f"{event_url(receipt.receipt_id)}/{action}",
+        action=action,
+        consumer=consumer or "",
+        label=lambda delivery: endpoint_label(delivery, endpoints),
+        plan=plan,
+        until=until,
+        is_unrouted=not receipt.deliveries
+        and (action == "redrive" or (action == "discard" and receipt.state == "open")),
+        once=new_token(visit.deps),
+    )
+
+
+def _return_url(visit: PageVisit, receipt_id: str) -> str:
+    """Return the list from which the user started the action, or else the event's page."""
+    back = visit.form.text(BACK) or visit.query(BACK)
+    if not back:
+        return event_url(receipt_id)
+    # The event may be a customer's while the list is the organization's, whose URL names no tenant.
+    return tenant_url(safe_redirect(back), visit.selected_tenant and ALL_TENANTS)
+
+
+async def _load_selection(visit: PageVisit) -> tuple[ReceiptShown, str | None]:
+    """Return the receipt and the selected endpoint name. Raise `ProblemError` if either is unknown."""
+    receipt, consumer = await _receipt(visit), visit.query("consumer")
+    require_consumer(receipt, consumer)
+    return receipt, consumer
+
+
+async def _receipt(visit: PageVisit) -> ReceiptShown:
+    return await get_receipt(visit.client, visit.path_id(ids.RECEIPT))
+
+
+def _idempotency_key(visit: PageVisit, body: BaseModel, suffix: str = "") -> RequestKey:
+    """Derive an idempotency key from the form's one-time token."""
+    token = quote(visit.form.text("once")[:100], safe="") or new_token(visit.deps)
+    return request_key(token + suffix, visit.request.url.path.encode(), body.model_dump_json().encode())
+
+
+routes = [
+    Route(f"{PATH}/redrive", page_endpoint(confirm_redrive, "consumer", BACK), methods=["GET"]),
+    Route(f"{PATH}/redrive", page_endpoint(redrive, form_scope=Scope.SUPPORT), methods=["POST"]),
+    Route(f"{PATH}/resend", page_endpoint(confirm_resend, "consumer", BACK), methods=["GET"]),
+    Route(f"{PATH}/resend", page_endpoint(resend, form_scope=Scope.SUPPORT), methods=["POST"]),
+    Route(f"{PATH}/discard", page_endpoint(confirm_discard, "consumer", BACK), methods=["GET"]),
+    Route(f"{PATH}/discard", page_endpoint(discard), methods=["POST"]),
+    Route(f"{PATH}/ack", page_endpoint(confirm_ack, "consumer", BACK), methods=["GET"]),
+    Route(f"{PATH}/ack", page_endpoint(ack, form_scope=Scope.INGEST), methods=["POST"]),
+    Route(f"{PATH}/cancel", page_endpoint(confirm_cancel, "consumer", BACK), methods=["GET"]),
+    Route(f"{PATH}/cancel", page_endpoint(cancel), methods=["POST"]),
+    Route(f"{PATH}/send-now", page_endpoint(confirm_send_now, "consumer", BACK), methods=["GET"]),
+    Route(f"{PATH}/send-now", page_endpoint(send_now, form_scope=Scope.SUPPORT), methods=["POST"]),
+]

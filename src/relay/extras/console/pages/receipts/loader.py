@@ -1,0 +1,220 @@
+"""Load the data for a receipt's page.
+
+The number of queries is bounded, however many deliveries the receipt has. An idle receipt is polled less often.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass
+from typing import NamedTuple
+from uuid import UUID
+
+from relay.domain import ids
+from relay.domain.delivery.curl import MAX_INLINE_BYTES
+from relay.extras.console.requests import if_found
+from relay.extras.ui import wording
+from relay.extras.ui.payloads import MAX_TEXT_BYTES
+from relay.extras.ui.rendering import as_json
+from relay.services.context import Client
+from relay.services.endpoints.models import EndpointShown
+from relay.services.endpoints.service import get_endpoints
+from relay.services.receipts.diagnosis import Explanation
+from relay.services.receipts.models import AttemptShown, DeliveryShown, ReceiptDetail, ReceiptShown
+from relay.services.receipts.service import ExplainedReceipt, explain_receipt, get_delivery, get_payload_starts
+from relay.web.problems import ErrorCode, ProblemError, reject
+from relay.wording.stages import MAX_TIMELINES, is_failed, is_outstanding
+
+FIELDS = ("consumer", "delivery", "attempt", "show", "start")
+
+ROWS = 50
+"""Deliveries per page."""
+
+DELIVERY_FILTERS: Mapping[str, Callable[[DeliveryShown], bool]] = {
+    "failed": lambda each: is_failed(as_json(each)),
+    "dead": lambda each: each.status == "dead",
+    "missing": lambda each: is_outstanding(as_json(each)),
+    "acked": lambda each: each.state == "delivered",
+}
+"""The predicate that filters deliveries for each value of the `show` query parameter."""
+
+_MAX_DIGITS = 6
+_MAX_SUGGESTIONS = 5
+_MAX_ECHOED_CHARACTERS = 64
+_IDLE_POLLS, _IDLE_SLOWDOWN = 15, 5
+
+
+@dataclass(frozen=True, slots=True)
+class Selection:
+    """The part of an event to show.
+
+    `show` and `start` filter and page its deliveries. `consumer` or `delivery` selects one of them, and `attempt` one
+    of its attempts. The side panel has no swimlanes, so it needs only the selected delivery's attempts.
+    """
+
+    consumer: str | None = None
+    delivery: str | None = None
+    attempt: int | None = None
+    show: str | None = None
+    start: int | None = None
+    has_swimlanes: bool = True
+
+    @classmethod
+    def read(cls, params: Mapping[str, str]) -> Selection:
+        """Parse the query parameters. Raise `ProblemError` if one is invalid."""
+        consumer, delivery, show = (params.get(name) or None for name in ("consumer", "delivery", "show"))
+        if show is not None and show not in DELIVERY_FILTERS:
+            raise reject(ErrorCode.BAD_FILTER, f"show: Must be one of {', '.join(DELIVERY_FILTERS)}.")
+        return cls(consumer, delivery, _number(params, "attempt"), show, _number(params, "start"))
+
+    def require_in(self, receipt: ReceiptShown) -> None:
+        """Raise `ProblemError` if the event does not have the selected delivery."""
+        require_consumer(receipt, self.consumer)
+        if self.delivery is not None and all(each.id != self.delivery for each in receipt.deliveries):
+            raise reject(ErrorCode.BAD_FILTER, "delivery: This event has no delivery with that ID.")
+
+    def apply(self, explained: ExplainedReceipt) -> Listing:
+        """List the deliveries, most urgent first. By default, the page is the one with the selected delivery."""
+        urgency = {delivery_id: rank for rank, delivery_id in enumerate(explained.explanations)}
+        ordered = sorted(explained.receipt.deliveries, key=lambda each: urgency.get(each.id, len(urgency)))
+        matching = ordered if self.show is None else list(filter(DELIVERY_FILTERS[self.show], ordered))
+        named = next((each for each in ordered if each.id == self.delivery or each.consumer == self.consumer), None)
+        start = self.start or 0
+        if self.start is None and named in matching:
+            start = matching.index(named) // ROWS * ROWS
+        rows = matching[start : start + ROWS]
+        return Listing(rows, start, len(matching), named or next(iter(rows or ordered), None))
+
+
+class Listing(NamedTuple):
+    """A page of deliveries, the number that match the filter, and the selected one."""
+
+    rows: list[DeliveryShown]
+    start: int
+    total: int
+    selected: DeliveryShown | None
+
+
+def _number(params: Mapping[str, str], name: str) -> int | None:
+    text = params.get(name)
+    if text and not (text.isascii() and text.isdigit() and len(text) <= _MAX_DIGITS):
+        raise reject(ErrorCode.BAD_FILTER, f"{name}: Must be a number of at most {_MAX_DIGITS} digits.")
+    return int(text) if text else None
+
+
+@dataclass(frozen=True, slots=True)
+class ReceiptSnapshot:
+    """The data for an event's page.
+
+    `attempts` has the attempts of the first deliveries and of the selected one, by delivery id. `body` is the start of
+    the payload. A live update has it only if the payload is small enough for a `curl` command.
+    """
+
+    receipt: ReceiptDetail
+    explanations: Mapping[str, Explanation]
+    listing: Listing
+    attempts: Mapping[str, list[AttemptShown]]
+    endpoints: Mapping[str, EndpointShown]
+    body: bytes | None
+    withheld_headers: Mapping[str, list[str]]
+    """The names of the vendor's headers that a handler does not get, by delivery id."""
+
+    def label(self, delivery: DeliveryShown) -> str:
+        return endpoint_label(delivery, self.endpoints)
+
+
+def endpoint_label(delivery: DeliveryShown, endpoints: Mapping[str, EndpointShown]) -> str:
+    """Return the label of a delivery's endpoint. A deleted endpoint has only its name."""
+    endpoint = endpoints.get(delivery.endpoint_id)
+    return delivery.consumer if endpoint is None else wording.endpoint_label(endpoint)
+
+
+class TimedSnapshot(NamedTuple):
+    """A receipt page's data. `read_by` is a monotonic time just after the receipt was read."""
+
+    snapshot: ReceiptSnapshot
+    read_by: float
+
+
+def require_consumer(receipt: ReceiptShown, consumer: str | None) -> None:
+    """Raise `ProblemError` if the event has no delivery to the endpoint named `consumer`."""
+    names = [each.consumer for each in receipt.deliveries]
+    if consumer is None or consumer in names:
+        return
+    more = " and others" if len(names) > _MAX_SUGGESTIONS else ""
+    hint = f"Its endpoints are {', '.join(names[:_MAX_SUGGESTIONS])}{more}." if names else "It has no deliveries."
+    raise reject(
+        ErrorCode.BAD_FILTER, f"consumer: This event has no delivery to {consumer[:_MAX_ECHOED_CHARACTERS]!a}. {hint}"
+    )
+
+
+async def load_snapshot(client: Client, receipt_id: UUID, selection: Selection) -> ReceiptSnapshot:
+    """Load the data for a receipt's page. Raise `ProblemError` if the receipt or selected endpoint is unknown."""
+    explained = await explain_receipt(client, receipt_id)
+    selection.require_in(explained.receipt)
+    return await _load_details(client, explained, selection, with_body=True)
+
+
+async def _load_details(
+    client: Client, explained: ExplainedReceipt, selection: Selection, *, with_body: bool
+) -> ReceiptSnapshot:
+    receipt, listing = explained.receipt, selection.apply(explained)
+    selected = [listing.selected] if listing.selected else []
+    drawn = {each.id for each in (*selected, *listing.rows[: MAX_TIMELINES if selection.has_swimlanes else 0])}
+    urgent = [each for each in receipt.deliveries if each.id == next(iter(explained.explanations), None)]
+    endpoints, body, details = await asyncio.gather(
+        load_endpoints(client, (*selected, *urgent, *listing.rows)),
+        _load_body(client, receipt, is_wanted=with_body or receipt.payload_bytes <= MAX_INLINE_BYTES),
+        # A delivery may have been pruned since the receipt was read.
+        asyncio.gather(*(if_found(get_delivery(client, UUID(each))) for each in drawn)),
+    )
+    attempts = {each.id: each.attempts for each in details if each is not None}
+    withheld = {each.id: each.withheld_headers for each in details if each is not None}
+    return ReceiptSnapshot(receipt, explained.explanations, listing, attempts, endpoints, body, withheld)
+
+
+async def _load_body(client: Client, receipt: ReceiptShown, *, is_wanted: bool) -> bytes | None:
+    if receipt.erased_at or not is_wanted:
+        return None
+    receipt_id = ids.parse(ids.RECEIPT, receipt.receipt_id)
+    return (await get_payload_starts(client, [receipt_id], MAX_TEXT_BYTES)).get(receipt_id)
+
+
+async def load_endpoints(client: Client, deliveries: Iterable[DeliveryShown]) -> dict[str, EndpointShown]:
+    """Load the deliveries' endpoints by id, skipping removed ones."""
+    wanted = list({ids.parse(ids.ENDPOINT, each.endpoint_id) for each in deliveries})
+    return {each.id: each for each in await get_endpoints(client, wanted)} if wanted else {}
+
+
+class ReceiptPoller:
+    """Polls one receipt for a live page."""
+
+    def __init__(self, client: Client, receipt_id: UUID, selection: Selection, monotonic: Callable[[], float]) -> None:
+        self._client = client
+        self._monotonic = monotonic
+        self._receipt_id = receipt_id
+        self._selection = selection
+        self._explained: ExplainedReceipt | None = None
+        self._unchanged_polls = 0
+
+    async def __call__(self) -> TimedSnapshot | None:
+        """Return the page's new data, or None if nothing changed.
+
+        If the receipt has not changed for a while, most calls return None without querying the database.
+        """
+        self._unchanged_polls += 1
+        if self._unchanged_polls > _IDLE_POLLS and self._unchanged_polls % _IDLE_SLOWDOWN:
+            return None
+        try:
+            explained = await explain_receipt(self._client, self._receipt_id)
+            if explained == self._explained:
+                return None
+            read_by = self._monotonic()
+            snapshot = await _load_details(self._client, explained, self._selection, with_body=False)
+        except ProblemError:
+            # Do not skip the next poll, because the feed would take that to mean that the database has recovered.
+            self._unchanged_polls = 0
+            raise
+        self._explained, self._unchanged_polls = explained, 0
+        return TimedSnapshot(snapshot, read_by)

@@ -1,0 +1,216 @@
+"""Say what happened to an event, why, and what comes next, and choose the one action that helps most."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from relay.domain.auth.credentials import Scope
+from relay.domain.delivery.diagnosis_codes import DiagnosisCode as Code
+from relay.extras.console.pages.receipts.loader import ReceiptSnapshot
+from relay.extras.ui import wording
+from relay.extras.ui.payloads import escape_controls
+from relay.extras.ui.rendering import as_json
+from relay.extras.ui.wording import Status
+from relay.services.receipts.diagnosis import Explanation
+from relay.services.receipts.models import AwaitedEventShown, DeliveryShown, ReceiptShown
+from relay.wording.stages import has_no_endpoint, is_dead, is_withdrawn
+
+_NEEDS_AN_OPERATOR = (Code.HELD_WHILE_DISABLED, Code.BEHIND_DEAD_LETTER, Code.NO_DISPATCHER)
+_SLOW = (Code.PAUSED, Code.BREAKER, Code.RETRY_AFTER, Code.LEASE_EXPIRED)
+
+_CAUSES = {
+    Code.RETRY: "",
+    Code.BREAKER: "Requests to this endpoint keep failing, so Relay waits longer between them.",
+    Code.RATE_LIMIT: "The endpoint's rate limit is reached.",
+    Code.ENDPOINT_CONCURRENCY: "The endpoint's concurrency limit is reached.",
+}
+"""Plainer replacements for the diagnosis's causes."""
+
+_SCHEDULED = (Code.SCHEDULED, Code.RETRY, Code.BREAKER, Code.RETRY_AFTER, Code.RATE_LIMIT, Code.QUEUED)
+
+_EVENT_STATES = {
+    Code.DELIVERED: Status("Delivered", "good"),
+    Code.CANCELED: Status("Canceled", "wait"),
+    Code.SUPERSEDED: Status("Replaced", "wait"),
+    Code.NO_SUBSCRIBERS: Status("No subscribers", "wait"),
+    Code.SKIPPED_WHILE_DISABLED: Status("Skipped an endpoint", "warn"),
+    Code.NO_ROUTE: Status("Failed", "bad"),
+    Code.ERASED: wording.ERASED,
+    Code.ERASED_AFTER_SENDING: wording.ERASED,
+    Code.DISCARDED: Status("Discarded", "wait"),
+    Code.EXPIRED: Status("Expired", "bad"),
+}
+
+
+@dataclass(frozen=True, slots=True)
+class Verdict:
+    """The top of an event's page. `delivery` is the unacknowledged delivery that it describes, if any."""
+
+    code: Code
+    status: Status
+    tone: str
+    headline: str
+    why: str
+    error: str | None = None
+    next_step: str = ""
+    due_at: str | None = None
+    delivery: DeliveryShown | None = None
+
+    @property
+    def awaited(self) -> AwaitedEventShown | None:
+        return self.delivery.waiting_for_event if self.delivery else None
+
+
+class Action(NamedTuple):
+    """A link, or a form that acts at once if `is_immediate`. `consumer` limits it to one endpoint."""
+
+    label: str
+    url: str
+    scope: Scope | None = None
+    consumer: str | None = None
+    is_immediate: bool = False
+    returns_to_list: bool = True
+
+
+def verdict(snapshot: ReceiptSnapshot) -> Verdict:
+    """Describe the selected delivery if it is unacknowledged, else the most urgent one, else the whole event."""
+    receipt, selected = snapshot.receipt, snapshot.listing.selected
+    if not snapshot.explanations:
+        return _about_event(snapshot)
+    urgent = next(each for each in receipt.deliveries if each.id == next(iter(snapshot.explanations)))
+    delivery = selected if selected and selected.id in snapshot.explanations else urgent
+    explanation = snapshot.explanations[delivery.id]
+    code, tone = explanation.code, delivery_status(snapshot, delivery).tone
+    due_at = delivery.next_attempt_at if code in _SCHEDULED and explanation.next_step else None
+    return Verdict(
+        code=code,
+        status=wording.ERASED if receipt.erased_at else delivery_status(snapshot, urgent),
+        tone="bad" if code in _NEEDS_AN_OPERATOR else "warn" if code in _SLOW else tone,
+        headline=explanation.verdict.format(snapshot.label(delivery)),
+        why=escape_controls(_why(delivery, explanation)),
+        error=current_error(snapshot, delivery),
+        next_step=explanation.next_step,
+        due_at=due_at,
+        delivery=delivery,
+    )
+
+
+def current_error(snapshot: ReceiptSnapshot, delivery: DeliveryShown) -> str | None:
+    """Return the code of a delivery's latest error, unless a resend or a new attempt has superseded it."""
+    explanation = snapshot.explanations.get(delivery.id)
+    return explanation.error if explanation and wording.has_failed(delivery) else None
+
+
+def _why(delivery: DeliveryShown, explanation: Explanation) -> str:
+    cause = _CAUSES.get(explanation.code, _sentence(explanation.cause))
+    if delivery.waiting_for_event and explanation.code in (Code.ORDER, Code.BEHIND_DEAD_LETTER):
+        cause = "The endpoint receives events in order, and an earlier event is ahead."
+    if explanation.code is Code.TRANSFORMATION_FAILED and explanation.error == explanation.code:
+        cause = ""
+    return cause if explanation.error else f"{cause} {explanation.last_try}".strip()
+
+
+def _about_event(snapshot: ReceiptSnapshot) -> Verdict:
+    diagnosis, deliveries = snapshot.receipt.diagnosis, snapshot.receipt.deliveries
+    first, _, rest = escape_controls(diagnosis.text).partition(". ")
+    headline, _, cause = first.removesuffix(".").partition(": ")
+    if len(deliveries) == 1 and diagnosis.code in (Code.DELIVERED, Code.CANCELED, Code.SUPERSEDED):
+        before, _, after = first.removesuffix(".").partition(f" to {escape_controls(deliveries[0].consumer)}")
+        suffix, _, cause = after.partition(": ")
+        headline = f"{before} to {snapshot.label(deliveries[0])}{suffix}"
+    is_partial = diagnosis.code is Code.DELIVERED and snapshot.receipt.outcome == "closed_incomplete"
+    status = wording.PARTLY_CANCELED if is_partial else _EVENT_STATES[diagnosis.code]
+    if not cause:
+        return Verdict(diagnosis.code, status, status.tone, headline, rest)
+    return Verdict(diagnosis.code, status, status.tone, headline, _sentence(cause), next_step=rest)
+
+
+def _sentence(clause: str) -> str:
+    return f"{clause[:1].upper()}{clause[1:]}."
+
+
+def delivery_status(snapshot: ReceiptSnapshot, delivery: DeliveryShown) -> Status:
+    explanation = snapshot.explanations.get(delivery.id)
+    return (_EVENT_STATES.get(explanation.code) if explanation else None) or wording.delivery_status(delivery)
+
+
+def can_redrive(delivery: DeliveryShown) -> bool:
+    """Return whether re-driving the receipt would send this delivery again."""
+    if delivery.acked_at is not None or delivery.reason == "erased" or has_no_endpoint(as_json(delivery)):
+        return False
+    match delivery.status:
+        case "in_flight":
+            return delivery.waiting_for == "ack"
+        case "pending":
+            return delivery.attempts > 0
+        case status:
+            return status == "dead"
+
+
+def can_resend(receipt: ReceiptShown, delivery: DeliveryShown) -> bool:
+    """Return whether the delivery succeeded and can be sent again."""
+    return delivery.status == "delivered" and not receipt.erased_at and not has_no_endpoint(as_json(delivery))
+
+
+def actions(snapshot: ReceiptSnapshot, subject: DeliveryShown | None, url: str) -> tuple[list[Action], list[Action]]:
+    """Return the candidates for the page's one button, best first, and the other actions."""
+    receipt, selected = snapshot.receipt, snapshot.listing.selected
+    main = list(_remedies(snapshot, subject, url))
+    others: list[Action] = []
+    if resendable := [
+        each for each in receipt.deliveries if can_resend(receipt, each) and not is_withdrawn(as_json(each))
+    ]:
+        is_only_one = not main and not snapshot.explanations
+        kind = "finished" if any(each.canceled for each in resendable) else "successful"
+        label = "Resend" if is_only_one else f"Resend {kind} deliveries"
+        (main if is_only_one else others).append(Action(label, f"{url}/resend", Scope.SUPPORT))
+    if selected is not None:
+        others += _delivery_actions(snapshot, selected, url)
+    if any(is_dead(as_json(each)) for each in receipt.deliveries) or receipt.diagnosis.code is Code.NO_ROUTE:
+        others.append(Action("Discard", f"{url}/discard", Scope.ADMIN))
+    if not receipt.erased_at:
+        others.append(Action("Erase payload", f"{url}/erase", Scope.ADMIN, returns_to_list=False))
+    return main, [each for each in others if all(each.label != other.label for other in main)]
+
+
+def _remedies(snapshot: ReceiptSnapshot, subject: DeliveryShown | None, url: str) -> Iterator[Action]:
+    receipt = snapshot.receipt
+    if subject and is_dead(as_json(subject)) and has_no_endpoint(as_json(subject)):
+        yield Action("Discard", f"{url}/discard", Scope.ADMIN, subject.consumer)
+    elif subject and subject.endpoint_state in ("paused", "disabled") and not receipt.erased_at:
+        yield Action("View endpoint", f"/console/endpoints/{subject.endpoint_id}")
+    elif subject and subject.waiting_for_event:
+        yield Action("View the earlier event", f"/console/receipts/{subject.waiting_for_event.receipt_id}")
+    targets = list(filter(can_redrive, receipt.deliveries))
+    if not receipt.erased_at and (targets or not receipt.deliveries):
+        label = f"Resend to {len(targets):,} endpoints" if len(targets) > 1 else "Resend"
+        is_immediate = receipt.state == "open" and not receipt.no_customer and all(map(_is_safe_to_resend, targets))
+        yield Action(label, f"{url}/redrive", Scope.SUPPORT, is_immediate=is_immediate)
+
+
+def _is_safe_to_resend(delivery: DeliveryShown) -> bool:
+    """Return whether a resend needs no confirmation: the delivery is neither discarded nor being processed."""
+    return delivery.status != "in_flight" and not delivery.discarded_at
+
+
+def _delivery_actions(snapshot: ReceiptSnapshot, delivery: DeliveryShown, url: str) -> Iterator[Action]:
+    receipt, label = snapshot.receipt, snapshot.label(delivery)
+    only = delivery.consumer
+    if can_redrive(delivery) and sum(map(can_redrive, receipt.deliveries)) > 1:
+        yield Action(f"Resend only to {label}", f"{url}/redrive", Scope.SUPPORT, only, _is_safe_to_resend(delivery))
+    if can_resend(receipt, delivery) and len(receipt.deliveries) > 1:
+        yield Action(f"Resend only to {label}", f"{url}/resend", Scope.SUPPORT, only)
+    elif can_resend(receipt, delivery) and is_withdrawn(as_json(delivery)):
+        yield Action("Send anyway", f"{url}/resend", Scope.SUPPORT, only)
+    if delivery.status == "pending":
+        only_for = f" for {label}" if len(receipt.deliveries) > 1 else ""
+        yield Action(f"Send now{only_for}", f"{url}/send-now", Scope.SUPPORT, only)
+        yield Action(f"Cancel delivery{only_for}", f"{url}/cancel", Scope.ADMIN, only)
+    if delivery.status != "delivered" and delivery.waiting_for == "ack":
+        yield Action("Acknowledge", f"{url}/ack", Scope.INGEST, only)
+    if is_dead(as_json(delivery)) and sum(is_dead(as_json(each)) for each in receipt.deliveries) > 1:
+        yield Action(f"Discard only for {label}", f"{url}/discard", Scope.ADMIN, only)
+    if not has_no_endpoint(as_json(delivery)):
+        yield Action("View endpoint", f"/console/endpoints/{delivery.endpoint_id}")

@@ -1,0 +1,133 @@
+"""Start a recovery for a tenant and its customers, and watch or cancel it."""
+
+from __future__ import annotations
+
+from datetime import datetime, timedelta
+from typing import NamedTuple
+
+from starlette.responses import RedirectResponse, Response
+from starlette.routing import Route
+
+from relay.domain import ids
+from relay.domain.auth.credentials import Scope
+from relay.extras.console.lists import form_errors, to_rfc3339
+from relay.extras.console.pages.dead_letters.bulk import job_url
+from relay.extras.console.requests import PageVisit, page_endpoint
+from relay.extras.ui import wording
+from relay.extras.ui.rendering import picker_value
+from relay.services.dead_letters.jobs import recent_bulk_jobs
+from relay.services.parsing import parse_body
+from relay.services.recoveries.models import RecoveryNew
+from relay.services.recoveries.service import (
+    RECENT,
+    cancel_recovery,
+    create_recovery,
+    find_endpoint_id,
+    get_recovery,
+    recent_recoveries,
+)
+from relay.services.search import name_endpoints
+from relay.web import timestamps
+from relay.web.problems import ProblemError
+
+PATH = "/console/recoveries"
+
+PERIODS = {"1": "The last hour", "24": "The last 24 hours", "168": "The last 7 days", "720": "The last 30 days"}
+"""The periods that the form offers, by their length in hours."""
+
+
+class PastJob(NamedTuple):
+    """A row in the history of recoveries, resends and discards."""
+
+    started_at: str
+    url: str
+    action: str
+    status: str
+    deliveries: int
+
+
+async def _history(visit: PageVisit) -> list[PastJob]:
+    rows = [
+        PastJob(
+            each.created_at, f"{PATH}/{each.id}", "Count only" if each.dry_run else "Recover", each.status, each.count
+        )
+        for each in await recent_recoveries(visit.client)
+    ]
+    for job in await recent_bulk_jobs(visit.client, RECENT):
+        action = "Discard dead letters" if job.is_discard else "Resend dead letters"
+        rows.append(
+            PastJob(timestamps.write_optional(job.created_at) or "", job_url(job.id), action, job.status, job.count)
+        )
+    return sorted(rows, reverse=True)[:RECENT]
+
+
+def _period_covering(began: str | None, now: datetime) -> str:
+    """Choose a day, or the shortest period that covers a longer outage. Failures may have begun before `began`."""
+    hours = (now.replace(tzinfo=None) - datetime.fromisoformat(began)) / timedelta(hours=1) if began else 0
+    return next((each for each in ("24", "168") if hours < int(each) - 1), "720")
+
+
+async def show_list(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
+    endpoint = visit.form.text("endpoint") or visit.query("endpoint")
+    names = await name_endpoints(visit.client, [await find_endpoint_id(visit.client, endpoint)] if endpoint else [])
+    began = picker_value(visit.query("began") or "")
+    # One endpoint may have been failing for days before anyone noticed.
+    hours = "720" if endpoint else _period_covering(began, visit.deps.runtime.now())
+    return visit.page(
+        "recoveries/list.html",
+        status=422 if errors else 200,
+        title="Recover from an outage",
+        url=PATH,
+        history=await _history(visit),
+        periods=[*PERIODS.items(), ("", "Since a time that you choose")],
+        hours=visit.form.text("hours") if errors else hours,
+        began=began,
+        since=visit.form.text("since"),
+        endpoint=endpoint,
+        label=next(map(wording.endpoint_label, names.values()), endpoint),
+        errors=errors or {},
+    )
+
+
+async def start(visit: PageVisit) -> Response:
+    form = visit.form
+    target = {"endpoint": form.text("endpoint")} if form.text("endpoint") else {"include_customers": True}
+    since = to_rfc3339(form.text("since"))
+    if form.text("hours") in PERIODS:
+        since = timestamps.write(visit.deps.runtime.now() - timedelta(hours=int(form.text("hours"))))
+    body = {"since": since, "dry_run": form.has("dry_run"), **target}
+    try:
+        new = parse_body(RecoveryNew, body)
+        if not new.dry_run:  # After a count, the user may go back and submit the same form.
+            await visit.reject_duplicate()
+        recovery = await create_recovery(visit.client, new)
+    except ProblemError as rejection:
+        return await show_list(visit, form_errors(rejection, ("since",)))
+    return _redirect(visit, recovery.id)
+
+
+async def show(visit: PageVisit) -> Response:
+    recovery = await get_recovery(visit.client, visit.path_id(ids.RECOVERY))
+    return visit.page(
+        "recoveries/detail.html",
+        title="Count for a recovery" if recovery.dry_run else "Recovery",
+        recovery=recovery,
+        url=f"{PATH}/{recovery.id}",
+        back=PATH,
+    )
+
+
+async def cancel(visit: PageVisit) -> Response:
+    return _redirect(visit, (await cancel_recovery(visit.client, visit.path_id(ids.RECOVERY))).id)
+
+
+def _redirect(visit: PageVisit, recovery_id: str) -> Response:
+    return visit.with_cookie(RedirectResponse(f"{PATH}/{recovery_id}", 303))
+
+
+routes = [
+    Route(PATH, page_endpoint(show_list, "endpoint", "began"), methods=["GET"]),
+    Route(PATH, page_endpoint(start, form_scope=Scope.SUPPORT), methods=["POST"]),
+    Route(f"{PATH}/{{id}}", page_endpoint(show), methods=["GET"]),
+    Route(f"{PATH}/{{id}}/cancel", page_endpoint(cancel, form_scope=Scope.SUPPORT), methods=["POST"]),
+]

@@ -1,0 +1,141 @@
+"""The audit log page."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+
+from starlette.responses import Response
+from starlette.routing import Route
+
+from relay.domain import ids
+from relay.domain.auth.audit import AuditAction
+from relay.domain.auth.credentials import USER_ACTOR_PREFIX, Scope
+from relay.domain.auth.portal import ACTOR_PREFIX
+from relay.extras.console.lists import FROM, RESUME, ListRequest, PageLinks, filter_errors
+from relay.extras.console.pages.settings.durability import PATH
+from relay.extras.console.requests import PageVisit, page_endpoint
+from relay.extras.ui import wording
+from relay.services.audit import AuditQuery, AuditShown, list_audit
+from relay.services.search import name_endpoints
+from relay.web.auth.caller import require_scope
+from relay.web.problems import ProblemError
+
+AUDIT = f"{PATH}/audit"
+FIELDS = ("actor", "action", "subject", "since", "until")
+TIME_FIELDS = ("since", "until")
+
+PAGE_SIZE = 50
+
+_RESOURCES = {"receipt": "event", "replay": "resend of past events"}
+_VERBS = {
+    "create": "Created {}",
+    "change": "Updated {}",
+    "put": "Saved {}",
+    "remove": "Deleted {}",
+    "pause": "Paused {}",
+    "disable": "Disabled {}",
+    "resume": "Resumed {}",
+    "test": "Tested {}",
+    "rotate": "Rotated {} secret",
+    "rotate_secret": "Rotated {} secret",
+    "read_secret": "Revealed {} secret",
+    "revoke": "Revoked {}",
+    "retry_rejections": "Retried {} rejections",
+    "discard_rejections": "Discarded {} rejections",
+    "withdraw": "Withdrew {}",
+    "erase": "Erased {}",
+    "redrive": "Resent {}",
+    "send_now": "Sent {} now",
+    "cancel": "Canceled {}",
+    "discard": "Discarded {}",
+}
+
+
+def action_label(action: str, subject: str = "") -> str:
+    """Describe an action such as `key.create` in plain words. An unknown action is returned unchanged."""
+    resource, _, verb = action.partition(".")
+    if resource == "replay" and subject.startswith(ids.RECOVERY):  # A recovery is recorded as a replay.
+        resource = "recovery"
+    return _VERBS[verb].format(_RESOURCES.get(resource, resource.replace("_", " "))) if verb in _VERBS else action
+
+
+_ACTIONS = [("", "Any"), *((each.value, action_label(each)) for each in AuditAction)]
+
+
+@dataclass(frozen=True, slots=True)
+class AuditRow:
+    """A row in the audit log table. `facts` has one line for each changed field or other detail."""
+
+    at: str
+    actor: str
+    user_name: str | None
+    action: str
+    label: str
+    subject: str
+    name: str
+    facts: tuple[str, ...]
+
+
+def audit_row(entry: AuditShown, endpoints: Mapping[str, wording.Named]) -> AuditRow:
+    is_other_tenant = entry.actor_tenant != entry.tenant
+    endpoint = endpoints.get(entry.subject or "")
+    return AuditRow(
+        at=entry.at,
+        actor=f"{entry.actor} of {entry.actor_tenant}" if is_other_tenant else entry.actor,
+        user_name=entry.details.get("actor") if entry.actor.startswith((ACTOR_PREFIX, USER_ACTOR_PREFIX)) else None,
+        action=entry.action,
+        label=action_label(entry.action, entry.subject or ""),
+        subject=entry.subject or "",
+        name=wording.endpoint_label(endpoint) if endpoint else entry.name or "",
+        facts=tuple(_facts(entry)),
+    )
+
+
+def _has_generated_name(entry: AuditShown) -> bool:
+    return entry.action.startswith("endpoint.") and wording.is_generated_name(entry.name or "")
+
+
+def _facts(entry: AuditShown) -> Iterator[str]:
+    for each in entry.changes:
+        if each.hidden:
+            yield f"{each.field}: changed (values not recorded)"
+        else:
+            yield f"{each.field}: {_format_value(each.old)} → {_format_value(each.new)}"
+    for name, value in entry.details.items():
+        yield f"{name}: {_format_value(value)}"
+
+
+def _format_value(value: object) -> str:
+    return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)
+
+
+async def show_audit(visit: PageVisit) -> Response:
+    require_scope(visit.caller, Scope.ADMIN)
+    listing = ListRequest.read(AUDIT, visit.request.query_params, FIELDS, time_fields=TIME_FIELDS)
+    errors: dict[str, str] = {}
+    entries, links = [], PageLinks()
+    try:
+        result = await list_audit(visit.client, listing.params(AuditQuery, limit=PAGE_SIZE))
+    except ProblemError as rejection:
+        errors = filter_errors(rejection, FIELDS)
+    else:
+        # A name that a user chose is shown as it was at the time.
+        unnamed = (each.subject for each in result.data if _has_generated_name(each))
+        endpoints = await name_endpoints(visit.client, unnamed)
+        entries = [audit_row(each, endpoints) for each in result.data]
+        links = listing.scan_links(result.next_cursor, len(entries), PAGE_SIZE)
+    return visit.page(
+        "settings/audit.html",
+        status=400 if errors else 200,
+        title="Audit log",
+        listing=listing,
+        actions=_ACTIONS,
+        errors=errors,
+        entries=entries,
+        links=links,
+    )
+
+
+routes = [Route(AUDIT, page_endpoint(show_audit, *FIELDS, FROM, RESUME), methods=["GET"])]

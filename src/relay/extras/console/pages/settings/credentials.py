@@ -1,0 +1,171 @@
+"""The page of API keys, and the actions of an application's source.
+
+A secret appears only in the response that created it. Every destructive action asks for confirmation.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from starlette.responses import Response
+from starlette.routing import Route
+
+from relay.domain import ids
+from relay.domain.auth.credentials import KEY_ACTOR_PREFIX, Proof, Scope
+from relay.extras.console.lists import FROM, ListRequest, form_errors, to_rfc3339
+from relay.extras.console.pages.settings.durability import PATH
+from relay.extras.console.pages.vendors.routes import show_new_application, show_source
+from relay.extras.console.requests import PageVisit, page_endpoint
+from relay.services.credentials import keys
+from relay.services.credentials.models import KeyNew
+from relay.services.fields import PageQuery
+from relay.services.parsing import parse_body
+from relay.services.sources import sources
+from relay.services.sources.models import SourceChange, SourceNew
+from relay.services.sources.vendor_models import SourceRotation
+from relay.web.problems import ProblemError
+from relay.web.public_url import base_url
+
+KEYS, SOURCES = f"{PATH}/keys", f"{PATH}/sources"
+
+PAGE_SIZE = 50
+
+_SCOPES = (
+    (Scope.INGEST, "Send events and acknowledgments"),
+    (Scope.READ, "View everything in the tenant except the audit log"),
+    (Scope.SUPPORT, "Read, resend, test, recover, and open read-only portals"),
+    (Scope.PORTAL, "Open any customer's portal, and set customers' names, uids and metadata"),
+    (Scope.CONSUME, "Receive from one pull endpoint (cannot be combined with other scopes)"),
+    (Scope.ADMIN, "Change everything in the tenant (includes the scopes above)"),
+    (Scope.OPERATOR, "Administer every tenant, and create and remove tenants"),
+)
+
+
+async def show_keys(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
+    listing = ListRequest.read(KEYS, visit.request.query_params, ())
+    result = await keys.list_keys(visit.client, listing.params(PageQuery, limit=PAGE_SIZE))
+    own = visit.caller.actor.removeprefix(KEY_ACTOR_PREFIX) if visit.caller.home is None else None
+    return visit.page(
+        "settings/keys.html",
+        status=422 if errors else 200,
+        title="Keys",
+        keys=result.data,
+        own=own,
+        links=listing.links(result.next_cursor),
+        scopes=[each for each in _SCOPES if each[0] is not Scope.OPERATOR or visit.is_operator],
+        form=visit.form,
+        errors=errors or {},
+    )
+
+
+async def create_key(visit: PageVisit) -> Response:
+    await visit.reject_duplicate()
+    expiry = {name: to_rfc3339(text) for name, text in visit.form.filled("expires_at").items()}
+    body = visit.form.filled("name", "source", "endpoint") | expiry | {"scopes": visit.form.many("scopes")}
+    if not body["scopes"]:
+        return await show_keys(visit, {"scopes": "Select at least one scope."})
+    try:
+        created = await keys.create_key(visit.client, parse_body(KeyNew, body))
+    except ProblemError as rejection:
+        return await show_keys(visit, form_errors(rejection, ("name", "scopes", "source", "endpoint", "expires_at")))
+    return _secret_page(
+        visit, f"Key “{created.name}” created", KEYS, created.secret, ends_anonymity=visit.visitor.is_anonymous
+    )
+
+
+async def revoke_key(visit: PageVisit) -> Response:
+    await keys.revoke_key(visit.client, visit.path_id(ids.KEY))
+    return visit.redirect_with_notice(KEYS, "key_revoked")
+
+
+async def create_source(visit: PageVisit) -> Response:
+    body = visit.form.filled("name", "certificate_subject", "type_from") | {"auth": visit.form.many("auth")}
+    try:
+        created = await sources.create_source(visit.client, parse_body(SourceNew, body), base_url(visit.request.scope))
+    except ProblemError as rejection:
+        return await show_new_application(
+            visit, form_errors(rejection, ("name", "auth", "certificate_subject", "type_from"))
+        )
+    source = await sources.get_source(visit.client, ids.parse(ids.SOURCE, created.id), base_url(visit.request.scope))
+    warnings = [each for each in created.warnings if each not in source.warnings]  # Its page shows the others.
+    title = f"Source “{created.name}” created"
+    if created.secret is not None:
+        return _secret_page(visit, title, SOURCES, created.secret, warnings=warnings)
+    if warnings:
+        return visit.page("saved.html", title=title, warnings=warnings, back=SOURCES)
+    return visit.redirect_with_notice(SOURCES, "source_made")
+
+
+async def change_source(visit: PageVisit) -> Response:
+    auth = visit.form.many("auth")
+    subject = visit.form.text("certificate_subject") or None
+    body: dict[str, object] = {"auth": auth, "type_from": visit.form.text("type_from") or None}
+    if subject is not None or Proof.MTLS not in auth:
+        body["certificate_subject"] = subject
+    source_id = visit.path_id(ids.SOURCE)
+    try:
+        changed = await sources.change_source(
+            visit.client,
+            source_id,
+            parse_body(SourceChange, body),
+            base_url(visit.request.scope),
+            visit.form.text("seen"),
+        )
+    except ProblemError as rejection:
+        return await show_source(visit, form_errors(rejection, ("auth", "certificate_subject", "type_from")))
+    if changed.secret is None:
+        return visit.redirect_with_notice(SOURCES, "source_changed")
+    return _secret_page(visit, f"Source “{changed.name}” updated", SOURCES, changed.secret)
+
+
+async def rotate_source(visit: PageVisit) -> Response:
+    await visit.reject_duplicate()
+    rotated = await sources.rotate_source(
+        visit.client,
+        visit.path_id(ids.SOURCE),
+        parse_body(SourceRotation, {}),
+        base_url(visit.request.scope),
+        visit.form.text("seen"),
+    )
+    until = rotated.previous_secret_expires_at
+    return _secret_page(visit, "Source secret rotated", SOURCES, rotated.secret, until=until)
+
+
+async def remove_source(visit: PageVisit) -> Response:
+    await sources.remove_source(visit.client, visit.path_id(ids.SOURCE))
+    return visit.redirect_with_notice(SOURCES, "source_removed")
+
+
+def _secret_page(
+    visit: PageVisit,
+    title: str,
+    back: str,
+    secret: str,
+    *,
+    until: str | None = None,
+    ends_anonymity: bool = False,
+    warnings: Sequence[str] = (),
+) -> Response:
+    # Creating the first key ends anonymous access, so the user is signed out.
+    actor = None if ends_anonymity else visit.caller.user_name or visit.caller.actor
+    return visit.page(
+        "settings/secret.html",
+        title=title,
+        actor=actor,
+        back=back,
+        secret=secret,
+        until=until,
+        warnings=warnings,
+        ends_anonymity=ends_anonymity,
+    )
+
+
+routes = [
+    Route(KEYS, page_endpoint(show_keys, FROM), methods=["GET"]),
+    Route(KEYS, page_endpoint(create_key), methods=["POST"]),
+    Route(f"{KEYS}/{{id}}/revoke", page_endpoint(revoke_key), methods=["POST"]),
+    Route(SOURCES, page_endpoint(create_source), methods=["POST"]),
+    Route(f"{SOURCES}/{{id}}/change", page_endpoint(change_source), methods=["POST"]),
+    Route(f"{SOURCES}/{{id}}/rotate", page_endpoint(rotate_source), methods=["POST"]),
+    Route(f"{SOURCES}/{{id}}/remove", page_endpoint(remove_source), methods=["POST"]),
+]

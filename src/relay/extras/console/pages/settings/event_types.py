@@ -1,0 +1,80 @@
+"""The event catalog page."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import msgspec
+from starlette.responses import Response
+from starlette.routing import Route
+
+from relay.domain.events.exact_json import decode_exact
+from relay.extras.console.lists import FROM, ListRequest, form_errors
+from relay.extras.console.pages.settings.durability import PATH
+from relay.extras.console.requests import PageVisit, page_endpoint
+from relay.services.event_types import (
+    EventTypeGiven,
+    check_example,
+    list_event_types,
+    put_event_type,
+    remove_event_type,
+)
+from relay.services.fields import PageQuery
+from relay.services.parsing import invalid_field, parse_body
+from relay.web.problems import ProblemError
+
+EVENT_TYPES = f"{PATH}/event-types"
+
+PAGE_SIZE = 50
+
+
+async def show_catalog(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
+    listing = ListRequest.read(EVENT_TYPES, visit.request.query_params, ())
+    result = await list_event_types(visit.client, listing.params(PageQuery, limit=PAGE_SIZE))
+    return visit.page(
+        "settings/event_types.html",
+        status=422 if errors else 200,
+        title="Event types",
+        types=[(each, _format_example(each.example)) for each in result.data],
+        links=listing.links(result.next_cursor),
+        form=visit.form,
+        errors=errors or {},
+    )
+
+
+async def save_event_type(visit: PageVisit) -> Response:
+    form = visit.form
+    try:
+        body = {
+            "description": form.text("description"),
+            "example": _parse_example(form.text("example")),
+            "archived": bool(form.text("archived")),
+        }
+        await put_event_type(visit.client, form.text("type"), parse_body(EventTypeGiven, body))
+    except ProblemError as rejection:
+        return await show_catalog(visit, form_errors(rejection, ("description", "example")))
+    warnings = await check_example(visit.client, form.text("type"))
+    return visit.redirect_with_notice(EVENT_TYPES, "example_mismatch" if warnings else "event_type_put")
+
+
+async def remove_entry(visit: PageVisit) -> Response:
+    await remove_event_type(visit.client, visit.request.path_params["name"])
+    return visit.redirect_with_notice(EVENT_TYPES, "event_type_removed")
+
+
+def _format_example(example: object) -> str:
+    return "" if example is None else msgspec.json.format(msgspec.json.encode(example)).decode()
+
+
+def _parse_example(text: str) -> Any:  # noqa: ANN401 - any JSON value
+    try:
+        return decode_exact(text or "null")
+    except (msgspec.DecodeError, RecursionError) as error:
+        raise invalid_field("example", f"The example is not valid JSON: {error}.") from None
+
+
+routes = [
+    Route(EVENT_TYPES, page_endpoint(show_catalog, FROM), methods=["GET"]),
+    Route(EVENT_TYPES, page_endpoint(save_event_type), methods=["POST"]),
+    Route(f"{EVENT_TYPES}/{{name:path}}/remove", page_endpoint(remove_entry), methods=["POST"]),
+]

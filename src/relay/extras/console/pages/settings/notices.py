@@ -1,0 +1,84 @@
+"""The page that adds, tests and removes the recipients of notices."""
+
+from __future__ import annotations
+
+from starlette.background import BackgroundTask
+from starlette.responses import Response
+from starlette.routing import Route
+
+from relay.extras.console.lists import form_errors
+from relay.extras.console.pages.settings.durability import PATH
+from relay.extras.console.pages.settings.tenants import field_text, parse_field
+from relay.extras.console.requests import PageVisit, page_endpoint
+from relay.extras.notices.services import service
+from relay.extras.notices.services.models import NoticeTest, RecipientAdded, RecipientNew, RecipientToRemove
+from relay.services.credentials import tenants
+from relay.services.credentials.tenant_models import TenantChange
+from relay.services.parsing import parse_body
+from relay.web.problems import ErrorCode, ProblemError
+from relay.web.public_url import base_url
+
+NOTICES = f"{PATH}/notices"
+
+_DELAY = "notify_after_seconds"
+
+
+async def show(visit: PageVisit, errors: dict[str, str] | None = None, added: RecipientAdded | None = None) -> Response:
+    notices = await service.read_notices(visit.client, base_url(visit.request.scope))
+    delay = field_text(_DELAY, (await tenants.get_tenant(visit.client, visit.caller.tenant)).notify_after_seconds)  # type: ignore[attr-defined] # a declared setting
+    return visit.page(
+        "settings/notices.html",
+        status=422 if errors else 200,
+        title="Notices",
+        notices=notices,
+        added=added,
+        target=visit.form.text("target") if errors else "",
+        delay=visit.form.text(_DELAY) if visit.form.has(_DELAY) else delay,
+        errors=errors or {},
+    )
+
+
+async def add(visit: PageVisit) -> Response:
+    try:
+        new = parse_body(RecipientNew, visit.form.filled("target", "secret"))
+        added = await service.add_recipient(visit.client, new)
+    except ProblemError as rejection:
+        if rejection.problem.code is ErrorCode.URL_REFUSED:
+            return await show(visit, {"target": rejection.problem.detail})
+        return await show(visit, form_errors(rejection, ("target", "secret")))
+    try:
+        await service.send_test_notice(visit.client, NoticeTest(target=added.id))
+    except ProblemError as rejection:  # The secret is shown only once, so no error page may hide it.
+        added.warnings.append(f"No test was sent. {rejection.problem.detail}")
+    return await show(visit, added=added)
+
+
+async def send_test(visit: PageVisit) -> Response:
+    await service.send_test_notice(visit.client, parse_body(NoticeTest, visit.form.filled("target")))
+    return visit.redirect_with_notice(NOTICES, "notice_tested")
+
+
+async def remove(visit: PageVisit) -> Response:
+    target = parse_body(RecipientToRemove, visit.form.filled("target")).target
+    _, clean_up = await service.remove_recipient(visit.client, target)
+    response = visit.redirect_with_notice(NOTICES, "recipient_removed")
+    response.background = BackgroundTask(clean_up) if clean_up else None
+    return response
+
+
+async def save_delay(visit: PageVisit) -> Response:
+    try:
+        change = parse_body(TenantChange, {_DELAY: parse_field(_DELAY, visit.form.text(_DELAY))})
+        await tenants.change_tenant(visit.own_client, visit.caller.tenant, change)
+    except ProblemError as rejection:
+        return await show(visit, form_errors(rejection, (_DELAY,)))
+    return visit.redirect_with_notice(NOTICES, "delay_changed")
+
+
+routes = [
+    Route(NOTICES, page_endpoint(show), methods=["GET"]),
+    Route(NOTICES, page_endpoint(add), methods=["POST"]),
+    Route(f"{NOTICES}/test", page_endpoint(send_test), methods=["POST"]),
+    Route(f"{NOTICES}/remove", page_endpoint(remove), methods=["POST"]),
+    Route(f"{NOTICES}/delay", page_endpoint(save_delay), methods=["POST"]),
+]

@@ -1,0 +1,125 @@
+"""The schema pages. A schema's text is stored and shown exactly as it was entered."""
+
+from __future__ import annotations
+
+from urllib.parse import quote
+
+import msgspec
+from starlette.responses import Response
+from starlette.routing import Route
+
+from relay.domain.auth.credentials import Scope
+from relay.extras.console.impact import impact_fragment, load_impact, saved_page, unseen_harm
+from relay.extras.console.lists import FROM, ListRequest, form_errors
+from relay.extras.console.pages.settings.durability import PATH
+from relay.extras.console.requests import PageVisit, page_endpoint
+from relay.extras.ui import payloads
+from relay.services.event_types import check_example, list_event_types
+from relay.services.fields import PageQuery
+from relay.services.preview.models import Impact
+from relay.services.preview.proposal import Proposal
+from relay.services.preview.service import preview_changes, preview_schema
+from relay.services.schemas import get_schema, is_own_schema, put_schema, read_name, withdraw_schema
+from relay.web.auth.caller import require_scope
+from relay.web.json_bodies import decode_json
+from relay.web.problems import ErrorCode, ProblemError, reject
+
+SCHEMAS = f"{PATH}/schemas"
+
+PAGE_SIZE = 50
+
+
+async def show_schemas(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
+    listing = ListRequest.read(SCHEMAS, visit.request.query_params, ())
+    result = await list_event_types(visit.client, listing.params(PageQuery, limit=PAGE_SIZE))
+    return visit.page(
+        "settings/schemas.html",
+        status=422 if errors else 200,
+        title="Schemas",
+        types=result.data,
+        links=listing.links(result.next_cursor),
+        form=visit.form,
+        errors=errors or {},
+    )
+
+
+async def show_schema(visit: PageVisit) -> Response:
+    name = visit.request.path_params["name"]
+    event_type, _, version = name.rpartition("/")
+    text = await get_schema(visit.client, event_type, version)
+    indented = payloads.shown(text).pretty or text.decode("utf-8", "replace")
+    return visit.page(
+        "settings/schema.html",
+        title=name,
+        name=name,
+        text=indented,
+        url=f"{SCHEMAS}/{quote(name)}",
+        may_remove=visit.may_change and await is_own_schema(visit.client, name),
+    )
+
+
+async def show_remove(visit: PageVisit) -> Response:
+    require_scope(visit.caller, Scope.ADMIN)
+    name = visit.request.path_params["name"]
+    event_type, _, version = name.rpartition("/")
+    await get_schema(visit.client, event_type, version)
+    if not await is_own_schema(visit.client, name):
+        raise reject(ErrorCode.NOT_FOUND, "This schema belongs to the organization. Delete it there.")
+    impact = await load_impact(
+        visit, lambda _: preview_changes(visit.client, Proposal(schemas={read_name(name): None}))
+    )
+    return visit.page(
+        "settings/remove_schema.html", title="Delete schema", name=name, back=f"{SCHEMAS}/{quote(name)}", impact=impact
+    )
+
+
+async def remove_schema(visit: PageVisit) -> Response:
+    event_type, _, version = visit.request.path_params["name"].rpartition("/")
+    await withdraw_schema(visit.client, event_type, version)
+    return visit.redirect_with_notice(SCHEMAS, "schema_removed")
+
+
+async def add_schema(visit: PageVisit) -> Response:
+    event_type, version = visit.form.text("type"), visit.form.text("version")
+    if not (event_type and version):
+        return await show_schemas(visit, {"type": "Enter an event type and a version, such as invoice.paid and v1."})
+    text = visit.form.raw("schema").encode()
+    try:
+        _require_json(text)
+        harm = await unseen_harm(visit, _preview_new)
+        await put_schema(visit.client, event_type, version, text)
+    except ProblemError as rejection:
+        return await show_schemas(visit, form_errors(rejection, ()))
+    warnings = await check_example(visit.client, event_type)
+    if harm:
+        return saved_page(visit, "Schema saved", SCHEMAS, harm, warnings)
+    return visit.redirect_with_notice(SCHEMAS, "example_mismatch" if warnings else "schema_put")
+
+
+async def show_impact(visit: PageVisit) -> Response:
+    return await impact_fragment(visit, _preview_new)
+
+
+async def _preview_new(visit: PageVisit) -> Impact | None:
+    event_type, version, text = visit.form.text("type"), visit.form.text("version"), visit.form.raw("schema").encode()
+    if not (event_type and version and text):
+        return None
+    _require_json(text)
+    return await preview_schema(visit.client, event_type, version, text)
+
+
+def _require_json(text: bytes) -> None:
+    try:
+        decode_json(msgspec.json.decode, text)
+    except msgspec.ValidationError:
+        raise reject(ErrorCode.MALFORMED, "A number in the schema is too large.") from None
+
+
+routes = [
+    Route(SCHEMAS, page_endpoint(show_schemas, FROM), methods=["GET"]),
+    Route(SCHEMAS, page_endpoint(add_schema), methods=["POST"]),
+    Route(f"{SCHEMAS}/preview", page_endpoint(show_impact), methods=["POST"]),
+    Route(f"{SCHEMAS}/{{name:path}}/remove", page_endpoint(show_remove), methods=["GET"]),
+    Route(f"{SCHEMAS}/{{name:path}}/remove", page_endpoint(remove_schema), methods=["POST"]),
+    Route(f"{SCHEMAS}/{{name:path}}", page_endpoint(show_schema), methods=["GET"]),
+]

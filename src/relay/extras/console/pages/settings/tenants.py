@@ -1,0 +1,230 @@
+"""The pages that list and change tenants.
+
+An operator sees all tenants, and an organization sees its customers.
+"""
+
+from __future__ import annotations
+
+import json
+from typing import NamedTuple
+
+from starlette.responses import Response
+from starlette.routing import Route
+
+from relay.domain.auth.credentials import Scope
+from relay.domain.auth.references import ALL_TENANTS
+from relay.domain.auth.tenants import SETTINGS, Setting, TenantKind, nest_limits
+from relay.domain.durations import parse_form_duration
+from relay.extras.console.links import tenant_url
+from relay.extras.console.lists import FROM, ListRequest, form_errors
+from relay.extras.console.pages.customers import routes as customers
+from relay.extras.console.pages.endpoints.settings import input_text, is_duration
+from relay.extras.console.pages.settings.durability import PATH
+from relay.extras.console.requests import PageVisit, page_endpoint
+from relay.extras.console.sessions import select_tenant
+from relay.services.credentials import tenants
+from relay.services.credentials.tenant_models import TenantChange, TenantNew, TenantQuery, TenantShown
+from relay.services.parsing import invalid_field, parse_body, parse_tenant_id
+from relay.web.auth.caller import require_scope
+from relay.web.problems import ProblemError
+
+TENANTS = f"{PATH}/tenants"
+
+PAGE_SIZE = 50
+
+_BRANDING = ("name", "color", "logo")
+_TEXT_FIELDS = ("name", "kind", "uid")
+_JSON_FIELDS = ("metadata", "endpoint_defaults")
+
+
+async def show_tenants(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
+    if _list_url(visit) == customers.PATH:
+        return await customers.show_customers(visit, errors)
+    listing = ListRequest.read(TENANTS, visit.request.query_params, ("search",))
+    result = await tenants.list_tenants(visit.own_client, listing.params(TenantQuery, limit=PAGE_SIZE))
+    return visit.page(
+        "settings/tenants.html",
+        status=422 if errors else 200,
+        title="Tenants",
+        tenants=result.data,
+        search=listing.fields["search"],
+        links=listing.links(result.next_cursor),
+        form=visit.form,
+        errors=errors or {},
+        **_permissions(visit),
+    )
+
+
+async def show_tenant(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
+    tenant = await tenants.get_tenant(visit.own_client, parse_tenant_id(visit.request.path_params["id"]))
+    values = _form_values(tenant) | _branding_values(tenant)
+    if errors:
+        values |= {name: visit.form.text(name) for name in values if visit.form.has(name)}
+    view = {"title": tenant.name, "shown": tenant, "values": values, "errors": errors or {}}
+    view["controls"] = [_control(each, tenant) for each in SETTINGS.values() if _applies_to(each, tenant.kind)]
+    if tenant.parent and _permissions(visit)["may_switch"]:
+        view["parent"] = await tenants.get_tenant(visit.own_client, tenant.parent)
+    return visit.page("settings/tenant.html", status=422 if errors else 200, **view, **_permissions(visit))
+
+
+async def save_tenant(visit: PageVisit) -> Response:
+    tenant = await tenants.get_tenant(visit.own_client, parse_tenant_id(visit.request.path_params["id"]))
+    stored = _form_values(tenant)
+    edited = [name for name, text in stored.items() if visit.form.has(name) and visit.form.text(name) != text]
+    try:
+        body = nest_limits({name: parse_field(name, visit.form.text(name)) for name in edited})
+        changed = await tenants.change_tenant(visit.own_client, tenant.id, parse_body(TenantChange, body))
+    except ProblemError as rejection:
+        return await show_tenant(visit, form_errors(rejection, stored, nested=("/limits/",)))
+    back = f"{TENANTS}/{tenant.id}/settings"
+    if changed.warnings:
+        return visit.page("saved.html", title="Settings saved", warnings=changed.warnings, back=back)
+    return visit.redirect_with_notice(back, "tenant_changed")
+
+
+def _list_url(visit: PageVisit) -> str:
+    """Return the list that a tenant's forms lead back to."""
+    is_organization = visit.own_client.caller.is_organization and not visit.is_operator
+    return customers.PATH if is_organization or visit.form.text("kind") == "customer" else TENANTS
+
+
+def _permissions(visit: PageVisit) -> dict[str, bool]:
+    is_organization = visit.own_client.caller.is_organization
+    may_switch = visit.is_operator or is_organization
+    return {
+        "is_operator": visit.is_operator,
+        "is_organization": is_organization,
+        "may_switch": may_switch,
+        "may_manage": may_switch and visit.may_change,
+    }
+
+
+class _Control(NamedTuple):
+    """A declared setting's part of the form. It is a menu if it has `choices`, given as (value, label)."""
+
+    name: str
+    section: str
+    label: str
+    hint: str
+    choices: list[tuple[str, str]]
+
+
+def _applies_to(setting: Setting, kind: TenantKind) -> bool:
+    if setting.name == "operational_events":
+        return kind is TenantKind.STANDARD
+    return kind is TenantKind.ORGANIZATION or not setting.organization_only
+
+
+def _control(setting: Setting, tenant: TenantShown) -> _Control:
+    hint = setting.hint
+    if setting.fallback:
+        hint += " Default: the organization's." if tenant.parent else f" Default: {setting.fallback}."
+    values, labels = (("false", "true"), ("Off", "On")) if setting.value_type is bool else (setting.choices,) * 2
+    choices = list(zip(values, setting.choice_labels or labels, strict=True))
+    return _Control(setting.name, setting.section, setting.label, hint, choices)
+
+
+def _is_text(name: str) -> bool:
+    return name in _TEXT_FIELDS or (name in SETTINGS and issubclass(SETTINGS[name].value_type, str))
+
+
+def _form_values(tenant: TenantShown) -> dict[str, str]:
+    fields = {**tenant.model_dump(), **tenant.limits.model_dump()}
+    values = {name: field_text(name, fields[name]) for name in (*_TEXT_FIELDS, *_JSON_FIELDS, *SETTINGS)}
+    return values | {"notification_emails": ", ".join(tenant.notification_emails)}
+
+
+def field_text(name: str, value: object) -> str:
+    if value is None or _is_text(name) or is_duration(name):
+        return input_text(name, value)
+    return json.dumps(value, ensure_ascii=False)
+
+
+def parse_field(name: str, text: str) -> object:
+    if name == "notification_emails":
+        return text.replace(",", " ").split()
+    if _is_text(name):
+        return text or None
+    if is_duration(name) and text:
+        if (seconds := parse_form_duration(text)) is None:
+            raise invalid_field(name, "Enter a number and a unit, such as 30 days.")
+        return int(seconds) if seconds.is_integer() else seconds
+    try:
+        return json.loads(text or ("{}" if name == "metadata" else "null"))
+    except (ValueError, RecursionError):
+        is_number = name in SETTINGS and not SETTINGS[name].choices
+        raise invalid_field(name, "Enter a number." if is_number else "Enter valid JSON.") from None
+
+
+async def save_branding(visit: PageVisit) -> Response:
+    portal: dict[str, object] = {name: visit.form.text(f"portal_{name}") or None for name in _BRANDING}
+    portal["frame_ancestors"] = visit.form.text("portal_frame_ancestors").split()
+    portal["transports"] = visit.form.text("portal_transports").replace(",", " ").split()
+    portal["transformations"] = visit.form.text("portal_transformations") == "true"
+    reference = parse_tenant_id(visit.request.path_params["id"])
+    try:
+        tenant = await tenants.change_tenant(visit.own_client, reference, parse_body(TenantChange, {"portal": portal}))
+    except ProblemError as rejection:
+        errors = form_errors(rejection, portal, nested=("/portal/",))
+        return await show_tenant(visit, {name and f"portal_{name}": text for name, text in errors.items()})
+    return visit.redirect_with_notice(f"{TENANTS}/{tenant.id}/settings", "tenant_changed")
+
+
+def _branding_values(tenant: TenantShown) -> dict[str, str]:
+    if tenant.portal is None:
+        return {}
+    values = {f"portal_{name}": getattr(tenant.portal, name) or "" for name in _BRANDING}
+    return values | {
+        "portal_frame_ancestors": "\n".join(tenant.portal.frame_ancestors),
+        "portal_transports": ", ".join(tenant.portal.transports),
+        "portal_transformations": json.dumps(tenant.portal.transformations),
+    }
+
+
+async def create_tenant(visit: PageVisit) -> Response:
+    fields = ("id", "name", "kind", "uid")
+    try:
+        await tenants.create_tenant(visit.own_client, parse_body(TenantNew, visit.form.filled(*fields)))
+    except ProblemError as rejection:
+        return await show_tenants(visit, form_errors(rejection, fields))
+    back = _list_url(visit)
+    return visit.redirect_with_notice(back, "tenant_made" if back == TENANTS else "customer_made")
+
+
+async def change_tenant(visit: PageVisit) -> Response:
+    change = parse_body(TenantChange, {"strict_schemas": visit.form.text("strict") == "yes"})
+    await tenants.change_tenant(visit.own_client, parse_tenant_id(visit.request.path_params["id"]), change)
+    return visit.redirect_with_notice(_list_url(visit), "tenant_changed")
+
+
+async def remove_tenant(visit: PageVisit) -> Response:
+    try:
+        await tenants.remove_tenant(visit.own_client, parse_tenant_id(visit.request.path_params["id"]))
+    except ProblemError as rejection:
+        return await show_tenants(visit, form_errors(rejection, ()))
+    return visit.redirect_with_notice(
+        tenant_url(_list_url(visit), ALL_TENANTS if visit.caller.home else None), "tenant_removed"
+    )
+
+
+async def switch_tenant(visit: PageVisit) -> Response:
+    """Open another tenant's overview, or by default that of the key's own tenant."""
+    assert visit.visitor.caller is not None, "the user is signed in"
+    if not visit.own_client.caller.is_organization:
+        require_scope(visit.caller, Scope.OPERATOR)
+    tenant = ALL_TENANTS
+    if requested := visit.form.text("tenant"):
+        tenant = (await select_tenant(visit.deps, visit.visitor.caller, requested)).tenant
+    return visit.redirect_with_notice(tenant_url("/console/", tenant), "moved")
+
+
+routes = [
+    Route(TENANTS, page_endpoint(show_tenants, "search", FROM), methods=["GET"]),
+    Route(TENANTS, page_endpoint(create_tenant), methods=["POST"]),
+    Route(f"{TENANTS}/look", page_endpoint(switch_tenant, form_scope=Scope.READ), methods=["POST"]),
+    Route(f"{TENANTS}/{{id}}/settings", page_endpoint(show_tenant), methods=["GET"]),
+    Route(f"{TENANTS}/{{id}}/settings", page_endpoint(save_tenant), methods=["POST"]),
+    Route(f"{TENANTS}/{{id}}/branding", page_endpoint(save_branding), methods=["POST"]),
+    Route(f"{TENANTS}/{{id}}/change", page_endpoint(change_tenant), methods=["POST"]),
+    Route(f"{TENANTS}/{{id}}/remove", page_endpoint(remove_tenant), methods=["POST"]),
+]

@@ -1,0 +1,205 @@
+"""The setup of a vendor: its source, its secret and its handlers.
+
+Every form names its source in the URL, so the tenant's other sources and endpoints do not affect a step.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from datetime import datetime, timedelta
+
+from starlette.responses import RedirectResponse, Response
+from starlette.routing import Route
+
+from relay.domain import ids
+from relay.domain.auth.credentials import Scope
+from relay.domain.vendors.option_fields import HMAC_FIELDS
+from relay.domain.vendors.providers import PROVIDERS, Provider
+from relay.extras.console.catalog import all_sources
+from relay.extras.console.lists import form_errors
+from relay.extras.console.pages.endpoints import fields as endpoint_fields
+from relay.extras.console.pages.endpoints.destinations import errors_by_field
+from relay.extras.console.pages.endpoints.view import short_address
+from relay.extras.console.pages.start.result import Result, load_result, watch_result
+from relay.extras.console.pages.vendors.fields import (
+    FORM_FIELDS,
+    OPTION_FIELDS,
+    saved_values,
+    submitted_options,
+    submitted_values,
+)
+from relay.extras.console.pages.vendors.routes import NEW, SOURCES, current_vendor, show_new_application
+from relay.extras.console.requests import PageVisit, page_endpoint
+from relay.extras.ui.snippets import has_vendors_secret
+from relay.services.endpoints.fan_out import list_handlers
+from relay.services.parsing import not_found, parse_body
+from relay.services.sources import sources
+from relay.services.sources.forwarding import suggest_name, unused_name
+from relay.services.sources.handler_setup import add_handler
+from relay.services.sources.models import SourceChange, SourceNew, SourceShown
+from relay.services.sources.rejections import retry_rejections
+from relay.web.auth.caller import require_scope
+from relay.web.problems import ProblemError
+from relay.web.public_url import base_url, public_url
+
+NEW_SOURCE_AGE = timedelta(days=1)
+"""A source's first handler gets its past events by default until the source is this old."""
+
+
+def _page(visit: PageVisit, errors: Mapping[str, str] | None, **view: object) -> Response:
+    require_scope(visit.caller, Scope.ADMIN)
+    return visit.page(
+        "start/receive.html",
+        status=422 if errors else 200,
+        title="Receive webhooks",
+        may_go_back="source" not in view,
+        errors=errors or {},
+        **{"provider": None, "source": None, "handlers": [], "is_adding": False, "secrets": {}, **view},
+    )
+
+
+async def show_vendors(visit: PageVisit, errors: Mapping[str, str] | None = None, **secrets: str | None) -> Response:
+    return _page(visit, errors, providers=PROVIDERS.values(), secrets=secrets)
+
+
+async def show_name(visit: PageVisit, errors: Mapping[str, str] | None = None) -> Response:
+    provider = _chosen_provider(visit)
+    if visit.visitor.is_anonymous:
+        return await show_vendors(visit, errors)
+    name = unused_name(provider.name, {each.name for each in await all_sources(visit)})
+    values = submitted_values(visit.form) if errors else saved_values({"provider": provider.name, "name": name})
+    return _page(visit, errors, provider=provider, values=values, hmac_options=HMAC_FIELDS, source_options=FORM_FIELDS)
+
+
+async def create_source(visit: PageVisit) -> Response:
+    provider = _chosen_provider(visit)
+    body: dict[str, object] = {"provider": provider.name, **visit.form.filled("name", "secret")}
+    try:
+        body |= submitted_options(visit.form, provider)
+        created = await sources.create_source(visit.client, parse_body(SourceNew, body), base_url(visit.request.scope))
+    except ProblemError as rejection:
+        return await show_name(visit, form_errors(rejection, ("name", *OPTION_FIELDS)))
+    return await _continue_setup(visit, created)
+
+
+async def show_setup(visit: PageVisit) -> Response:
+    source, _ = await current_vendor(visit)
+    return await show_steps(visit, source)
+
+
+async def show_new_handler(visit: PageVisit) -> Response:
+    source, _ = await current_vendor(visit)
+    return await show_steps(visit, source, is_adding=True)
+
+
+async def show_steps(
+    visit: PageVisit,
+    source: SourceShown,
+    errors: Mapping[str, str] | None = None,
+    *,
+    is_adding: bool = False,
+    secret: str | None = None,
+) -> Response:
+    """Show a source's steps. `secret` is the signing secret of a handler that was just created."""
+    handlers = await list_handlers(visit.client, source.name)
+    is_adding = is_adding or not handlers
+    return _page(
+        visit,
+        errors,
+        provider=PROVIDERS[source.provider or ""],
+        source=source,
+        url=_setup_url(source),
+        handlers=handlers,
+        short_address=short_address,
+        is_adding=is_adding,
+        values=await _handler_values(visit, source, is_first=not handlers) if is_adding else {},
+        result=None if is_adding else await load_result(visit, handlers[0].id, source),
+        secrets={"secret": secret},
+        has_public_url=bool(public_url(visit.request.scope)),
+    )
+
+
+async def _handler_values(visit: PageVisit, source: SourceShown, *, is_first: bool) -> Mapping[str, object]:
+    if visit.form.has("url"):
+        timing = {"opened_at": visit.form.text("opened_at"), "past": visit.form.has("past")}
+        return {**endpoint_fields.submitted_values(visit.form, visit.client.deps), **timing}
+    now = visit.deps.runtime.now()
+    # Otherwise the application may have processed the past events already.
+    past = is_first and now - datetime.fromisoformat(source.created_at) < NEW_SOURCE_AGE
+    name = await suggest_name(visit.client, source.name)
+    return {"url": "", "name": name, "opened_at": now.isoformat(), "past": past}
+
+
+async def submit(visit: PageVisit) -> Response:
+    source, _ = await current_vendor(visit)
+    return await (_set_secret if visit.form.text("step") == "secret" else _add_handler)(visit, source)
+
+
+async def _set_secret(visit: PageVisit, source: SourceShown) -> Response:
+    source_id, base = visit.path_id(ids.SOURCE), base_url(visit.request.scope)
+    try:
+        change = parse_body(SourceChange, {"secret": visit.form.text("secret")})
+        changed = await sources.change_source(visit.client, source_id, change, base, visit.form.text("seen"))
+    except ProblemError as rejection:
+        return await show_steps(visit, source, form_errors(rejection, ("secret",)))
+    if await list_handlers(visit.client, source.name):
+        await retry_rejections(visit.client, source_id, None, base)
+    return await _continue_setup(visit, changed)
+
+
+async def _add_handler(visit: PageVisit, source: SourceShown) -> Response:
+    form, source_id, base = visit.form, visit.path_id(ids.SOURCE), base_url(visit.request.scope)
+    since = source.created_at if form.has("past") else form.text("opened_at")
+    if errors := endpoint_fields.url_error(form):
+        return await show_steps(visit, source, errors, is_adding=True)
+    try:
+        created = await add_handler(
+            visit.client, source_id, base, url=form.text("url"), name=form.text("name") or None, since=since
+        )
+    except ProblemError as rejection:
+        errors = {name if name in ("url", "name") else "": text for name, text in errors_by_field(rejection).items()}
+        return await show_steps(visit, source, errors, is_adding=True)
+    return await show_steps(visit, source, secret=None if has_vendors_secret(created) else created.secret)
+
+
+async def watch_setup(visit: PageVisit) -> Response:
+    async def load() -> Result | None:
+        source, _ = await current_vendor(visit)
+        handlers = await list_handlers(visit.client, source.name)
+        return await load_result(visit, handlers[0].id, source) if handlers else None
+
+    require_scope(visit.caller, Scope.ADMIN)
+    await current_vendor(visit)
+    return watch_result(visit, load)
+
+
+def _setup_url(source: SourceShown) -> str:
+    return f"{SOURCES}/{source.id}/setup"
+
+
+async def _continue_setup(visit: PageVisit, saved: SourceShown) -> Response:
+    """Return to the steps, unless the change has warnings that the source's page would not show."""
+    source = await sources.get_source(visit.client, ids.parse(ids.SOURCE, saved.id), base_url(visit.request.scope))
+    if warnings := [each for each in saved.warnings if each not in source.warnings]:
+        return visit.page("saved.html", title="Source saved", warnings=warnings, back=_setup_url(source))
+    return RedirectResponse(_setup_url(saved), 303)
+
+
+def _chosen_provider(visit: PageVisit) -> Provider:
+    require_scope(visit.caller, Scope.ADMIN)
+    provider = PROVIDERS.get(visit.request.path_params["provider"])
+    if provider is None:
+        raise not_found("provider")
+    return provider
+
+
+routes = [
+    Route(NEW, page_endpoint(show_vendors), methods=["GET"]),
+    Route(f"{NEW}/application", page_endpoint(show_new_application), methods=["GET"]),
+    Route(f"{NEW}/{{provider}}", page_endpoint(show_name), methods=["GET"]),
+    Route(f"{NEW}/{{provider}}", page_endpoint(create_source), methods=["POST"]),
+    Route(f"{SOURCES}/{{id}}/setup", page_endpoint(show_setup), methods=["GET"]),
+    Route(f"{SOURCES}/{{id}}/setup", page_endpoint(submit), methods=["POST"]),
+    Route(f"{SOURCES}/{{id}}/setup/handler", page_endpoint(show_new_handler), methods=["GET"]),
+    Route(f"{SOURCES}/{{id}}/setup/live", page_endpoint(watch_setup), methods=["GET"]),
+]

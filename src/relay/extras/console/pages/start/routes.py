@@ -1,0 +1,120 @@
+"""The first run: the choice of a goal, the first key, and the steps to send webhooks.
+
+A step runs only while it is due. A repeated or outdated form changes nothing, and the page says so. A secret appears
+only in the response that created it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+
+from starlette.responses import RedirectResponse, Response
+from starlette.routing import Route
+
+from relay.domain import ids
+from relay.domain.auth.credentials import Scope
+from relay.extras.console.lists import form_errors
+from relay.extras.console.pages.endpoints.destinations import TRANSPORT, create_from_form, destination_view
+from relay.extras.console.pages.endpoints.fields import submitted_values
+from relay.extras.console.pages.start import receive
+from relay.extras.console.pages.start.progress import Progress, load_progress
+from relay.extras.console.pages.start.result import Result, load_result, watch_result
+from relay.extras.console.requests import PageVisit, page_endpoint
+from relay.extras.console.sessions import open_session
+from relay.services.context import Client
+from relay.services.credentials.keys import create_key
+from relay.services.credentials.models import KeyNew
+from relay.services.ingest import send_test_event
+from relay.services.parsing import bad_filter, parse_body
+from relay.transports.registry import DRIVERS
+from relay.web.auth.caller import require_scope
+from relay.web.problems import ProblemError
+from relay.web.public_url import base_url
+
+PATH = "/console/start"
+GOAL = "goal"
+SEND, RECEIVE = "send", "receive"
+
+_OUTDATED = "Nothing was changed, because this step was done or the setup changed after you opened the page."
+
+
+def _goal(visit: PageVisit, progress: Progress | None) -> str | None:
+    """Return the goal in the URL, or else the one that the tenant's source or endpoint implies."""
+    goal = visit.query(GOAL)
+    if goal not in (None, SEND, RECEIVE):
+        raise bad_filter(GOAL, f"Use `{SEND}` or `{RECEIVE}`.")
+    if goal == RECEIVE or (progress and progress.source):
+        return RECEIVE
+    return None if progress is None else SEND if progress.endpoint else goal
+
+
+async def show_start(visit: PageVisit, errors: Mapping[str, str] | None = None, **secrets: str | None) -> Response:
+    """Show the current step. `secrets` may have an endpoint's new `secret`."""
+    require_scope(visit.caller, Scope.ADMIN)
+    progress = await load_progress(visit)
+    goal = _goal(visit, progress)
+    endpoint, source = (progress.endpoint, progress.source) if progress else (None, None)
+    if goal == RECEIVE:
+        return await (receive.show_steps(visit, source, errors) if source else receive.show_vendors(visit, errors))
+    return visit.page(
+        f"start/{goal or 'choose'}.html",
+        status=422 if errors else 200,
+        title="Send webhooks" if goal else "Get started",
+        url=f"{PATH}?{GOAL}={SEND}",
+        may_go_back=goal and not endpoint,
+        is_set_up=progress is None,
+        endpoint=endpoint,
+        driver=DRIVERS[endpoint.transport] if endpoint else None,
+        destination=await destination_view(visit, PATH, goal=SEND) if goal and not endpoint else None,
+        result=await load_result(visit, endpoint.id) if endpoint else None,
+        values=submitted_values(visit.form, visit.client.deps),
+        errors=errors or {},
+        secrets=secrets,
+        base_url=base_url(visit.request.scope),
+    )
+
+
+async def submit(visit: PageVisit) -> Response:
+    try:
+        return await _run_step(visit)
+    except ProblemError as rejection:
+        return await show_start(visit, form_errors(rejection, ()))
+
+
+async def _run_step(visit: PageVisit) -> Response:
+    step, progress = visit.form.text("step"), await load_progress(visit)
+    if step == "key" and visit.visitor.is_anonymous:
+        return await _create_key(visit)
+    if step == "endpoint" and progress and not (progress.endpoint or progress.source):
+        created, errors = await create_from_form(visit)
+        secret = created.secret if created and DRIVERS[created.transport].signs else None
+        return await show_start(visit, errors, secret=secret)
+    if step == "test" and progress and progress.endpoint:
+        await send_test_event(visit.client, ids.parse(ids.ENDPOINT, progress.endpoint.id))
+        return visit.with_cookie(RedirectResponse(f"{PATH}?{GOAL}={SEND}", 303))
+    return await show_start(visit, {"": _OUTDATED})
+
+
+async def _create_key(visit: PageVisit) -> Response:
+    """Create the first key, with the access that the anonymous user has, and sign the browser in with it."""
+    created = await create_key(visit.client, parse_body(KeyNew, {"name": "admin", "scopes": [Scope.OPERATOR]}))
+    visitor = await open_session(visit.deps, created.secret)
+    assert visitor.caller is not None, "the session has just been opened"
+    signed_in = replace(visit, visitor=visitor, caller=visitor.caller, client=Client(visit.client.deps, visitor.caller))
+    return await receive.show_vendors(signed_in, key=created.secret)
+
+
+async def watch_start(visit: PageVisit) -> Response:
+    async def load() -> Result | None:
+        progress = await load_progress(visit)
+        return await load_result(visit, progress.endpoint.id) if progress and progress.endpoint else None
+
+    return watch_result(visit, load)
+
+
+routes = [
+    Route(PATH, page_endpoint(show_start, GOAL, TRANSPORT), methods=["GET"]),
+    Route(PATH, page_endpoint(submit, GOAL), methods=["POST"]),
+    Route(f"{PATH}/live", page_endpoint(watch_start), methods=["GET"]),
+]

@@ -1,0 +1,62 @@
+"""Convert between a vendor source's options and the fields of its forms."""
+
+from __future__ import annotations
+
+from relay.domain.auth.vendor_sources import MAX_EXPECT_EVERY_SECONDS
+from relay.domain.durations import parse_duration
+from relay.domain.vendors.option_fields import EXPECT_EVERY, FIELDS
+from relay.domain.vendors.options import HMAC_NAMES
+from relay.domain.vendors.providers import PROVIDERS, Provider
+from relay.domain.vendors.setup import Document
+from relay.extras.console import hmac_fields
+from relay.extras.console.pages.endpoints.settings import input_text
+from relay.extras.console.requests import Form
+from relay.extras.ui.wording import duration
+from relay.services.parsing import invalid_field
+
+FORM_FIELDS = (*FIELDS, EXPECT_EVERY)
+OPTION_FIELDS = (*(each.name for each in FORM_FIELDS), "forward_headers", *(f"hmac_{name}" for name in HMAC_NAMES))
+
+
+def submitted_options(form: Form, provider: Provider) -> dict[str, object]:
+    """Return the options for a request body. None selects the provider's default."""
+    options = {each.name: each.parse(form.text(each.name)) for each in FIELDS}
+    options[EXPECT_EVERY.name] = _read_expect_every(form.text(EXPECT_EVERY.name))
+    headers = form.text("forward_headers").replace(",", " ").split()
+    options["forward_headers"] = None if tuple(headers) == provider.forward_headers else headers
+    if provider.name == "hmac":
+        options["hmac"] = hmac_fields.submitted(form, HMAC_NAMES)
+    return options
+
+
+def _read_expect_every(text: str) -> int | None:
+    if not text:
+        return None
+    seconds = parse_duration(text)
+    if seconds is None or not seconds.is_integer() or not 1 <= seconds <= MAX_EXPECT_EVERY_SECONDS:
+        detail = f"Enter a number and a unit, such as 6 hours, from 1 second to {duration(MAX_EXPECT_EVERY_SECONDS)}."
+        raise invalid_field(EXPECT_EVERY.name, detail)
+    return int(seconds)
+
+
+def edited_options(form: Form, provider: Provider, source: Document) -> dict[str, object]:
+    """Return only the options that differ from the source's."""
+    saved = submitted_options(Form({name: [text] for name, text in saved_values(source).items()}), provider)
+    return {name: value for name, value in submitted_options(form, provider).items() if value != saved[name]}
+
+
+def submitted_values(form: Form) -> dict[str, str]:
+    """Return the fields to show again after an error. The secret is not among them."""
+    return {name: form.raw(name) for name in ("name", *OPTION_FIELDS)}
+
+
+def saved_values(source: Document) -> dict[str, str]:
+    values = dict.fromkeys(OPTION_FIELDS, "") | {"name": source.get("name", "")}
+    for each in FIELDS:
+        if (value := source.get(each.name)) is not None:
+            values[each.name] = str(value).lower() if each.kind is bool else str(value)
+    if seconds := source.get(EXPECT_EVERY.name):
+        values[EXPECT_EVERY.name] = input_text(EXPECT_EVERY.name, seconds)
+    headers = source.get("forward_headers")
+    values["forward_headers"] = "\n".join(PROVIDERS[source["provider"]].forward_headers if headers is None else headers)
+    return values | hmac_fields.form_values(source.get("hmac"))

@@ -1,0 +1,113 @@
+"""The picture of sources and the endpoints that they feed. `vendors/flow.html` draws it."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from relay.domain.vendors.providers import PROVIDERS, Provider
+from relay.domain.vendors.setup import Status, source_status
+from relay.extras.console.pages.endpoints.view import short_address
+from relay.extras.console.requests import PageVisit
+from relay.extras.ui import wording
+from relay.services.endpoints.fan_out import FanOut, producer_of, read_fan_outs
+from relay.services.endpoints.health import summarize_endpoints
+from relay.services.endpoints.models import EndpointShown
+from relay.services.sources.models import SourceShown
+
+_UNREACHABLE = wording.Status("Matches nothing", "warn")
+_WARNED = wording.Status("Has warnings", "warn")
+_COLORS = 8
+_TONES = ("bad", "warn", "wait", "good")
+
+
+@dataclass(frozen=True, slots=True)
+class FlowRow:
+    """An endpoint in the picture. Its backlog includes the events of other sources."""
+
+    endpoint: EndpointShown
+    address: str
+    types: list[str]
+    status: wording.Status
+    pending: int
+    dead: int
+    warnings: list[str]
+
+
+@dataclass(frozen=True, slots=True)
+class FlowView:
+    """A source in the picture. Only a vendor source has a `provider` and a `status`."""
+
+    source: SourceShown
+    provider: Provider | None
+    status: Status | None
+    flow: FanOut
+    rows: list[FlowRow]
+    color: int
+    """One of the colors in flow.css. The sources on a page take them in turn, oldest first."""
+
+    @property
+    def monogram(self) -> str:
+        """Two letters for the vendor, such as "St" or "GH", or for the source if it has no known vendor."""
+        is_generic = self.source.provider in wording.GENERIC_PROVIDERS
+        name = self.provider.title if self.provider and not is_generic else self.source.name.title()
+        initials = re.findall("[A-Z]", name)
+        return "".join(initials[:2]) if len(initials) > 1 else name[:2]
+
+    @property
+    def other_warnings(self) -> list[str]:
+        """The source's warnings that no row shows."""
+        shown = tuple(_prefix(each.endpoint) for each in self.rows)
+        return [text for text in self.source.warnings if not text.startswith(shown)]
+
+    @property
+    def tone(self) -> str:
+        if self.status is Status.REJECTING:
+            return "bad"
+        return "warn" if self.flow.is_unreceived or self.status in (Status.INCOMPLETE, Status.SILENT) else "good"
+
+
+async def load_flows(visit: PageVisit, sources: Sequence[SourceShown], *, limit: int) -> list[FlowView]:
+    """Describe the sources with up to `limit` endpoints each. Those that need attention come first."""
+    flows = await read_fan_outs(visit.client, sources, limit=limit)
+    backlogs = await summarize_endpoints(visit.client, list({each.id for flow in flows for each in flow.endpoints}))
+    views, now = [], visit.deps.runtime.now()
+    by_age = sorted(each.id for each in sources)
+    for source, flow in zip(sources, flows, strict=True):
+        provider = PROVIDERS.get(source.provider or "")
+        status = source_status(source.model_dump(), now, is_unreceived=flow.is_unreceived) if provider else None
+        rows = [
+            _row(each, source, flow, backlog.pending, backlog.dead)
+            for each in flow.endpoints
+            # An endpoint that was just deleted has no backlog.
+            if (backlog := backlogs.get(each.id))
+        ]
+        views.append(FlowView(source, provider, status, flow, rows, by_age.index(source.id) % _COLORS))
+    return sorted(views, key=_urgency)
+
+
+def _types(endpoint: EndpointShown, source: SourceShown) -> list[str]:
+    """Return the endpoint's patterns that concern the source, or all of them if none does."""
+    return [*filter(producer_of(source).can_send, endpoint.event_types)] or endpoint.event_types
+
+
+def _row(endpoint: EndpointShown, source: SourceShown, flow: FanOut, pending: int, dead: int) -> FlowRow:
+    prefix = _prefix(endpoint)
+    from_source = (text.removeprefix(prefix) for text in source.warnings if text.startswith(prefix))
+    warnings = list(dict.fromkeys([*from_source, *endpoint.warnings]))
+    status = wording.endpoint_status(endpoint)
+    if endpoint.state == "active" and endpoint.id in flow.unreachable:
+        status = _UNREACHABLE
+    elif warnings and status.tone == "good":
+        status = _WARNED
+    return FlowRow(endpoint, short_address(endpoint), _types(endpoint, source), status, pending, dead, warnings)
+
+
+def _prefix(endpoint: EndpointShown) -> str:
+    """Return the start of a source's warnings about this endpoint. `relay doctor` prints the same warnings."""
+    return f"{endpoint.name}: "
+
+
+def _urgency(view: FlowView) -> tuple[int, str]:
+    return min(map(_TONES.index, [view.tone, *(each.status.tone for each in view.rows)])), view.source.name

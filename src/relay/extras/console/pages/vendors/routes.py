@@ -1,0 +1,180 @@
+"""Show sources and the endpoints that they feed, and change a vendor source's secret and options."""
+
+from __future__ import annotations
+
+from starlette.responses import Response
+from starlette.routing import Route
+
+from relay.domain import ids
+from relay.domain.auth.credentials import Scope
+from relay.domain.vendors.option_fields import HMAC_FIELDS
+from relay.domain.vendors.providers import PROVIDERS, Provider
+from relay.extras.console.lists import FROM, ListRequest, form_errors
+from relay.extras.console.pages.events.rows import EventRow, event_rows
+from relay.extras.console.pages.vendors.fields import (
+    FORM_FIELDS,
+    OPTION_FIELDS,
+    edited_options,
+    saved_values,
+    submitted_values,
+)
+from relay.extras.console.pages.vendors.flow import load_flows
+from relay.extras.console.requests import PageVisit, page_endpoint
+from relay.extras.ui import wording
+from relay.services.endpoints.fan_out import list_sent_types
+from relay.services.endpoints.flow import source_removal_warnings
+from relay.services.fields import PageQuery
+from relay.services.parsing import not_found, parse_body
+from relay.services.receipts.service import ReceiptQuery, list_receipts
+from relay.services.sources import rejections, sources
+from relay.services.sources.models import SourceChange, SourceShown
+from relay.services.sources.rejections import RejectionsRetried
+from relay.services.sources.vendor_models import SourceRotation
+from relay.web.auth.caller import require_scope
+from relay.web.problems import ProblemError
+from relay.web.public_url import base_url
+
+SOURCES = "/console/settings/sources"
+NEW = f"{SOURCES}/new"
+
+PAGE_SIZE = 100
+ENDPOINTS_IN_LIST, ENDPOINTS_ON_PAGE = 5, 25
+RECENT_EVENTS = 10
+
+_OLDEST_REJECTIONS = PageQuery(limit=10, cursor=None)
+
+
+async def show_sources(visit: PageVisit) -> Response:
+    listing = ListRequest.read(SOURCES, visit.request.query_params, ())
+    params = listing.params(PageQuery, limit=PAGE_SIZE)
+    page = await sources.list_sources(visit.client, params, base_url(visit.request.scope))
+    flows = await load_flows(visit, page.data, limit=ENDPOINTS_IN_LIST)
+    return visit.page("vendors/list.html", title="Sources", flows=flows, links=listing.links(page.next_cursor))
+
+
+async def show_new_application(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
+    require_scope(visit.caller, Scope.ADMIN)
+    return visit.page(
+        "vendors/new_application.html",
+        status=422 if errors else 200,
+        title="New source for your application",
+        form=visit.form,
+        errors=errors or {},
+    )
+
+
+async def show_source(
+    visit: PageVisit,
+    errors: dict[str, str] | None = None,
+    values: dict[str, str] | None = None,
+    retried: RejectionsRetried | None = None,
+) -> Response:
+    source = await sources.get_source(visit.client, visit.path_id(ids.SOURCE), base_url(visit.request.scope))
+    (flow,) = await load_flows(visit, [source], limit=ENDPOINTS_ON_PAGE)
+    common = {
+        "title": source.name,
+        "source": source,
+        "flow": flow,
+        "removal_warnings": await source_removal_warnings(visit.client, visit.path_id(ids.SOURCE))
+        if visit.may_change
+        else [],
+        "sent_types": await list_sent_types(visit.client, source),
+        "events": await _recent_events(visit, source),
+        "overlap_period": wording.duration(visit.client.deps.secret_overlap_seconds),
+        "errors": errors or {},
+    }
+    if source.provider is None:
+        return visit.page("vendors/application.html", status=422 if errors else 200, form=visit.form, **common)
+    return visit.page(
+        "vendors/detail.html",
+        status=422 if errors else 200,
+        provider=_provider_of(source),
+        rejections=await rejections.list_rejections(visit.client, visit.path_id(ids.SOURCE), _OLDEST_REJECTIONS),
+        retried=retried,
+        values=values or saved_values(source.model_dump()),
+        hmac_options=HMAC_FIELDS,
+        source_options=FORM_FIELDS,
+        expect_every=source.expect_every_seconds and wording.duration(source.expect_every_seconds),
+        **common,
+    )
+
+
+async def _recent_events(visit: PageVisit, source: SourceShown) -> list[EventRow]:
+    params = parse_body(ReceiptQuery, {"limit": RECENT_EVENTS, "deliveries": 0, "source": source.name})
+    return await event_rows(visit, (await list_receipts(visit.client, params)).data)
+
+
+async def set_secret(visit: PageVisit) -> Response:
+    source, _ = await current_vendor(visit)
+    await visit.reject_duplicate()
+    source_id, body, base = visit.path_id(ids.SOURCE), visit.form.filled("secret"), base_url(visit.request.scope)
+    seen = visit.form.text("seen")
+    try:
+        if body and visit.form.has("revoke"):
+            change = parse_body(SourceChange, body)
+            warnings = (await sources.change_source(visit.client, source_id, change, base, seen)).warnings
+        else:
+            rotation = parse_body(SourceRotation, body)
+            warnings = (await sources.rotate_source(visit.client, source_id, rotation, base, seen)).warnings
+    except ProblemError as rejection:
+        return await show_source(visit, form_errors(rejection, ("secret",)))
+    if set(warnings) - set(source.warnings):
+        return visit.page("saved.html", title="Source updated", warnings=warnings, back=f"{SOURCES}/{source.id}")
+    return visit.redirect_with_notice(f"{SOURCES}/{source.id}", "source_changed")
+
+
+async def change_options(visit: PageVisit) -> Response:
+    source, provider = await current_vendor(visit)
+    try:
+        change = parse_body(SourceChange, edited_options(visit.form, provider, source.model_dump()))
+        changed = await sources.change_source(
+            visit.client, visit.path_id(ids.SOURCE), change, base_url(visit.request.scope)
+        )
+    except ProblemError as rejection:
+        return await show_source(visit, form_errors(rejection, OPTION_FIELDS), submitted_values(visit.form))
+    if set(changed.warnings) - set(source.warnings):
+        return visit.page(
+            "saved.html", title="Source updated", warnings=changed.warnings, back=f"{SOURCES}/{source.id}"
+        )
+    return visit.redirect_with_notice(f"{SOURCES}/{source.id}", "source_changed")
+
+
+async def retry_rejections(visit: PageVisit) -> Response:
+    source_id, cursor, base = (
+        visit.path_id(ids.SOURCE),
+        visit.form.text("cursor") or None,
+        base_url(visit.request.scope),
+    )
+    return await show_source(visit, retried=await rejections.retry_rejections(visit.client, source_id, cursor, base))
+
+
+async def discard_rejections(visit: PageVisit) -> Response:
+    source, _ = await current_vendor(visit)
+    await visit.reject_duplicate()
+    await rejections.discard_rejections(visit.client, visit.path_id(ids.SOURCE))
+    return visit.redirect_with_notice(f"{SOURCES}/{source.id}", "rejections_discarded")
+
+
+async def current_vendor(visit: PageVisit) -> tuple[SourceShown, Provider]:
+    source = await sources.get_source(visit.client, visit.path_id(ids.SOURCE), base_url(visit.request.scope))
+    return source, _provider_of(source)
+
+
+def _provider_of(source: SourceShown) -> Provider:
+    if source.provider is None or source.provider not in PROVIDERS:
+        raise not_found("vendor source")
+    return PROVIDERS[source.provider]
+
+
+routes = [
+    Route(SOURCES, page_endpoint(show_sources, FROM), methods=["GET"]),
+    Route(f"{SOURCES}/{{id}}", page_endpoint(show_source), methods=["GET"]),
+    Route(f"{SOURCES}/{{id}}/secret", page_endpoint(set_secret), methods=["POST"]),
+    Route(f"{SOURCES}/{{id}}/options", page_endpoint(change_options), methods=["POST"]),
+    Route(
+        f"{SOURCES}/{{id}}/rejections/retry",
+        page_endpoint(retry_rejections, form_scope=Scope.SUPPORT),
+        methods=["POST"],
+    ),
+    Route(f"{SOURCES}/{{id}}/rejections/discard", page_endpoint(discard_rejections), methods=["POST"]),
+]

@@ -1,0 +1,69 @@
+"""The console's templates, static files and navigation.
+
+The layout is in `templates`. A page's own templates are beside its code and are named like `events/list.html`.
+"""
+
+from __future__ import annotations
+
+from jinja2 import PackageLoader
+
+from relay.extras.console.links import tenant_url
+from relay.extras.ui.rendering import Renderer
+from relay.web.assets import Assets
+from relay.wording import impact
+from relay.wording.stages import STAGE_NAMES
+
+NAVIGATION_GROUPS = (
+    (
+        ("/console/", "Overview"),
+        ("/console/events", "Events"),
+        ("/console/endpoints", "Endpoints"),
+        ("/console/settings/sources", "Sources"),
+        ("/console/customers", "Customers"),
+        ("/console/dead-letters", "Dead letters"),
+    ),
+    (
+        ("/console/settings/event-types", "Event types"),
+        ("/console/settings/keys", "Keys"),
+        ("/console/settings/audit", "Audit log"),
+        ("/console/settings/tenants", "Tenants"),
+        ("/console/settings", "Settings"),
+    ),
+)
+NAVIGATION = tuple(link for links in NAVIGATION_GROUPS for link in links)
+
+ASSETS = Assets("/console/static", ("relay.extras.ui", "relay.extras.console"))
+
+
+_SECTIONS = {href: href for href, _ in NAVIGATION} | {
+    "/console/start": "/console/",
+    "/console/receipts": "/console/events",
+    "/console/erasures": "/console/events",
+    "/console/export": "/console/events",
+    "/console/tail": "/console/events",
+    "/console/replays": "/console/endpoints",
+    "/console/recoveries": "/console/dead-letters",
+    "/console/customers/dead-letters": "/console/dead-letters",
+    "/console/customers/endpoints": "/console/endpoints",
+    "/console/settings/schemas": "/console/settings/event-types",
+}
+
+
+def current_section(path: str) -> str:
+    """Return the navigation link that a page belongs to."""
+    prefixes = (each for each in _SECTIONS if path == each or path.startswith(f"{each}/"))
+    return _SECTIONS.get(max(prefixes, key=len, default=""), "")
+
+
+_RENDERER = Renderer(
+    ASSETS,
+    PackageLoader("relay.extras.console"),
+    PackageLoader("relay.extras.console", "pages"),
+    navigation=NAVIGATION_GROUPS,
+    current_section=current_section,
+    impact_wording=impact,
+    stage_names=STAGE_NAMES,
+    tenant_url=tenant_url,
+)
+render = _RENDERER.render
+render_macro = _RENDERER.render_macro

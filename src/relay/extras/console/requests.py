@@ -1,0 +1,483 @@
+"""Wrap page handlers with authentication, form parsing and error pages.
+
+A handler runs only for a signed-in user, and a form submission also needs a valid CSRF token. Every error is rendered
+as a page.
+"""
+
+from __future__ import annotations
+
+import logging
+import math
+from collections.abc import Awaitable, Callable, Hashable, Iterable, Iterator, Mapping
+from dataclasses import dataclass, field, replace
+from typing import Any, TypeVar
+from urllib.parse import parse_qs, parse_qsl, urlencode
+from uuid import UUID
+
+from starlette.requests import Request
+from starlette.responses import HTMLResponse, RedirectResponse, Response
+
+from relay.domain.auth.credentials import Scope, hash_secret
+from relay.domain.auth.references import ALL_TENANTS
+from relay.domain.telemetry.events import RejectReason, RequestRefused
+from relay.extras.console.deps import ConsoleDeps
+from relay.extras.console.feeds import MEDIA_TYPE, Feeds, Poll, ServerSentEvent, ended_stream
+from relay.extras.console.links import TENANT, keep_tenant, tenant_url
+from relay.extras.console.lists import FROM
+from relay.extras.console.notices import NOTICE_PARAMETER, notice, with_notice
+from relay.extras.console.rendering import render
+from relay.extras.console.sessions import (
+    SESSION_SECONDS,
+    CsrfFailure,
+    Visitor,
+    check_csrf,
+    find_visitor,
+    new_token,
+    select_tenant,
+    set_session_cookie,
+)
+from relay.services.context import Client
+from relay.services.owners import client_in_owner, generated_id
+from relay.services.parsing import bad_filter, parse_id
+from relay.store.auth.signed_requests import SignedRequest
+from relay.store.auth.tenants import TenantStore
+from relay.store.db.errors import StoreUnavailable
+from relay.web.auth.caller import Caller, require_scope, tenant_gone
+from relay.web.bodies import BodyReader, Disconnected, RequestBody
+from relay.web.middleware import ErrorMiddleware
+from relay.web.outages import outage_problem
+from relay.web.problems import INTERNAL_ERROR, ErrorCode, Problem, ProblemError, reject
+from relay.web.queries import check_query_names
+
+T = TypeVar("T")
+
+_READS = ("GET", "HEAD")
+
+logger = logging.getLogger(__name__)
+
+SIGN_IN = "/console/sign-in"
+SCOPE = "scope"
+
+FORM_BYTES = 256 * 1024
+"""Maximum size of a submitted form. It is large because a form may contain a JSON Schema."""
+
+_MAX_FIELDS = 200
+_CLAIM_BYTES = 32
+_FORM_SOURCE = "console"
+"""The source name used to store one-time form tokens in the replay protection table for signed requests.
+
+A real source with the same name causes no conflict, because its requests have different digests.
+"""
+
+_CSRF_FAILED = (
+    "Relay could not verify this form. It came from another site, session or tenant. Reload the page and try again."
+)
+_ALREADY_SUBMITTED = (
+    "This form was already submitted, so nothing was changed this time. If it created a secret, the secret "
+    "cannot be shown again. Check the audit log to see whether the first submission succeeded. "
+    "To try again, reload the page."
+)
+
+
+class DuplicateSubmission(Exception):
+    """A one-time form was submitted again."""
+
+
+class Form:
+    """A submitted form. Missing fields read as empty strings."""
+
+    def __init__(self, fields: Mapping[str, list[str]]) -> None:
+        self._fields = fields
+
+    def text(self, name: str) -> str:
+        """Return a field's value without surrounding whitespace."""
+        return self._fields.get(name, [""])[0].strip()
+
+    def raw(self, name: str) -> str:
+        return self._fields.get(name, [""])[0]
+
+    def many(self, name: str) -> list[str]:
+        return list(self._fields.get(name, []))
+
+    def filled(self, *names: str) -> dict[str, str]:
+        """Return the values of the named fields, omitting empty values."""
+        return {name: self.text(name) for name in names if self.text(name)}
+
+    def has(self, name: str) -> bool:
+        """Return whether a checkbox was selected or a button was pressed."""
+        return name in self._fields
+
+
+@dataclass(frozen=True, slots=True)
+class PageVisit:
+    """A request from a signed-in user. `client` calls the services with that user's permissions."""
+
+    request: Request
+    deps: ConsoleDeps
+    visitor: Visitor
+    caller: Caller
+    client: Client
+    form: Form
+    tenant_name: str
+    selected_tenant: str | None
+    """The id of the tenant that the URL names, if any. Links use the id, because a uid can be reassigned."""
+    picker_notes: dict[str, str] = field(default_factory=dict)
+    """A hint for each kind of picker that has too many choices to offer them all."""
+
+    @property
+    def is_operator(self) -> bool:
+        return Scope.OPERATOR in self.caller.scopes
+
+    @property
+    def may_change(self) -> bool:
+        """Return whether to show the user buttons that change data."""
+        return Scope.ADMIN in self.caller.scopes
+
+    @property
+    def may_support(self) -> bool:
+        """Return whether to show the user buttons that resend, test, recover or open a portal."""
+        return Scope.SUPPORT in self.caller.scopes
+
+    @property
+    def own_client(self) -> Client:
+        """Return a client in the key's own tenant, even on a customer's page. An operator stays where it is."""
+        assert self.visitor.caller is not None, "the user is signed in"
+        return self.client if self.is_operator else Client(self.client.deps, self.visitor.caller)
+
+    @property
+    def spans_customers(self) -> bool:
+        """Return whether a list includes the organization's customers, as it does unless the URL has `scope=own`."""
+        if self.query(SCOPE) not in {None, "own"}:
+            raise bad_filter(SCOPE, "Use `own`, or omit the parameter.")
+        return self.caller.is_organization and self.query(SCOPE) is None
+
+    @property
+    def organization_client(self) -> Client:
+        """Return a client for which `tenant=*` means the current organization, even if the user is an operator."""
+        return Client(self.client.deps, self.caller, self.caller.tenant)
+
+    async def in_tenant(self, tenant: str) -> PageVisit:
+        """Return the same request in another tenant. Raise `ProblemError` if the user cannot act in it."""
+        return replace(await _open_visit(self.request, self.visitor, self.caller, tenant), form=self.form)
+
+    def query(self, name: str) -> str | None:
+        """Return a query parameter, or None if it is missing or empty."""
+        return self.request.query_params.get(name) or None
+
+    def path_id(self, prefix: str) -> UUID:
+        """Return the id in the path. Raise `ProblemError` (`not_found`) if it is malformed."""
+        return parse_id(prefix, self.request.path_params["id"])
+
+    def page(self, template: str, *, status: int = 200, **view: object) -> Response:
+        """Render a full page. `view` must include `title`."""
+        markup = render(template, {**layout_context(self.request, self), **view})
+        return self.with_cookie(HTMLResponse(keep_tenant(markup, self.selected_tenant), status))
+
+    def redirect_with_notice(self, path: str, code: str) -> Response:
+        return self.with_cookie(RedirectResponse(with_notice(path, code), 303))
+
+    def stream(
+        self, key: Hashable, poll: Poll, *, interval: float, write: Callable[[Any], Iterable[ServerSentEvent]]
+    ) -> Response:
+        """Return a response that streams updates until the session ends. See `Feeds.stream` for the arguments."""
+        if self.request.method == "HEAD":
+            return ended_stream()  # A HEAD response has no body, and a stream would keep the connection open.
+        feeds: Feeds = self.request.app.state.feeds
+
+        async def is_session_valid() -> bool:
+            try:
+                visitor = await find_visitor(self.deps, self.request)
+                if visitor.caller is None:
+                    return False
+                await select_tenant(self.deps, visitor.caller, self.caller.tenant)
+            except StoreUnavailable:
+                return True  # No data is sent during an outage, and the check is repeated later.
+            except ProblemError:
+                return False
+            return True
+
+        def write_in_tenant(snapshot: object) -> Iterator[ServerSentEvent]:
+            for event in write(snapshot):
+                yield event._replace(data=keep_tenant(event.data, self.selected_tenant))
+
+        # A poll runs with its first viewer's credential, so only viewers with the same access may share it.
+        access = (self.caller.actors_tenant, frozenset(self.caller.scopes))
+        until = math.inf if self.caller.expiry is None else self.caller.expiry.until
+        return feeds.stream(
+            self.caller.tenant,
+            (key, access),
+            poll,
+            interval=interval,
+            write=write_in_tenant,
+            is_session_valid=is_session_valid,
+            until=until,
+        )
+
+    async def reject_duplicate(self) -> None:
+        """Raise `DuplicateSubmission` if any process has already seen the form's one-time token.
+
+        The token is remembered for the full session lifetime, so the form cannot be replayed within its session.
+        """
+        given = self.form.text("once")
+        if not given:
+            return
+        request = SignedRequest(self.caller.tenant, _FORM_SOURCE, hash_secret(given))
+        claim = self.deps.runtime.entropy(_CLAIM_BYTES)
+        if (await self.deps.requests.claim([(request, claim)], seconds=SESSION_SECONDS))[request] != claim:
+            raise DuplicateSubmission
+
+    def with_cookie(self, response: Response) -> Response:
+        """Set the session cookie on the response if the browser does not have one yet."""
+        if self.visitor.is_new:
+            set_session_cookie(self.request, response, self.visitor.token)
+        return response
+
+
+Handler = Callable[[PageVisit], Awaitable[Response]]
+Endpoint = Callable[[Request], Awaitable[Response]]
+
+
+async def if_found(call: Awaitable[T]) -> T | None:
+    """Return the result of a service call, or None if the resource does not exist or was erased."""
+    try:
+        return await call
+    except ProblemError as rejection:
+        if rejection.problem.code not in (ErrorCode.NOT_FOUND, ErrorCode.PAYLOAD_ERASED):
+            raise
+        return None
+
+
+def layout_context(request: Request, visit: PageVisit | None) -> dict[str, Any]:
+    """Return the values that the page layout needs. `visit` is None if the user is not signed in."""
+    deps: ConsoleDeps = request.app.state.deps
+    caller = None if visit is None else visit.caller
+    return {
+        "path": request.url.path,
+        "version": deps.version,
+        "rendered_at": deps.runtime.now().isoformat(),
+        "notice": notice(request.query_params.get(NOTICE_PARAMETER)),
+        "picker_notes": {} if visit is None else visit.picker_notes,
+        "once": new_token(deps),
+        "csrf": "" if visit is None else visit.visitor.form_token(visit.caller.tenant),
+        "may_change": visit is not None and visit.may_change,
+        "may_support": visit is not None and visit.may_support,
+        "is_anonymous": visit is not None and visit.visitor.is_anonymous,
+        "actor": None if caller is None else caller.user_name or caller.actor,
+        "tenant": None if caller is None else caller.tenant,
+        "tenant_name": None if visit is None else visit.tenant_name,
+        "has_customers": visit is not None and visit.own_client.caller.is_organization,
+        "in_organization": caller is not None and caller.is_organization,
+        "in_customer": caller is not None and caller.customer is not None,
+        "is_operator": visit is not None and visit.is_operator,
+        "home": None if caller is None else caller.home,
+    }
+
+
+def catch_bugs(endpoint: Endpoint) -> Endpoint:
+    """Wrap a route handler so that an unexpected exception is logged and rendered as an error page."""
+
+    async def safe(request: Request) -> Response:
+        try:
+            return await endpoint(request)
+        except (*ERROR_HANDLERS, Disconnected):
+            raise
+        except Exception:
+            logger.exception("request_met_bug")
+            return _problem_page(request, None, INTERNAL_ERROR)
+
+    return safe
+
+
+def page_endpoint(
+    handler: Handler,
+    *parameters: str,
+    is_page: bool = True,
+    form_scope: Scope = Scope.ADMIN,
+    in_any_tenant: bool = False,
+) -> Endpoint:
+    """Wrap a page handler with authentication, CSRF protection and error pages.
+
+    `parameters` lists the allowed query parameters, and `is_page=False` turns off that check. `form_scope` is the scope
+    required to submit a form. `in_any_tenant` accepts a form from any tenant's page.
+    """
+
+    async def endpoint(request: Request) -> Response:
+        deps: ConsoleDeps = request.app.state.deps
+        visitor = await find_visitor(deps, request)
+        if visitor.caller is None:
+            return redirect_to_sign_in(request)
+        stripped, requested = _without_tenant(request)
+        try:
+            visit = await _open_visit(stripped, visitor, visitor.caller, requested)
+        except ProblemError as rejection:
+            return _tenant_unavailable(request, rejection.problem)
+        request = visit.request
+        is_submission = request.method not in _READS
+        if is_submission:
+            visit = replace(visit, form=await read_form(request))
+            check_csrf(request, visitor, visit.form.text("csrf"), None if in_any_tenant else visit.caller.tenant)
+        try:
+            if is_page:
+                check_query_names(
+                    _parameter_names(request), parameters, no_parameters_hint="This page takes no parameters."
+                )
+            if is_submission:
+                # Check the scope before the handler runs, so that a 403 takes precedence over validation errors.
+                _require_form_scope(visit, form_scope)
+            return await _handle_in_owner(handler, visit)
+        except ProblemError as rejection:
+            return _problem_page(request, visit, rejection.problem)
+        except (*ERROR_HANDLERS, Disconnected):
+            raise
+        except Exception:
+            logger.exception("request_met_bug")
+            return _problem_page(request, visit, INTERNAL_ERROR)
+
+    return catch_bugs(endpoint)
+
+
+async def _open_visit(request: Request, visitor: Visitor, caller: Caller, requested: str | None) -> PageVisit:
+    """Enter the requested tenant. Raise `ProblemError` if the caller cannot act in it."""
+    deps: ConsoleDeps = request.app.state.deps
+    selected = None
+    if requested and requested != ALL_TENANTS:
+        caller = await select_tenant(deps, caller, requested)
+        selected = caller.tenant
+    tenant = await deps.services.store(TenantStore).get(caller.tenant)
+    if tenant is None:
+        raise ProblemError(tenant_gone(caller))
+    client = Client(deps.services, caller)
+    return PageVisit(request, deps, visitor, caller, client, Form({}), tenant.config.name, selected)
+
+
+async def _handle_in_owner(handler: Handler, visit: PageVisit) -> Response:
+    """Run a handler. If the id in the path is a customer's, redirect to that customer's page or submit the form there.
+
+    A link also works while the organization is selected, because that is how an operator browses one.
+    """
+    request = visit.request
+    is_read = request.method in _READS
+    try:
+        return _keep_tenant_in_redirect(await handler(visit), visit)
+    except ProblemError as rejection:
+        resource = generated_id(request.path_params.get("id", ""))
+        if resource is None or rejection.problem.kind.status >= 500 or (visit.selected_tenant and not is_read):
+            raise
+        if (owner := await client_in_owner(visit.client, resource)) is None:
+            raise
+    if is_read:
+        return _redirect(request, tenant_url(_relative_url(request), owner.caller.tenant))
+    in_owner = await visit.in_tenant(owner.caller.tenant)
+    return _keep_tenant_in_redirect(await handler(in_owner), in_owner)
+
+
+def _keep_tenant_in_redirect(response: Response, visit: PageVisit) -> Response:
+    for name in ("location", "hx-redirect"):
+        if response.headers.get(name, "").startswith("/console/"):
+            response.headers[name] = tenant_url(response.headers[name], visit.selected_tenant)
+    return response
+
+
+def _tenant_unavailable(request: Request, problem: Problem) -> Response:
+    """Show the error. A live update cannot show one, so it reloads its page."""
+    is_background = MEDIA_TYPE in request.headers.get("accept", "") or "hx-request" in request.headers
+    if is_background and request.method in _READS:
+        return _redirect(request, _relative_url(request))
+    return _problem_page(request, None, problem)
+
+
+def _without_tenant(request: Request) -> tuple[Request, str | None]:
+    """Return a copy of the request without its `tenant` query parameter, and that parameter's value."""
+    params = parse_qsl(request.scope["query_string"].decode("latin-1"), keep_blank_values=True)
+    tenant = next((value for name, value in params if name == TENANT), None)
+    if tenant is None:
+        return request, None
+    rest = urlencode([(name, value) for name, value in params if name != TENANT]).encode()
+    return Request({**request.scope, "query_string": rest}, request.receive), tenant
+
+
+def _relative_url(request: Request) -> str:
+    return request.url.path + (f"?{request.url.query}" if request.url.query else "")
+
+
+def _parameter_names(request: Request) -> Iterator[str]:
+    """Yield the query parameter names to validate. The cursor parameter may repeat, so it is yielded only once."""
+    names = [name for name, _ in request.query_params.multi_items()]
+    yield from (name for name in names if name not in {NOTICE_PARAMETER, FROM})
+    if FROM in names:
+        yield FROM
+
+
+def redirect_to_sign_in(request: Request) -> Response:
+    """Redirect to the sign-in page, which returns to the current page afterward."""
+    params = urlencode({"next": _relative_url(request)} if request.method in _READS else {"said": "session_over"})
+    return _redirect(request, f"{SIGN_IN}?{params}")
+
+
+def _redirect(request: Request, url: str) -> Response:
+    """Redirect the whole page, even for an htmx request. For an event stream, end it so that the browser reloads."""
+    if MEDIA_TYPE in request.headers.get("accept", ""):
+        return ended_stream()
+    if request.headers.get("hx-request"):
+        # Browsers would log a 401 as an error.
+        return Response(headers={"hx-redirect": url})
+    return RedirectResponse(url, 303)
+
+
+async def read_form(request: Request) -> Form:
+    """Parse the body as a form. Raise `ProblemError` if it is invalid."""
+    if request.headers.get("content-type", "").partition(";")[0] != "application/x-www-form-urlencoded":
+        raise reject(ErrorCode.CONTENT_TYPE, "Send the form as application/x-www-form-urlencoded.")
+    request_body: RequestBody = request.scope[ErrorMiddleware.REQUEST_BODY]
+    bodies: BodyReader = request.app.state.bodies
+    body = await bodies.read(request_body)
+    try:
+        fields = parse_qs(body.decode(), keep_blank_values=True, max_num_fields=_MAX_FIELDS, errors="strict")
+    except ValueError:
+        raise reject(ErrorCode.MALFORMED, "The form could not be parsed.") from None
+    return Form(fields)
+
+
+def error_page(request: Request, visit: PageVisit | None, status: int, title: str, detail: str) -> Response:
+    view = {**layout_context(request, visit), "title": title, "status": status, "detail": detail}
+    return HTMLResponse(keep_tenant(render("error.html", view), visit.selected_tenant if visit else None), status)
+
+
+def _require_form_scope(visit: PageVisit, scope: Scope) -> None:
+    """Raise `ProblemError` if the user lacks the scope, and count the rejection in the metrics."""
+    try:
+        require_scope(visit.caller, scope)
+    except ProblemError:
+        visit.deps.services.emit(RequestRefused(RejectReason.SCOPE))
+        raise
+
+
+def _problem_page(request: Request, visit: PageVisit | None, problem: Problem) -> Response:
+    return error_page(request, visit, problem.kind.status, problem.kind.title, problem.detail)
+
+
+async def show_rejection(request: Request, error: Exception) -> Response:
+    """Render a rejection that occurred before the user was identified."""
+    assert isinstance(error, ProblemError), error
+    return _problem_page(request, None, error.problem)
+
+
+async def show_database_unavailable(request: Request, error: Exception) -> Response:
+    logger.warning("call_failed", extra={"fields": {"detail": str(error)}})
+    return error_page(request, None, 503, "Database unavailable", outage_problem(error).detail)
+
+
+async def show_csrf_failure(request: Request, _: Exception) -> Response:
+    return error_page(request, None, 403, "Form rejected", _CSRF_FAILED)
+
+
+async def show_duplicate_submission(request: Request, _: Exception) -> Response:
+    return error_page(request, None, 409, "Already submitted", _ALREADY_SUBMITTED)
+
+
+ERROR_HANDLERS: Mapping[Any, Callable[[Request, Exception], Awaitable[Response]]] = {
+    ProblemError: show_rejection,
+    StoreUnavailable: show_database_unavailable,
+    CsrfFailure: show_csrf_failure,
+    DuplicateSubmission: show_duplicate_submission,
+}

@@ -1,0 +1,96 @@
+"""Post items to Relay, and classify each result.
+
+Only a receipt counts as acceptance. Only Relay's own verdict on one item, or a proxy's 413 for one item, counts as a
+rejection. Everything else is retried, so that an outage or a wrong setting cannot dead-letter a queue.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from relay.api_client import ApiClient, ApiError
+from relay.command_errors import CommandFailed
+from relay.extras.forwarder.items import Item, Rejected
+from relay.web.problems import ErrorCode
+
+_BAD_BODY = (ErrorCode.MALFORMED, ErrorCode.PAYLOAD_TOO_LARGE)
+_BAD_ITEM = (
+    *_BAD_BODY,
+    ErrorCode.IDEMPOTENCY_KEY_REUSED,
+    ErrorCode.NOT_FOUND,
+    ErrorCode.RESERVED_TYPE,
+    ErrorCode.SCHEMA_VIOLATION,
+    ErrorCode.SCOPE_MISSING,
+    ErrorCode.TYPE_MISSING,
+    ErrorCode.UNSTORABLE,
+)
+_NOT_RELAY = "The response has no receipts. Check that RELAY_URL points to Relay."
+_PROXY_LIMIT = "A proxy in front of Relay returned 413 for this message alone. Raise the proxy's limit on request size."
+
+
+class Accepted(NamedTuple):
+    """An event that Relay has stored, now or earlier."""
+
+    receipt_id: str
+
+
+class Deferred(NamedTuple):
+    """A failure that is not the message's fault."""
+
+    cause: str
+
+
+class Throttled(NamedTuple):
+    """A rate limit, which delays only the item's tenant."""
+
+    cause: str
+
+
+Outcome = Accepted | Rejected | Deferred | Throttled
+
+
+def check_relay(relay: ApiClient) -> CommandFailed | None:
+    """Post an empty batch, which checks the URL, the API key and the tenant. Return the error, if any."""
+    try:
+        _post(relay, [])
+    except CommandFailed as error:
+        return error
+    return None
+
+
+def publish(relay: ApiClient, items: Sequence[Item]) -> list[Outcome]:
+    """Return each item's outcome. Split a batch that is too large or nested too deeply."""
+    try:
+        return _post(relay, items)
+    except CommandFailed as error:
+        if isinstance(error, ApiError) and error.status in (400, 413) and check_relay(relay) is None:
+            if half := len(items) // 2:
+                return publish(relay, items[:half]) + publish(relay, items[half:])
+            if error.problem and error.problem["code"] in _BAD_BODY:
+                return [_classify({"error": error.problem})]
+            if error.status == 413:
+                return [Rejected(ErrorCode.PAYLOAD_TOO_LARGE, _PROXY_LIMIT)]
+        if isinstance(error, ApiError) and error.problem and error.problem["code"] == ErrorCode.RATE_LIMITED:
+            return [_classify({"error": error.problem})] * len(items)
+        return [Deferred(str(error))] * len(items)
+
+
+def _post(relay: ApiClient, items: Sequence[Item]) -> list[Outcome]:
+    match relay.call("POST", "/v1/events/batch", body=b"[%b]" % b",".join(each.json for each in items)):
+        case {"data": list(entries)} if len(entries) == len(items):
+            return [_classify(each) for each in entries]
+        case _:
+            raise CommandFailed(_NOT_RELAY)
+
+
+def _classify(entry: object) -> Outcome:
+    match entry:
+        case {"error": {"code": ErrorCode.RATE_LIMITED, "detail": str(detail)}}:
+            return Throttled(detail)
+        case {"error": {"code": str(code), "detail": str(detail)}}:
+            return Rejected(code, detail) if code in _BAD_ITEM else Deferred(f"{detail} ({code})")
+        case {"receipt_id": str(receipt_id)}:
+            return Accepted(receipt_id)
+        case _:
+            return Deferred(_NOT_RELAY)

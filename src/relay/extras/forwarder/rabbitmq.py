@@ -1,0 +1,318 @@
+"""Read and write a RabbitMQ queue.
+
+RabbitMQ deals messages to a queue's consumers in turn, which loses their order. A forwarder therefore reads only while
+it holds a lock: an empty, exclusive queue that ends with its connection. Quorum queues ignore exclusive consumers.
+
+A stream is refused. It ignores acknowledgments, and AMQP 0-9-1 has no place to store a consumer's offset.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from collections import Counter
+from collections.abc import AsyncIterator, Sequence
+from contextlib import AsyncExitStack, asynccontextmanager, suppress
+from copy import copy
+from hashlib import sha256
+from typing import NamedTuple, cast
+from urllib.parse import quote
+
+import aiormq
+from aiormq import exceptions, spec
+from aiormq.abc import AbstractChannel, AbstractConnection, DeliveredMessage
+
+from relay.domain.delivery.request import ErrorClass
+from relay.domain.events import ordering_key
+from relay.extras.forwarder import rabbitmq_decoding
+from relay.extras.forwarder.broker import (
+    REASON_HEADER,
+    BrokerError,
+    Message,
+    Misconfigured,
+    Note,
+    Reader,
+    Standby,
+    Unsupported,
+    Writer,
+)
+from relay.portability.tls import client_context
+from relay.transports.login import Login
+from relay.transports.rabbitmq.connector import PERSISTENT, channel_failure, connection_failure, if_short
+from relay.transports.rabbitmq.url import Exchange
+
+POLL_SECONDS = 1.0
+HEARTBEAT_SECONDS = 20
+PREFETCH_MESSAGES = 500
+
+MAX_PREFETCH_MESSAGES, PREFETCH_BYTES = 10_000, 64 * 1024 * 1024
+"""The bounds on a subscription that reads past a rate-limited tenant. RabbitMQ pushes this much into memory."""
+
+RECEIVE_BYTES = 8 * 1024 * 1024
+
+MAX_SUBSCRIPTIONS = 30
+"""The most subscriptions that may have unacknowledged messages.
+
+Keep this at 32 or less. After a disconnect, a quorum queue may requeue more subscriptions' messages out of order.
+"""
+
+MAX_REDELIVERIES = 10
+"""Half of a quorum queue's default limit. Each consumer timeout counts against all of the held messages."""
+
+_STREAM = (
+    "it is a stream, which does not record a reader's position, so a restart would skip messages. "
+    "Bind a quorum queue to the stream's exchange, and forward that queue."
+)
+_HOLDS_TOO_MANY = "RabbitMQ cannot keep more unacknowledged messages in order. Raise the tenant's events_per_second."
+_NEAR_DELIVERY_LIMIT = (
+    f"RabbitMQ has redelivered them {MAX_REDELIVERIES} times, so reading further could use up the queue's delivery "
+    "limit. Raise the tenant's events_per_second, and the queue's consumer-timeout."
+)
+
+logging.getLogger("aiormq").addHandler(logging.NullHandler())  # It logs the errors that it also raises.
+rabbitmq_decoding.install()
+
+
+@asynccontextmanager
+async def _setup_errors() -> AsyncIterator[None]:
+    try:
+        yield
+    except (exceptions.ChannelNotFoundEntity, exceptions.ChannelAccessRefused) as error:
+        raise Misconfigured(channel_failure(error).detail) from error
+
+
+class RabbitMqQueue:
+    """A queue or, for dead letters, an exchange."""
+
+    def __init__(self, exchange: Exchange, login: Login) -> None:
+        self.url = exchange.url.replace("?routing_key=", "?queue=")
+        self.name = self.url.split("/", 3)[3]
+        self._exchange = exchange
+        self._queue = exchange.routing_key or ""
+        self._login = login
+        self._reader: _Reader | None = None
+
+    @_setup_errors()
+    async def open_reader(self, stack: AsyncExitStack, _note: Note, /) -> Reader:
+        channel = await self._connect(stack)
+        try:
+            await channel.queue_declare(f"relay-forward.{sha256(self._queue.encode()).hexdigest()}", exclusive=True)
+        except exceptions.ChannelLockedResource as error:
+            raise Standby from error
+        if await self._is_stream(channel.connection):
+            raise Unsupported(_STREAM)
+        # This also waits until the previous forwarder's messages are back in the queue.
+        if (await channel.queue_declare(self._queue, passive=True)).consumer_count:
+            raise BrokerError("the queue has another consumer; stop it, or give Relay its own queue")
+        max_prefetch = self._reader.max_prefetch if self._reader else MAX_PREFETCH_MESSAGES
+        self._reader = _Reader(channel, self._queue, max_prefetch)
+        await self._reader.subscribe(PREFETCH_MESSAGES)
+        return self._reader
+
+    @_setup_errors()
+    async def open_writer(self, stack: AsyncExitStack, /) -> Writer:
+        channel = await self._connect(stack)
+        if self._exchange.name:
+            await channel.exchange_declare(self._exchange.name, passive=True)
+        else:
+            await channel.queue_declare(self._queue, passive=True)
+        return _Writer(channel, self._exchange.name, self._queue)
+
+    async def _is_stream(self, connection: AbstractConnection) -> bool:
+        """Find out with only the `read` permission.
+
+        A stream accepts an offset only with a prefetch limit. Other queues reject it, and old brokers ignore it.
+        """
+        if not await self._accepts_offset(connection, prefetch=1):
+            return False
+        return not await self._accepts_offset(connection, prefetch=0)
+
+    async def _accepts_offset(self, connection: AbstractConnection, *, prefetch: int) -> bool:
+        channel = await connection.channel()
+        ignored: asyncio.Queue[DeliveredMessage] = asyncio.Queue()  # Closing the channel requeues them.
+        await channel.basic_qos(prefetch_count=prefetch)
+        try:
+            await channel.basic_consume(self._queue, ignored.put, arguments={"x-stream-offset": "next"})
+        except exceptions.ChannelPreconditionFailed:
+            return False
+        await channel.close()
+        return True
+
+    async def _connect(self, stack: AsyncExitStack) -> AbstractChannel:
+        exchange, login = self._exchange, self._login
+        credentials = f"{quote(login.username, safe='')}:{quote(login.password.expose(), safe='')}"
+        connection = aiormq.Connection(
+            f"{exchange.scheme}://{credentials}@{exchange.server}/?name=relay-forward&heartbeat={HEARTBEAT_SECONDS}",
+            context=client_context() if exchange.uses_tls else None,
+        )
+        connection.vhost = exchange.vhost
+        stack.push_async_callback(connection.close)
+        try:
+            await connection.connect()
+        except (exceptions.ProbableAuthenticationError, exceptions.InvalidFrameError) as error:
+            detail = connection_failure(error).detail.rstrip(".")
+            raise Misconfigured(f"{detail}. Check the URL, RABBITMQ_USERNAME and RABBITMQ_PASSWORD") from error
+        return await connection.channel()
+
+
+class _Handle(NamedTuple):
+    """A delivery without its channel, body and headers."""
+
+    delivery_tag: int
+    consumer_tag: str | None
+    route: tuple[str | None, str | None]
+    properties: spec.Basic.Properties
+    redeliveries: int
+
+
+class _Reader:
+    def __init__(self, channel: AbstractChannel, queue: str, max_prefetch: int) -> None:
+        self.limit: str | None = None
+        self.max_prefetch = max_prefetch
+        self._channel = cast("aiormq.Channel", channel)
+        self._queue = queue
+        self._delivered: asyncio.Queue[Message] = asyncio.Queue()
+        self._delivered_bytes = 0
+        self._average_bytes = 1.0
+        self._has_overflowed = False
+        self._subscriptions = self._prefetch = self._near_limit = 0
+        self._tag = ""
+        self._held: Counter[str | None] = Counter()
+
+    async def subscribe(self, prefetch: int) -> None:
+        """Replace the subscription, whose prefetch limit cannot be raised. Its messages stay reserved."""
+        self._prefetch = prefetch
+        await self._channel.basic_qos(prefetch_count=prefetch)
+        self._subscriptions += 1
+        # RabbitMQ 3's quorum queues requeue messages in the order of these tags.
+        previous, self._tag = self._tag, f"relay-forward.{self._subscriptions:010}"
+        await self._channel.basic_consume(self._queue, self._on_delivery, consumer_tag=self._tag)
+        if previous:  # Canceling it first would delete an auto-delete queue.
+            await self._channel.basic_cancel(previous)
+
+    async def _on_delivery(self, delivered: DeliveredMessage) -> None:
+        if self._has_overflowed:
+            return
+        if self._delivered_bytes > 2 * PREFETCH_BYTES and self._delivered.qsize() >= PREFETCH_MESSAGES:
+            # The messages have grown since the prefetch limit was chosen. Only a new connection takes it back.
+            self._has_overflowed = True
+            self.max_prefetch = self._prefetch // 2
+            self._delivered = asyncio.Queue()
+            return
+        message = _parse(delivered)
+        self._delivered.put_nowait(message)
+        self._delivered_bytes += _size(message)
+        self._average_bytes += (_size(message) - self._average_bytes) / 100
+
+    async def receive(self, *, wait: bool) -> list[Message]:
+        self._check_subscription()
+        self.limit = None
+        if self._held[self._tag] >= self._prefetch:
+            if self._near_limit or len(self._held) >= MAX_SUBSCRIPTIONS:
+                self.limit = _NEAR_DELIVERY_LIMIT if self._near_limit else _HOLDS_TOO_MANY
+            else:
+                prefetch = min(self._held.total(), self.max_prefetch, int(PREFETCH_BYTES / self._average_bytes))
+                await self.subscribe(max(prefetch, PREFETCH_MESSAGES))
+                wait = True
+        messages = []
+        with suppress(TimeoutError):
+            async with asyncio.timeout(POLL_SECONDS if wait else 0):
+                messages.append(await self._delivered.get())
+        size = sum(map(_size, messages))
+        while not self._delivered.empty() and len(messages) < PREFETCH_MESSAGES and size < RECEIVE_BYTES:
+            messages.append(self._delivered.get_nowait())
+            size += _size(messages[-1])
+        self._delivered_bytes -= size
+        self._held.update(each.handle.consumer_tag for each in messages)
+        self._near_limit += sum(each.handle.redeliveries >= MAX_REDELIVERIES for each in messages)
+        return messages
+
+    async def acknowledge(self, messages: Sequence[Message], /) -> None:
+        self._check_subscription()
+        for each in messages:
+            await self._channel.basic_ack(each.handle.delivery_tag)
+        self._held -= Counter(each.handle.consumer_tag for each in messages)
+        self._near_limit -= sum(each.handle.redeliveries >= MAX_REDELIVERIES for each in messages)
+        # An ack has no reply. The reply to this call shows that the channel has processed them.
+        await self._channel.basic_qos(prefetch_count=self._prefetch)
+
+    def _check_subscription(self) -> None:
+        if self._has_overflowed:
+            raise BrokerError("the prefetched messages outgrew their memory, so the forwarder will prefetch fewer")
+        if self._channel.consumers and not self._channel.is_closed:
+            return
+        closing = self._channel.connection.closing
+        if closing.done() and not closing.cancelled() and isinstance(closing.exception(), exceptions.InvalidFrameError):
+            # Reconnecting would use up the delivery limit of every prefetched message.
+            raise Unsupported(f"one of the next {self._prefetch} messages has undecodable headers. Remove it.")
+        raise BrokerError("the connection closed, or RabbitMQ canceled the subscription")
+
+
+def _parse(delivered: DeliveredMessage) -> Message:
+    properties = copy(delivered.header.properties)
+    headers = tuple(
+        (name, bytes(value) if isinstance(value, bytes | bytearray) else str(value).encode())
+        for name, value in (properties.headers or {}).items()
+        if value is not None
+    )
+    if properties.message_type and not any(name.lower() == "type" for name, _ in headers):
+        headers += (("type", properties.message_type.encode()),)
+    key = next((value for name, value in headers if name.lower() == ordering_key.HEADER), None)
+    is_at_risk = bool(delivered.redelivered) and "x-delivery-count" in dict(headers)  # Only quorum queues count.
+    count = (properties.headers or {}).get("x-delivery-count") if is_at_risk else None
+    properties.headers = None
+    route, redeliveries = (delivered.exchange, delivered.routing_key), count if isinstance(count, int) else 0
+    handle = _Handle(delivered.delivery_tag or 0, delivered.consumer_tag, route, properties, redeliveries)
+    return Message(properties.message_id, delivered.body, key, headers, handle, is_at_risk)
+
+
+def _size(message: Message) -> int:
+    return 1 + len(message.body or b"") + sum(len(name) + len(value) for name, value in message.headers)
+
+
+class _Writer:
+    def __init__(self, channel: AbstractChannel, exchange: str, routing_key: str) -> None:
+        self._channel = channel
+        self._exchange = exchange
+        self._routing_key = routing_key
+
+    async def send(self, message: Message, reason: str | None, /) -> None:
+        if self._has_returned(message):
+            raise Unsupported("the exchange routes dead letters back to the source queue")
+        try:
+            await self._channel.basic_publish(
+                message.body or b"",
+                exchange=self._exchange,
+                routing_key=self._routing_key,
+                properties=_properties(message, reason),
+                mandatory=True,
+            )
+        except exceptions.DeliveryError as error:  # Its text would include the message's body.
+            raise BrokerError("no queue took the message; check the bindings and the queue's length limit") from error
+        except exceptions.ChannelClosed as error:
+            failure = channel_failure(error)
+            kind = Unsupported if failure.error_class is ErrorClass.MESSAGE_REJECTED else BrokerError
+            raise kind(failure.detail) from error
+
+    def _has_returned(self, message: Message) -> bool:
+        return (
+            isinstance(message.handle, _Handle)
+            and message.handle.route == (self._exchange, self._routing_key)
+            and REASON_HEADER in dict(message.headers)
+        )
+
+
+def _properties(message: Message, reason: str | None) -> spec.Basic.Properties:
+    """Keep the original properties, except those that would expire, reroute or refuse the copy."""
+    if isinstance(message.handle, _Handle):
+        properties = copy(message.handle.properties)
+    else:
+        properties = spec.Basic.Properties(message_id=if_short(message.id or ""))
+    properties.headers = {
+        name: value.decode() if value.isascii() else bytearray(value)
+        for name, value in message.headers_with(reason)
+        if if_short(name) and name not in ("CC", "BCC", "x-death", "x-delivery-count")
+    }
+    properties.delivery_mode = PERSISTENT
+    properties.expiration = properties.user_id = None
+    return properties

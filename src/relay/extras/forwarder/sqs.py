@@ -1,0 +1,276 @@
+"""Read and write an SQS queue. A reader renews its messages' visibility timeout until they are deleted."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import re
+import time
+from base64 import b64decode, b64encode
+from collections.abc import Sequence
+from contextlib import AsyncExitStack
+from math import inf
+from typing import Any, NamedTuple
+from uuid import uuid4
+
+import httpx
+
+from relay.api_client import is_loopback_url, tls_verification
+from relay.domain.delivery.request import ErrorClass, OutboundRequest, SendResult
+from relay.extras.forwarder.broker import (
+    CALL_SECONDS,
+    BrokerError,
+    Message,
+    Misconfigured,
+    Note,
+    Reader,
+    Unsupported,
+    Writer,
+    broker_call,
+)
+from relay.transports.aws.calls import ILLEGAL_IN_XML, group_id, sqs_call
+from relay.transports.aws.connector.client import Attempt, Client, KeySource
+from relay.transports.aws.resources import Resource
+from relay.transports.aws.route import Server
+
+MAX_BATCH = MAX_ATTRIBUTES = 10
+MESSAGES_AT_ONCE = 10 * MAX_BATCH
+POLL_SECONDS = 5
+
+MIN_VISIBILITY_SECONDS, MAX_VISIBILITY_SECONDS = 3, 60
+"""The bounds on the queue's own timeout. A longer one would only delay the messages of a killed forwarder."""
+
+AGE_FACTOR, MAX_RENEWAL_SECONDS = 2, 120
+"""A renewal adds this multiple of the time that a message has waited, up to a limit."""
+
+MAX_IN_FLIGHT = 120_000
+"""SQS's quota. It is also how far a FIFO queue looks for a message group that has nothing in flight."""
+
+MAX_HOLD_SECONDS = 11 * 3600
+"""SQS refuses to hide a message for more than 12 hours."""
+
+DEPTH_CHECK_SECONDS = 30.0
+
+_OVER_LIMIT = f"SQS allows only {MAX_IN_FLIGHT:,} messages in flight. Raise the tenant's events_per_second."
+_TOO_DEEP = f"A FIFO queue offers only its first {MAX_IN_FLIGHT:,} messages. Raise the tenant's events_per_second."
+_NEAR_RECEIVE_LIMIT = (
+    "Reading further could move them to the queue's own dead-letter queue. "
+    "Raise its maxReceiveCount or the tenant's events_per_second."
+)
+_ERRORS: dict[ErrorClass | None, type[BrokerError]] = {
+    ErrorClass.MESSAGE_REJECTED: Unsupported,
+    ErrorClass.MISCONFIGURED: Misconfigured,
+}
+_ATTRIBUTE_NAME = re.compile(r"(?!aws\.|amazon\.|.{257})[\w-]+(?:\.[\w-]+)*", re.ASCII | re.IGNORECASE)
+
+
+class SqsQueue:
+    """A standard or FIFO queue on the server at `origin`."""
+
+    def __init__(self, queue: Resource, origin: str, keys: KeySource) -> None:
+        self.url = self.name = queue.url
+        self._queue = queue
+        self._client = Client(Server(origin, "sqs", queue.region), keys)
+        self._verify = tls_verification(origin, preferred="AWS_CA_BUNDLE")
+
+    async def open_reader(self, stack: AsyncExitStack, note: Note, /) -> Reader:
+        api = await self._connect(stack)
+        attributes = await api.attributes("VisibilityTimeout", "RedrivePolicy")
+        seconds = min(max(int(attributes["VisibilityTimeout"]), MIN_VISIBILITY_SECONDS), MAX_VISIBILITY_SECONDS)
+        max_receives = json.loads(attributes.get("RedrivePolicy") or "{}").get("maxReceiveCount", inf)
+        reader = _Reader(api, seconds, float(max_receives))
+        stack.push_async_callback(reader.release)
+        stack.callback(asyncio.create_task(reader.keep_hidden(note)).cancel)
+        return reader
+
+    async def open_writer(self, stack: AsyncExitStack, /) -> Writer:
+        api = await self._connect(stack)
+        await api.attributes("VisibilityTimeout")  # This fails if the queue does not exist.
+        return _Writer(api)
+
+    async def _connect(self, stack: AsyncExitStack) -> _Api:
+        is_local = is_loopback_url(self._client.server.origin)
+        http = httpx.AsyncClient(timeout=CALL_SECONDS, trust_env=not is_local, verify=self._verify)
+        return _Api(self._queue, self._client, await stack.enter_async_context(http))
+
+
+class _OverLimit(BrokerError):
+    """The queue has too many messages in flight."""
+
+
+class _Api:
+    def __init__(self, queue: Resource, client: Client, http: httpx.AsyncClient) -> None:
+        self.is_fifo = queue.is_fifo
+        self._url = f"{client.server.origin}/{queue.account}/{queue.name}"
+        self._client = client
+        self._http = http
+
+    async def call(self, action: str, **parameters: object) -> dict[str, Any]:
+        attempt = Attempt(self._send, time.monotonic, time.monotonic() + CALL_SECONDS, int(time.time()))
+        response = await self._client.call(sqs_call(action, {"QueueUrl": self._url, **parameters}), attempt)
+        if not response.is_complete_success:
+            failure = response.failure()
+            if response.code == "OverLimit":
+                raise _OverLimit(failure.detail)
+            raise _ERRORS.get(failure.error_class, BrokerError)(failure.detail)
+        return dict(json.loads(response.result.snippet))
+
+    async def call_for_each(self, action: str, handles: Sequence[str], **fields: object) -> None:
+        entries = [{"Id": str(index), "ReceiptHandle": each, **fields} for index, each in enumerate(handles)]
+        for at in range(0, len(entries), MESSAGES_AT_ONCE):
+            await self._call_in_batches(action, entries[at : at + MESSAGES_AT_ONCE])
+
+    async def _call_in_batches(self, action: str, entries: Sequence[object]) -> None:
+        calls = [self.call(action, Entries=entries[at : at + MAX_BATCH]) for at in range(0, len(entries), MAX_BATCH)]
+        for response in await asyncio.gather(*calls, return_exceptions=True):
+            if isinstance(response, BaseException):
+                raise response
+            if failed := response.get("Failed"):
+                raise BrokerError(f"{action} failed with {failed[0]['Code']}")
+
+    async def attributes(self, *names: str) -> dict[str, str]:
+        return dict((await self.call("GetQueueAttributes", AttributeNames=names))["Attributes"])
+
+    async def _send(self, request: OutboundRequest) -> SendResult:
+        response = await self._http.post(request.url, headers=request.headers, content=request.body)
+        return SendResult(response.status_code, snippet=response.content)
+
+
+class _Hold(NamedTuple):
+    """When a message was received, and when to renew its visibility timeout."""
+
+    since: float
+    renew_at: float
+
+
+class _Reader:
+    def __init__(self, api: _Api, visibility_seconds: int, max_receives: float) -> None:
+        self.limit: str | None = None
+        self._api = api
+        self._visibility_seconds = visibility_seconds
+        self._risky_receives = max(max_receives - 1, 2)  # This leaves each message one more, for a restart.
+        self._held: dict[str, _Hold] = {}  # By receipt handle, oldest first.
+        self._near_limit: set[str] = set()
+        self._check_depth_at = 0.0
+        self._changing = asyncio.Lock()  # Renewing a deleted message is an error.
+
+    async def receive(self, *, wait: bool) -> list[Message]:
+        if self._held and time.monotonic() - next(iter(self._held.values())).since > MAX_HOLD_SECONDS:
+            raise BrokerError("SQS hides a message for at most 12 hours, so the waiting ones must be received again")
+        if self._near_limit or len(self._held) >= MAX_IN_FLIGHT:
+            self.limit = _NEAR_RECEIVE_LIMIT if self._near_limit else _OVER_LIMIT
+            return []
+        try:
+            received = await self._fetch(POLL_SECONDS if wait else 0)
+        except _OverLimit:
+            if not self._held:
+                raise
+            self.limit = _OVER_LIMIT  # Reconnecting would count against every held message's maxReceiveCount.
+            return []
+        now = time.monotonic()
+        for each in received:
+            self._held[each["ReceiptHandle"]] = _Hold(now, now + self._visibility_seconds / 3)
+            if int(each["Attributes"].get("ApproximateReceiveCount", 1)) >= self._risky_receives:
+                self._near_limit.add(each["ReceiptHandle"])
+        self.limit = _TOO_DEEP if self._held and not received and await self._is_too_deep(now) else None
+        return [self._parse(each) for each in received]
+
+    async def _fetch(self, wait_seconds: int) -> list[dict[str, Any]]:
+        response = await self._api.call(
+            "ReceiveMessage",
+            MaxNumberOfMessages=MAX_BATCH,
+            WaitTimeSeconds=wait_seconds,
+            VisibilityTimeout=self._visibility_seconds,
+            AttributeNames=["All"],
+            MessageAttributeNames=["All"],
+        )
+        return list(response.get("Messages") or ())
+
+    async def _is_too_deep(self, now: float) -> bool:
+        """Check now and then whether a FIFO queue has messages beyond its reach. SQS reports no error for this."""
+        if not self._api.is_fifo or now < self._check_depth_at:
+            return False
+        self._check_depth_at = now + DEPTH_CHECK_SECONDS
+        counts = await self._api.attributes("ApproximateNumberOfMessages", "ApproximateNumberOfMessagesNotVisible")
+        return sum(map(int, counts.values())) > MAX_IN_FLIGHT
+
+    async def acknowledge(self, messages: Sequence[Message], /) -> None:
+        handles = [each.handle for each in messages]
+        async with self._changing:
+            for each in handles:
+                del self._held[each]
+            self._near_limit.difference_update(handles)
+            await self._api.call_for_each("DeleteMessageBatch", handles)
+
+    async def release(self) -> None:
+        async with self._changing:
+            await self._hide(list(self._held), 0)
+
+    async def keep_hidden(self, note: Note) -> None:
+        while True:
+            await asyncio.sleep(self._visibility_seconds / 6)
+            now = time.monotonic()
+            due = [handle for handle, hold in self._held.items() if hold.renew_at <= now]
+            for at in range(0, len(due), MESSAGES_AT_ONCE):
+                try:
+                    async with broker_call(self._visibility_seconds / 2):
+                        await self._renew(due[at : at + MESSAGES_AT_ONCE])
+                except BrokerError as error:
+                    note(f"Cannot extend the visibility timeout, so SQS may redeliver messages: {error}")
+
+    async def _renew(self, due: Sequence[str]) -> None:
+        """Hide messages for longer as they age, so that renewing a large backlog takes few calls."""
+        async with self._changing:
+            if not (handles := [each for each in due if each in self._held]):
+                return
+            now = time.monotonic()
+            age = now - self._held[handles[0]].since
+            seconds = min(self._visibility_seconds + int(AGE_FACTOR * age), MAX_RENEWAL_SECONDS)
+            await self._hide(handles, seconds)
+            for each in handles:
+                self._held[each] = self._held[each]._replace(renew_at=now + seconds / 2)
+
+    async def _hide(self, handles: Sequence[str], seconds: int) -> None:
+        await self._api.call_for_each("ChangeMessageVisibilityBatch", handles, VisibilityTimeout=seconds)
+
+    def _parse(self, received: dict[str, Any]) -> Message:
+        # In a standard queue, a group is a unit of fairness and implies no order.
+        key = received["Attributes"]["MessageGroupId"].encode() if self._api.is_fifo else None
+        headers = tuple(
+            (name, value["StringValue"].encode() if value.get("StringValue") else b64decode(value["BinaryValue"]))
+            for name, value in (received.get("MessageAttributes") or {}).items()
+        )
+        return Message(received["MessageId"], received["Body"].encode(), key, headers, received["ReceiptHandle"])
+
+
+class _Writer:
+    def __init__(self, api: _Api) -> None:
+        self._api = api
+
+    async def send(self, message: Message, reason: str | None, /) -> None:
+        if not (body := _text(message.body or b"")):
+            raise Unsupported("SQS accepts only nonempty UTF-8 text without control characters")
+        headers = [each for each in message.headers_with(reason) if each[1] and _ATTRIBUTE_NAME.fullmatch(each[0])]
+        attributes = {name: _attribute(value) for name, value in headers[:MAX_ATTRIBUTES]}
+        fifo = {}
+        if self._api.is_fifo:
+            # With a repeatable ID, SQS would drop a message that is moved back and rejected again.
+            key = (message.key or b"relay").decode("latin-1")
+            fifo = {"MessageGroupId": group_id(key), "MessageDeduplicationId": uuid4().hex}
+        response = await self._api.call("SendMessage", MessageBody=body, MessageAttributes=attributes, **fifo)
+        if not response.get("MessageId"):
+            raise BrokerError("the response has no MessageId")
+
+
+def _attribute(value: bytes) -> dict[str, str]:
+    if text := _text(value):
+        return {"DataType": "String", "StringValue": text}
+    return {"DataType": "Binary", "BinaryValue": b64encode(value).decode()}
+
+
+def _text(value: bytes) -> str | None:
+    try:
+        text = value.decode()
+    except UnicodeDecodeError:
+        return None
+    return None if ILLEGAL_IN_XML.search(text) else text

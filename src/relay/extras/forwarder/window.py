@@ -1,0 +1,155 @@
+"""Hold the unacknowledged messages, and select those that can be posted next.
+
+They are rows of a temporary SQLite database, which moves to an unlinked file when it outgrows its cache. The broker
+still has every one of them, so the file need not survive a crash.
+"""
+
+from __future__ import annotations
+
+import pickle
+import sqlite3
+from typing import NamedTuple
+
+from relay.extras.forwarder.broker import Message
+from relay.extras.forwarder.items import Item, Rejected
+
+BATCH_ITEMS = 500
+BATCH_BYTES = 4 * 1024 * 1024
+PAUSE_SECONDS = 0.5
+MIB = 1024 * 1024
+MEMORY_BYTES = 64 * MIB
+PAGE_BYTES = 4096
+
+# `tenant` is null for an unreadable message. A message is ready if no older one has its key.
+_SCHEMA = f"""
+pragma page_size = {PAGE_BYTES};
+pragma journal_mode = off;
+create table message (position integer primary key, tenant blob, key blob, is_ready integer, size integer);
+create table content (position integer primary key, pickled blob);
+create index by_tenant on message (tenant, is_ready, position);
+create index by_key on message (key, position) where key is not null;
+"""
+_ADD = "insert into message values (null, :tenant, :key, not exists (select 1 from message where key = :key), :size)"
+_PROMOTE = "update message set is_ready = 1 where position = (select min(position) from message where key = ?)"
+_NEXT_TENANT = "select min(tenant) from message where tenant > ?"
+_FIRST_UNREADABLE = "select min(position) from message where tenant is null and is_ready = 1"
+_READY = """
+select position, size from message
+where tenant = ? and is_ready = 1 and position < coalesce(?, 1 << 62) order by position limit ?
+"""
+
+
+class Capacity(NamedTuple):
+    """The size at which a window is full, and how much of it stays in memory."""
+
+    total_bytes: int
+    memory_bytes: int
+
+    @classmethod
+    def of(cls, total_bytes: int) -> Capacity:
+        return cls(total_bytes, min(total_bytes // 16, MEMORY_BYTES))
+
+
+class Window:
+    """The messages of one connection, and the tenants that their rate limits have delayed.
+
+    Any method raises `sqlite3.OperationalError` if the file cannot be written. The window must then be closed.
+    """
+
+    def __init__(self, capacity: Capacity) -> None:
+        self.count = self.used_bytes = 0
+        self._capacity = capacity
+        self._selected: dict[Message, tuple[int, bytes | None]] = {}
+        self._paused_until: dict[bytes, float] = {}
+        # One receive can exceed the capacity and the cache, so a window that fits in memory must never need the file.
+        fits_in_memory = capacity.total_bytes <= capacity.memory_bytes
+        self._db = sqlite3.connect(":memory:" if fits_in_memory else "", isolation_level=None)
+        # In one endless transaction, SQLite writes a page only when the cache is full.
+        self._db.executescript(f"{_SCHEMA} pragma cache_size = -{capacity.memory_bytes // 1024}; begin;")
+
+    def close(self) -> None:
+        self._db.close()
+
+    @property
+    def is_full(self) -> bool:
+        pages = self._number("pragma page_count") - self._number("pragma freelist_count")
+        self.used_bytes = pages * PAGE_BYTES
+        return self.used_bytes >= self._capacity.total_bytes
+
+    @property
+    def wants_more(self) -> bool:
+        """Whether to receive. The only reason to read ahead is to get past a rate-limited tenant's backlog."""
+        return not self.count or (bool(self._paused_until) and not self.is_full)
+
+    def add(self, message: Message, item: Item | Rejected) -> None:
+        row: dict[str, object] = {"tenant": None, "key": None, "size": 0}
+        if isinstance(item, Item):
+            row = {"tenant": _tenant(item.tenant), "key": _key(item), "size": len(item.json)}
+        position = self._db.execute(_ADD, row).lastrowid
+        self._db.execute("insert into content values (?, ?)", (position, pickle.dumps((message, item))))
+        self.count += 1
+
+    def remove(self, message: Message) -> None:
+        """Forget a message of the latest selection."""
+        position, key = self._selected.pop(message)
+        self._db.execute("delete from message where position = ?", (position,))
+        self._db.execute("delete from content where position = ?", (position,))
+        self._db.execute(_PROMOTE, (key,))
+        self.count -= 1
+
+    def pause(self, tenant: str | None, now: float) -> None:
+        self._paused_until[_tenant(tenant)] = now + PAUSE_SECONDS
+
+    def select(self, now: float) -> dict[Message, Item] | tuple[Message, Rejected]:
+        """Return a batch with the oldest item of each ordering key, or the unreadable message that comes first.
+
+        Keys are compared across tenants, because an ID and a uid can name the same customer.
+        """
+        tenants = self._tenants()
+        self._paused_until = {each: self._paused_until[each] for each in tenants if each in self._paused_until}
+        (unreadable,) = self._db.execute(_FIRST_UNREADABLE).fetchone()
+        ready = [
+            self._db.execute(_READY, (each, unreadable, BATCH_ITEMS)).fetchall()
+            for each in tenants
+            if self._paused_until.get(each, now) <= now
+        ]
+        self._selected = {}
+        batch: dict[Message, Item] = {}
+        for position in _fair_batch(ready) or ([] if unreadable is None else [unreadable]):
+            (pickled,) = self._db.execute("select pickled from content where position = ?", (position,)).fetchone()
+            message, item = pickle.loads(pickled)  # noqa: S301 - only this process can write the file
+            self._selected[message] = (position, _key(item) if isinstance(item, Item) else None)
+            if isinstance(item, Rejected):
+                return message, item
+            batch[message] = item
+        return batch
+
+    def _tenants(self) -> list[bytes]:
+        """List the tenants with one index lookup each, however long their backlogs are."""
+        tenants = [b""]
+        while (tenant := self._db.execute(_NEXT_TENANT, (tenants[-1],)).fetchone()[0]) is not None:
+            tenants.append(tenant)
+        return tenants[1:]
+
+    def _number(self, statement: str) -> int:
+        return int(self._db.execute(statement).fetchone()[0])
+
+
+def _fair_batch(ready: list[list[tuple[int, int]]]) -> list[int]:
+    """Fill a batch from each tenant in turn, so that long backlogs cannot crowd out the others. Keep the order."""
+    turns = sorted((turn, position, size) for rows in ready for turn, (position, size) in enumerate(rows))
+    chosen, total = [], 0
+    for _, position, size in turns[:BATCH_ITEMS]:
+        chosen.append(position)
+        total += size
+        if total >= BATCH_BYTES:
+            break
+    return sorted(chosen)
+
+
+def _tenant(name: str | None) -> bytes:
+    return ascii(name).encode()
+
+
+def _key(item: Item) -> bytes | None:
+    return None if item.key is None else ascii(item.key).encode()

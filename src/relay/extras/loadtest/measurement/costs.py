@@ -1,0 +1,83 @@
+"""Sample each component's resource usage while a steady load runs.
+
+The cost of a load is the difference between two samples. The first is taken just before the load starts. The second is
+taken once the load has ended and the backlog is empty.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections.abc import AsyncIterator
+from dataclasses import dataclass, field
+
+from relay.extras.loadtest.installation import BenchEnvironment
+from relay.extras.loadtest.measurement.cpu import ResourceUsage, child_seconds
+from relay.extras.loadtest.sink import SINK_MODULE
+from relay.store.maintenance.health import HealthStore
+
+SAMPLE_INTERVAL_SECONDS = 0.5
+
+LOAD = "load"
+COMPONENTS = {
+    "gateway": ("relay", "gateway"),
+    "dispatcher": ("relay", "dispatcher"),
+    "sink": (SINK_MODULE,),
+    LOAD: ("relay.extras.loadtest.generator.open_loop",),
+}
+"""The command-line arguments that identify each component's process."""
+
+
+@dataclass(frozen=True, slots=True)
+class UsageSample:
+    """Cumulative resource usage, the backlog size, and whether the generator was running."""
+
+    usage: ResourceUsage
+    backlog: int
+    posting: bool
+
+
+@dataclass(slots=True)
+class UsageRecorder:
+    """The samples collected by `record_usage`."""
+
+    samples: list[UsageSample] = field(default_factory=list)
+
+    def usage(self) -> ResourceUsage:
+        """Return the resource usage from just before the load started until its backlog was drained.
+
+        Raise `RuntimeError` if no sample was taken while the load generator was running.
+        """
+        posting = [index for index, each in enumerate(self.samples) if each.posting]
+        if not posting:
+            raise RuntimeError("the load ended before resource usage could be sampled")
+        after = self.samples[posting[-1] + 1 :]
+        last = next((each for each in after if not each.backlog), self.samples[-1])
+        return last.usage.since(self.samples[max(posting[0] - 1, 0)].usage)
+
+
+@contextlib.asynccontextmanager
+async def record_usage(env: BenchEnvironment) -> AsyncIterator[UsageRecorder]:
+    """Sample resource usage for the duration of the block."""
+    recorder = UsageRecorder()
+    await env.migrate()
+    async with env.database() as database:
+        task = asyncio.create_task(_sample_forever(recorder, env, HealthStore(database)))
+        try:
+            yield recorder
+        finally:
+            task.cancel()
+            await asyncio.wait([task])
+    if not task.cancelled():
+        task.result()
+
+
+async def _sample_forever(recorder: UsageRecorder, env: BenchEnvironment, health: HealthStore) -> None:
+    seen = dict.fromkeys(COMPONENTS, 0.0)
+    while True:
+        now = {component: child_seconds(*arguments) for component, arguments in COMPONENTS.items()}
+        # Keep the last value of a process that has exited.
+        seen |= {component: seconds for component, seconds in now.items() if seconds is not None}
+        usage = await env.usage_with(seen, health)
+        recorder.samples.append(UsageSample(usage, await health.backlog(), now[LOAD] is not None))
+        await asyncio.sleep(SAMPLE_INTERVAL_SECONDS)

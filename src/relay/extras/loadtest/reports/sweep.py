@@ -1,0 +1,301 @@
+"""Format the results of a parameter sweep as text, as a generated section of a Markdown page, and as plots.
+
+The output is deterministic: the same results always produce the same page.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass
+from pathlib import Path
+
+from relay.extras.loadtest.measurement.histogram import Histogram
+from relay.extras.loadtest.reports import plot
+from relay.extras.loadtest.reports.latency import ALL_PERCENTILES
+from relay.extras.loadtest.results import write_atomically
+from relay.extras.loadtest.scenarios.steady import SteadyResult
+from relay.extras.loadtest.scenarios.sweep import (
+    BASELINE,
+    DrainMeasurement,
+    Knob,
+    StepResult,
+    SweepConfiguration,
+    SweepResult,
+    SweepStep,
+    results_for_knob,
+)
+
+MIN_GAIN = 1.1
+"""The smallest speedup for which a change is recommended. `gain_threshold` raises it if the runs were noisy."""
+
+SECTION = re.compile(r"(<!-- sweep: made by [^>]*-->\n\n)(.*?)(\n<!-- sweep: end -->)", re.DOTALL)
+TIMES_PLOT = "times.svg"
+_QUANTILES = (0.0, 0.25, 0.5, 0.75, 0.9, 0.95, 0.98, 0.99, 0.995, 0.998, 0.999)
+
+
+@dataclass(frozen=True, slots=True)
+class Recommendation:
+    """The current, best and worst values of one setting.
+
+    `gain` is the delivery rate at the best value divided by the current rate. `loss` is the same ratio for the worst
+    value.
+    """
+
+    knob: Knob
+    current: int
+    best: int
+    gain: float
+    worst: int
+    loss: float
+
+
+def noise(sweep: SweepResult) -> float | None:
+    """Return the relative variation between the baseline runs, or None if there are fewer than two."""
+    rates = [each.drained.rate for each in _baseline_runs(sweep) if each.drained is not None]
+    return max(rates) / min(rates) - 1 if len(rates) > 1 else None
+
+
+def _baseline_runs(sweep: SweepResult) -> list[StepResult]:
+    return [each for each in sweep.measured if each.step.configuration == BASELINE and not each.step.delay]
+
+
+def gain_threshold(sweep: SweepResult) -> float:
+    """Return the minimum speedup that justifies a change."""
+    return max(MIN_GAIN, 1 + 2 * (noise(sweep) or 0.0))
+
+
+def recommendations(sweep: SweepResult) -> list[Recommendation]:
+    """Rank the varied settings by possible speedup, skipping any whose default value was not measured."""
+    found = []
+    for knob in sweep.plan.knobs:
+        rates = {_value(knob, step.configuration): drained.rate for step, drained in _drains(sweep, knob)}
+        current = _value(knob, knob.base)
+        if len(rates) > 1 and current in rates:
+            best, worst = max(rates, key=rates.__getitem__), min(rates, key=rates.__getitem__)
+            found.append(
+                Recommendation(knob, current, best, rates[best] / rates[current], worst, rates[worst] / rates[current])
+            )
+    return sorted(found, key=lambda each: -each.gain)
+
+
+def _drains(sweep: SweepResult, knob: Knob) -> list[tuple[SweepStep, DrainMeasurement]]:
+    return [(each.step, each.drained) for each in results_for_knob(sweep, knob) if each.drained is not None]
+
+
+def _steadies(sweep: SweepResult) -> list[tuple[SweepStep, SteadyResult]]:
+    return [(each.step, each.steady) for each in sweep.measured if each.steady is not None]
+
+
+def _value(knob: Knob, configuration: SweepConfiguration) -> int:
+    return int(getattr(configuration, knob.name))
+
+
+def render_section(sweep: SweepResult, directory: str) -> str:
+    """Render the results as a Markdown section that links to the plots in `directory`."""
+    return "\n".join(
+        [
+            *_machine(sweep),
+            *_recommendations_table(sweep),
+            *(line for knob in sweep.plan.knobs for line in _knob(sweep, knob, directory)),
+            *_loads(sweep, directory),
+            *_errors(sweep),
+        ]
+    )
+
+
+def _machine(sweep: SweepResult) -> Iterator[str]:
+    machine, plan = sweep.machine, sweep.plan
+    yield "### Test machine"
+    yield ""
+    yield (
+        f"{machine.cores} cores of {machine.processor}, {machine.memory_gib:g} GiB of memory, "
+        f"{machine.system}; Python {machine.python}, PostgreSQL {machine.postgresql}, Relay {machine.relay}. "
+        f"Load average before the run: {machine.busy:g}. PostgreSQL, Relay, the load generator and the "
+        "receiver all shared these cores."
+    )
+    yield ""
+    variation = noise(sweep)
+    variation_note = f" Repeated runs of the baseline configuration varied by {variation:.0%}." if variation else ""
+    yield (
+        f"Measured {len(sweep.measured)} of {sweep.steps} configurations in {sweep.seconds / 60:.0f} minutes. "
+        f"Backlogs had {plan.events:,} events (fewer for slow receivers) of {plan.payload_bytes} bytes "
+        f"each.{variation_note}"
+    )
+    yield ""
+
+
+def _recommendations_table(sweep: SweepResult) -> Iterator[str]:
+    threshold, is_idle = gain_threshold(sweep), sweep.machine.is_idle
+    yield "### What to tune first on this machine"
+    yield ""
+    if not is_idle:
+        yield (
+            "**The machine was not idle before the run**, so no changes are recommended. Differences below "
+            "50% may be caused by other work."
+        )
+        yield ""
+    yield "| setting | current | fastest value | relative rate | slowest value | relative rate | recommendation |"
+    yield "|---|---|---|---|---|---|---|"
+    for each in recommendations(sweep):
+        verdict = f"**set it to {each.best:,}**" if is_idle and each.gain >= threshold else "no change"
+        yield (
+            f"| {_knob_label(each.knob)} | {each.current:,} | {each.best:,} | {each.gain:.2f} x | {each.worst:,} |"
+            f" {each.loss:.2f} x | {verdict} |"
+        )
+    yield ""
+    yield f"A change is recommended only if it gains at least {threshold:.2f} x. Smaller gains are within the noise."
+    yield ""
+
+
+def _knob_label(knob: Knob) -> str:
+    return f"{knob.called}, with {knob.delay * 1000:.0f} ms receivers" if knob.delay else knob.called
+
+
+def _knob(sweep: SweepResult, knob: Knob, directory: str) -> Iterator[str]:
+    drains = _drains(sweep, knob)
+    if not drains:
+        return
+    yield f"### Drain rate by {_knob_label(knob)}"
+    yield ""
+    yield f"![Deliveries per second by {_plain(knob)}]({directory}/{plot_name(knob)})"
+    yield ""
+    base = knob.base
+    yield (
+        f"Baseline: {base.dispatchers} dispatcher processes, a claim batch of {base.claim_batch}, a pool of "
+        f"{base.pool}, {base.concurrency} concurrent requests per process and {base.in_flight} per endpoint, "
+        f"{knob.endpoints} endpoint(s)."
+    )
+    yield ""
+    yield "| value | deliveries/s | dispatcher, µs each | PostgreSQL, µs each | WAL bytes each | commits each |"
+    yield "|---|---|---|---|---|---|"
+    for step, drained in drains:
+        yield f"| {_value(knob, step.configuration):,} | {_cells(drained)} |"
+    yield ""
+
+
+def _cells(drained: DrainMeasurement) -> str:
+    return (
+        f"{drained.rate:,.0f} | {drained.dispatcher_us:.0f} | {drained.postgres_us:.0f} | {drained.wal_bytes:,.0f} |"
+        f" {drained.commits:.3f}"
+    )
+
+
+def _loads(sweep: SweepResult, directory: str) -> Iterator[str]:
+    steadies = _steadies(sweep)
+    if not steadies:
+        return
+    yield "### Steady loads"
+    yield ""
+    yield f"![End-to-end delivery latency by percentile]({directory}/{TIMES_PLOT})"
+    yield ""
+    yield (
+        f"Each load ran for {sweep.plan.seconds:.0f} seconds with one endpoint. Latencies are in milliseconds from "
+        "each request's scheduled time."
+    )
+    yield ""
+    yield f"| events/s | gateways | dispatchers | until | {' | '.join(ALL_PERCENTILES)} | backlog | lost, duplicates |"
+    yield "|---|---|---|---|" + "---|" * (len(ALL_PERCENTILES) + 2)
+    for _, steady in steadies:
+        load = steady.load
+        flat = "" if steady.queue is None else "flat" if steady.queue.is_flat else "grows"
+        start = f"| {load.rate:,.0f} | {load.gateways} | {load.dispatchers} |"
+        for until, times, rest in (
+            ("202", steady.answered_ms, (flat, f"{steady.lost}, {steady.duplicates}")),
+            ("endpoint's 200", steady.arrived_ms, ("", "")),
+        ):
+            yield (
+                f"{start} {until} | " + " | ".join([*(f"{times[name]:.1f}" for name in ALL_PERCENTILES), *rest]) + " |"
+            )
+    yield ""
+
+
+def _errors(sweep: SweepResult) -> Iterator[str]:
+    if found := sweep.errors():
+        yield "### Errors"
+        yield ""
+        yield from (f"- {each}" for each in found)
+        yield ""
+
+
+def plots(sweep: SweepResult) -> dict[str, str]:
+    """Return the SVG plots by file name."""
+    charts = {}
+    for knob in sweep.plan.knobs:
+        values = [
+            plot.Bar(f"{_value(knob, step.configuration):,}", drained.rate, step.configuration == knob.base)
+            for step, drained in _drains(sweep, knob)
+        ]
+        if values:
+            delay = f", with {knob.delay * 1000:.0f} ms receivers" if knob.delay else ""
+            charts[plot_name(knob)] = plot.bar_chart(
+                f"Deliveries per second{delay}",
+                f"{_plain(knob)} (the baseline is highlighted)",
+                values,
+            )
+    gateways, dispatchers = _plotted_processes(sweep)
+    lines = [
+        _line(step, steady)
+        for step, steady in _steadies(sweep)
+        if (step.configuration.gateways, step.configuration.dispatchers) == (gateways, dispatchers)
+    ]
+    if lines:
+        charts[TIMES_PLOT] = plot.percentile_chart(
+            f"End-to-end delivery latency in ms, gateways {gateways}, dispatchers {dispatchers}",
+            "percentile of deliveries",
+            lines,
+        )
+    return charts
+
+
+def _plotted_processes(sweep: SweepResult) -> tuple[int, int]:
+    """Choose the (gateways, dispatchers) process counts for the latency plot.
+
+    Prefer the baseline configuration's counts. If the plan does not include them, use its first pair.
+    """
+    default = (BASELINE.gateways, BASELINE.dispatchers)
+    return default if default in sweep.plan.loads else sweep.plan.loads[0]
+
+
+def _line(step: SweepStep, steady: SteadyResult) -> plot.LineSeries:
+    times = Histogram.decode(steady.arrived)
+    points = tuple((quantile, times.seconds_at(quantile) * 1000) for quantile in _QUANTILES)
+    return plot.LineSeries(f"{step.rate:,.0f} events/s", tuple((quantile, ms) for quantile, ms in points if ms > 0))
+
+
+def plot_name(knob: Knob) -> str:
+    return f"{knob.name.replace('_', '-')}.svg"
+
+
+def _plain(knob: Knob) -> str:
+    return knob.called.replace("`", "")
+
+
+def text(sweep: SweepResult) -> str:
+    """Format the report as plain text, without plots."""
+    return re.sub(r"^!\[.*\n\n|\*\*|`", "", render_section(sweep, "."), flags=re.MULTILINE).rstrip()
+
+
+def replace_section(text: str, content: str) -> str:
+    """Replace the generated section of a page. Raise `LookupError` if it has none."""
+    if not SECTION.search(text):
+        raise LookupError("the page has no sweep section")
+    return SECTION.sub(lambda found: found[1] + content + found[3], text)
+
+
+def check_page(page: Path) -> None:
+    """Raise `LookupError` if the page has no sweep section, or `OSError` if it cannot be read."""
+    replace_section(page.read_text(encoding="utf-8"), "")
+
+
+def write_page(page: Path, sweep: SweepResult) -> None:
+    """Write the results into a Markdown page. May raise `OSError`.
+
+    The plots go in a directory named after the page, such as `performance/` for `performance.md`.
+    """
+    directory = page.with_suffix("")
+    directory.mkdir(exist_ok=True)
+    for name, svg in plots(sweep).items():
+        write_atomically(directory / name, svg, replace=True)
+    content = replace_section(page.read_text(encoding="utf-8"), render_section(sweep, directory.name))
+    write_atomically(page, content, replace=True)

@@ -1,0 +1,342 @@
+"""Send events at a constant rate, and measure how long each takes to be accepted and delivered.
+
+All latencies use one machine's monotonic clock and start at the request's scheduled time.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import socket
+import time
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+
+import msgspec
+
+from relay.domain.auth.credentials import Proof
+from relay.extras.loadtest import authentication
+from relay.extras.loadtest.generator.schedule import Arrivals
+from relay.extras.loadtest.installation import BenchEnvironment, ProgressCallback, bench_environment
+from relay.extras.loadtest.measurement.cpu import tree_seconds
+from relay.extras.loadtest.measurement.histogram import Histogram
+from relay.extras.loadtest.measurement.machine import MachineInfo, this_machine
+from relay.extras.loadtest.measurement.memory import MemoryUsage
+from relay.extras.loadtest.measurement.progress import BacklogTrend, LoadObserver
+from relay.extras.loadtest.processes import ChildProcess, child_process
+from relay.extras.loadtest.receivers import ALL_HEALTHY, ReceiverBehavior
+from relay.extras.loadtest.sink import Sink, start_sink
+
+START_TIMEOUT_SECONDS = 60.0
+
+SETTLE_SECONDS = 60.0
+"""Stop waiting for deliveries if none arrives for this long.
+
+The value is long enough to cover a retry delay and a circuit breaker's first cooldown.
+"""
+
+
+@dataclass(frozen=True, slots=True)
+class LoadSpec:
+    """The parameters of a steady load. By default, each event goes to all endpoints."""
+
+    rate: float
+    seconds: float
+    endpoints: int
+    payload_bytes: int
+    gateways: int
+    dispatchers: int
+    quorum: int = 1
+    """The number of database servers that must store an event before the gateway returns 202."""
+    in_turn: bool = False
+    """Whether each event goes to only one endpoint, chosen round-robin."""
+    auth: Proof | None = None
+    """The authentication method, or None for anonymous requests."""
+    fan_out: int | None = None
+    """If set, each event goes to this many endpoints, chosen round-robin."""
+    payload_mix: tuple[int, ...] = ()
+    """If set, requests cycle through these payload sizes instead of using `payload_bytes`."""
+    receivers: ReceiverBehavior = ALL_HEALTHY
+    arrivals: Arrivals = Arrivals.CONSTANT
+
+    def __post_init__(self) -> None:
+        if self.endpoints % self.endpoints_per_event:
+            raise ValueError(f"{self.endpoints} endpoints cannot be divided into groups of {self.endpoints_per_event}")
+
+    @property
+    def number(self) -> int:
+        """Return the total number of requests."""
+        return int(self.rate * self.seconds)
+
+    @property
+    def endpoints_per_event(self) -> int:
+        return 1 if self.in_turn else self.fan_out or self.endpoints
+
+    @property
+    def types(self) -> int:
+        """The number of event types needed to give each group of endpoints its own type.
+
+        It is 0 if every event goes to all endpoints.
+        """
+        if self.endpoints_per_event == self.endpoints and not self.in_turn:
+            return 0
+        return self.endpoints // self.endpoints_per_event
+
+    @property
+    def sizes(self) -> tuple[int, ...]:
+        """Return the payload sizes to cycle through."""
+        return self.payload_mix or (self.payload_bytes,)
+
+
+@dataclass(frozen=True, slots=True)
+class BacklogSpec:
+    """A backlog to create: one endpoint per URL, each with `events` pending deliveries."""
+
+    urls: tuple[str, ...]
+    events: int
+
+
+@dataclass(frozen=True, slots=True)
+class SteadyResult:
+    """The results of a steady load. Fields that end in `_us` are CPU microseconds per event."""
+
+    load: LoadSpec
+    answers: dict[str, int]
+    answered_ms: dict[str, float]
+    """Percentiles of the latency until Relay returned 202."""
+    arrived_ms: dict[str, float]
+    """Percentiles of the latency until the endpoint returned 200."""
+    lost: int
+    """The number of accepted deliveries that did not arrive.
+
+    A delivery to an endpoint that refuses connections counts only if it is no longer pending.
+    """
+    duplicates: int
+    gateway_us: float
+    dispatcher_us: float
+    postgres_us: float
+    answered: str = ""
+    """The encoded histogram from which `answered_ms` was computed."""
+    arrived: str = ""
+    """The encoded histogram from which `arrived_ms` was computed."""
+    deliveries: int = 0
+    owed: int = 0
+    """The number of deliveries counted in `lost` that are still pending in the database."""
+    undeliverable: int = 0
+    refusals: dict[str, int] = field(default_factory=dict)
+    late_ms: float = 0.0
+    """The furthest that sending fell behind schedule."""
+    generator_us: float = 0.0
+    queue: BacklogTrend | None = None
+    memory: dict[str, MemoryUsage] = field(default_factory=dict)
+
+    def errors(self) -> list[str]:
+        """Return a message for each failure of the run."""
+        messages = []
+        if not self.deliveries:
+            messages.append("no deliveries were created during the run")
+        if self.lost > self.owed:
+            messages.append(f"{self.lost - self.owed:,} of {self.deliveries:,} accepted deliveries were lost")
+        if self.owed:
+            messages.append(
+                f"{self.owed:,} deliveries were still pending {SETTLE_SECONDS:.0f} s after the last one arrived"
+            )
+        return messages
+
+
+@dataclass(frozen=True, slots=True)
+class _Deployment:
+    """The running processes under test. `url` is the gateway's base URL."""
+
+    url: str
+    gateway: ChildProcess
+    dispatcher: ChildProcess
+    sink: Sink
+
+
+def run(load: LoadSpec, on_progress: ProgressCallback) -> tuple[SteadyResult, MachineInfo]:
+    """Run the load in a temporary environment. Raise `RuntimeError` if a child process fails."""
+    with bench_environment(on_progress) as env:
+        machine = this_machine(asyncio.run(env.version()))
+        return asyncio.run(measure(load, env)), machine
+
+
+async def measure(load: LoadSpec, env: BenchEnvironment, *, other_backlog: BacklogSpec | None = None) -> SteadyResult:
+    """Run the load and wait until the accepted events are delivered. Raise `RuntimeError` on failure.
+
+    `other_backlog` adds endpoints with pending deliveries before the load starts. The run does not wait for those
+    deliveries.
+    """
+    bind = f"127.0.0.1:{free_port()}"
+    check_backlog = other_backlog is None
+    with start_sink(seed=load.receivers.seed) as sink, refusing_url() as refused:
+        alive = sink.url(load.receivers.in_sink())
+        urls = [refused if load.receivers.is_dead(index) else alive for index in range(load.endpoints)]
+        await env.subscribe(urls, endpoints_per_type=load.endpoints_per_event if load.types else None)
+        if other_backlog is not None:
+            await env.add_backlog(other_backlog.urls, other_backlog.events, load.payload_bytes)
+        with (
+            env.gateway(bind, load.gateways, quorum=load.quorum) as gateway,
+            env.dispatcher(load.dispatchers, quorum=load.quorum) as dispatcher,
+        ):
+            await wait_until_ready(bind, gateway)
+            deployment = _Deployment(f"http://{bind}", gateway, dispatcher, sink)
+            steady, due = await _send_load(load, env, deployment, check_backlog=check_backlog)
+        return with_arrivals(steady, sink.arrivals(), due, check_backlog=check_backlog)
+
+
+async def _send_load(
+    load: LoadSpec, env: BenchEnvironment, deployment: _Deployment, *, check_backlog: bool
+) -> tuple[SteadyResult, dict[str, float]]:
+    """Send the load, and return a partial result and each delivery's scheduled time.
+
+    Pass both to `with_arrivals` to complete the result.
+    """
+    sink, due_at = deployment.sink, env.directory / "due"
+    environ = await _generator_environ(load, deployment.url)
+    env.report(f"posting {load.number:,} events")
+    trees = {"gateway": deployment.gateway.pid, "dispatcher": deployment.dispatcher.pid}
+
+    def cpu_times() -> list[float]:
+        return [*map(tree_seconds, trees.values()), env.postgres_seconds()]
+
+    observer = LoadObserver(env, sink, trees, load.seconds, load.rate * load.endpoints_per_event)
+    before = cpu_times()
+    arguments = _generator_arguments(load, f"{deployment.url}/v1/events", due_at, observer.parts)
+    with child_process("relay.extras.loadtest.generator.open_loop", *arguments, environ=environ) as generator:
+        report = await observer.until_done(generator)
+        due = msgspec.json.decode(due_at.read_bytes(), type=dict[str, float])
+        undeliverable = int(report["undeliverable"])
+        backlog = await _wait_until_settled(env, sink, len(due), undeliverable, check_backlog=check_backlog)
+        costs = [(after - start) / load.number * 1e6 for after, start in zip(cpu_times(), before, strict=True)]
+        counts = sink.counts()
+        steady = SteadyResult(
+            load=load,
+            answers=report["statuses"],
+            answered_ms=Histogram.decode(report["latencies"]).percentiles(),
+            arrived_ms={},
+            lost=0,
+            duplicates=counts.successes,
+            gateway_us=costs[0],
+            dispatcher_us=costs[1],
+            postgres_us=costs[2],
+            answered=report["latencies"],
+            deliveries=len(due) + undeliverable,
+            owed=backlog,
+            undeliverable=undeliverable,
+            refusals={"failed": counts.failed, "throttled": counts.throttled, "slow": counts.slow, "cut": counts.cut},
+            late_ms=round(report["late"] * 1000, 3),
+            generator_us=report["cpu_seconds"] / load.number * 1e6,
+            queue=observer.queue(),
+            memory=observer.memory(),
+        )
+    return steady, due
+
+
+def with_arrivals(
+    steady: SteadyResult, arrivals: Mapping[str, float], due: Mapping[str, float], *, check_backlog: bool
+) -> SteadyResult:
+    """Add delivery latencies, losses and duplicates to the partial result from `_send_load`.
+
+    `arrivals` and `due` map delivery IDs to their arrival times and their scheduled times.
+    """
+    # In the partial result, `owed` is the total remaining backlog and `duplicates` is the total number of arrivals.
+    arrived = Histogram()
+    for delivery in due.keys() & arrivals.keys():
+        arrived.record(arrivals[delivery] - due[delivery])
+    missing = len(due) - arrived.total
+    gone, late = missing, 0
+    if check_backlog:
+        # Subtract the dead endpoints' backlog first, because it never shrinks.
+        late = min(missing, max(0, steady.owed - steady.undeliverable))
+        gone = max(0, missing + steady.undeliverable - steady.owed)
+    return replace(
+        steady,
+        arrived_ms=arrived.percentiles(),
+        arrived=arrived.encode(),
+        lost=gone + late,
+        owed=late,
+        duplicates=steady.duplicates - len(arrivals),
+    )
+
+
+def _generator_arguments(load: LoadSpec, url: str, due_at: Path, parts: int) -> list[str]:
+    arguments = {
+        "--url": url,
+        "--rate": load.rate,
+        "--number": load.number,
+        "--arrivals": load.arrivals,
+        "--seed": load.receivers.seed,
+        "--types": load.types,
+        "--dead": load.receivers.dead,
+        "--parts": parts,
+        "--due-at": due_at,
+    }
+    if load.auth is not None:
+        arguments["--auth"] = load.auth
+    sizes = [text for size in load.sizes for text in ("--payload-bytes", str(size))]
+    return [*(str(each) for pair in arguments.items() for each in pair), *sizes]
+
+
+async def _generator_environ(load: LoadSpec, url: str) -> dict[str, str]:
+    """Create a source if the load is authenticated, and return the variables that pass its secret to the generator."""
+    if load.auth is None:
+        return {}
+    return {authentication.SECRET_VARIABLE: await asyncio.to_thread(authentication.create_source, url, load.auth)}
+
+
+@contextlib.contextmanager
+def refusing_url(scheme: str = "http") -> Iterator[str]:
+    """Yield a URL whose port is reserved but refuses connections."""
+    with socket.socket() as bound_socket:
+        bound_socket.bind(("127.0.0.1", 0))
+        yield f"{scheme}://127.0.0.1:{bound_socket.getsockname()[1]}/"
+
+
+async def _wait_until_settled(
+    env: BenchEnvironment, sink: Sink, expected: int, undeliverable: int, *, check_backlog: bool
+) -> int:
+    """Wait until all deliveries have arrived and are marked as delivered, or until they stop arriving.
+
+    Return the remaining backlog, which includes deliveries to unreachable endpoints.
+    """
+    arrived, backlog = -1, 0
+    deadline = time.monotonic() + SETTLE_SECONDS
+    # Poll, because the other processes send no notifications.
+    while time.monotonic() < deadline:
+        counted = sink.counts().successes
+        backlog = await env.count_pending() if check_backlog else 0
+        if counted >= expected and backlog <= undeliverable:
+            break
+        if counted > arrived:
+            arrived, deadline = counted, time.monotonic() + SETTLE_SECONDS
+        await asyncio.sleep(0.1)
+    return backlog
+
+
+async def wait_until_ready(bind: str, gateway: ChildProcess, *, path: str = "/readyz") -> None:
+    """Wait until the gateway is ready and sees a dispatcher, so that startup is not measured."""
+    deadline = time.monotonic() + START_TIMEOUT_SECONDS
+    while time.monotonic() < deadline:
+        if gateway.process.poll() is not None:
+            raise RuntimeError("the gateway exited before it was ready")
+        if await asyncio.to_thread(_is_ready, f"http://{bind}{path}"):
+            return
+        await asyncio.sleep(0.02)
+    raise RuntimeError(f"the gateway was not ready within {START_TIMEOUT_SECONDS:.0f} s")
+
+
+def _is_ready(url: str) -> bool:
+    try:
+        with authentication.NO_PROXY.open(url, timeout=5.0) as response:
+            return bool(response.status == 200)
+    except OSError:
+        return False
+
+
+def free_port() -> int:
+    with socket.socket() as probe:
+        probe.bind(("127.0.0.1", 0))
+        port: int = probe.getsockname()[1]
+        return port

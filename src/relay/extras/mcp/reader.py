@@ -1,0 +1,95 @@
+"""Read from the API for one tool call. This is the tools' only access to Relay, and it sends only GET requests."""
+
+from __future__ import annotations
+
+from http import HTTPStatus
+from typing import Any
+from urllib.parse import urlencode
+
+from relay.api_client import PAGE_SIZE, ApiClient, ApiError
+from relay.domain.auth.references import ALL_TENANTS
+from relay.extras.mcp.disclosure import Disclosure
+
+Json = dict[str, Any]
+
+TENANT_ERRORS = (HTTPStatus.BAD_REQUEST, HTTPStatus.FORBIDDEN, HTTPStatus.NOT_FOUND, HTTPStatus.UNPROCESSABLE_ENTITY)
+
+
+class Reader:
+    """A client that acts in `tenant`, or in its key's own tenant if that is None."""
+
+    def __init__(self, relay: ApiClient, tenant: str | None, show: Disclosure) -> None:
+        self._relay = relay
+        self.tenant = tenant
+        self.show = show
+        self._endpoints: dict[str | None, list[Json]] = {}
+        self._tenants: dict[str, Json] = {}
+        if tenant is not None:
+            relay.act_in(tenant)
+
+    def get(self, path: str, **query: str | int | None) -> Json:
+        given = {name: value for name, value in query.items() if value not in (None, "")}
+        return dict(self._relay.call("GET", f"/v1/{path}?{urlencode(given)}"))
+
+    def list_everywhere(self, path: str, **query: str | int | None) -> Json:
+        """Return a page that includes an organization's customers, or every tenant if an operator selected none."""
+        try:
+            return self.get(path, **query, tenant=ALL_TENANTS)
+        except ApiError as error:
+            if error.status not in TENANT_ERRORS:
+                raise
+        return self.get(path, **query)  # If the tenant was not the cause, this fails too.
+
+    def find(self, collection: str, resource_id: str) -> Json:
+        """Return a receipt or a delivery, and continue in its tenant."""
+        try:
+            found = self.get(f"{collection}/{resource_id}")
+        except ApiError as error:
+            if not error.is_not_found or self.tenant is not None:
+                raise
+            # The API looks in an organization's customers, but not in an operator's other tenants.
+            receipts = self.list_everywhere("receipts", search=resource_id, limit=1)["data"]
+            if not receipts:
+                raise
+            self.enter(receipts[0]["tenant"])
+            found = self.get(f"{collection}/{resource_id}")
+        self.enter(found.get("tenant"))
+        self.show.learn_query(found.get("query") or "")
+        return found
+
+    def enter(self, tenant: str | None = None) -> list[Json]:
+        """Continue in this tenant or the current one, and learn its secret URLs. Return its first endpoints."""
+        if tenant is not None:
+            self.tenant = tenant
+            self._relay.act_in(tenant)
+        if self.tenant not in self._endpoints:
+            endpoints = self.get("endpoints", limit=PAGE_SIZE)["data"]
+            for endpoint in endpoints:
+                self.tenant = endpoint.get("tenant", self.tenant)  # Unlike a uid, an ID suits any key.
+                self.show.learn_url(endpoint["url"])
+            self._endpoints[self.tenant] = endpoints
+            for source in self.get_if_allowed("sources", limit=PAGE_SIZE).get("data", ()):
+                self.show.learn_source(source)
+        return self._endpoints[self.tenant]
+
+    def describe_tenant(self, tenant: str) -> Json:
+        if tenant not in self._tenants:
+            self._tenants[tenant] = self.get_if_allowed(f"tenants/{tenant}")
+        return self._tenants[tenant]
+
+    def get_if_allowed(self, path: str, **query: str | int | None) -> Json:
+        """Return an empty object if the key lacks permission. A portal token cannot read sources or tenants."""
+        try:
+            return self.get(path, **query)
+        except ApiError as error:
+            if error.status != HTTPStatus.FORBIDDEN:
+                raise
+            return {}
+
+    def payload(self, receipt_id: str) -> str | None:
+        """Return a payload, or None if it is not UTF-8 text. Secrets cannot be masked in other encodings."""
+        try:
+            text = self._relay.read_bytes(f"/v1/receipts/{receipt_id}/payload").decode()
+        except UnicodeDecodeError:
+            return None
+        return None if "\0" in text else text

@@ -1,0 +1,111 @@
+"""Serve the tools with the official SDK. Their names must not change, because users grant permissions by name."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Callable
+from functools import partial
+from typing import Annotated, Any
+
+from mcp.server import MCPServer
+from mcp.server.mcpserver.exceptions import ToolError
+from mcp.types import ToolAnnotations
+from pydantic import Field
+
+from relay import __version__
+from relay.api_client import ApiError, connect
+from relay.command_errors import CommandFailed
+from relay.domain.auth.references import ALL_TENANTS, is_reference
+from relay.extras.mcp.disclosure import DIAGNOSIS_LENGTH, Disclosure
+from relay.extras.mcp.events import explain_event, get_attempts, get_payload, search_events
+from relay.extras.mcp.overview import list_endpoints, list_problems, list_sources
+from relay.extras.mcp.reader import TENANT_ERRORS, Json, Reader
+from relay.extras.mcp.responses import MAX_ROWS, NOTICE, completeness, names, render
+from relay.settings import Settings
+
+Tool = Callable[..., Json]
+
+_TOOLS: tuple[Tool, ...] = (list_problems, search_events, explain_event, get_attempts, list_endpoints, list_sources)
+
+_INSTRUCTIONS = (
+    "Relay sends and receives webhooks. To learn why an event did not arrive, call search_events, then explain_event. "
+    "The tools change nothing. Show any `commands` to the user, who decides whether to run them. "
+    f"If a response is `incomplete`, do not conclude that something does not exist. {NOTICE}"
+)
+_CUSTOMER = inspect.Parameter(
+    "customer",
+    inspect.Parameter.KEYWORD_ONLY,
+    default="",
+    annotation=Annotated[str, Field(description="A customer's uid, or a tenant's ID (acct_...). A name lists them.")],
+)
+
+
+class _StrictServer(MCPServer[Any]):
+    """A server that rejects unknown arguments. The SDK ignores them, so a misspelled filter would match everything."""
+
+    async def call_tool(self, name: str, arguments: Json, *rest: Any, **options: Any) -> Any:  # noqa: ANN401 - the SDK's
+        for tool in await self.list_tools():
+            allowed = tool.input_schema["properties"]
+            if tool.name == name and (unknown := arguments.keys() - allowed):
+                raise ToolError(f"Unknown parameter {min(unknown)!r}. Allowed: {', '.join(allowed)}.")
+        given = {key: value for key, value in arguments.items() if value is not None}
+        return await super().call_tool(name, given, *rest, **options)
+
+
+def serve(settings: Settings, *, payloads: bool) -> None:
+    """Serve requests until stdin closes."""
+    server = _StrictServer("relay", instructions=_INSTRUCTIONS, version=__version__, log_level="WARNING")
+    for tool in (*_TOOLS, get_payload) if payloads else _TOOLS:
+        server.add_tool(
+            _bind(tool, settings, payloads=payloads),
+            name=tool.__name__,
+            description=tool.__doc__,
+            annotations=ToolAnnotations(read_only_hint=True, destructive_hint=False),
+            structured_output=False,  # The SDK would send every response twice.
+        )
+    server.run()
+
+
+def _bind(tool: Tool, settings: Settings, *, payloads: bool) -> Callable[..., str]:
+    """Replace a tool's `reader` parameter with `customer`. Calls run concurrently, so each gets its own client."""
+
+    def call(customer: str, **arguments: object) -> str:
+        selected = customer or settings.tenant
+        tenant = None if selected == ALL_TENANTS else selected
+        show = Disclosure(settings.api_key.expose() if settings.api_key else None, payloads=payloads)
+        try:
+            return render(_run_tool(partial(tool, **arguments), settings, tenant, show))
+        except CommandFailed as error:
+            raise ToolError(show.text(str(error), DIAGNOSIS_LENGTH)) from None
+
+    _, *parameters = inspect.signature(tool, eval_str=True).parameters.values()
+    call.__signature__ = inspect.Signature([*parameters, _CUSTOMER])  # type: ignore[attr-defined] # inspect reads it
+    return call
+
+
+def _run_tool(tool: Callable[[Reader], Json], settings: Settings, tenant: str | None, show: Disclosure) -> Json:
+    if tenant is not None and not is_reference(tenant):
+        _suggest_customers(settings, tenant, show)
+        raise ToolError("No customer has this name. Pass its uid or its ID.")
+    with connect(settings, tenant_header=False) as relay:
+        reader = Reader(relay, tenant, show)
+        if tenant is not None:
+            try:
+                reader.enter()
+            except ApiError as error:
+                if error.status in TENANT_ERRORS:
+                    _suggest_customers(settings, tenant, show)
+                raise
+        return tool(reader)
+
+
+def _suggest_customers(settings: Settings, text: str, show: Disclosure) -> None:
+    """Raise an error that lists the customers whom the text may mean, if any. Names are not unique, so never guess."""
+    with connect(settings, tenant_header=False) as relay:
+        reader = Reader(relay, None, show)
+        page = reader.get_if_allowed("tenants", search=text, limit=MAX_ROWS)
+    if rows := [
+        {"customer": each["id"], "untrusted": names(reader, each, "name", "uid")} for each in page.get("data", ())
+    ]:
+        advice = {"error": "Unknown customer. Repeat the call with one of these.", "customers": rows}
+        raise ToolError(render(advice | completeness(page["next_cursor"] and "More customers match.")))

@@ -1,0 +1,215 @@
+"""Send the notices that are due, to email addresses and to the endpoints that subscribe to them."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass, replace
+from datetime import timedelta
+from itertools import groupby
+from operator import attrgetter
+from typing import TYPE_CHECKING, NamedTuple
+from uuid import UUID
+
+from relay.dispatcher.maintenance.runner import MaintenanceLoop, Round
+from relay.domain.delivery.backoff import DEFAULT, RetryPolicy
+from relay.domain.notices.changes import Item, Memory, retry_delay, review
+from relay.domain.notices.notice import EmailFailed, EmailRejected, MailServerUnavailable, Notice
+from relay.domain.notices.problems import Observer, Topic, has_operator_problem, needs_operator, remembered_subjects
+from relay.domain.notices.subjects import Installation, WatchedEndpoint, WatchedTenant
+from relay.domain.notices.widespread import Stage, due_stage
+from relay.domain.runtime import Runtime
+from relay.domain.telemetry.customers import CustomerActivity
+from relay.domain.telemetry.events import EmailNotSent, EmailSent, Listener, Loop
+from relay.extras.notices.wording import lists, others
+from relay.extras.notices.wording.reader import Reader
+from relay.store.backup.status import BackupStore
+from relay.store.db.snapshots import SnapshotStore
+from relay.store.disk.forecast import DiskForecast
+from relay.store.notices.problems import ProblemStore, Suspect
+from relay.store.notices.recipients import Recipient, RecipientStore
+from relay.store.notices.setup import NoticeSetup
+
+if TYPE_CHECKING:
+    from relay.extras.notices.smtp import Mailer
+
+INTERVAL_SECONDS, MAX_INTERVAL_SECONDS = 5.0, 20.0
+BATCH = 100
+
+TURN_SECONDS = 5.0
+"""How long one organization's notices are sent before the others get a turn and its state is read again.
+
+A turn starts with its first notice. Otherwise, a long search would leave time for only one.
+"""
+
+
+class NoticeStores(NamedTuple):
+    """Everything that the notifier reads and writes."""
+
+    recipients: RecipientStore
+    problems: ProblemStore
+    setup: NoticeSetup
+    backups: BackupStore
+    disk: DiskForecast
+    snapshots: SnapshotStore
+
+
+class _Due(NamedTuple):
+    """A notice if one is due, the keys of the problems that it lists, and the recipient's memory afterward."""
+
+    notice: Notice | None
+    keys: Sequence[str]
+    memory: Memory
+
+
+@dataclass(frozen=True, slots=True)
+class Notifier:
+    """The loop that sends the notices of the whole installation. Without a `mailer`, it ignores email addresses."""
+
+    stores: NoticeStores
+    mailer: Mailer | None
+    runtime: Runtime
+    emit: Listener
+    retry: RetryPolicy = DEFAULT
+
+    def loop(self) -> MaintenanceLoop:
+        return MaintenanceLoop(Loop.NOTIFIER, self.step, INTERVAL_SECONDS, MAX_INTERVAL_SECONDS)
+
+    async def step(self) -> Round:
+        """Give each recipient its most urgent notice."""
+        stores = self.stores
+        await stores.recipients.prune()
+        operators = await stores.problems.operators() if needs_operator(await _read_installation(stores)) else []
+        suspects = await stores.problems.suspects(operators)
+        if not suspects:
+            return Round()
+        base_url = (await stores.setup.settings()).base_url
+        check = _Check(self, operators, base_url, self.mailer, await stores.problems.is_upgrading())
+        groups = {owner: list(group) for owner, group in groupby(suspects, attrgetter("owner"))}
+        # Sending can take long, and an outage must be on record before another dispatcher blames customers for it.
+        activity = {
+            owner: await stores.recipients.observe_customers(owner, has_mailer=check.has_mailer) for owner in groups
+        }
+        tried = 0
+        for owner, group in groups.items():
+            # Only the organization hears about an outage, and about its broken scripts, which may be the cause.
+            served = [each for each in group if each.tenant == owner or not activity[owner].is_outage]
+            tried += await check.take_turn(served, activity[owner])
+        return Round(tried, has_more=tried > 0)
+
+
+async def _read_installation(stores: NoticeStores) -> Installation:
+    return Installation(await stores.disk.status(), await stores.backups.status(), await stores.snapshots.slowing())
+
+
+@dataclass(slots=True)
+class _Check:
+    """One step of the notifier. `mailer` becomes None if the mail server is down, so endpoints do not wait."""
+
+    notifier: Notifier
+    operators: Collection[str]
+    base_url: str | None
+    mailer: Mailer | None
+    is_upgrading: bool
+
+    @property
+    def has_mailer(self) -> bool:
+        return self.mailer is not None
+
+    async def take_turn(self, suspects: Sequence[Suspect], activity: CustomerActivity) -> int:
+        """Serve one top-level tenant and its customers, and return the number of notices that were tried."""
+        stores, runtime = self.notifier.stores, self.notifier.runtime
+        tried, ends_at = 0, math.inf
+        for start in range(0, len(suspects), BATCH):
+            subjects = {each.tenant: set(each.subjects) for each in suspects[start : start + BATCH]}
+            recipients = await stores.recipients.available(list(subjects), has_mailer=self.has_mailer)
+            for recipient in recipients:
+                subjects[recipient.tenant] |= remembered_subjects(recipient.memory)
+            # The state is read after the memory, so it is never older than another dispatcher's notice.
+            tenants = await stores.problems.watch({each.tenant: subjects[each.tenant] for each in recipients})
+            for recipient in recipients:
+                reader = self._reader(recipient)
+                due = await self._find_due(recipient, reader, tenants[recipient.tenant], activity)
+                if await self._send(recipient, reader, due):
+                    tried, ends_at = tried + 1, min(ends_at, runtime.monotonic() + TURN_SECONDS)
+                if runtime.monotonic() > ends_at:
+                    return tried
+        return tried
+
+    def _reader(self, recipient: Recipient) -> Reader:
+        names = recipient.tenant, recipient.tenant_name, recipient.organization_name
+        return Reader(*names, self.base_url, recipient.is_customer, is_email=recipient.endpoint_id is None)
+
+    async def _find_due(
+        self, recipient: Recipient, reader: Reader, tenant: WatchedTenant, activity: CustomerActivity
+    ) -> _Due:
+        stores, memory, now = self.notifier.stores, recipient.memory, recipient.read_at
+        # An end must not overtake a start that an endpoint has yet to receive.
+        may_end, failure = not recipient.awaits_last_notice, recipient.widespread
+        # An earlier release erases the time of the last notice, so there is no reminder while one runs.
+        stage = failure and due_stage(failure, activity, now, now if self.is_upgrading else memory.widespread_sent_at)
+        if failure and stage and (may_end or stage is not Stage.ENDED):
+            undelivered = await stores.problems.count_customers_failures(tenant.id, others.recovery_start(failure))
+            notice = others.write_widespread(reader, stage, failure, activity, undelivered)
+            return _Due(notice, (), replace(memory, widespread_sent_at=now))
+        if recipient.is_rate_limited:
+            return _Due(None, (), memory)
+        if recipient.is_test_due:
+            return _Due(others.write_test(reader, recipient.delay), (), memory)
+        memory = memory.confirming(recipient.arrived)
+        observer = Observer(
+            memory,
+            recipient.delay,
+            recipient.held_at,
+            now,
+            recipient.is_customer,
+            recipient.endpoint_id,
+            self.is_upgrading,
+        )
+        findings = list(observer.check_tenant(tenant))
+        if tenant.id in self.operators or has_operator_problem(memory):
+            own = observer.check_installation(await _read_installation(stores))
+            findings += [each if tenant.id in self.operators else replace(each, problem=None) for each in own]
+        items, memory = review(findings, memory, now, may_end=may_end)
+        return _Due(await self._write(reader, items) if items else None, [each.finding.key for each in items], memory)
+
+    async def _write(self, reader: Reader, items: Sequence[Item]) -> Notice:
+        problems, subject = self.notifier.stores.problems, items[0].finding.subject
+        if isinstance(subject, Installation):
+            return others.write_installation(reader, items[0], subject)
+        if isinstance(subject, WatchedTenant):
+            if items[0].finding.key == Topic.PRODUCERS:
+                return others.write_producers(reader, items[0], subject.producers)
+            return others.write_unrouted(reader, items[0], *await problems.count_unrouted(subject.id))
+        listed = [each.finding.subject for each in items[: lists.MAX_LISTED]]
+        endpoints = [each.id for each in listed if isinstance(each, WatchedEndpoint)]
+        return lists.write_list(reader, items, await problems.count_deliveries(endpoints, self.notifier.retry))
+
+    async def _send(self, recipient: Recipient, reader: Reader, due: _Due) -> bool:
+        """Store the recipient's memory, and return whether a notice was tried."""
+        store, emit = self.notifier.stores.recipients, self.notifier.emit
+        token = UUID(bytes=self.notifier.runtime.entropy(16))
+        if due.notice is None:
+            if due.memory != recipient.memory:
+                await store.remember(recipient, token, due.memory)
+            return False
+        if recipient.endpoint_id is not None:
+            return await store.publish(recipient, token, due.notice, due.memory, due.keys)
+        if self.mailer is None:
+            return False
+        lease = await store.lease(recipient, token, timedelta(seconds=2 * self.mailer.timeout))
+        if lease is None:
+            return False
+        try:
+            await self.mailer.send(recipient.address, reader.email(due.notice))
+        except EmailFailed as error:
+            delay = retry_delay(recipient.failures, is_rejected=isinstance(error, EmailRejected))
+            emit(EmailNotSent(recipient.tenant, str(error), delay.total_seconds()))
+            await store.record_failed(lease, str(error), delay)
+            if isinstance(error, MailServerUnavailable):
+                self.mailer = None  # The other emails wait for the next check.
+                return False
+        else:
+            await store.record_sent(recipient, lease, due.notice.kind, due.memory)
+            emit(EmailSent(recipient.tenant, len(due.keys)))
+        return True

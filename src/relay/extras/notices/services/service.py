@@ -1,0 +1,319 @@
+"""List, add, remove and test the recipients of a tenant's notices.
+
+A recipient is an ordinary endpoint or email address, so every change goes through the use cases for those.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Sequence
+from typing import NamedTuple
+from uuid import UUID
+
+from pydantic import SecretStr
+
+from relay.domain import ids
+from relay.domain.auth.portal import PortalQuota
+from relay.domain.auth.tenants import TenantConfig
+from relay.domain.egress.masking import mask_echoes
+from relay.domain.endpoints.config import Endpoint, EndpointState
+from relay.domain.endpoints.destination import Destination
+from relay.domain.events.operational import NOTICE_TYPE
+from relay.domain.notices.addresses import MAX_ADDRESSES, check_address
+from relay.domain.notices.changes import DEFAULT_NOTIFY_AFTER_SECONDS, TEAM_NOTIFY_AFTER_SECONDS
+from relay.extras.notices.services.coverage import list_gaps
+from relay.extras.notices.services.models import (
+    NoticeRecipient,
+    NoticeResponse,
+    NoticeResult,
+    NoticesShown,
+    NoticeTest,
+    NoticeTested,
+    RecipientAdded,
+    RecipientNew,
+    RecipientRemoved,
+    RecipientState,
+)
+from relay.services.context import Context, command, query
+from relay.services.credentials import tenants
+from relay.services.credentials.tenant_models import TenantChange
+from relay.services.endpoints import service as endpoints
+from relay.services.endpoints.models import EndpointChange, EndpointNew, EndpointShown
+from relay.services.endpoints.secret_changes import rotate_secret
+from relay.services.endpoints.secret_models import SecretGiven
+from relay.services.endpoints.validation import validate_url
+from relay.services.parsing import invalid_field, parse_body
+from relay.services.receipts.service import get_receipt
+from relay.store.auth.audit import AuditLog
+from relay.store.notices.setup import NoticeSetup, RecipientStatus
+from relay.transports.registry import CHAT_TRANSPORTS, DRIVERS, transport_for_url
+from relay.web import timestamps
+from relay.web.auth.origin import is_for_other_machines
+from relay.web.problems import ErrorCode, ProblemError, reject
+
+MAX_LISTED = 100
+
+_NOBODY = "Nobody would be notified if something failed, because no recipient can get notices."
+_NO_MAIL_SERVER = "Relay has no mail server. Set RELAY_SMTP_URL and RELAY_EMAIL_FROM, and restart the dispatcher."
+_NOT_SENT_YET = "No dispatcher has sent the test yet."
+_BAD_TARGET = "Use a webhook URL, or an ASCII email address such as ops@example.com."
+_CHECK_IT_APPEARED = (
+    "Check that the notice appeared. A chat with its own format, such as Teams, may respond with a success but show "
+    "nothing until the endpoint has a transformation."
+)
+
+
+class _Outcome(NamedTuple):
+    result: NoticeResult | None
+    detail: str | None = None
+    response: NoticeResponse | None = None
+
+
+class _Subscribed(NamedTuple):
+    endpoint_id: UUID
+    secret: str | None
+    warnings: list[str]
+
+
+@query()
+async def read_notices(ctx: Context, origin: str) -> NoticesShown:
+    """`origin` is the address at which the caller reached Relay."""
+    recipients = await _show(ctx, await _statuses(ctx))
+    config = (await tenants.find_tenant(ctx, ctx.tenant)).config
+    base_url = None if config.parent else (await ctx.deps.store(NoticeSetup).settings()).base_url
+    warnings = [] if any(each.state == "active" for each in recipients) else [_NOBODY]
+    if base_url and is_for_other_machines(origin) and not is_for_other_machines(base_url):
+        warnings.append(
+            f"Links in notices lead to {base_url}, which works only on Relay's machine. Set RELAY_PUBLIC_URL to "
+            f"Relay's address, such as {origin}."
+        )
+    delay = await _delay(ctx, config)
+    return NoticesShown(data=recipients, notify_after_seconds=delay, base_url=base_url, warnings=warnings)
+
+
+@query()
+async def has_recipient(ctx: Context) -> bool:
+    """Return whether anyone can get the tenant's notices."""
+    settings = await ctx.deps.store(NoticeSetup).settings()
+    return any(each.is_active and (each.endpoint_id or settings.may_send_email) for each in await _statuses(ctx))
+
+
+@command()
+async def add_recipient(ctx: Context, new: RecipientNew) -> RecipientAdded:
+    """Subscribe an address or a URL. Repeating the call changes nothing."""
+    if new.notify_after_seconds is not None:
+        tenants.require_changeable(ctx, ["notify_after_seconds"])
+    if "://" in new.target:
+        endpoint_id, secret, warnings = await _subscribe(ctx, new)
+        address = ids.write(ids.ENDPOINT, endpoint_id)
+    else:
+        address, secret, warnings = await _add_address(ctx, new), None, []
+    if new.notify_after_seconds is not None:
+        change = parse_body(TenantChange, {"notify_after_seconds": new.notify_after_seconds})
+        await tenants.change_tenant(ctx.client, ctx.tenant, change)
+    added = await _find(ctx, address)
+    gaps = await list_gaps(ctx, added, await _show(ctx, await _statuses(ctx)))
+    return RecipientAdded(**dict(added), secret=secret, not_covered=gaps, warnings=warnings)
+
+
+@command()
+async def remove_recipient(ctx: Context, target: str) -> tuple[RecipientRemoved, Callable[[], Awaitable[None]] | None]:
+    """Unsubscribe a recipient, and delete an endpoint that got only notices. See `remove_endpoint` for the function."""
+    found, clean_up = await _find(ctx, target), None
+    if found.endpoint_id is None:
+        await _change_addresses(ctx, lambda old: [each for each in old if each != found.id])
+    else:
+        endpoint = await endpoints.load_endpoint(ctx, ids.parse(ids.ENDPOINT, found.endpoint_id))
+        if others := [each for each in endpoint.config.event_types if each != NOTICE_TYPE]:
+            await _set_types(ctx, endpoint, others)
+        else:
+            clean_up = await endpoints.remove_endpoint(ctx.client, endpoint.id)
+    return RecipientRemoved(id=found.id, name=found.name, endpoint_deleted=clean_up is not None), clean_up
+
+
+@command()
+async def send_test_notice(ctx: Context, test: NoticeTest) -> NoticeTested:
+    """Ask the dispatchers to send a test to each selected recipient that is active."""
+    selected = await _show(ctx, await _statuses(ctx)) if test.target is None else [await _find(ctx, test.target)]
+    await ctx.use_quota(PortalQuota.TEST_EVENTS)
+    await ctx.deps.store(AuditLog).record_notice_test(ctx.author, ctx.tenant)  # First, so that none is sent unrecorded.
+    for each in selected:
+        if each.state == "active" and await ctx.deps.store(NoticeSetup).request_test(ctx.tenant, each.id):
+            each.last_result, each.detail, each.last_response = "pending", _NOT_SENT_YET, None
+            if each.endpoint_id:  # The test should not wait for an open circuit breaker.
+                await endpoints.probe_endpoint(ctx.client, ids.parse(ids.ENDPOINT, each.endpoint_id))
+    return NoticeTested(data=selected)
+
+
+async def _delay(ctx: Context, config: TenantConfig) -> int:
+    if config.notify_after_seconds or config.parent is None:
+        return config.notify_after_seconds or TEAM_NOTIFY_AFTER_SECONDS
+    organization = await ctx.tenants.get(config.parent)
+    return (organization.config.notify_after_seconds if organization else None) or DEFAULT_NOTIFY_AFTER_SECONDS
+
+
+async def _add_address(ctx: Context, new: RecipientNew) -> str:
+    try:
+        address = check_address(new.target)
+    except ValueError:
+        raise invalid_field("target", _BAD_TARGET) from None
+    if new.secret is not None:
+        raise invalid_field("secret", "An email address takes no token. Omit it.")
+
+    def add(old: Sequence[str]) -> list[str]:
+        if address not in old and len(old) >= MAX_ADDRESSES:
+            raise invalid_field("target", f"A tenant can have {MAX_ADDRESSES} email addresses. Remove one first.")
+        return [*old] if address in old else [*old, address]
+
+    await _change_addresses(ctx, add)
+    return address
+
+
+async def _change_addresses(ctx: Context, change: Callable[[Sequence[str]], list[str]]) -> None:
+    def update(old: TenantConfig) -> TenantConfig:
+        body = parse_body(TenantChange, {"notification_emails": change(old.notification_emails)})
+        return tenants.with_fields(ctx, old, body)
+
+    tenants.require_changeable(ctx, ["notification_emails"])
+    await tenants.update_tenant(ctx, await tenants.find_tenant(ctx, ctx.tenant), update)
+
+
+async def _subscribe(ctx: Context, new: RecipientNew) -> _Subscribed:
+    url, token = _read_url(ctx, new.target)
+    if token and new.secret is not None:
+        raise invalid_field("secret", "The webhook URL already contains the token. Omit this one.")
+    secret = SecretStr(token) if token else new.secret
+    # An endpoint with a source gets only that source's events.
+    same = [e async for e in endpoints.all_endpoints(ctx, ctx.tenant) if e.config.url == url and not e.config.source]
+    if same:
+        return await _reuse(ctx, max(same, key=lambda each: NOTICE_TYPE in each.config.event_types), secret)
+    body = parse_body(EndpointNew, {"url": new.target if token is None else url, "event_types": [NOTICE_TYPE]})
+    if secret is not None:
+        body = body.model_copy(update={"secret": secret})
+    created = (await endpoints.create_endpoint(ctx.client, body)).value
+    is_generated = secret is None and DRIVERS[transport_for_url(url)].signs
+    return _Subscribed(ids.parse(ids.ENDPOINT, created.id), created.secret if is_generated else None, created.warnings)
+
+
+async def _reuse(ctx: Context, endpoint: Endpoint, secret: SecretStr | None) -> _Subscribed:
+    """Subscribe an existing endpoint. If it gets only notices, also correct its secret and resume it."""
+    types = endpoint.config.event_types
+    is_dedicated = types == (NOTICE_TYPE,)
+    if secret is not None:
+        stored = (await ctx.deps.destinations.read([endpoint.id])).get(endpoint.id)
+        if not (isinstance(stored, Destination) and stored.secret.expose() == secret.get_secret_value()):
+            if not is_dedicated:
+                detail = (
+                    f"The endpoint {endpoint.config.name} has this URL and another secret. Rotate its secret first."
+                )
+                raise invalid_field("target", detail)
+            await rotate_secret(ctx.client, endpoint.id, SecretGiven.model_construct(secret=secret))
+    if is_dedicated and endpoint.state is not EndpointState.ACTIVE:
+        await endpoints.resume_endpoint(ctx.client, endpoint.id)
+    warnings = [] if NOTICE_TYPE in types else await _set_types(ctx, endpoint, [*types, NOTICE_TYPE])
+    return _Subscribed(endpoint.id, None, warnings)
+
+
+async def _set_types(ctx: Context, endpoint: Endpoint, types: list[str]) -> list[str]:
+    change, revisions = parse_body(EndpointChange, {"event_types": types}), frozenset({endpoint.revision})
+    return (await endpoints.change_endpoint(ctx.client, endpoint.id, change, revisions)).value.warnings
+
+
+def _read_url(ctx: Context, text: str) -> tuple[str, str | None]:
+    """Return a URL as an endpoint stores it, and the token if the text is a chat's own webhook URL."""
+    webhooks = filter(None, (each.split_webhook_url(text) for each in CHAT_TRANSPORTS.values()))
+    url, token = next(webhooks, None) or (text, None)
+    return validate_url(ctx, transport_for_url(url), url).url, token
+
+
+async def _statuses(ctx: Context) -> list[RecipientStatus]:
+    return await ctx.deps.store(NoticeSetup).recipients(ctx.tenant, MAX_LISTED)
+
+
+async def _find(ctx: Context, target: str) -> NoticeRecipient:
+    """Return the recipient with this address, ID, name or URL. Raise `ProblemError` (`not_found`) if there is none."""
+    mailbox, at, domain = target.partition("@")
+    wanted = _read_url(ctx, target)[0] if "://" in target else mailbox + at + domain.lower()
+    statuses = await _statuses(ctx)
+    subscribed = await ctx.endpoints.get_many(ctx.tenant, [each.endpoint_id for each in statuses if each.endpoint_id])
+    named = {each.id for each in subscribed if wanted in (each.config.name, each.config.url)}
+    found = await _show(ctx, [each for each in statuses if each.address == wanted or each.endpoint_id in named])
+    if not found:
+        raise reject(ErrorCode.NOT_FOUND, "No recipient of notices has this address, ID, name or URL.")
+    if len(found) > 1:
+        raise invalid_field("target", "Several recipients match. Use an endpoint's ID.")
+    return found[0]
+
+
+async def _show(ctx: Context, statuses: Sequence[RecipientStatus]) -> list[NoticeRecipient]:
+    settings = await ctx.deps.store(NoticeSetup).settings()
+    shown = await endpoints.get_endpoints(ctx.client, [each.endpoint_id for each in statuses if each.endpoint_id])
+    by_id = {each.id: each for each in shown}
+    return [
+        await _recipient(ctx, each, by_id.get(each.address), has_mail_server=settings.may_send_email)
+        for each in statuses
+        if each.endpoint_id is None or each.address in by_id
+    ]
+
+
+async def _recipient(
+    ctx: Context, status: RecipientStatus, endpoint: EndpointShown | None, *, has_mail_server: bool
+) -> NoticeRecipient:
+    is_chat = endpoint is not None and endpoint.transport in CHAT_TRANSPORTS
+    result, detail, response = await _last_result(ctx, status, is_chat=is_chat)
+    state: RecipientState = "active"
+    if endpoint is None and not has_mail_server:
+        state, detail = "no_mail_server", _NO_MAIL_SERVER
+    elif endpoint is not None and endpoint.state != EndpointState.ACTIVE:
+        state = "paused" if endpoint.state == EndpointState.PAUSED else "disabled"
+        reason = f": {endpoint.state_reason.rstrip('.')}" if endpoint.state_reason else ""
+        detail = f"The endpoint is {state}{reason}."
+    return NoticeRecipient(
+        id=status.address,
+        name=endpoint.name if endpoint else status.address,
+        endpoint_id=endpoint.id if endpoint else None,
+        url=endpoint.url if endpoint else None,
+        state=state,
+        last_result=result,
+        last_sent_at=timestamps.write_optional(status.last_sent_at),
+        last_receipt_id=ids.write(ids.RECEIPT, status.last_receipt_id) if status.last_receipt_id else None,
+        last_response=response,
+        detail=detail,
+    )
+
+
+async def _last_result(ctx: Context, status: RecipientStatus, *, is_chat: bool) -> _Outcome:
+    if status.last_error:
+        # The error may name the installation's mail server, which a customer should not see.
+        return _Outcome("failed", status.last_error if ctx.customer_access is None else "The notice could not be sent.")
+    if status.is_test_due:
+        until = timestamps.write_optional(status.limited_until)
+        return _Outcome(
+            "pending",
+            f"This recipient got many notices, so the test waits until {until}." if until else _NOT_SENT_YET,
+        )
+    if status.last_receipt_id is None:
+        return _Outcome("delivered" if status.last_sent_at else None)
+    try:
+        receipt = await get_receipt(ctx.client, status.last_receipt_id)
+    except ProblemError as error:
+        if error.problem.code is not ErrorCode.NOT_FOUND:
+            raise
+        return _Outcome(None)  # The event has expired.
+    is_delivered = any(each.state == "delivered" for each in receipt.deliveries)
+    # A chat's own transport recognizes a refusal in the body.
+    advice = _CHECK_IT_APPEARED if is_delivered and not is_chat else None
+    own = next((each for each in receipt.deliveries if each.endpoint_id == status.address), None)
+    response = None if own is None else await _last_response(ctx, UUID(own.id), advice)
+    if is_delivered:
+        return _Outcome("delivered", None, response)
+    is_pending = any(each.state in ("scheduled", "pending") for each in receipt.deliveries)
+    return _Outcome("pending" if is_pending else "failed", receipt.diagnosis.text, response)
+
+
+async def _last_response(ctx: Context, delivery_id: UUID, advice: str | None) -> NoticeResponse | None:
+    delivery = await ctx.deps.receipts.delivery(ctx.tenant, delivery_id)
+    attempts = [] if delivery is None else await ctx.deps.receipts.attempts(delivery, 1)
+    if not attempts or (last := attempts[0]).status_code is None:
+        return None
+    snippet = last.snippet and mask_echoes(last.snippet, last.display_url or "")
+    return NoticeResponse(status_code=last.status_code, snippet=snippet, advice=advice)

@@ -1,0 +1,300 @@
+"""Write a notice that lists endpoints or sources. Each entry has its facts, and a team also gets its command."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from datetime import timedelta
+from typing import NamedTuple
+from uuid import UUID
+
+from relay.domain import ids
+from relay.domain.delivery.lifecycle import DeadReason
+from relay.domain.delivery.request import ErrorClass
+from relay.domain.egress.masking import mask_endpoint_url
+from relay.domain.endpoints.error_labels import SIGNING_FAILED, error_label
+from relay.domain.notices.changes import MEMORY_TIME, Item
+from relay.domain.notices.notice import Kind, Notice
+from relay.domain.notices.problems import MISMATCHES
+from relay.domain.notices.subjects import Affected, WatchedEndpoint, WatchedSource
+from relay.extras.notices.wording.reader import Reader, count, minute, since_option
+from relay.wording.endpoints import endpoint_label, is_generated_name
+from relay.wording.problems import SECOND_SECRET
+from relay.wording.signals import format_seconds
+
+MAX_LISTED = 20
+MAX_LIST_LENGTH = 1_000
+"""With its advice and link, a notice then fits in a Discord message."""
+
+_ATTEMPT_MARGIN = timedelta(minutes=5)
+"""How far a suggested recovery reaches before the first recorded failure."""
+
+
+class _Wording(NamedTuple):
+    """A kind's headlines, which follow a name or a number, its advice, and the console's page for several entries."""
+
+    one: str
+    several: str
+    advice: str = ""
+    for_customer: str = ""
+    page: str = "endpoints"
+
+
+_CHECK_VENDOR = "Check at the vendor for events that it did not send in the meantime."
+_RECOVER = "choose Recover in your webhook settings"
+_WORDING = {
+    Kind.ENDPOINT_FAILING: _Wording(
+        "is failing",
+        "are failing",
+        "Check that the receiver is reachable and responds with a 2xx status. The command resends any dead letters.",
+        "Check that your server is reachable and responds with a 2xx status.",
+    ),
+    Kind.ENDPOINT_DISABLED: _Wording(
+        "was disabled",
+        "were disabled",
+        "A disabled endpoint receives no events. Fix the cause. The command then re-enables it and sends its events.",
+        f"A disabled endpoint receives no events. Fix the cause, then {_RECOVER} to re-enable it and catch up.",
+    ),
+    Kind.ENDPOINT_RECOVERED: _Wording(
+        "has recovered",
+        "have recovered",
+        "Deliveries succeed again, and waiting events follow by themselves.",
+        f"Deliveries succeed again. To get missed events, {_RECOVER}.",
+    ),
+    Kind.DEAD_LETTERS: _Wording(
+        "has dead letters",
+        "have dead letters",
+        "Relay no longer retries these events. Fix the cause. The command then resends them.",
+        "These events are no longer retried. Fix the cause, then resend the failed events in your webhook settings.",
+        "dead-letters",
+    ),
+    Kind.DEAD_LETTERS_CLEARED: _Wording("has no more dead letters", "have no more dead letters"),
+    Kind.EVENT_FAILING: _Wording(
+        "has an event that keeps failing",
+        "have events that keep failing",
+        "Other events succeed, so check how the receiver handles this one.",
+        "Other events succeed, so check how your server handles this one. Your webhook settings show its attempts.",
+    ),
+    Kind.EVENT_FAILING_ENDED: _Wording("has no more events that keep failing", "have no more events that keep failing"),
+    Kind.BACKLOG_GROWING: _Wording(
+        "has a long backlog",
+        "have a long backlog",
+        "Events are late, but still queued. Check the receiver's speed, and the endpoint's rate limit and "
+        "concurrency. For a pull endpoint, check that its consumer is running.",
+    ),
+    Kind.BACKLOG_CLEARED: _Wording("has caught up with its backlog", "have caught up with their backlogs"),
+    Kind.SOURCE_REJECTING: _Wording("is rejecting requests", "are rejecting requests", page="settings/sources"),
+    Kind.SOURCE_ACCEPTING: _Wording("no longer rejects requests", "no longer reject requests", page="settings/sources"),
+    Kind.SOURCE_SILENT: _Wording(
+        "has gone silent",
+        "have gone silent",
+        "Check at the vendor that the webhook is still enabled and has the right URL. If such a pause is normal, raise "
+        "the source's expect_every_seconds.",
+        "Check at the vendor that the webhook is still enabled and has the right URL.",
+        "settings/sources",
+    ),
+    Kind.SOURCE_RESUMED: _Wording(
+        "receives events again",
+        "receive events again",
+        _CHECK_VENDOR,
+        _CHECK_VENDOR,
+        "settings/sources",
+    ),
+}
+_NOT_ALLOWED = "The sender's settings block this URL, so nothing is sent. The delivery's last error has the reason."
+_ALLOW_HOST = (
+    "Relay's settings block this URL. If it is your own server, add its host and port to RELAY_EGRESS_ALLOW_HOSTS and "
+    "restart Relay."
+)
+_UNSENT_ADVICE: Mapping[str | None, str] = {
+    DeadReason.TRANSFORMATION_FAILED: "An event is not sent if its transformation fails. Fix the script, then resend.",
+    SIGNING_FAILED: "An event is not sent without its vendor's signature. The delivery's last error names the remedy.",
+    ErrorClass.REFUSED_URL: _NOT_ALLOWED,
+    ErrorClass.REFUSED_ADDRESS: _NOT_ALLOWED,
+}
+_UNBLOCK = (
+    "`relay dlq list` shows a blocking dead letter and its error. Fix the receiver and run the command above, or skip "
+    "the event with `relay dlq discard`."
+)
+_FAILURES = (Kind.ENDPOINT_FAILING, Kind.ENDPOINT_DISABLED)
+
+
+class _Entry(NamedTuple):
+    """One endpoint or source in a notice."""
+
+    name: str
+    facts: Sequence[str]
+    command: str | None
+    url: str | None
+    advice: str = ""
+
+
+def write_list(reader: Reader, items: Sequence[Item], affected: Mapping[UUID, Affected]) -> Notice:
+    """Write the notice for items of one kind. `affected` has the counts of the first `MAX_LISTED` endpoints."""
+    kind, is_source = items[0].kind, isinstance(items[0].finding.subject, WatchedSource)
+    wording, noun = _WORDING[kind], "source" if is_source else "webhook endpoint" if reader.is_customer else "endpoint"
+    entries = [_entry(reader, each, affected) for each in items[:MAX_LISTED]]
+    blocks = _fit([_block(reader, item, entry) for item, entry in zip(items, entries, strict=False)])
+    usual = wording.for_customer if reader.is_customer else wording.advice
+    advice = list(dict.fromkeys(each.advice or usual for each in entries[: len(blocks)]))
+    if len(items) == 1:
+        subject = f"A {noun}" if reader.is_customer else f"{noun.capitalize()} {entries[0].name}"
+        return reader.notice(kind, f"{subject} {wording.one}", *blocks, *advice, url=entries[0].url)
+    if omitted := len(items) - len(blocks):
+        blocks.append(f"And {omitted:,} more.")
+    has_customers = any(_tenant_of(each) != reader.tenant for each in items)
+    url = reader.link("customers" if has_customers else wording.page)
+    return reader.notice(kind, f"{len(items):,} {noun}s {wording.several}", *blocks, *advice, url=url)
+
+
+def _tenant_of(item: Item) -> str:
+    assert isinstance(item.finding.subject, WatchedEndpoint | WatchedSource), "only these are listed"
+    return item.finding.subject.tenant
+
+
+def _fit(blocks: Sequence[str]) -> list[str]:
+    kept, length = [blocks[0]], len(blocks[0])
+    for each in blocks[1:]:
+        if (length := length + len(each)) > MAX_LIST_LENGTH:
+            break
+        kept.append(each)
+    return kept
+
+
+def _block(reader: Reader, item: Item, entry: _Entry) -> str:
+    facts = list(entry.facts)
+    if item.report.ended_at is None and item.report.returns:
+        wait = format_seconds(item.report.settle_time.total_seconds())
+        facts.append(f"This has happened before, so its end is reported after {wait} without it.")
+    command = reader.command(entry.command, _tenant_of(item)) if entry.command and not reader.is_customer else None
+    return "\n".join(filter(None, (f"{entry.name}: {' '.join(facts)}", command)))
+
+
+def _entry(reader: Reader, item: Item, affected: Mapping[UUID, Affected]) -> _Entry:
+    subject = item.finding.subject
+    if isinstance(subject, WatchedSource):
+        entry = _source_entry(reader, item, subject)
+    else:
+        assert isinstance(subject, WatchedEndpoint), "only these are listed"
+        entry = _endpoint_entry(reader, item, subject, affected[subject.id])
+    if subject.customer is None or reader.is_customer:
+        return entry
+    return entry._replace(name=f"{entry.name} of {reader.name(subject.customer, by_customer=True)}")
+
+
+def _endpoint_name(reader: Reader, endpoint: WatchedEndpoint) -> str:
+    """Return the console's label, and then the URL for a customer or the name that a team's commands show."""
+    label = endpoint_label(endpoint)
+    if reader.is_customer:
+        other = mask_endpoint_url(endpoint.url)
+    else:
+        other = "" if is_generated_name(endpoint.name) else endpoint.name
+    names = [other] if other.endswith(label) else [label, other]
+    first, *rest = (reader.name(each, by_customer=endpoint.customer is not None) for each in names if each)
+    return first + "".join(f" ({each})" for each in rest)
+
+
+def _endpoint_entry(reader: Reader, item: Item, endpoint: WatchedEndpoint, affected: Affected) -> _Entry:
+    kind, since, reference = item.kind, item.report.since, ids.write(ids.ENDPOINT, endpoint.id)
+    facts = [*_endpoint_facts(item, endpoint), _describe_counts(affected), *_outlook(item, endpoint, affected)]
+    facts += [f"ID: {reference}"] if reader.is_customer else []
+    url, command, advice = reader.link(f"endpoints/{reference}", endpoint.tenant), None, ""
+    was_disabled = item.previous is not None and item.previous.kind is Kind.ENDPOINT_DISABLED
+    if kind in _FAILURES or (kind is Kind.ENDPOINT_RECOVERED and (affected.dead or was_disabled)):
+        start = item.report.sent_at - MEMORY_TIME if since is None else since - _ATTEMPT_MARGIN
+        command = f"recover {since_option(start)} --endpoint {reference}"
+        if kind is Kind.ENDPOINT_RECOVERED and not reader.is_customer:
+            advice = "Deliveries succeed again. The command resends any events that failed or were skipped."
+        elif kind is Kind.ENDPOINT_FAILING:
+            advice = _UNSENT_ADVICE.get(endpoint.last_error, "")
+            if advice == _NOT_ALLOWED and endpoint.customer is None:
+                advice = _ALLOW_HOST
+    elif kind is Kind.DEAD_LETTERS:
+        command = f"events resend --state dead --endpoint {reference}"
+        url = reader.link("dead-letters", endpoint.tenant, consumer=endpoint.name)
+    elif kind is Kind.EVENT_FAILING and endpoint.failing_event is not None:
+        receipt = ids.write(ids.RECEIPT, endpoint.failing_event.receipt_id)
+        command, url = f"events show {receipt}", reader.link(f"receipts/{receipt}", endpoint.tenant)
+    elif kind is Kind.BACKLOG_GROWING:
+        command = f"deliveries {reference} --status pending"
+    if endpoint.blocked_since and kind in (Kind.ENDPOINT_FAILING, Kind.DEAD_LETTERS) and not reader.is_customer:
+        advice = advice or _UNBLOCK
+    return _Entry(_endpoint_name(reader, endpoint), facts, command, url, advice)
+
+
+def _endpoint_facts(item: Item, endpoint: WatchedEndpoint) -> Iterator[str]:
+    problem = item.finding.problem
+    if problem is None:
+        yield from _describe_past(item)
+    elif item.kind in _FAILURES:
+        yield f"Failing since {minute(problem.since)}."
+        if endpoint.last_error is not None:
+            yield f"Last error: {error_label(endpoint.last_error)}."
+    elif item.kind is Kind.DEAD_LETTERS:
+        yield f"The first failed at {minute(problem.since)}."
+        if problem.latest is not None and minute(problem.latest) != minute(problem.since):
+            yield f"The latest failed at {minute(problem.latest)}."
+    elif endpoint.failing_event is not None and item.kind is Kind.EVENT_FAILING:
+        receipt = ids.write(ids.RECEIPT, endpoint.failing_event.receipt_id)
+        yield f"Event {receipt} has been failing since {minute(problem.since)}."
+    else:
+        yield f"The oldest event has waited since {minute(problem.since)}."
+        yield f"The backlog is {'not ' if endpoint.backlog and endpoint.backlog.is_growing else ''}shrinking."
+
+
+def _outlook(item: Item, endpoint: WatchedEndpoint, affected: Affected) -> Iterator[str]:
+    """Say whether the events arrive without anyone's help."""
+    until = affected.retries_until
+    if endpoint.blocked_since is not None:
+        yield "A dead letter blocks later events until you resend or discard it."
+    if item.kind is Kind.ENDPOINT_DISABLED:
+        yield "Nothing is being retried."
+    elif item.kind in (Kind.ENDPOINT_FAILING, Kind.EVENT_FAILING, Kind.BACKLOG_GROWING):
+        if until is not None and until > item.report.sent_at:
+            yield f"Still retrying the oldest event, until about {minute(until)}."
+        elif until is not None:
+            yield "Still retrying, but the oldest event's next attempt may be its last."
+        elif affected.waiting and endpoint.blocked_since is None:
+            yield "Still trying the waiting events."
+        if affected.dead:
+            yield "Dead letters are no longer retried."
+
+
+def _describe_past(item: Item) -> Iterator[str]:
+    if item.report.since is not None and item.report.over_since is not None:
+        yield f"The problem lasted from {minute(item.report.since)} to {minute(item.report.over_since)}."
+
+
+def _describe_counts(affected: Affected) -> str:
+    counts = ((affected.waiting, "waiting event"), (affected.dead, "dead letter"))
+    return f"It has {' and '.join(count(*each) for each in counts if each[0]) or 'no undelivered events'}."
+
+
+def _source_entry(reader: Reader, item: Item, source: WatchedSource) -> _Entry:
+    problem, reference = item.finding.problem, ids.write(ids.SOURCE, source.id)
+    command, advice = None, ""
+    if problem is None:
+        facts = list(_describe_past(item))
+    elif item.kind is Kind.SOURCE_REJECTING and (kept := source.mismatches):
+        facts = [f"It has kept {count(kept.count, 'unverified request')} since {minute(kept.first_at)}."]
+        # At a source that has worked, the latest rejection may be a scanner's.
+        is_relevant = source.accepted_at is None or source.rejection_cause in MISMATCHES
+        facts.append((is_relevant and source.rejection) or "Their signatures did not match its secret.")
+        facts += [SECOND_SECRET] if source.accepted_at else []
+    elif item.kind is Kind.SOURCE_REJECTING and source.rejected is not None:
+        requests = count(source.rejected.count, "request")
+        facts = [f"It has rejected {requests} since {minute(problem.since)}.", source.rejection or ""]
+    else:
+        limit = format_seconds(source.expect_every_seconds or 0)
+        facts = [f"It has had no event since {minute(problem.since)}, and expects one every {limit}."]
+        command = f"sources show {reference}"
+    if item.kind in (Kind.SOURCE_REJECTING, Kind.SOURCE_ACCEPTING):
+        if not (source.has_kept_requests or source.mismatches):
+            advice = "Relay has no rejected requests to retry. If events are missing, resend them from the vendor."
+        else:
+            command = f"sources rejections {reference} --retry"
+            when = "Once the cause is fixed, retry them" if problem else "Retry them"
+            advice = f"Relay keeps rejected requests for up to a week. {when} to recover their events."
+    if item.kind is Kind.SOURCE_REJECTING and not reader.is_customer:
+        advice = f"You can change a source's secret and options on its page. {advice}"
+    name = reader.name(source.name, by_customer=source.customer is not None)
+    return _Entry(name, facts, command, reader.link(f"settings/sources/{reference}", source.tenant), advice)

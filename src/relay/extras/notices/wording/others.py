@@ -1,0 +1,154 @@
+"""Write the notices that list nothing: about a whole tenant, a whole organization or the installation."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from datetime import datetime, timedelta
+
+from relay.domain.endpoints.error_labels import error_label
+from relay.domain.notices.changes import Item
+from relay.domain.notices.notice import Kind, Notice
+from relay.domain.notices.rejections import FailingProducer, ProducerError
+from relay.domain.notices.subjects import Installation
+from relay.domain.notices.widespread import Stage, WidespreadFailure
+from relay.domain.telemetry.customers import CustomerActivity
+from relay.extras.notices.wording.reader import Reader, count, minute, one_line, since_option
+from relay.wording import backups, disk, no_customer, snapshots
+from relay.wording.signals import format_seconds, suggest_remedy
+
+_MAX_FACTS_LENGTH = 900
+_MAX_PRODUCERS = 3
+_PRODUCER_ADVICE = {
+    ProducerError.SCHEMA: (
+        "Relay responds with 422, and does not store or retry these events. Fix the producer or the schema, then have "
+        "the producer send them again."
+    ),
+    ProducerError.NO_CHANNELS: (
+        "Every matching endpoint has channels, so these events reached no endpoint. Send them with channels."
+    ),
+}
+
+_DETECTION_MARGIN = timedelta(hours=1)
+"""How far a suggested recovery reaches back, because the first failures come before the failure is widespread."""
+
+
+def write_test(reader: Reader, delay: timedelta) -> Notice:
+    wait = format_seconds(delay.total_seconds())
+    reminder = "" if reader.is_customer else "a daily reminder while it grows or blocks events, "
+    text = (
+        f"Notices arrive here. You get one when a problem starts, such as an endpoint that has failed for {wait}, "
+        f"{reminder}and one when it ends. There is nothing to do now."
+    )
+    return reader.notice(Kind.TEST, "This is a test notice", text, url=reader.link(""))
+
+
+def write_unrouted(reader: Reader, item: Item, events: int, without_customer: int) -> Notice:
+    url = reader.link("dead-letters", reason="no_route")
+    if (problem := item.finding.problem) is None:
+        text = "They were resent or discarded."
+        return reader.notice(item.kind, "The events without a subscriber are cleared", text, url=url)
+    advice = "The link shows their types. Subscribe an endpoint to those, then resend them:\n"
+    if without_customer:
+        which = "Each" if without_customer == events else f"At least {without_customer} of them"
+        advice = (
+            f"{which} named no customer. {no_customer.ADVICE}\n\n"
+            "If an event is for the organization itself, subscribe an endpoint to its type, then resend it:\n"
+        )
+    return reader.notice(
+        item.kind,
+        "Events named no customer" if 0 < events == without_customer else "Events have no subscriber",
+        f"The dead-letter queue has {count(events, 'event')} that matched no endpoint, since {minute(problem.since)}.",
+        advice + reader.command("events resend --state dead --reason no_route"),
+        "If nothing needs these events, discard them, and have an operator set the tenant's `unrouted` to `close`.",
+        url=url,
+    )
+
+
+def write_producers(reader: Reader, item: Item, producers: Sequence[FailingProducer]) -> Notice:
+    if not producers:
+        text = "No event has failed for a while. Check that the producers have sent the failed events again."
+        return reader.notice(item.kind, "Producers' events no longer fail", text, url=reader.link(""))
+    listed = sorted(producers, key=lambda each: each.first_at, reverse=True)[:_MAX_PRODUCERS]
+    facts = [_describe_producer(reader, each) for each in listed]
+    if omitted := len(producers) - len(listed):
+        facts.append(f"And {omitted:,} more.")
+    advice = dict.fromkeys(_PRODUCER_ADVICE[each.cause] for each in listed)
+    return reader.notice(item.kind, "A producer's events keep failing", *facts, *advice, url=reader.link(""))
+
+
+def _describe_producer(reader: Reader, producer: FailingProducer) -> str:
+    name, since = reader.name(producer.name, by_customer=True), minute(producer.first_at)
+    if producer.cause is ProducerError.NO_CHANNELS:
+        return f"{name}: {count(producer.count, 'event')} had no channels since {since}."
+    latest = reader.name(producer.event_type, by_customer=False)
+    violations = count(producer.count, "schema violation")
+    return f"{name}: {violations} since {since}, including retries. The latest has the type {latest}."
+
+
+def write_installation(reader: Reader, item: Item, installation: Installation) -> Notice:
+    kind, url, since = item.kind, reader.link(""), minute(item.report.since or item.report.sent_at)
+    if kind in (Kind.BACKUP_FAILING, Kind.BACKUP_RECOVERED):
+        facts = one_line(backups.describe_backups(installation.backups))[:_MAX_FACTS_LENGTH]
+        effect = f"The problem began at {since}. It does not affect deliveries."
+        return reader.notice(kind, backups.backup_title(installation.backups), facts, effect, url=url)
+    if kind is Kind.OLD_SNAPSHOT and installation.snapshot is not None:
+        return reader.notice(
+            kind, snapshots.TITLE, one_line(snapshots.describe_snapshot(installation.snapshot)), url=url
+        )
+    if kind is Kind.OLD_SNAPSHOT_ENDED:
+        return reader.notice(kind, snapshots.END_TITLE, f"Relay had reported it at {since}.", url=url)
+    assert installation.disk is not None, "only a process that sees the disk reports it"
+    available = disk.format_space(installation.disk.space.available)
+    space = f"{available} is available for new events."
+    if installation.disk.days_left is not None:
+        space += f" {disk.format_days_left(installation.disk.days_left)}."
+    if kind is Kind.DISK_RECOVERED:
+        was_full = item.previous is not None and item.previous.kind is Kind.DISK_FULL
+        advice = "Check that senders have retried the events that got 503. GitHub does not retry." if was_full else ""
+        return reader.notice(
+            kind, "The disk has enough space again", f"It had been low since {since}. {space}", advice, url=url
+        )
+    found = f"Space has been short since {since}."
+    effect = (
+        "Every new event gets 503. Deliveries continue."
+        if kind is Kind.DISK_FULL
+        else f"{space} No event is affected yet."
+    )
+    return reader.notice(kind, disk.TITLES[installation.disk.state], f"{found} {effect}", disk.REMEDY, url=url)
+
+
+def recovery_start(failure: WidespreadFailure) -> datetime:
+    return failure.since - _DETECTION_MARGIN
+
+
+def write_widespread(
+    reader: Reader, stage: Stage, failure: WidespreadFailure, current: CustomerActivity, undelivered: int
+) -> Notice:
+    facts = [f"Detected: {minute(failure.since)}", f"At the peak: {_describe_customers(failure.peak)}"]
+    if not current.is_widespread:
+        facts += [f"Widespread until: {minute(failure.until)}", f"Now: {_describe_customers(current)}"]
+    facts.append(f"Undelivered: {count(undelivered, 'event')}")
+    if stage is not Stage.ENDED:
+        verb = "has started" if stage is Stage.STARTED else "continues"
+        kind, headline = Kind.WIDESPREAD_FAILURE, f"A widespread webhook failure {verb}"
+        facts.append("Relay retries each event until its endpoint's retry schedule ends.")
+        advice = f"{suggest_remedy(failure.peak.shared_symptom)}. `relay doctor` shows the current state."
+        when = "Once the cause is fixed"
+    else:
+        kind, headline = Kind.WIDESPREAD_FAILURE_ENDED, "The widespread webhook failure has ended"
+        advice = "Endpoints that were paused, were disabled by a user or have failed for a week are not counted."
+        when = "If you have not recovered yet"
+    recover = (
+        f"{when}, run this command with the organization's key to send the events that your customers missed. "
+        "Use an earlier time if the failures began before this one.\n"
+        f"  relay recover {since_option(recovery_start(failure))}"
+    )
+    return reader.notice(kind, headline, "\n".join(facts), advice, recover, url=reader.link("customers/failing"))
+
+
+def _describe_customers(activity: CustomerActivity) -> str:
+    counts, error = (
+        f"{activity.failing:,} of {activity.active:,} recently active customers failing",
+        activity.common_error,
+    )
+    return counts if error is None else f"{counts}. Most common error: {error_label(error)} ({error})"

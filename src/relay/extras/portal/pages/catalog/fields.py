@@ -1,0 +1,185 @@
+"""Summarize a JSON Schema as a table of fields.
+
+Only references that are JSON pointers into the same document are followed. A definition that contains itself is listed
+once. The number of rows, their depth and their text are bounded, because a small schema can describe a huge table.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from itertools import islice
+from typing import Any, NamedTuple
+from urllib.parse import unquote
+
+from markupsafe import Markup
+
+from relay.extras.ui import markdown
+
+MAX_FIELDS = 200
+MAX_DEPTH = 8
+MAX_VALUES = 20
+
+_MAX_PARTS = 100
+_MAX_NAME = 80
+_MAX_REFERENCE = 500
+_MAX_DESCRIPTION = 500
+_TYPES = ("object", "array", "string", "integer", "number", "boolean", "null")
+
+
+@dataclass(frozen=True, slots=True)
+class Field:
+    """A row. `parent` is the path up to the name, such as `lines[].`. `repeats` is the path of an identical object."""
+
+    parent: str
+    name: str
+    type: str
+    format: str
+    is_required: bool
+    description: Markup
+    values: Sequence[str]
+    repeats: str | None
+
+
+class FieldTable(NamedTuple):
+    """The rows of a schema. `is_whole` is false if a limit left something out."""
+
+    fields: Sequence[Field]
+    is_whole: bool
+
+
+class _Number(NamedTuple):
+    """A JSON number as it was written."""
+
+    text: str
+
+
+class _Part(NamedTuple):
+    """One of the subschemas that describe a value. It is an alternative if it is under `anyOf` or `oneOf`."""
+
+    schema: Any
+    is_alternative: bool = False
+
+    def get(self, keyword: str, kind: type) -> Any:  # noqa: ANN401 - an instance of `kind`
+        """Return a keyword's value, or an empty one if it is missing or of another kind."""
+        value = self.schema.get(keyword)
+        return value if isinstance(value, kind) else kind()
+
+
+def field_table(schema: bytes) -> FieldTable:
+    root = json.loads(schema, parse_int=_Number, parse_float=_Number)
+    reader = _Reader(root)
+    fields = list(islice(reader.fields(reader.expand([_Part(root)]), "", {}, 0), MAX_FIELDS + 1))
+    return FieldTable(fields[:MAX_FIELDS], reader.is_whole and len(fields) <= MAX_FIELDS)
+
+
+class _Reader:
+    def __init__(self, root: object) -> None:
+        self._root = root
+        self.is_whole = True
+
+    def fields(
+        self, parts: Sequence[_Part], path: str, enclosing: Mapping[frozenset[int], str], depth: int
+    ) -> Iterator[Field]:
+        """Yield the fields of a value and of its items. `enclosing` has the paths of the objects around it."""
+        properties, items = _properties(parts), self._items(parts)
+        if depth == MAX_DEPTH:
+            self.is_whole &= not properties and not items
+            return
+        if not properties:
+            yield from self.fields(items, f"{path}[]", enclosing, depth + 1)
+            return
+        enclosing, parent = {**enclosing, _identity(parts): path}, path and f"{path}."
+        required = {str(name) for each in parts if not each.is_alternative for name in each.get("required", list)}
+        for name, definitions in properties.items():
+            value = self.expand(definitions)
+            items = self._items(value)
+            field = Field(
+                parent=parent,
+                name=_shorten(name),
+                type=_type(value, items),
+                format=_shorten(_text(value, "format")),
+                is_required=name in required,
+                description=markdown.to_html(_text(value, "description"), _MAX_DESCRIPTION),
+                values=_values(value) or _values(items),
+                repeats=enclosing.get(_identity(value) or _identity(items)),
+            )
+            yield field
+            if field.repeats is None:
+                yield from self.fields(value, parent + field.name, enclosing, depth + 1)
+
+    def expand(self, parts: Sequence[_Part]) -> list[_Part]:
+        """Return the parts, and the subschemas that they refer to or combine."""
+        queue = list(parts)
+        found: dict[int, _Part] = {}
+        for part in islice(queue, _MAX_PARTS):
+            if not isinstance(part.schema, dict) or id(part.schema) in found:
+                continue
+            found[id(part.schema)] = part
+            if reference := part.get("$ref", str):
+                queue.append(part._replace(schema=self._resolve(reference)))
+            for keyword in ("allOf", "anyOf", "oneOf"):
+                # "This or null" makes a value nullable. It does not make the value's own fields optional.
+                branches = part.get(keyword, list)[:_MAX_PARTS]
+                is_choice = keyword != "allOf" and len(branches) - branches.count({"type": "null"}) > 1
+                queue.extend(_Part(each, part.is_alternative or is_choice) for each in branches)
+            del queue[_MAX_PARTS + 1 :]
+        self.is_whole &= len(queue) <= _MAX_PARTS
+        return list(found.values())
+
+    def _items(self, parts: Sequence[_Part]) -> list[_Part]:
+        return self.expand([each._replace(schema=each.schema.get("items")) for each in parts])
+
+    def _resolve(self, reference: str) -> object:
+        start, *steps = unquote(reference[:_MAX_REFERENCE]).split("/")
+        target: Any = self._root if start == "#" else None
+        try:
+            for step in steps:
+                target = target[int(step) if isinstance(target, list) else step.replace("~1", "/").replace("~0", "~")]
+        except (LookupError, TypeError, ValueError):
+            target = None
+        self.is_whole &= target is not None
+        return target
+
+
+def _properties(parts: Sequence[_Part]) -> dict[str, list[_Part]]:
+    found: dict[str, list[_Part]] = {}
+    for part in parts:
+        for name, schema in islice(part.get("properties", dict).items(), MAX_FIELDS + 1):
+            if schema is not False:
+                found.setdefault(name, []).append(part._replace(schema=schema))
+    return found
+
+
+def _identity(parts: Sequence[_Part]) -> frozenset[int]:
+    """Identify an object by the subschemas that give it fields."""
+    return frozenset(id(each.schema) for each in parts if each.get("properties", dict))
+
+
+def _type(parts: Sequence[_Part], items: Sequence[_Part] = ()) -> str:
+    declared = [name for each in parts for name in each.get("type", list) or [each.get("type", str)]]
+    item_type = _type(items) if items else ""
+    array = f"array of {item_type}" if item_type in _TYPES else "array"
+    return " or ".join(array if name == "array" else name for name in _TYPES if name in declared)
+
+
+def _text(parts: Sequence[_Part], keyword: str) -> str:
+    return next(filter(None, (each.get(keyword, str) for each in parts)), "")
+
+
+def _values(parts: Sequence[_Part]) -> list[str]:
+    """Return the first values that `const` and `enum` list, and an ellipsis if there are more."""
+    lists = ([each.schema["const"]] if "const" in each.schema else each.get("enum", list) for each in parts)
+    values = list(islice((_literal(value) for each in lists for value in each), MAX_VALUES + 1))
+    return [*dict.fromkeys(values[:MAX_VALUES]), *("…" for _ in values[MAX_VALUES:])]
+
+
+def _literal(value: object) -> str:
+    if isinstance(value, dict | list):
+        return "{…}" if isinstance(value, dict) else "[…]"
+    return _shorten(value.text if isinstance(value, _Number) else json.dumps(value, ensure_ascii=False))
+
+
+def _shorten(text: str) -> str:
+    return text if len(text) <= _MAX_NAME else f"{text[:_MAX_NAME]}…"

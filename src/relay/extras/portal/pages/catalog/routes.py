@@ -1,0 +1,66 @@
+"""List the organization's event types, and show each one's example and schema."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+
+import msgspec
+from starlette.responses import Response
+
+from relay.extras.portal.pages.catalog.fields import field_table
+from relay.extras.portal.requests import Visit, page
+from relay.extras.ui import markdown, payloads
+from relay.services.event_types import EventTypeShown, get_event_type, list_event_types
+from relay.services.fields import PageQuery
+from relay.services.schemas import get_schema
+from relay.web.paging import MAX_LIMIT
+
+_MAX_OFFERED = 1000
+
+
+async def current_event_types(visit: Visit) -> list[EventTypeShown]:
+    """Return the event types to offer in a form."""
+    types: list[EventTypeShown] = []
+    cursor = None
+    while len(types) < _MAX_OFFERED:
+        listed = await list_event_types(visit.client, PageQuery(limit=MAX_LIMIT, cursor=cursor))
+        types += listed.data
+        if (cursor := listed.next_cursor) is None:
+            break
+    else:
+        visit.picker_notes["types"] = f"Only the catalog's first {_MAX_OFFERED:,} types are listed."
+    return [each for each in types if not each.archived]
+
+
+async def summarize(types: Sequence[EventTypeShown]) -> dict[str, str]:
+    """Return the start of each type's description as plain text, by the type's name."""
+    return await asyncio.to_thread(lambda: {each.type: markdown.summary(each.description) for each in types})
+
+
+async def show_list(visit: Visit) -> Response:
+    listed = await list_event_types(visit.client, PageQuery(limit=MAX_LIMIT, cursor=visit.query("cursor")))
+    return visit.render(
+        "catalog/list.html",
+        types=listed.data,
+        summaries=await summarize(listed.data),
+        links=visit.page_links(listed.next_cursor),
+    )
+
+
+async def show(visit: Visit) -> Response:
+    event_type = await get_event_type(visit.client, visit.request.path_params["type"])
+    version = visit.query("version") or event_type.newest
+    schema = await get_schema(visit.client, event_type.type, version) if version else None
+    return visit.render(
+        "catalog/detail.html",
+        event_type=event_type,
+        description=await asyncio.to_thread(markdown.to_html, event_type.description),
+        example=None if event_type.example is None else payloads.shown(msgspec.json.encode(event_type.example)),
+        version=version,
+        schema=schema and payloads.shown(schema),
+        table=schema and await asyncio.to_thread(field_table, schema),
+    )
+
+
+routes = [page("GET", "/event-types", show_list), page("GET", "/event-types/{type:path}", show)]

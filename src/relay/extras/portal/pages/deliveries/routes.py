@@ -1,0 +1,153 @@
+"""List deliveries, show the request and responses of one, and resend it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import NamedTuple
+
+from starlette.responses import Response
+
+from relay.domain import ids
+from relay.domain.delivery.lifecycle import FAILED_STATES
+from relay.domain.delivery.outcome import OutcomeClass
+from relay.domain.telemetry.attempt_stats import Period
+from relay.extras.portal.pages.catalog.routes import current_event_types
+from relay.extras.portal.requests import PAGE_SIZE, Visit, page
+from relay.extras.portal.services.outage import is_outage
+from relay.extras.ui import payloads
+from relay.extras.ui.previews import PREVIEW_BYTES, previews
+from relay.services.dead_letters.redrive import redrive_delivery
+from relay.services.endpoints.models import EndpointShown
+from relay.services.endpoints.service import EndpointListQuery, get_endpoint, list_endpoints
+from relay.services.parsing import parse_delivery_id, parse_filter, parse_id
+from relay.services.receipts.models import DeliveryShown, ReceiptShown
+from relay.services.receipts.service import (
+    ReceiptQuery,
+    get_delivery,
+    get_payload_starts,
+    get_receipt,
+    list_receipts,
+)
+from relay.services.signals.charts import read_attempt_counts
+
+_FILTERS = ("type", "search", "since", "until")
+_MAX_ENDPOINTS = 100
+_MAX_ATTEMPTS = 50
+
+
+class Row(NamedTuple):
+    """A row of the log. `delivery` is None for an event that was not sent to any endpoint."""
+
+    event: ReceiptShown
+    delivery: DeliveryShown | None
+
+
+def log_rows(events: Iterable[ReceiptShown], endpoint_id: str | None = None) -> list[Row]:
+    """Return a row for each delivery of the events, or for each delivery to one endpoint."""
+    if endpoint_id is None:
+        return [Row(event, each) for event in events for each in event.deliveries or (None,)]
+    return [Row(event, each) for event in events for each in event.deliveries if each.endpoint_id == endpoint_id]
+
+
+async def payload_previews(visit: Visit, rows: Iterable[Row]) -> dict[str, str]:
+    """Return a summary of each event's payload, by receipt id."""
+    receipts = {ids.parse(ids.RECEIPT, row.event.receipt_id) for row in rows}
+    starts = await get_payload_starts(visit.client, receipts, PREVIEW_BYTES)
+    return {ids.write(ids.RECEIPT, receipt): line for receipt, line in previews(starts).items()}
+
+
+async def show_list(visit: Visit) -> Response:
+    endpoint_id, wanted = visit.query("endpoint"), visit.query("status")
+    params = {name: visit.query(name) for name in (*_FILTERS, "cursor")}
+    selected = None if endpoint_id is None else parse_id(ids.ENDPOINT, endpoint_id)
+    if selected is not None:
+        params["consumer"] = (await get_endpoint(visit.client, selected)).value.name
+    params["cursor"] = visit.query("resume") or params["cursor"]
+    params["search"] = text = (params["search"] or "").strip() or None
+    params["state" if wanted == "failed" else "delivery_state"] = wanted
+    events = await list_receipts(visit.client, parse_filter(ReceiptQuery, {**params, "limit": PAGE_SIZE}))
+    rows = log_rows(events.data, endpoint_id)
+    if text and not params["cursor"] and any(row.delivery and row.delivery.id == text.lower() for row in rows):
+        return visit.redirect(f"/deliveries/{text.lower()}")
+    if wanted:
+        states = FAILED_STATES if wanted == "failed" else (wanted,)
+        rows = [row for row in rows if row.delivery and row.delivery.state in states]
+    has_failures = any(row.delivery and row.delivery.state in FAILED_STATES for row in rows)
+    return visit.render(
+        "deliveries/list.html",
+        rows=rows,
+        previews=await payload_previews(visit, rows),
+        hours=await read_attempt_counts(visit.client, Period.DAY, selected),
+        is_outage=has_failures and await is_outage(visit.client, await _endpoints(visit)),
+        urls=await endpoint_urls(visit),
+        types=[each.type for each in await current_event_types(visit)],
+        values={name: visit.query(name) or "" for name in (*_FILTERS, "endpoint", "status")},
+        events=events,
+        page_size=PAGE_SIZE,
+        links=visit.page_links(events.next_cursor),
+    )
+
+
+async def show_event(visit: Visit) -> Response:
+    event = await get_receipt(visit.client, visit.path_id(ids.RECEIPT))
+    return visit.render(
+        "deliveries/event.html",
+        event=event,
+        payload=await _payload(visit, event),
+        rows=log_rows([event]),
+        urls=await endpoint_urls(visit),
+    )
+
+
+async def show_delivery(visit: Visit) -> Response:
+    delivery = await get_delivery(visit.client, parse_delivery_id(visit.request.path_params["id"]))
+    event = await get_receipt(visit.client, ids.parse(ids.RECEIPT, delivery.receipt_id))
+    endpoint = None
+    if delivery.endpoint_state != "removed":
+        endpoint = (await get_endpoint(visit.client, ids.parse(ids.ENDPOINT, delivery.endpoint_id))).value
+    attempts = [each for each in reversed(delivery.attempts) if each.outcome_class is not OutcomeClass.DEFERRED]
+    return visit.render(
+        "deliveries/detail.html",
+        delivery=delivery,
+        event=event,
+        endpoint=endpoint,
+        payload=await _payload(visit, event),
+        attempts=attempts[:_MAX_ATTEMPTS],
+        is_outage=delivery.status != "delivered" and endpoint is not None and await is_outage(visit.client, [endpoint]),
+        attempt_count=len(attempts),
+    )
+
+
+async def resend(visit: Visit) -> Response:
+    delivery_id = parse_delivery_id(visit.request.path_params["id"])
+    await redrive_delivery(visit.client, delivery_id)
+    return visit.redirect(f"/deliveries/{delivery_id}")
+
+
+async def _payload(visit: Visit, event: ReceiptShown) -> payloads.PayloadView | None:
+    if event.erased_at is not None:
+        return None
+    receipt_id = ids.parse(ids.RECEIPT, event.receipt_id)
+    start = (await get_payload_starts(visit.client, [receipt_id], payloads.MAX_TEXT_BYTES)).get(receipt_id)
+    return None if start is None else payloads.shown(start, event.payload_bytes)
+
+
+async def _endpoints(visit: Visit) -> list[EndpointShown]:
+    listed = await list_endpoints(visit.client, parse_filter(EndpointListQuery, {"limit": _MAX_ENDPOINTS}))
+    if listed.next_cursor:
+        visit.picker_notes["endpoints"] = (
+            f"Only the newest {_MAX_ENDPOINTS} endpoints are listed. For another, view the deliveries from its page."
+        )
+    return listed.data
+
+
+async def endpoint_urls(visit: Visit) -> dict[str, str]:
+    return {each.id: each.url or each.name for each in await _endpoints(visit)}
+
+
+routes = [
+    page("GET", "/deliveries", show_list),
+    page("GET", "/deliveries/{id}", show_delivery),
+    page("POST", "/deliveries/{id}/resend", resend),
+    page("GET", "/events/{id}", show_event),
+]

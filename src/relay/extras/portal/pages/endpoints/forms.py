@@ -1,0 +1,171 @@
+"""Add and edit endpoints.
+
+An edit sends only the fields that the customer changed. Sending an unchanged URL would cost the endpoint its access to
+private networks.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from typing import Any
+
+import msgspec
+from starlette.responses import Response
+
+from relay.domain import ids
+from relay.extras.portal.pages.catalog.routes import current_event_types, summarize
+from relay.extras.portal.requests import Visit, page
+from relay.extras.portal.services.channels import recent_channels
+from relay.extras.portal.wording import form_errors
+from relay.extras.ui import credential_fields
+from relay.services.endpoints.aws import get_aws_identity
+from relay.services.endpoints.filter_models import FilterTested, FilterToTest
+from relay.services.endpoints.filters import try_filter
+from relay.services.endpoints.models import EndpointChange, EndpointNew, EndpointShown
+from relay.services.endpoints.service import (
+    change_endpoint,
+    create_endpoint,
+    get_endpoint,
+    get_endpoint_defaults,
+    list_transports,
+)
+from relay.services.parsing import invalid_field, parse_body
+from relay.transports.registry import DRIVERS, transport_for_url
+from relay.web.problems import ErrorCode, ProblemError
+
+_EMPTY = dict.fromkeys(("url", "description", "event_types", "channels", "filter", "headers"), "")
+
+
+async def current_endpoint(visit: Visit) -> EndpointShown:
+    return (await get_endpoint(visit.client, visit.path_id(ids.ENDPOINT))).value
+
+
+def filter_text(endpoint: EndpointShown) -> str:
+    return json.dumps(endpoint.filter, ensure_ascii=False, indent=2) if endpoint.filter else ""
+
+
+async def show_new(visit: Visit) -> Response:
+    return await _form(visit, None)
+
+
+async def add(visit: Visit) -> Response:
+    before = await _new_values(visit)
+    if not visit.form.get("channels"):  # The form may be older than the default.
+        before = _as_shown(visit, before)
+    try:
+        created = await create_endpoint(visit.client, parse_body(EndpointNew, _changes(visit.form, before)))
+    except ProblemError as rejection:
+        if rejection.problem.code is ErrorCode.LIMIT_REACHED:
+            message = f"You have reached your endpoint limit of {rejection.problem.extra['limit']}. Delete one first."
+            return await _form(visit, None, {"": message})
+        return await _form(visit, None, _errors(visit, rejection))
+    if not DRIVERS[created.value.transport].is_webhook:
+        return visit.redirect(f"/endpoints/{created.value.id}", "destination_added")
+    return visit.redirect(f"/endpoints/{created.value.id}", "added_with_key" if created.value.public_key else "added")
+
+
+async def show_edit(visit: Visit) -> Response:
+    return await _form(visit, await current_endpoint(visit))
+
+
+async def save(visit: Visit) -> Response:
+    endpoint, endpoint_id = await current_endpoint(visit), visit.path_id(ids.ENDPOINT)
+    try:
+        if "preview" in visit.form:
+            given = parse_body(FilterToTest, {"filter": _parse_filter(visit.form.get("filter", ""))})
+            return await _form(visit, endpoint, preview=await try_filter(visit.client, endpoint_id, given))
+        change = parse_body(EndpointChange, _changes(visit.form, _as_shown(visit, _values(endpoint))))
+        await change_endpoint(visit.client, endpoint_id, change)
+    except ProblemError as rejection:
+        return await _form(visit, endpoint, _errors(visit, rejection))
+    return visit.redirect(f"/endpoints/{endpoint.id}", "saved" if change.channels is None else "channels_saved")
+
+
+async def _form(
+    visit: Visit,
+    endpoint: EndpointShown | None,
+    errors: Mapping[str, str] | None = None,
+    preview: FilterTested | None = None,
+) -> Response:
+    transports = [
+        each for each in await list_transports(visit.client) if endpoint is None or each == endpoint.transport
+    ]
+    saved = await _new_values(visit) if endpoint is None else _values(endpoint)
+    values = {**saved, "shown_channels": saved["channels"], **visit.form}
+    values["url"] = credential_fields.mask_login(values["url"])
+    return visit.render(
+        "endpoints/form.html",
+        errors,
+        endpoint=endpoint,
+        values=values | credential_fields.cleared_secrets(visit.form),
+        drivers=[DRIVERS[each] for each in transports],
+        trust_policy=(await get_aws_identity(visit.client)).trust_policy,
+        credentials=credential_fields.sections(transports, is_operator=False),
+        catalog=(await summarize(await current_event_types(visit))).items(),
+        channels=await recent_channels(visit.client),
+        preview=preview,
+    )
+
+
+def _errors(visit: Visit, rejection: ProblemError) -> dict[str, str]:
+    return form_errors(rejection, DRIVERS[transport_for_url(visit.form.get("url", ""))])
+
+
+async def _new_values(visit: Visit) -> dict[str, str]:
+    return _EMPTY | {"channels": ", ".join((await get_endpoint_defaults(visit.client)).get("channels", ()))}
+
+
+def _as_shown(visit: Visit, values: dict[str, str]) -> dict[str, str]:
+    """Use the channels that the form opened with, so that saving it does not undo a pin made in the meantime."""
+    return values | {"channels": visit.form.get("shown_channels", values["channels"])}
+
+
+def _values(endpoint: EndpointShown) -> dict[str, str]:
+    return {
+        "url": endpoint.url or "",
+        # A text input cannot hold line breaks.
+        "description": " ".join((endpoint.description or "").split()),
+        "event_types": "" if endpoint.event_types == ["*"] else "\n".join(endpoint.event_types),
+        "channels": ", ".join(endpoint.channels),
+        "filter": filter_text(endpoint),
+        "headers": "\n".join(f"{name}: {value}" for name, value in endpoint.headers.items()),
+        **credential_fields.form_values(endpoint.model_dump()),
+    }
+
+
+def _changes(form: Mapping[str, str], before: Mapping[str, str]) -> dict[str, Any]:
+    """Return the request fields whose form values differ from `before`. Raise `ProblemError` if one is malformed."""
+    body = {
+        "url": form.get("url"),
+        "description": form.get("description") or None,
+        "event_types": form.get("event_types", "").replace(",", " ").split() or ["*"],
+        "channels": form.get("channels", "").replace(",", " ").split(),
+        "filter": _parse_filter(form.get("filter", "")),
+        "headers": _parse_headers(form.get("headers", "")),
+    }
+    edited = {name: value for name, value in body.items() if form.get(name, before[name]) != before[name]}
+    return edited | credential_fields.edited_body(form, before)
+
+
+def _parse_filter(text: str) -> object:
+    try:
+        return msgspec.json.decode(text or "null")
+    except (msgspec.DecodeError, RecursionError):
+        raise invalid_field("filter", "This is not valid JSON.") from None
+
+
+def _parse_headers(text: str) -> dict[str, str]:
+    lines = [line.partition(":") for line in text.split("\n") if line.strip()]
+    headers = {name.strip(): value.strip() for name, colon, value in lines if colon}
+    if len(headers) < len(lines):
+        raise invalid_field("headers", "A header has no value or appears twice.")
+    return headers
+
+
+routes = [
+    page("GET", "/endpoints/new", show_new, is_form=True),
+    page("POST", "/endpoints/new", add),
+    page("GET", "/endpoints/{id}/edit", show_edit, is_form=True),
+    page("POST", "/endpoints/{id}/edit", save),
+]

@@ -1,0 +1,149 @@
+"""List and show endpoints, and test, pause, resume or delete one, or reveal or rotate its secret."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from functools import partial
+
+from starlette.background import BackgroundTask
+from starlette.responses import Response
+
+from relay.domain import ids
+from relay.extras.portal.pages.catalog.routes import current_event_types
+from relay.extras.portal.pages.deliveries.routes import log_rows, payload_previews
+from relay.extras.portal.pages.endpoints.forms import current_endpoint, filter_text
+from relay.extras.portal.requests import PAGE_SIZE, Visit, page
+from relay.extras.portal.services.channels import recent_channels
+from relay.extras.portal.services.outage import is_outage
+from relay.extras.ui import credential_fields
+from relay.extras.ui.snippets import endpoint_snippets, has_vendors_secret
+from relay.extras.ui.wording import overlap_end
+from relay.services.endpoints import secret_changes, service
+from relay.services.endpoints.health import get_endpoint_health, list_endpoint_health
+from relay.services.endpoints.secret import get_secret
+from relay.services.endpoints.secret_models import SecretGiven
+from relay.services.endpoints.transformations import may_transform
+from relay.services.fields import PageQuery
+from relay.services.ingest import send_test_event
+from relay.services.parsing import parse_body, parse_filter
+from relay.services.receipts.service import ReceiptQuery, list_receipts
+from relay.services.recoveries.service import get_manual_disabling, recent_recoveries
+from relay.services.replays.service import list_replays
+from relay.transports.registry import DRIVERS
+
+_RECENT = 10
+_AFTER_NEW_CHANNELS = ("added", "added_with_key", "destination_added", "channels_saved")
+
+_STALE_FORM = (
+    "Nothing was rotated, because this endpoint changed after you opened this page. "
+    "Check whether it already has a new secret before you try again."
+)
+
+
+async def show_list(visit: Visit) -> Response:
+    params = parse_filter(service.EndpointListQuery, {"limit": PAGE_SIZE, "cursor": visit.query("cursor")})
+    endpoints = await service.list_endpoints(visit.client, params)
+    health = await list_endpoint_health(visit.client, params)
+    return visit.render(
+        "endpoints/list.html",
+        endpoints=endpoints.data,
+        health={each.id: each for each in health.data},
+        is_outage=await is_outage(visit.client, [each for each in endpoints.data if each.health == "failing"]),
+        links=visit.page_links(endpoints.next_cursor),
+    )
+
+
+async def show(visit: Visit, *, reveal: bool = False) -> Response:
+    endpoint = await current_endpoint(visit)
+    # The script removes the notice from the address, so a reload hides a new secret again.
+    reveal = reveal or visit.query("notice") in ("added", "rotated")
+    secret = (await get_secret(visit.client, visit.path_id(ids.ENDPOINT))).secret if reveal else None
+    recent = parse_filter(ReceiptQuery, {"consumer": endpoint.name, "limit": _RECENT})
+    replays = await list_replays(visit.client, visit.path_id(ids.ENDPOINT), PageQuery(limit=_RECENT, cursor=None))
+    rows = log_rows((await list_receipts(visit.client, recent)).data, endpoint.id)
+    return visit.render(
+        "endpoints/detail.html",
+        endpoint=endpoint,
+        rows=rows,
+        previews=await payload_previews(visit, rows),
+        health=await get_endpoint_health(visit.client, visit.path_id(ids.ENDPOINT)),
+        is_outage=endpoint.health == "failing" and await is_outage(visit.client, [endpoint]),
+        manual=await get_manual_disabling(visit.client, visit.path_id(ids.ENDPOINT)),
+        was_resumed=visit.query("notice") == "resumed",
+        recoveries=await recent_recoveries(visit.client),
+        running=[each for each in replays.data if each.status == "running"],
+        examples=[(each.type, each.type) for each in await current_event_types(visit) if each.example is not None],
+        filter_text=filter_text(endpoint),
+        channels=await _known_channels(visit) if visit.query("notice") in _AFTER_NEW_CHANNELS else None,
+        secret=secret,
+        until=overlap_end(endpoint, visit.client.deps.runtime.now()),
+        driver=DRIVERS[endpoint.transport],
+        may_transform=await may_transform(visit.client, visit.path_id(ids.ENDPOINT)),
+        credentials=credential_fields.facts(endpoint.model_dump()),
+        has_vendors_secret=has_vendors_secret(endpoint),
+        snippets=endpoint_snippets(endpoint),
+    )
+
+
+async def _known_channels(visit: Visit) -> list[str] | None:
+    """Include the default channels, which a quiet customer's events may not have yet."""
+    if (recent := await recent_channels(visit.client)) is None:
+        return None
+    return sorted({*recent, *(await service.get_endpoint_defaults(visit.client)).get("channels", ())})
+
+
+async def confirm(action: str, visit: Visit, errors: Mapping[str, str] | None = None) -> Response:
+    current = await service.get_endpoint(visit.client, visit.path_id(ids.ENDPOINT))
+    until = overlap_end(current.value, visit.client.deps.runtime.now())
+    return visit.render(
+        "endpoints/confirm.html", errors, action=action, endpoint=current.value, seen=current.revision, until=until
+    )
+
+
+async def rotate_secret(visit: Visit) -> Response:
+    """Rotate once per form. A second rotation would invalidate the secret that the receiver still uses."""
+    endpoint_id = visit.path_id(ids.ENDPOINT)
+    revision = (await service.get_endpoint(visit.client, endpoint_id)).revision
+    # A form that an earlier release rendered has no `seen`.
+    if visit.form.get("seen", str(revision)) != str(revision):
+        return await confirm("rotate-secret", visit, {"": _STALE_FORM})
+    given = parse_body(SecretGiven, {"overlap_seconds": 0} if visit.form.get("switch_now") else {})
+    rotated = await secret_changes.rotate_secret(visit.client, endpoint_id, given, frozenset({revision}))
+    return visit.redirect(f"/endpoints/{rotated.value.id}", "key_rotated" if rotated.value.public_key else "rotated")
+
+
+async def send_test(visit: Visit) -> Response:
+    accepted = await send_test_event(visit.client, visit.path_id(ids.ENDPOINT), visit.form.get("type") or None)
+    return visit.redirect(f"/deliveries/{accepted.result.deliveries[0].id}")
+
+
+async def pause(visit: Visit) -> Response:
+    paused = await service.pause_endpoint(visit.client, visit.path_id(ids.ENDPOINT))
+    return visit.redirect(f"/endpoints/{paused.value.id}", "paused")
+
+
+async def resume(visit: Visit) -> Response:
+    resumed = await service.resume_endpoint(visit.client, visit.path_id(ids.ENDPOINT))
+    return visit.redirect(f"/endpoints/{resumed.value.id}", "resumed")
+
+
+async def delete(visit: Visit) -> Response:
+    clean_up = await service.remove_endpoint(visit.client, visit.path_id(ids.ENDPOINT))
+    response = visit.redirect("", "deleted")
+    response.background = BackgroundTask(clean_up)
+    return response
+
+
+routes = [
+    page("GET", "", show_list),
+    page("GET", "/", show_list),
+    page("GET", "/endpoints/{id}", show),
+    page("POST", "/endpoints/{id}/reveal-secret", partial(show, reveal=True)),
+    page("GET", "/endpoints/{id}/rotate-secret", partial(confirm, "rotate-secret"), is_form=True),
+    page("POST", "/endpoints/{id}/rotate-secret", rotate_secret),
+    page("POST", "/endpoints/{id}/test", send_test),
+    page("POST", "/endpoints/{id}/pause", pause),
+    page("POST", "/endpoints/{id}/resume", resume),
+    page("GET", "/endpoints/{id}/delete", partial(confirm, "delete"), is_form=True),
+    page("POST", "/endpoints/{id}/delete", delete),
+]

@@ -1,0 +1,58 @@
+"""Start an endpoint's recovery, and watch or cancel it."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from starlette.responses import Response
+
+from relay.domain import ids
+from relay.extras.portal.pages.endpoints.forms import current_endpoint
+from relay.extras.portal.requests import Visit, page
+from relay.extras.portal.wording import form_errors
+from relay.services.endpoints.service import get_endpoint
+from relay.services.parsing import not_found, parse_body
+from relay.services.recoveries.models import RecoveryNew
+from relay.services.recoveries.service import cancel_recovery, create_recovery, get_manual_disabling, get_recovery
+from relay.web.problems import ProblemError
+
+
+async def show_form(visit: Visit, errors: Mapping[str, str] | None = None) -> Response:
+    endpoint = await current_endpoint(visit)
+    manual = await get_manual_disabling(visit.client, visit.path_id(ids.ENDPOINT))
+    return visit.render(
+        "recoveries/form.html", errors, endpoint=endpoint, manual=manual, since=visit.form.get("since", "")
+    )
+
+
+async def start(visit: Visit) -> Response:
+    endpoint = await current_endpoint(visit)
+    body = {"endpoint": endpoint.id, "since": visit.form.get("since") or endpoint.created_at}
+    try:
+        recovery = await create_recovery(visit.client, parse_body(RecoveryNew, body))
+    except ProblemError as rejection:
+        return await show_form(visit, form_errors(rejection))
+    return visit.redirect(f"/recoveries/{recovery.id}")
+
+
+async def show(visit: Visit) -> Response:
+    recovery = await get_recovery(visit.client, visit.path_id(ids.RECOVERY))
+    if recovery.endpoint_id is None:
+        raise not_found("recovery")
+    endpoint_id = ids.parse(ids.ENDPOINT, recovery.endpoint_id)
+    endpoint = await get_endpoint(visit.client, endpoint_id)
+    manual = await get_manual_disabling(visit.client, endpoint_id)
+    return visit.render("recoveries/progress.html", recovery=recovery, endpoint=endpoint.value, manual=manual)
+
+
+async def cancel(visit: Visit) -> Response:
+    recovery = await cancel_recovery(visit.client, visit.path_id(ids.RECOVERY))
+    return visit.redirect(f"/recoveries/{recovery.id}")
+
+
+routes = [
+    page("GET", "/endpoints/{id}/recover", show_form, is_form=True),
+    page("POST", "/endpoints/{id}/recover", start),
+    page("GET", "/recoveries/{id}", show),
+    page("POST", "/recoveries/{id}/cancel", cancel),
+]

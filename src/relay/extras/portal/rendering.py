@@ -1,0 +1,74 @@
+"""The portal's templates, static files, theme and security headers."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from jinja2 import PackageLoader
+from starlette.responses import HTMLResponse, Response
+
+from relay.domain.auth.portal import PortalSettings
+from relay.extras.portal.wording import warning_texts
+from relay.extras.ui.rendering import Renderer
+from relay.web.assets import Assets
+
+PREFIX = "/portal"
+ASSETS = Assets(f"{PREFIX}/static", ("relay.extras.ui", "relay.extras.portal"))
+
+_RENDERER = Renderer(
+    ASSETS,
+    PackageLoader("relay.extras.portal"),
+    PackageLoader("relay.extras.portal", "pages"),
+    warning_texts=warning_texts,
+)
+
+_EQUAL_CONTRAST_LUMINANCE = 0.179
+"""The luminance at which black and white text have the same contrast, 4.58:1. WCAG requires 4.5:1."""
+
+
+def html(template: str, settings: PortalSettings | None, status: int = 200, /, **view: object) -> Response:
+    """Render a template with an organization's settings, or with None if the organization is unknown."""
+    markup = _RENDERER.render(template, {"brand": settings or PortalSettings(), **view})
+    return HTMLResponse(markup, status, security_headers(settings))
+
+
+def shell(
+    base: str, settings: PortalSettings | None, status: int = 200, error: str = "", without: Sequence[str] = ()
+) -> Response:
+    """Render the document into which the script loads pages.
+
+    `base` is the path of the organization's portal. `without` names the parts that the host page has turned off.
+    """
+    return html("shell.html", settings, status, base=base, error=error, without=without)
+
+
+def security_headers(settings: PortalSettings | None) -> dict[str, str]:
+    """Return headers that allow only the portal's own assets, the logo, and the frames of the organization's sites."""
+    settings = settings or PortalSettings()
+    images = f"'self' {settings.logo_source or ''}".strip()
+    ancestors = " ".join(settings.frame_ancestors) or "'none'"
+    return {
+        "content-security-policy": (
+            f"default-src 'none'; script-src 'self'; style-src 'self'; img-src {images}; connect-src 'self';"
+            f" font-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors {ancestors}"
+        ),
+        "cache-control": "no-store",
+        "vary": "authorization",
+        "referrer-policy": "no-referrer",
+        "x-content-type-options": "nosniff",
+    }
+
+
+def theme_css(color: str | None) -> str:
+    """Return a style sheet for an accent color, given as `#rrggbb`, with black or white text on it."""
+    if color is None:
+        return ""
+    text = "#000" if _luminance(color) > _EQUAL_CONTRAST_LUMINANCE else "#fff"
+    return f":root {{ --accent: {color}; --on-accent: {text}; }}\n"
+
+
+def _luminance(color: str) -> float:
+    """Return a color's relative luminance, as WCAG defines it."""
+    channels = (byte / 255 for byte in bytes.fromhex(color[1:]))
+    red, green, blue = (each / 12.92 if each <= 0.04045 else ((each + 0.055) / 1.055) ** 2.4 for each in channels)
+    return 0.2126 * red + 0.7152 * green + 0.0722 * blue

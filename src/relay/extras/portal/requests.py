@@ -1,0 +1,159 @@
+"""Wrap page handlers with authentication, form parsing and error pages.
+
+A handler runs only for a token of one of the organization's customers. The token is never sent automatically, so forms
+need no CSRF protection.
+"""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Awaitable, Callable, Mapping
+from dataclasses import dataclass, field
+from urllib.parse import parse_qsl, urlencode
+from uuid import UUID
+
+from starlette.requests import Request
+from starlette.responses import RedirectResponse, Response
+from starlette.routing import Route
+
+from relay.domain.auth.credentials import Scope
+from relay.domain.auth.portal import PortalSettings
+from relay.extras.portal import wording
+from relay.extras.portal.rendering import PREFIX, html, security_headers, shell
+from relay.extras.portal.services.sessions import load_portal, portal_client
+from relay.services.context import Client
+from relay.services.parsing import not_found, parse_id
+from relay.web.anonymous import mark_authenticated
+from relay.web.auth.caller import Permission, require_permission
+from relay.web.bodies import BodyReader, Disconnected
+from relay.web.middleware import ErrorMiddleware
+from relay.web.problems import INTERNAL_ERROR, ErrorCode, Problem, ProblemError, reject
+
+logger = logging.getLogger(__name__)
+
+ROOT = f"{PREFIX}/{{organization}}"
+FORM_BYTES = 256 * 1024
+PAGE_SIZE = 25
+
+_MAX_FIELDS = 50
+_OPTIONAL_PARTS = ("header", "background", "font")
+_CHANGE = Permission(Scope.ADMIN, portal=True)
+
+
+@dataclass(frozen=True, slots=True)
+class Visit:
+    """A request from a signed-in customer. `client` calls the services with the session's permissions."""
+
+    request: Request
+    settings: PortalSettings
+    client: Client
+    form: Mapping[str, str]
+    picker_notes: dict[str, str] = field(default_factory=dict)
+    """A hint for each kind of picker that has too many choices to offer them all."""
+
+    @property
+    def base(self) -> str:
+        """The path of the organization's portal."""
+        return f"{PREFIX}/{self.client.caller.organization}"
+
+    def query(self, name: str) -> str | None:
+        """Return a query parameter, or None if it is missing or empty."""
+        return self.request.query_params.get(name, "").strip() or None
+
+    def path_id(self, prefix: str) -> UUID:
+        """Return the id in the path. Raise `ProblemError` (`not_found`) if it is malformed."""
+        return parse_id(prefix, self.request.path_params["id"])
+
+    def page_links(self, next_cursor: str | None) -> dict[str, str | None]:
+        """Return the URLs of this list's first and next pages, and of the rest of a short page."""
+        path, params = self.request.url.path, self.request.query_params
+        kept = {name: value for name, value in params.items() if value and name not in ("cursor", "resume", "notice")}
+        return {
+            "first": f"{path}?{urlencode(kept)}" if self.query("cursor") else None,
+            "next": next_cursor and f"{path}?{urlencode({**kept, 'cursor': next_cursor})}",
+            "rest": next_cursor and f"{path}?{urlencode({**params, 'resume': next_cursor})}",
+        }
+
+    def render(self, template: str, errors: Mapping[str, str] | None = None, **view: object) -> Response:
+        """Render a page. `errors` maps the name of a form field to its message, and "" to a general message."""
+        session = self.client.caller.portal
+        assert session is not None, "only portal tokens are accepted"
+        return html(
+            template,
+            self.settings,
+            422 if errors else 200,
+            base=self.base,
+            session=session,
+            may_change=not session.read_only,
+            seconds_left=(session.expires_at - self.client.deps.runtime.now()).total_seconds(),
+            notice=wording.NOTICES.get(self.query("notice") or ""),
+            errors=errors or {},
+            picker_notes=self.picker_notes,
+            **view,
+        )
+
+    def redirect(self, path: str, notice: str = "") -> Response:
+        """Redirect to a path in the organization's portal. `notice` is a key of `wording.NOTICES`."""
+        url = f"{self.base}{path}?notice={notice}" if notice else f"{self.base}{path}"
+        return RedirectResponse(url, 303, security_headers(self.settings))
+
+
+def page(method: str, path: str, handler: Callable[[Visit], Awaitable[Response]], *, is_form: bool = False) -> Route:
+    """Return the route of a page. Read-only sessions cannot POST, or open a page that `is_form`."""
+
+    async def endpoint(request: Request) -> Response:
+        settings, organization = None, request.path_params["organization"]
+        token = request.headers.get("authorization", "").partition("Bearer ")[2]
+        is_shell = method == "GET" and not token
+        try:
+            settings = await load_settings(request)
+            if is_shell:
+                return _shell_page(request, settings)
+            client = await portal_client(request.app.state.deps, organization, token)
+            mark_authenticated(request.scope)
+            if is_form or method == "POST":
+                require_permission(client.caller, _CHANGE)
+            return await handler(Visit(request, settings, client, await read_form(request) if method == "POST" else {}))
+        except ProblemError as rejection:
+            problem = rejection.problem
+        except Disconnected:
+            raise
+        except Exception:
+            logger.exception("request_met_bug")
+            problem = INTERNAL_ERROR
+        return _error_page(problem, organization, settings, is_shell=is_shell)
+
+    return Route(f"{ROOT}{path}", endpoint, methods=[method])
+
+
+async def load_settings(request: Request) -> PortalSettings:
+    """Return the settings of the organization in the path. Raise `ProblemError` (`not_found`) if there is none."""
+    settings = await load_portal(request.app.state.deps, request.path_params["organization"])
+    if settings is None:
+        raise not_found("portal")
+    return settings
+
+
+async def read_form(request: Request) -> dict[str, str]:
+    """Parse a URL-encoded body, and trim its values. Raise `ProblemError` if it is invalid."""
+    bodies: BodyReader = request.app.state.bodies
+    body = await bodies.read(request.scope[ErrorMiddleware.REQUEST_BODY])
+    try:
+        fields = parse_qsl(body.decode(), keep_blank_values=True, max_num_fields=_MAX_FIELDS, errors="strict")
+    except ValueError:
+        raise reject(ErrorCode.MALFORMED, "The form could not be parsed.") from None
+    return {name: value.replace("\r\n", "\n").strip() for name, value in fields}
+
+
+def _shell_page(request: Request, settings: PortalSettings) -> Response:
+    without = request.query_params.get("without", "").replace(",", " ").split()
+    if not set(without).issubset(_OPTIONAL_PARTS):
+        return shell("", settings, 400, f"The link's 'without' parameter can list only {', '.join(_OPTIONAL_PARTS)}.")
+    return shell(f"{PREFIX}/{request.path_params['organization']}", settings, without=without)
+
+
+def _error_page(problem: Problem, organization: str, settings: PortalSettings | None, *, is_shell: bool) -> Response:
+    status, message = problem.kind.status, wording.problem_message(problem)
+    if is_shell:
+        return shell("", settings, status, message)
+    return html("error.html", settings, status, base=f"{PREFIX}/{organization}", message=message)

@@ -1,0 +1,120 @@
+"""Describe notices and rejected requests to a reader who has never heard of Relay.
+
+The services write for operators: their messages name settings, dead letters and the journal. The portal therefore
+chooses its own text by error code. `relay.extras.ui.wording` describes states and delivery errors.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from typing import cast
+
+from relay.domain.egress.rejection import EgressRejectionReason
+from relay.extras.ui import credential_fields
+from relay.services.endpoints.warnings import UNORDERED
+from relay.transports.interface import TransportDriver
+from relay.transports.registry import CREDENTIALS
+from relay.web.problems import ErrorCode, Problem, ProblemError
+
+NOTICES = {
+    "added": "Endpoint added. Copy its signing secret to your server, then send a test event.",
+    "added_with_key": "Endpoint added. Copy its public key to your server, then send a test event.",
+    "destination_added": "Endpoint added. Send a test event to check its credentials.",
+    "transformation_saved": "Transformation saved. Deliveries that were already attempted keep their script.",
+    "transformation_removed": "Transformation removed. New deliveries send the original payload.",
+    "channels_saved": "Endpoint saved. The channels apply to new events.",
+    "saved": "Endpoint saved.",
+    "deleted": "Endpoint deleted.",
+    "paused": "Endpoint paused.",
+    "resumed": "The endpoint is active again.",
+    "key_rotated": "Key rotated. Copy the new public key to your server.",
+    "rotated": "Secret rotated. Add the new secret to your server.",
+}
+
+_PROBLEMS = {
+    ErrorCode.NOT_FOUND: "This page does not exist. The item may have been deleted.",
+    ErrorCode.CREDENTIAL_INVALID: "Your session has expired.",
+    ErrorCode.SCOPE_MISSING: "You have view-only access.",
+    ErrorCode.BAD_CURSOR: "This link is out of date. Start from the first page.",
+    ErrorCode.BAD_FILTER: "The search is not valid. Check the event type, text and date.",
+    ErrorCode.RATE_LIMITED: "You are doing that too often. Wait a minute and try again.",
+    ErrorCode.PAYLOAD_TOO_LARGE: "That is too much text. Shorten it and try again.",
+    ErrorCode.PRECONDITION_FAILED: "Someone else changed this endpoint at the same time. Try again.",
+    ErrorCode.LIMIT_REACHED: "Too many recoveries or resends are running. Wait for one to finish.",
+    ErrorCode.UPGRADE_IN_PROGRESS: "This change is not available during maintenance. Try again later.",
+    ErrorCode.NOT_REDRIVABLE: (
+        "This event cannot be resent. It is being sent right now, or its endpoint or content was deleted."
+    ),
+}
+
+_EXAMPLE_URL = "Enter a full URL, such as https://example.com/webhooks."
+_URL_PROBLEMS: Mapping[object, str] = {
+    EgressRejectionReason.MALFORMED: _EXAMPLE_URL,
+    EgressRejectionReason.HOST: _EXAMPLE_URL,
+    EgressRejectionReason.TOO_LONG: "This URL is too long.",
+    EgressRejectionReason.SCHEME: "The URL must start with https://.",
+    EgressRejectionReason.USERINFO: "Remove the user name and password. Use an Authorization header instead.",
+    EgressRejectionReason.CREDENTIAL: "This URL contains a chat service's token, and cannot be used here.",
+    EgressRejectionReason.FRAGMENT: "Remove the # and everything after it.",
+    EgressRejectionReason.PORT: "This port is not allowed. Use the standard HTTPS port.",
+}
+_PRIVATE_URL = "This address is not on the public internet. Use a public URL."
+
+_FIELD_PROBLEMS = {
+    "url": _EXAMPLE_URL,
+    "description": "Use a shorter description, without control characters.",
+    "event_types": "Enter up to 1,000 event types, such as invoice.paid, or patterns, such as invoice.*.",
+    "channels": "Enter up to 10 channels, separated by commas. Use letters, digits and the characters _ . : -",
+    "headers": "Write each header once, as Name: value. Host, Content-Type and the signature headers cannot be set.",
+    "since": "Choose a date and time in the past.",
+    "until": "Choose a time after the start.",
+}
+
+
+def warning_texts(warnings: Iterable[str]) -> list[str]:
+    """Reword the warning about `ordering`, which the portal's form does not offer."""
+    unordered = "Related events can reach this destination out of order. If order matters, contact support."
+    return [unordered if each == UNORDERED else each for each in warnings]
+
+
+def problem_message(problem: Problem) -> str:
+    if problem.code is ErrorCode.TRANSFORMATION_FORBIDDEN:
+        return problem.detail
+    if problem.code in _PROBLEMS:
+        return _PROBLEMS[problem.code]
+    if problem.kind.status >= 500:
+        return "Something went wrong on our side. Try again in a moment."
+    return "That did not work. Reload the page and try again."
+
+
+def form_errors(rejection: ProblemError, driver: TransportDriver | None = None) -> dict[str, str]:
+    """Return a message for each invalid field, and a general one under "". Re-raise a rejection of any other kind."""
+    problem = rejection.problem
+    if problem.code is ErrorCode.URL_REFUSED:
+        return _url_error(problem, driver)
+    if problem.code is not ErrorCode.INVALID:
+        raise rejection
+    errors = {}
+    for error in cast("list[dict[str, str]]", problem.extra["errors"]):
+        field, _, path = error["pointer"].removeprefix("/").partition("/")
+        if field == "filter":
+            # These messages are about the customer's own JSON.
+            errors[field] = f"At /{path}: {error['detail']}" if path else error["detail"]
+        elif field == "transport":
+            errors["url"] = f"This kind of destination is not available. {_EXAMPLE_URL}"
+        elif field in CREDENTIALS:
+            errors[f"{field}_{path}" if path else field] = error["detail"]
+        elif field == "headers" and driver and field not in driver.options:
+            errors[field] = f"{driver.label} does not support custom headers. Remove them."
+        elif field in _FIELD_PROBLEMS:
+            errors[field] = _FIELD_PROBLEMS[field]
+        else:
+            errors[""] = "These settings cannot be used here. Check them, or contact support."
+    return errors
+
+
+def _url_error(problem: Problem, driver: TransportDriver | None) -> dict[str, str]:
+    reason, name = problem.extra["reason"], credential_fields.refused_input(problem.detail)
+    if name is None and driver and not driver.is_webhook and reason in _URL_PROBLEMS:
+        return {"url": f"Enter the URL as {driver.url_format}."}
+    return {name or "url": _URL_PROBLEMS.get(reason, _PRIVATE_URL)}

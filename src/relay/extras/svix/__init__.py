@@ -1,0 +1,1 @@
+"""The Svix-compatible API, and the importer that copies a Svix account."""

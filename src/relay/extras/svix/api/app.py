@@ -1,0 +1,136 @@
+"""The ASGI application: routing, authentication, CORS and error responses.
+
+It uses plain ASGI, so that posting a message costs about as much as posting an event.
+"""
+
+from __future__ import annotations
+
+import logging
+from collections import defaultdict
+from collections.abc import Mapping
+
+from starlette.types import Receive, Scope, Send
+
+from relay.domain.telemetry.events import RejectReason, RequestRefused
+from relay.extras.svix.api import PREFIX, idempotency
+from relay.extras.svix.api.errors import SvixError, error, translate
+from relay.extras.svix.api.hosted import reject_hosted_only
+from relay.extras.svix.api.resources import ROUTES
+from relay.extras.svix.api.routing import Request, Route
+from relay.services.context import Client
+from relay.services.deps import ServiceDeps
+from relay.store.db.errors import StoreUnavailable
+from relay.web.anonymous import ACCOUNT, mark_authenticated
+from relay.web.auth import origin
+from relay.web.auth.authenticator import AUTHORIZATION, TENANT
+from relay.web.auth.caller import Caller, require_permission
+from relay.web.bodies import BodyReader, Disconnected, RequestBody, send_response
+from relay.web.outages import outage_problem
+from relay.web.problems import INTERNAL_ERROR, Problem, ProblemError
+from relay.web.responses import HttpResponse
+
+"""The paths of a product that only hosted Svix has. They are served so that the SDKs get a clear error."""
+
+logger = logging.getLogger(__name__)
+
+_AUTHENTICATION_HEADERS = (AUTHORIZATION, TENANT, *origin.HEADERS)
+_COMMON_HEADERS = ((b"access-control-allow-origin", b"*"), (b"cache-control", b"no-store"))
+"""Any site may call the API, because it does not use cookies. Some responses contain secrets."""
+_UNAUTHENTICATED = Caller("", "", "", frozenset())
+"""The caller of public operations. It has no scopes."""
+_NOT_AN_ORGANIZATION = (
+    "This API needs an organization's key. Create an organization with `relay admin tenants create`, then create a "
+    "key in it."
+)
+
+
+class SvixApi:
+    """An ASGI app that serves the paths below `PREFIX`, with request bodies of up to `max_body_bytes`."""
+
+    def __init__(self, deps: ServiceDeps, *, max_body_bytes: int) -> None:
+        self._deps = deps
+        self._reader = BodyReader(max_body_bytes)
+        self._routes: dict[tuple[str, int], list[Route]] = defaultdict(list)
+        for route in ROUTES:
+            self._routes[route.method, route.path.count("/")].append(route)
+
+    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        headers = dict(scope["headers"])
+        body = RequestBody(
+            receive,
+            content_length=headers.get(b"content-length"),
+            chunked=b"transfer-encoding" in headers,
+            account=scope.get(ACCOUNT),
+        )
+        try:
+            response = await self._handle(scope, headers, body)
+        except SvixError as failure:
+            response = failure.response
+        except ProblemError as failure:
+            response = self._problem_response(failure.problem)
+        except StoreUnavailable as failure:
+            response = self._problem_response(outage_problem(failure))
+        except Disconnected:
+            return
+        except Exception:
+            logger.exception("request_met_bug")
+            response = self._problem_response(INTERNAL_ERROR)
+        all_headers = (*response.headers, *_COMMON_HEADERS)
+        await send_response(HttpResponse(response.status, response.media_type, response.body, all_headers), body, send)
+
+    async def _handle(self, scope: Scope, headers: Mapping[bytes, bytes], body: RequestBody) -> HttpResponse:
+        method, path = scope["method"], scope["path"].removeprefix(PREFIX).rstrip("/")
+        if method == "OPTIONS":
+            return _preflight_response(headers)
+        route, parameters = self._match("GET" if method == "HEAD" else method, path)
+        caller = await self._authenticate(route, headers)
+        if caller is not _UNAUTHENTICATED:
+            mark_authenticated(scope)
+        request = Request(Client(self._deps, caller), parameters, headers, scope, body, self._reader)
+        if method == "POST" and not route.ingests and headers.get(idempotency.HEADER):
+            return await idempotency.run_once(route.handler, request)
+        return await route.handler(request)
+
+    def _match(self, method: str, path: str) -> tuple[Route, dict[str, str]]:
+        for route in self._routes.get((method, path.count("/")), ()):
+            if match := route.pattern.fullmatch(path):
+                return route, match.groupdict()
+        reject_hosted_only(path)
+        if allowed := ", ".join(sorted({route.method for route in ROUTES if route.pattern.fullmatch(path)})):
+            raise error(405, f"Allowed methods: {allowed}.", "method_not_allowed", ((b"allow", allowed.encode()),))
+        raise error(404, "No such path exists.")
+
+    async def _authenticate(self, route: Route, headers: Mapping[bytes, bytes]) -> Caller:
+        if route.permission is None:
+            return _UNAUTHENTICATED
+        authenticator = self._deps.authenticator
+        authenticate = authenticator.authenticate if route.ingests else authenticator.authenticate_fresh
+        relevant = {name: headers[name] for name in _AUTHENTICATION_HEADERS if name in headers}
+        caller = (await authenticate(None, relevant, _no_body)).caller
+        if route.ingests and not caller.is_organization:
+            # The tenant may have become an organization since the credentials were cached.
+            caller = (await authenticator.authenticate_fresh(None, relevant, _no_body)).caller
+        if not caller.is_organization and caller.portal is None:
+            raise error(403, _NOT_AN_ORGANIZATION)
+        require_permission(caller, route.permission)
+        return caller
+
+    def _problem_response(self, problem: Problem) -> HttpResponse:
+        if isinstance(problem.kind.counted_as, RejectReason):
+            self._deps.emit(RequestRefused(problem.kind.counted_as))
+        return translate(problem).response
+
+
+async def _no_body() -> bytes:
+    """Stand in for the body during authentication, which reads it only for a signed request."""
+    return b""
+
+
+def _preflight_response(headers: Mapping[bytes, bytes]) -> HttpResponse:
+    allowed = (
+        (b"access-control-allow-methods", b"*"),
+        # A wildcard would not cover the Authorization header.
+        (b"access-control-allow-headers", headers.get(b"access-control-request-headers", AUTHORIZATION)),
+        (b"access-control-max-age", b"600"),
+    )
+    return HttpResponse(200, b"text/plain", b"", allowed)

@@ -1,0 +1,338 @@
+"""An application's endpoints, and the organization's operational webhook endpoints.
+
+Both kinds share their handlers. A path without an application names an operational webhook endpoint.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager
+from typing import Annotated, Any
+
+from pydantic import AfterValidator, Field
+
+from relay.domain.delivery.headers import MAX_BYTES
+from relay.domain.egress.url import MAX_URL_CHARACTERS
+from relay.domain.endpoints.config import DEFAULT_TRANSPORT, Endpoint, EndpointConfig, EndpointState
+from relay.domain.events.operational import SVIX_PREFIX
+from relay.domain.events.routing import ALL
+from relay.domain.svix import ids
+from relay.extras.svix.api import responses
+from relay.extras.svix.api.errors import error, invalid
+from relay.extras.svix.api.models import (
+    Identifier,
+    Metadata,
+    ResourceBody,
+    Text,
+    ThrottleRate,
+    an_id,
+    not_an_id,
+    parse_changes,
+)
+from relay.extras.svix.api.paging import ListQuery
+from relay.extras.svix.api.routing import NO_CONTENT, Request, Router, respond
+from relay.extras.svix.rules import endpoints as rules
+from relay.extras.svix.rules import urls
+from relay.extras.svix.services import endpoints
+from relay.services.context import Client
+from relay.services.endpoints import service
+from relay.services.endpoints.models import MAX_PATTERNS, EndpointChange, EndpointNew
+from relay.services.endpoints.transformation_models import TransformationGiven
+from relay.services.fields import without_duplicates
+from relay.services.parsing import not_found, parse_body
+from relay.services.request_model import could_fit_in
+from relay.web.problems import ErrorCode, ProblemError
+from relay.web.responses import HttpResponse
+
+ENDPOINTS = "/app/{app}/endpoint"
+ENDPOINT = ENDPOINTS + "/{endpoint}"
+OPERATIONAL_ENDPOINTS = "/operational-webhook/endpoint"
+OPERATIONAL_ENDPOINT = OPERATIONAL_ENDPOINTS + "/{endpoint}"
+
+router = Router()
+
+_CHANGE_ATTEMPTS = 20
+
+_RESERVED_PREFIXES = ("svix-", "x-svix-", "x-amz-", "x-amzn-", "x-azure-", "x-fd-", "x-gfe", "x-goog-", "x-google")
+
+PULL_URL = "urn:relay:pull"
+"""Shown for a pull endpoint, which has no URL, because Svix's schema requires one."""
+
+
+def _check_header_name(name: str) -> str:
+    if name.lower().startswith(_RESERVED_PREFIXES):
+        raise ValueError(f"A header's name cannot start with {', '.join(_RESERVED_PREFIXES)}")
+    return name
+
+
+HeaderName = Annotated[str, AfterValidator(_check_header_name)]
+CustomHeaders = Annotated[dict[HeaderName, str], could_fit_in(MAX_BYTES)]
+_Names = Annotated[list[Identifier], Field(min_length=1, max_length=MAX_PATTERNS)]
+_Url = Annotated[str, Field(max_length=MAX_URL_CHARACTERS)]
+
+
+class EndpointPatch(ResourceBody):
+    """Changes to an endpoint."""
+
+    url: _Url = ""
+    uid: Annotated[Identifier, not_an_id(ids.ENDPOINT)] | None = None
+    description: Text = ""
+    disabled: bool = False
+    event_types: _Names | None = None
+    channels: Annotated[list[str], Field(min_length=1), AfterValidator(without_duplicates)] | None = None
+    metadata: Metadata = Field(default_factory=dict)
+    throttle_rate: ThrottleRate = None
+
+
+class EndpointUpdate(EndpointPatch):
+    """A whole endpoint, except for its secret and headers."""
+
+    url: _Url
+
+
+class EndpointIn(EndpointUpdate):
+    """A new endpoint.
+
+    Relay adds fields for imports. `importedId` keeps the id that the endpoint had in Svix, and lets it subscribe to
+    archived types. With `paused`, its deliveries are held until it is enabled. `importedScript` is its transformation.
+    """
+
+    secret: str | None = None
+    headers: CustomHeaders | None = None
+    imported_id: Annotated[str, an_id(ids.ENDPOINT)] | None = None
+    imported_script: TransformationGiven | None = None
+    paused: bool = False
+
+
+class _NativeNew(EndpointNew):
+    """Relay's options for a new endpoint, and the marker that only this API sets."""
+
+    keeps_url_literals = True
+    has_url_credentials: bool = False
+
+
+class _NativeChange(EndpointChange):
+    """Changes to Relay's options, and the marker that only this API sets."""
+
+    keeps_url_literals = True
+    has_url_credentials: bool = False
+
+
+@router.operation(f"GET {ENDPOINTS}", portal=True)
+@router.operation(f"GET {OPERATIONAL_ENDPOINTS}")
+@router.describe(responses.EndpointList, query=ListQuery)
+async def list_endpoints(request: Request) -> HttpResponse:
+    client = await _owner(request)
+    page = request.query(ListQuery).page(ids.ENDPOINT, ascending=False)
+    found = await endpoints.list_endpoints(client, start=page.start, ascending=page.ascending, limit=page.fetch_limit)
+    return respond(page.envelope([endpoint_out(endpoint) for endpoint in found]))
+
+
+@router.operation(f"POST {ENDPOINTS}", portal=True)
+@router.operation(f"POST {OPERATIONAL_ENDPOINTS}")
+@router.describe(responses.EndpointOut, 201, body=EndpointIn)
+async def create_endpoint(request: Request) -> HttpResponse:
+    client = await _owner(request)
+    return await _create(client, await request.json(EndpointIn))
+
+
+@router.operation(f"GET {ENDPOINT}", portal=True)
+@router.operation(f"GET {OPERATIONAL_ENDPOINT}")
+@router.describe(responses.EndpointOut)
+async def get_endpoint(request: Request) -> HttpResponse:
+    _, endpoint = await path_endpoint(request)
+    return respond(endpoint_out(endpoint))
+
+
+@router.operation(f"PUT {ENDPOINT}", portal=True)
+@router.operation(f"PUT {OPERATIONAL_ENDPOINT}")
+@router.describe(responses.EndpointOut, 200, 201, body=EndpointUpdate)
+async def put_endpoint(request: Request) -> HttpResponse:
+    client = await _owner(request)
+    endpoint = await endpoints.find_endpoint(client, request.path["endpoint"])
+    if endpoint is None:
+        return await _create(client, EndpointIn.model_construct(**(await request.json(EndpointUpdate)).given()))
+    body, shown = await request.body(), endpoint_out(endpoint)
+    given = parse_changes(EndpointUpdate, body, shown, replace=True)
+    keeps_channels = endpoint.config.channels and "channels" not in parse_changes(EndpointUpdate, body, shown)
+    if keeps_channels and (await service.get_endpoint_defaults(client)).get("channels"):
+        given.pop("channels", None)  # The caller may not know that a default has pinned the endpoint.
+    await _check_types(client, given.get("event_types"))
+    return await apply_change(client, endpoint, given)
+
+
+@router.operation(f"PATCH {ENDPOINT}", portal=True)
+@router.describe(responses.EndpointOut, body=EndpointPatch)
+async def patch_endpoint(request: Request) -> HttpResponse:
+    try:
+        client, endpoint = await path_endpoint(request)
+    except ProblemError:
+        await request.json(EndpointPatch)  # As in Svix, an invalid body is reported first.
+        raise
+    given = parse_changes(EndpointPatch, await request.body(), endpoint_out(endpoint))
+    await _check_types(client, given.get("event_types"))
+    return await apply_change(client, endpoint, given)
+
+
+@router.operation(f"DELETE {ENDPOINT}", portal=True)
+@router.operation(f"DELETE {OPERATIONAL_ENDPOINT}")
+@router.describe()
+async def delete_endpoint(request: Request) -> HttpResponse:
+    client, endpoint = await path_endpoint(request)
+    # A dispatcher moves the endpoint's pending deliveries to the dead-letter queue.
+    await service.remove_endpoint(client, endpoint.id)
+    return NO_CONTENT
+
+
+async def path_endpoint(request: Request) -> tuple[Client, Endpoint]:
+    """Return the endpoint that the path names, and a client that acts in its tenant."""
+    client = await _owner(request)
+    return client, await find_required(client, request.path["endpoint"])
+
+
+def endpoint_out(endpoint: Endpoint) -> dict[str, Any]:
+    config = endpoint.config
+    event_types, rate = rules.subscribed_types(config), rules.throttle_rate(config)
+    return {
+        "id": config.svix_id or ids.encode(ids.ENDPOINT, endpoint.id),
+        "uid": config.uid,
+        "url": urls.join_url(config) or PULL_URL,
+        "description": config.description or "",
+        "disabled": endpoint.state is not EndpointState.ACTIVE,
+        "eventTypes": event_types,
+        "channels": list(config.channels) or None,
+        "throttleRate": rate,
+        "metadata": config.metadata,
+        "createdAt": endpoint.created_at,
+        "updatedAt": endpoint.updated_at,
+        # The 1.x SDKs read these fields.
+        "filterTypes": event_types,
+        "rateLimit": rate,
+        "version": 1,
+    }
+
+
+async def read_new(client: Client, given: EndpointIn, type_prefix: str = "") -> EndpointNew:
+    """Convert a new endpoint to Relay's options, with Svix's retry schedule, timeout and disabling."""
+    options = {**rules.BEHAVIOR, "transport": DEFAULT_TRANSPORT, "secret": given.secret}
+    if given.imported_script is not None:
+        options["transformation"] = given.imported_script.model_dump(exclude_none=True)
+    url, basic = urls.split_url(given.url)
+    options |= {"url": url, **urls.header_options(rules.patch_headers({}, given.headers or {}), basic)}
+    if client.caller.portal is None:
+        options |= {
+            **rules.LIMITS,
+            "timeout_seconds": min(rules.TIMEOUT_SECONDS, client.deps.limits.max_timeout_seconds),
+        }
+    fields = dict(given)
+    if "channels" not in given.model_fields_set and given.imported_id is None:
+        del fields["channels"]  # The organization's default applies.
+    return parse_body(_NativeNew, options | await _options(client, fields, None, type_prefix))
+
+
+async def _owner(request: Request) -> Client:
+    return await request.application() if "app" in request.path else request.client
+
+
+async def find_required(client: Client, reference: str) -> Endpoint:
+    endpoint = await endpoints.find_endpoint(client, reference)
+    if endpoint is None:
+        raise not_found("endpoint")
+    return endpoint
+
+
+async def _create(client: Client, given: EndpointIn) -> HttpResponse:
+    if client.caller.portal is not None and (given.imported_id or given.paused):
+        raise error(403, "A portal token cannot import endpoints. Omit importedId and paused.")
+    if given.imported_id is None:
+        await _check_types(client, given.event_types)
+    state = EndpointState.DISABLED if given.disabled else EndpointState.PAUSED if given.paused else EndpointState.ACTIVE
+    with _conflicts():
+        new = await read_new(client, given, _type_prefix(client))
+        created = await endpoints.create_endpoint(client, new, state=state, svix_id=given.imported_id)
+    return respond(endpoint_out(created), 201)
+
+
+async def apply_change(client: Client, endpoint: Endpoint, given: Mapping[str, Any]) -> HttpResponse:
+    """Change an endpoint's fields and state, without looking up its event types in the catalog."""
+    with _conflicts():
+        options = await _options(client, given, endpoint.config, _type_prefix(client))
+        await change_options(client, endpoint, lambda current: options | _url_options(given.get("url"), current))
+    was_disabled = endpoint.state is not EndpointState.ACTIVE
+    if given.get("disabled", was_disabled) != was_disabled:
+        await (service.resume_endpoint if was_disabled else service.disable_endpoint)(client, endpoint.id)
+    return respond(endpoint_out(await find_required(client, ids.encode(ids.ENDPOINT, endpoint.id))))
+
+
+async def change_options(
+    client: Client, endpoint: Endpoint, decide: Callable[[EndpointConfig], Mapping[str, Any]]
+) -> None:
+    """Set the options that `decide` returns. Headers depend on the current ones, so a race makes it decide again."""
+    for _ in range(_CHANGE_ATTEMPTS):
+        change = parse_body(_NativeChange, decide(endpoint.config))
+        revisions = None if change.headers is None else frozenset({endpoint.revision})
+        try:
+            await service.change_endpoint(client, endpoint.id, change, revisions)
+        except ProblemError as failure:
+            if failure.problem.code is not ErrorCode.PRECONDITION_FAILED:
+                raise
+        else:
+            return
+        endpoint = await find_required(client, ids.encode(ids.ENDPOINT, endpoint.id))
+    raise error(409, "Other requests keep changing the endpoint. Try again.")
+
+
+def _url_options(text: str | None, current: EndpointConfig) -> dict[str, Any]:
+    """Convert a new URL. Sending back the one that was shown keeps its credentials, even if they were hidden."""
+    if text is None or text == (urls.join_url(current) or PULL_URL):
+        return {}
+    url, basic = urls.split_url(text)
+    if basic == urls.url_authorization(current):
+        return {"url": url}
+    return {"url": url, **urls.header_options(urls.custom_headers(current), basic)}
+
+
+async def _options(
+    client: Client, given: Mapping[str, Any], current: EndpointConfig | None, type_prefix: str
+) -> dict[str, Any]:
+    """Convert the given fields of an endpoint to those of Relay's API."""
+    options = {name: given[name] for name in ("uid", "metadata") if name in given}
+    if "description" in given:
+        options["description"] = given["description"] or None
+    if "channels" in given:
+        options["channels"] = given["channels"] or []
+    if "event_types" in given:
+        options["event_types"] = [type_prefix + name for name in given["event_types"] or [ALL]]
+    if "throttle_rate" in given and (current is None or given["throttle_rate"] != rules.throttle_rate(current)):
+        options |= await _rate_options(client, given["throttle_rate"])
+    return options
+
+
+def _type_prefix(client: Client) -> str:
+    return SVIX_PREFIX if client.caller.is_organization else ""
+
+
+async def _rate_options(client: Client, rate: int | None) -> dict[str, float]:
+    if client.caller.portal is None:
+        return dict.fromkeys(("rate_per_second", "burst"), rate or rules.UNTHROTTLED)
+    # A portal session cannot exceed its organization's defaults.
+    defaults, fallback = await service.get_endpoint_defaults(client), EndpointConfig("", "")
+    burst = defaults.get("burst", fallback.burst)
+    if rate is None:
+        return {"rate_per_second": defaults.get("rate_per_second", fallback.rate_per_second), "burst": burst}
+    return {"rate_per_second": rate, "burst": min(rate, burst)}
+
+
+async def _check_types(client: Client, event_types: list[str] | None) -> None:
+    if event_types and not client.caller.is_organization:
+        await endpoints.require_registered(client, event_types)
+    elif not set(event_types or ()) <= set(rules.OPERATIONAL_TYPES):
+        raise invalid(("body", "eventTypes"), f"Allowed types: {', '.join(rules.OPERATIONAL_TYPES)}")
+
+
+@contextmanager
+def _conflicts() -> Iterator[None]:
+    try:
+        yield
+    except service.UidTaken:
+        raise error(409, "Another endpoint already has this id or uid.") from None

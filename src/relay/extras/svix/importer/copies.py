@@ -1,0 +1,130 @@
+"""Read and write Relay's copies of one list in Svix, such as an application's endpoints.
+
+A dry run makes the same decisions as a real run. Both decide from the lists as they were first read, and both have
+Relay validate an item before they write it. Only `Copies._send` knows the difference.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from dataclasses import dataclass, field
+from urllib.parse import quote
+
+from relay.extras.svix.importer import fields
+from relay.extras.svix.importer.client import Json, Rejected, SvixClient
+from relay.extras.svix.importer.report import Kind
+
+
+@dataclass(frozen=True)
+class Options:
+    """The flags of `relay admin import svix`."""
+
+    dry_run: bool = False
+    overwrite: bool = False
+    only_source: bool = False
+
+
+@dataclass
+class Copies:
+    """The items at one path, by id or name: Svix's `originals`, Relay's `items`, and the imported ones' `records`."""
+
+    target: SvixClient
+    options: Options
+    kind: Kind
+    path: str
+    originals: dict[str, Json]
+    limit: int | None = None
+    items: dict[str, Json] = field(default_factory=dict)
+    records: dict[str, Json] = field(default_factory=dict)
+    created: set[str] = field(default_factory=set)
+    unedited: set[str] = field(default_factory=set)  # Changed in Relay, but in nothing that the import replaces.
+    _leftovers: Collection[str] = ()
+    _taken_uids: set[str] = field(default_factory=set)
+
+    def load(self, key: str = "id", **query: str) -> None:
+        self.items = self.target.by_key(key, self.path, **query)
+        records = self.target.by_key("id", f"/import{self.path}")
+        self.records = {each: record for each, record in records.items() if each in self.items}
+
+    def path_of(self, key: str) -> str:
+        return f"{self.path}/{quote(key, safe='')}"
+
+    def release_uids(self, own: Collection[str]) -> None:
+        """Clear the uids that Svix has moved from the source's `own` copies to other items.
+
+        This also applies to a copy that will be skipped, which would otherwise get the other item's messages.
+        """
+        owners = {original["uid"]: key for key, original in self.originals.items() if original.get("uid")}
+        for key, copy in self.items.items():
+            if owners.get(copy.get("uid"), key) == key:
+                continue
+            if key in own:
+                self.write(key, "PATCH", self.path_of(key), {"uid": None})
+            else:
+                self._taken_uids.add(copy["uid"])
+
+    def mark_leftovers(self, keys: Collection[str]) -> None:
+        """Record which endpoints were deleted in Svix. While disabled, they do not count toward the limit."""
+        self._leftovers = keys
+        for key in self.records:
+            self.record(key, {"leftover": key in keys or None})
+
+    def check(self, wanted: Json) -> Json:
+        """Raise `Rejected` if Relay would not store the item. Return its normalized fields."""
+        if wanted.get("uid") in self._taken_uids:
+            raise Rejected(
+                f"Another item in Relay has the uid {wanted['uid']}, and is not known to come from this source. "
+                "Delete that item, or change its uid."
+            )
+        return self.target.call("POST", f"/import/check/{self.kind}", wanted)
+
+    def is_protected(self, key: str) -> bool:
+        """Return whether the copy has edits that the import must keep."""
+        return not self.options.overwrite and key not in self.unedited and self._has_edits(key)
+
+    def mark_in_sync(self, key: str) -> None:
+        """Stop protecting the edits of a copy that matches its original, so that it follows later changes."""
+        if key in self.records and self._has_edits(key):
+            self._send("PUT", f"/import{self.path_of(key)}", {}, own=True)
+
+    def require_unprotected(self, key: str, changed: Collection[str]) -> None:
+        if changed and self.is_protected(key):
+            raise Rejected(
+                f"Relay's copy was edited and differs in: {', '.join(changed)}. Use --overwrite to replace it."
+            )
+
+    def create(self, key: str, wanted: Json) -> None:
+        if self.limit is not None and len(self.items) + len(self.created) - len(self._leftovers) >= self.limit:
+            raise Rejected(f"Relay allows at most {self.limit:,} items at {self.path}. Remove one first.")
+        body = wanted if self.kind == "event_types" else {**wanted, "importedId": key}
+        self.check(body)
+        self._send("POST", self.path, body)
+        self.created.add(key)
+        self.records[key] = {}
+
+    def write(self, key: str, method: str, path: str, body: Json) -> None:
+        """Change a copy. Unless it has edits to keep, the same request records the result as the import's own."""
+        self._send(method, f"/import{path}", body, own=key in self.records and not self.is_protected(key))
+
+    def stop(self, key: str, *, disable: bool) -> None:
+        """Pause or disable an endpoint."""
+        self.write(key, "POST", f"{self.path_of(key)}/stop", {"disable": disable})
+
+    def finish(self, key: str, **facts: object) -> None:
+        """Record these facts about a copy, and give it the original's creation time."""
+        created_at = self.originals.get(key, {}).get("createdAt")
+        if key in self.created or fields.is_later(self.items.get(key, {}).get("createdAt"), created_at):
+            facts["createdAt"] = created_at
+        self.record(key, facts)
+
+    def record(self, key: str, facts: Json) -> None:
+        if key in self.records and (changed := fields.differences(facts, self.records[key])):
+            self._send("PUT", f"/import{self.path_of(key)}", changed)
+            self.records[key] |= changed
+
+    def _has_edits(self, key: str) -> bool:
+        return fields.has_edits(self.items[key], self.records.get(key, {}), self.originals.get(key, {}))
+
+    def _send(self, method: str, path: str, body: Json, **query: bool) -> None:
+        if not self.options.dry_run:
+            self.target.call(method, path, body, **query)

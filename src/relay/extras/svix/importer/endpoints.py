@@ -1,0 +1,267 @@
+"""Copy one endpoint.
+
+A gap is something that cannot be copied: a hidden header, a private key, or a script or value that Relay rejects. Each
+new gap pauses the endpoint, and an import enables it only when none is left. A user who enables it earlier accepts its
+current gaps. Filling a gap is not an edit.
+A hidden header that was set for another origin is a gap until a user enables the endpoint.
+
+One request creates an endpoint with its secret, headers, script and state, so an interruption leaves no partial one.
+"""
+
+from __future__ import annotations
+
+import secrets
+
+from relay.domain.endpoints.ed25519 import PUBLIC_PREFIX, SEED_BYTES, PrivateKey
+from relay.extras.svix.importer import fields
+from relay.extras.svix.importer.client import Forbidden, Json, Rejected, SvixClient
+from relay.extras.svix.importer.copies import Copies
+from relay.extras.svix.importer.rejected_values import PLACEHOLDER_URL, RejectedValues
+from relay.extras.svix.importer.report import Item
+from relay.extras.svix.rules.endpoints import digest, patch_headers
+
+_NO_PRIVATE_KEY = "Svix hides its private signing key. Rotate its secret to that whsk_ key, then enable the endpoint."
+_TRANSFORMED = "Its transformation was not copied. Set a script, then enable the endpoint."
+_UNREADABLE = "Svix denied access to its transformation. Check that it has none, then enable the endpoint."
+_TRANSFORMATION_PREFIX = "code-"
+_OTHER_KEY = "Relay signs with a different key than Svix. Check that the receiver has Relay's."
+_MOVED = "Its URL has a new origin. Set its hidden headers for that origin, then enable the endpoint."
+_MOVED_GAP = "origin"
+_OUTDATED = "Relay's copy is stopped, because its URL, filters, secret or headers no longer match Svix's."
+
+
+def _script_fields(shown: Json) -> Json:
+    if not shown.get("code"):
+        return {"code": None}
+    return {"code": shown["code"], "enabled": bool(shown.get("enabled")), "variables": shown.get("variables") or {}}
+
+
+def _script_gap(script: Json) -> dict[str, str]:
+    return {_TRANSFORMATION_PREFIX + digest(script["code"]): _TRANSFORMED} if script.get("enabled") else {}
+
+
+class EndpointImport:
+    """The import of one endpoint. `run` fills in `item` and `warnings`."""
+
+    def __init__(self, source: SvixClient, copies: Copies, item: Item) -> None:
+        self.item = item
+        self.warnings: list[str] = []
+        self._source = source
+        self._copies = copies
+        self._path = copies.path_of(item.id)
+        self._original = copies.originals[item.id]
+        self._wanted = fields.endpoint_fields(self._original)
+        self._copy = copies.items.get(item.id, {})
+        self._record = copies.records.get(item.id, {})
+        self._state = self._record.get("state")
+        self._known_gaps = set(self._record.get("gaps") or ())
+        self._gaps: dict[str, str] = {}
+        self._script: Json = {}  # The transformation to write, if any.
+        self._original_script: Json = {}
+        self._rejected = RejectedValues(copies, self._copy, self._known_gaps)
+        self._fingerprints: Json = {}  # Of the original. They are recorded once it is copied.
+        self._has_other_credentials = False
+
+    def run(self) -> None:
+        item = self.item
+        try:
+            if self._copy:
+                self._update()
+            else:
+                self._create()
+        except Rejected as rejection:
+            is_stopped = bool(self._copy) and self._stop_if_outdated()
+            if self._copy and (gap := _script_gap(self._script)):
+                self._gaps |= gap
+                if gap.keys() - self._known_gaps:
+                    self._stop()
+            item.skip(rejection)
+            if is_stopped:
+                item.reasons.append(_OUTDATED)
+            gaps, copied = {*self._known_gaps, *self._gaps}, {}
+        else:
+            gaps, copied = set(self._gaps), {"version": self._original.get("updatedAt"), **self._fingerprints}
+        for explanation in self._gaps.values():
+            if explanation == _NO_PRIVATE_KEY and self._state == "active":
+                self.warnings.append(_OTHER_KEY)
+            else:
+                item.reasons.append(explanation)
+        item.paused = self._state == "paused"
+        self._copies.finish(item.id, gaps=sorted(gaps) or None, **copied)
+
+    def _create(self) -> None:
+        key, headers = self._read_original()
+        self._find_gaps(key, headers["sensitive"])
+        self._take_fingerprints(key, headers)
+        paused = bool(self._gaps) and not self._wanted["disabled"]
+        whole = self._whole(key, headers)
+        if self._script.get("code"):
+            whole["importedScript"] = self._script
+        if key.startswith(PUBLIC_PREFIX):
+            # A rotation keeps the kind of key, so the placeholder for an Ed25519 key is one too.
+            whole["secret"] = PrivateKey(secrets.token_bytes(SEED_BYTES)).secret().expose()
+        self._copies.create(self.item.id, {**whole, "paused": paused})
+        self.item.outcome, self._state = "created", "paused" if paused else None
+
+    def _update(self) -> None:
+        copies, path = self._copies, self._path
+        key, headers = self._read_original()
+        copied = fields.without_headers(copies.target.call("GET", f"{path}/headers"), self._rejected.headers)
+        compared = copies.target.call("POST", f"{path}/secret/compare", {"key": key, "headers": headers["headers"]})
+        missing = fields.missing_headers(headers, copied)
+        if hidden := sorted(set(headers["sensitive"]) - set(missing)):
+            self.warnings.append(f"Svix hides the value of {', '.join(hidden)}. Check that Relay's is still current.")
+        self._find_gaps(None if compared["matches"] else key, missing)
+        self._take_fingerprints(key, headers)
+        if hidden and _MOVED_GAP in self._known_gaps and self._state != "active":
+            self._gaps[_MOVED_GAP] = _MOVED
+        if self._gaps.keys() - self._known_gaps:
+            self._stop()
+
+        whole = self._whole(key, headers)
+        credentials = {"transformation": ("PATCH", f"{path}/transformation", self._script)} if self._script else {}
+        if whole["secret"] and not compared["matches"]:
+            credentials["secret"] = ("POST", f"{path}/secret/rotate", {"key": key})
+        if header_changes := fields.header_changes(headers, copied, compared["differentHeaders"]):
+            credentials["headers"] = ("PATCH", f"{path}/headers", {"headers": header_changes})
+        changed = fields.differences(self._wanted, fields.endpoint_fields(self._copy))
+        if not self._wanted["disabled"] and self._is_paused_for_gap():
+            changed.pop("disabled", None)  # A pause for a gap is not a user's edit.
+        self._has_other_credentials = bool(credentials.keys() & {"secret", "headers"})
+        if credentials or changed:
+            key_digest = compared.get("keyDigest", "") if "secret" in credentials else digest(key)
+            self._release_if_as_imported(key_digest, copied if "headers" in credentials else headers, changed)
+            copies.require_unprotected(self.item.id, [*credentials, *changed])
+            copies.check(whole)
+        if hidden and fields.origin(self._wanted["url"]) != fields.origin(self._copy["url"]):
+            self._pause_for_move()
+        self._apply(list(credentials.values()), changed)
+        if self._state == "active" and not self._gaps:
+            copies.mark_in_sync(self.item.id)
+
+    def _take_fingerprints(self, key: str, headers: Json) -> None:
+        key_digest = digest(key)
+        self._fingerprints = {
+            "credentials": fields.fingerprint(key_digest, headers),
+            "fingerprint": fields.fingerprint(key_digest, headers, self._copyable(self._wanted), self._original_script),
+        }
+
+    def _copyable(self, values: Json) -> Json:
+        return {name: values[name] for name in self._wanted.keys() - self._rejected.fields}
+
+    def _release_if_as_imported(self, key_digest: str, headers: Json, changed: Json) -> None:
+        """Stop protecting a copy if everything that this import would replace is what the last one copied."""
+        is_state_edited = "disabled" in changed and not (changed["disabled"] and self._has_changed_in_svix())
+        if is_state_edited or self._record.get("pausedByUser") or not self._copies.is_protected(self.item.id):
+            return
+        current = self._copyable(fields.endpoint_fields(self._copy))
+        if current.get("url") == PLACEHOLDER_URL:
+            del current["url"]
+        script = self._copied_script() if self._script else self._original_script
+        found = fields.fingerprint(key_digest, headers, current, script)
+        if found == self._record.get("fingerprint"):
+            self._copies.unedited.add(self.item.id)
+
+    def _is_paused_for_gap(self) -> bool:
+        return self._state == "paused" and bool(self._gaps or (self._known_gaps and not self._record["pausedByUser"]))
+
+    def _pause_for_move(self) -> None:
+        """Record the gap before the URL changes, because a resumed import could no longer find it."""
+        self._stop()
+        self._gaps[_MOVED_GAP] = _MOVED
+        self._copies.record(self.item.id, {"gaps": sorted({*self._known_gaps, *self._gaps})})
+
+    def _apply(self, writes: list[tuple[str, str, Json]], changed: Json) -> None:
+        """Write the credentials, then the changed fields and the state."""
+        enable = not self._wanted["disabled"] and (not self._gaps or self._state == "active")
+        if self._wanted["disabled"] and (self._state != "disabled" or self._has_changed_in_svix()):
+            self._stop(disable=True)  # If Relay disabled it first, this keeps a recovery from enabling it.
+        elif writes and "url" in changed:
+            self._stop()  # The new credentials must not reach the old URL.
+        changed = {name: value for name, value in changed.items() if name != "disabled"}
+        if enable and self._state != "active":
+            changed = {**changed, "disabled": False}
+        for write in [*writes, ("PATCH", self._path, changed)] if changed else writes:
+            self._copies.write(self.item.id, *write)
+            self.item.outcome = "updated"
+        if enable:
+            self._state = "active"
+        elif self._state == "disabled" and not self._wanted["disabled"]:
+            self._copies.write(self.item.id, "POST", f"{self._path}/stop", {"reopen": True})
+            self.item.outcome, self._state = "updated", "paused"
+
+    def _read_original(self) -> tuple[str, Json]:
+        """Return the key and the headers. Normalize the URL, and leave out the values that Relay rejects."""
+        key = self._source.call("GET", f"{self._path}/secret")["key"]
+        headers = self._source.call("GET", f"{self._path}/headers")
+        headers = {**headers, "headers": patch_headers({}, headers["headers"])}
+        self._wanted["url"] = fields.effective_url(self._wanted["url"], headers)
+        self._rejected.remove_from(self._wanted, None if key.startswith(PUBLIC_PREFIX) else key, headers["headers"])
+        self._gaps |= self._rejected.gaps
+        return key, fields.without_headers(headers, self._rejected.headers)
+
+    def _whole(self, key: str, headers: Json) -> Json:
+        secret = None if key.startswith(PUBLIC_PREFIX) or "secret" in self._rejected.fields else key
+        return {**self._wanted, "secret": secret, "headers": headers["headers"]}
+
+    def _find_gaps(self, missing_key: str | None, missing_headers: list[str]) -> None:
+        """Store the explanation of each gap under a hash of what is missing."""
+        gaps = {
+            name.lower(): f"Svix hides the value of {name}. Set it, then enable the endpoint."
+            for name in sorted(missing_headers)
+        }
+        if missing_key and missing_key.startswith(PUBLIC_PREFIX):
+            gaps[missing_key] = _NO_PRIVATE_KEY
+        transformed = self._transformation_gaps()
+        self._gaps |= {digest(missing): explanation for missing, explanation in gaps.items()} | transformed
+
+    def _transformation_gaps(self) -> dict[str, str]:
+        """Find the script to copy, or return its gap. If Svix denies access, assume that there is one."""
+        try:
+            transformation = self._source.find(f"{self._path}/transformation")
+        except Forbidden:
+            known = [gap for gap in self._known_gaps if gap.startswith(_TRANSFORMATION_PREFIX)]
+            return dict.fromkeys(known or [f"{_TRANSFORMATION_PREFIX}unknown"], _UNREADABLE)
+        if not transformation:  # The open-source server has no such route.
+            return {}
+        script = _script_fields(transformation)
+        self._original_script = script if script["code"] else {}
+        if self._copy and self._original_script == self._copied_script():
+            return {}
+        if script["code"] and (reason := self._rejected.why_rejected({"importedScript": script})):
+            self.warnings.append(f"Relay cannot run its transformation. {reason}")
+            if script["enabled"]:
+                return _script_gap(script)
+            if not self._copy or not self._copies.target.call("GET", f"{self._path}/transformation")["enabled"]:
+                return {}
+            script = {"enabled": False}
+        self._script = script
+        return {}
+
+    def _copied_script(self) -> Json:
+        script = _script_fields(self._copies.target.call("GET", f"{self._path}/transformation"))
+        return script if script["code"] else {}
+
+    def _has_changed_in_svix(self) -> bool:
+        version = self._record.get("version") or self._record.get("writtenAt")
+        return fields.is_later(self._original.get("updatedAt"), version)
+
+    def _stop_if_outdated(self) -> bool:
+        """Stop a skipped copy that sends requests that Svix would not send, unless only a user's edit causes that."""
+        may_be_outdated = not self._copies.is_protected(self.item.id) or self._has_changed_in_svix()
+        recorded = self._record.get("credentials")
+        has_old_credentials = self._has_other_credentials and (
+            recorded != self._fingerprints["credentials"] if recorded else may_be_outdated
+        )
+        is_narrowed = fields.is_narrower(self._wanted, fields.endpoint_fields(self._copy))
+        is_misdirected = self._wanted["disabled"] or is_narrowed or self._wanted["url"] != self._copy["url"]
+        if not (has_old_credentials or (may_be_outdated and is_misdirected)):
+            return False
+        self._stop(disable=self._wanted["disabled"])
+        return True
+
+    def _stop(self, *, disable: bool = False) -> None:
+        self._copies.stop(self.item.id, disable=disable)
+        state = "disabled" if disable or self._state == "disabled" else "paused"
+        if state != self._state:
+            self.item.outcome, self._state = "updated", state

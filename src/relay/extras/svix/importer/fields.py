@@ -1,0 +1,116 @@
+"""The fields that an import copies, in a form in which the copies on both servers can be compared."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Collection
+from datetime import datetime
+from urllib.parse import urlsplit
+
+from relay.extras.svix.importer.client import Json
+from relay.extras.svix.rules.endpoints import digest
+from relay.extras.svix.rules.urls import split_url
+
+
+def event_type_fields(item: Json) -> Json:
+    flags = item.get("featureFlags") or ([item["featureFlag"]] if item.get("featureFlag") else None)
+    return {
+        "name": item["name"],
+        "description": item.get("description") or "",
+        "archived": bool(item.get("archived")),
+        "deprecated": bool(item.get("deprecated")),
+        "schemas": item.get("schemas"),
+        "featureFlags": _as_set(flags),
+        "groupName": item.get("groupName"),
+    }
+
+
+def application_fields(item: Json) -> Json:
+    return {"name": item["name"], **_common_fields(item)}
+
+
+def endpoint_fields(item: Json) -> Json:
+    return {
+        "url": item["url"],
+        "description": item.get("description") or "",
+        "disabled": bool(item.get("disabled")),
+        "eventTypes": _as_set(item.get("eventTypes") or item.get("filterTypes")),
+        "channels": _as_set(item.get("channels")),
+        **_common_fields(item),
+    }
+
+
+def differences(wanted: Json, current: Json) -> Json:
+    return {name: value for name, value in wanted.items() if current.get(name) != value}
+
+
+def effective_url(url: str, headers: Json) -> str:
+    """Return the URL without its user and password if a custom header replaces them."""
+    return split_url(url)[0] if "authorization" in _header_names(headers) else url
+
+
+def missing_headers(original: Json, copy: Json) -> list[str]:
+    """Return the names of the original's hidden headers that the copy lacks."""
+    present = _header_names(copy)
+    return sorted(name for name in original["sensitive"] if name.lower() not in present)
+
+
+def without_headers(headers: Json, names: Collection[str]) -> Json:
+    """Leave out the shown headers that have these lowercase names."""
+    return {
+        **headers,
+        "headers": {name: each for name, each in headers["headers"].items() if name.lower() not in names},
+    }
+
+
+def header_changes(original: Json, copy: Json, different: list[str]) -> Json:
+    """Return the headers to set on the copy, with None for those to remove. Hidden values stay as they are."""
+    wanted = _header_names(original)
+    removed = [name for name in (*copy["headers"], *copy["sensitive"]) if name.lower() not in wanted]
+    return dict.fromkeys(removed) | {name: original["headers"][name] for name in different}
+
+
+def origin(url: str) -> tuple[str, str | None, int | None]:
+    """Return the scheme, hostname and port of a normalized URL."""
+    parts = urlsplit(url)
+    return parts.scheme, parts.hostname, parts.port
+
+
+def is_narrower(wanted: Json, current: Json) -> bool:
+    """Return whether `wanted` excludes an event type or a channel that `current` receives. None stands for all."""
+    return any(
+        wanted.get(name) and (not current[name] or set(current[name]) - set(wanted[name]))
+        for name in ("eventTypes", "channels")
+    )
+
+
+def has_edits(copy: Json, record: Json, original: Json) -> bool:
+    """Return whether a user paused the copy, or it is newer than the last import's write (or else the original)."""
+    since = record.get("writtenAt") or original.get("updatedAt")
+    return record.get("pausedByUser") or not since or is_later(copy["updatedAt"], since)
+
+
+def is_later(first: str | None, second: str | None) -> bool:
+    """Return whether both timestamps are known and the first is later."""
+    return bool(first and second and datetime.fromisoformat(first) > datetime.fromisoformat(second))
+
+
+def fingerprint(key_digest: str, headers: Json, endpoint: Json | None = None, script: Json | None = None) -> str:
+    """Hash an endpoint's parts, except its state. The key is always among them, so no password can be guessed."""
+    shown = {name.lower(): value for name, value in headers["headers"].items()}
+    stateless = {**(endpoint or {}), "disabled": None}
+    return digest(json.dumps([key_digest, shown, sorted(_header_names(headers)), stateless, script], sort_keys=True))
+
+
+def _common_fields(item: Json) -> Json:
+    rate = item.get("throttleRate") or item.get("rateLimit") or None
+    return {"uid": item.get("uid"), "metadata": item.get("metadata") or {}, "throttleRate": rate}
+
+
+def _header_names(headers: Json) -> set[str]:
+    return {name.lower() for name in (*headers["headers"], *headers["sensitive"])}
+
+
+def _as_set(names: list[str] | None) -> list[str] | None:
+    """Sort a list, because Svix returns sets in any order."""
+    return sorted(names) if names else None

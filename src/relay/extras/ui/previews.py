@@ -1,0 +1,112 @@
+"""Summarize the payloads in a list, each on one line, by the fields that tell the events apart.
+
+Only the start of a payload is read, so JSON may end anywhere. Numbers are shown as they were written.
+A field keeps the punctuation of JSON or of a form, so that a search finds it.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections import defaultdict
+from collections.abc import Mapping
+from itertools import pairwise
+from typing import TypeVar
+from urllib.parse import parse_qsl
+
+from relay.extras.ui.payloads import decode, escape_controls
+
+K = TypeVar("K")
+
+PREVIEW_BYTES = 2048
+MAX_CHARACTERS = 200
+
+_MAX_FIELDS = 4
+_MAX_VALUE = 48
+_MAX_DEPTH = 12
+
+_TOKEN = re.compile(r'"(?:[^"\\]|\\.)*"?|[\[\]{},:]|[^\s\[\]{},:"]+')
+_FORM = re.compile(r"[\w.%\[\]-]+=[^\s=]\S*")
+_IDENTIFYING = re.compile(
+    r"(?:^|_)(?:id|number|email|name|title|ref|reference|amount|total)$|[a-z]Id$|^(?:From|To|Body)$"
+)
+_BOOKKEEPING = re.compile(r"(?:^|_)(?:type|object|version|timestamp|created|updated|at|url|node_id)$")
+_EMPTY = ('""', "null", "true", "false")
+
+_Path = tuple[str, ...]
+
+
+def previews(starts: Mapping[K, bytes]) -> dict[K, str]:
+    """Return a line for the start of each payload. It is empty for binary data."""
+    texts = {key: (decode(start, is_whole=False) or "").removeprefix("\ufeff").strip() for key, start in starts.items()}
+    fields = {key: _fields(text) for key, text in texts.items()}
+    seen: dict[_Path, list[str]] = defaultdict(list)
+    for each in fields.values():
+        for path, value in each.items():
+            seen[path].append(value)
+    shared = {path for path, values in seen.items() if len(values) > 1 and len(set(values)) == 1}
+    lines = {key: _summary(fields[key], shared, is_json=_is_json(text)) or text for key, text in texts.items()}
+    return {key: one_line(_cut(line, MAX_CHARACTERS)) for key, line in lines.items()}
+
+
+def one_line(text: str) -> str:
+    return escape_controls(re.sub(r"\s+", " ", text))
+
+
+def _summary(fields: Mapping[_Path, str], shared: set[_Path], *, is_json: bool) -> str:
+    # The fields beside `data` are an envelope's, as in Stripe's events and CloudEvents.
+    data = {path: value for path, value in fields.items() if path[0] == "data"} or fields
+
+    def rank(path: _Path) -> tuple[bool, ...]:
+        is_minor = data[path] in _EMPTY or _BOOKKEEPING.search(path[-1]) is not None
+        return is_minor, path in shared, _IDENTIFYING.search(path[-1]) is None
+
+    return " · ".join(
+        _label(path, is_json=is_json) + _cut(data[path], _MAX_VALUE) for path in sorted(data, key=rank)[:_MAX_FIELDS]
+    )
+
+
+def _label(path: _Path, *, is_json: bool) -> str:
+    parents = [each for each in path[-2:-1] if each not in ("data", "object")]
+    return " → ".join([*parents, f'"{path[-1]}": ' if is_json else f"{path[-1]}="])
+
+
+def _cut(text: str, length: int) -> str:
+    return text if len(text) <= length else f"{text[: length - 1]}…"
+
+
+def _is_json(text: str) -> bool:
+    return text.startswith(("{", "["))
+
+
+def _fields(text: str) -> dict[_Path, str]:
+    if _is_json(text):
+        return _json_fields(text)
+    return {(name,): value for name, value in parse_qsl(text)} if _FORM.fullmatch(text) else {}
+
+
+def _json_fields(text: str) -> dict[_Path, str]:
+    """Return the first value of each field. The last token is left out, because it may be cut short."""
+    fields: dict[_Path, str] = {}
+    names: list[str] = []
+    for token, following in pairwise(_TOKEN.findall(text)):
+        if token in ("{", "["):
+            names.append("")
+        elif not 0 < len(names) <= _MAX_DEPTH:
+            break
+        elif token in ("}", "]"):
+            names.pop()
+        elif following == ":":
+            names[-1] = _unquote(token)
+        elif token not in (",", ":") and any(names):
+            fields.setdefault(tuple(filter(None, names)), f'"{_unquote(token)}"' if token[0] == '"' else token)
+    return fields
+
+
+def _unquote(token: str) -> str:
+    if not token.startswith('"') or "\\" not in token:
+        return token.strip('"')
+    try:
+        return str(json.loads(token))
+    except ValueError:  # An invalid escape is shown as it was written.
+        return token[1:-1]

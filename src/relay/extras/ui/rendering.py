@@ -1,0 +1,115 @@
+"""Render templates so that every value stays text: HTML is escaped, and bidirectional controls are made visible."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Mapping
+from datetime import UTC, datetime
+from typing import Any
+
+from jinja2 import BaseLoader, ChoiceLoader, Environment, PackageLoader, StrictUndefined
+from pydantic import BaseModel
+
+from relay.domain.events.operational import NOTICE_TYPE
+from relay.domain.events.routing import SEPARATORS
+from relay.extras.ui import payloads, wording
+from relay.extras.ui.bidi import reveal_bidi_controls
+from relay.extras.ui.highlighting import highlight_json
+from relay.extras.ui.own_format import format_facts
+from relay.extras.ui.previews import one_line
+from relay.store.endpoints.health import MAX_COUNTED
+from relay.web.assets import Assets
+from relay.wording.signals import format_count
+
+_SHORT_ID_LENGTH = 20
+_TYPE_PREFIX = re.compile(f"[^{SEPARATORS}]+[{SEPARATORS}]")
+
+
+class Renderer:
+    """An application's templates, together with the shared ones in `relay/extras/ui/templates`.
+
+    Templates can call `asset(name)` for a static file's URL, and can use `wording` and each of `constants` by its name.
+    """
+
+    def __init__(self, assets: Assets, *loaders: BaseLoader, **constants: object) -> None:
+        self._environment = Environment(
+            loader=ChoiceLoader([*loaders, PackageLoader("relay.extras.ui")]),
+            autoescape=True,
+            undefined=StrictUndefined,
+            trim_blocks=True,
+            lstrip_blocks=True,
+            auto_reload=False,
+        )
+        self._environment.globals |= {
+            "asset": assets.url,
+            "wording": wording,
+            "format_facts": format_facts,
+            **constants,
+        }
+        self._environment.filters |= {
+            "timestamp": instant,
+            "thousands": format_count,
+            "capped": format_capped,
+            "shorten": shorten,
+            "picker_value": picker_value,
+            "by_prefix": by_prefix,
+            "highlight_json": highlight_json,
+            "one_line": one_line,
+            "payload_view": payloads.shown,
+        }
+
+    def render(self, template: str, view: Mapping[str, Any]) -> str:
+        """Render a template. Raise `jinja2.UndefinedError` if it uses a missing value."""
+        return reveal_bidi_controls(self._environment.get_template(template).render(view))
+
+    def render_macro(self, template: str, macro: str, *args: object) -> str:
+        return reveal_bidi_controls(str(getattr(self._environment.get_template(template).module, macro)(*args)))
+
+
+def instant(text: str | None) -> str:
+    """Format an RFC 3339 timestamp in UTC, to the millisecond."""
+    if text is None:
+        return "\N{EN DASH}"
+    at = datetime.fromisoformat(text).astimezone(UTC)
+    return f"{at:%Y-%m-%d %H:%M:%S}.{at.microsecond // 1000:03d}"
+
+
+def format_capped(number: int) -> str:
+    """Format a count from an endpoint's health, which stops at a limit."""
+    return f"{format_count(MAX_COUNTED)} or more" if number >= MAX_COUNTED else format_count(number)
+
+
+def shorten(identifier: str) -> str:
+    """Drop the middle of a long id. Ids start with a timestamp, so their end tells them apart."""
+    if len(identifier) <= _SHORT_ID_LENGTH:
+        return identifier
+    return f"{identifier[:8]}\N{HORIZONTAL ELLIPSIS}{identifier[-6:]}"
+
+
+def picker_value(text: str) -> str | None:
+    """Convert a time to the UTC value of a `datetime-local` input. Return None if the text is not a time."""
+    if not text:
+        return ""
+    try:
+        at = datetime.fromisoformat(text)
+        at = at.astimezone(UTC).replace(tzinfo=None) if at.tzinfo else at
+    except (ValueError, OverflowError):
+        return None
+    return at.isoformat(timespec="milliseconds" if at.microsecond else "seconds" if at.second else "minutes")
+
+
+def by_prefix(catalog: Iterable[tuple[str, str]], shared: str = "") -> list[tuple[str, list[tuple[str, str]]]]:
+    """Group event types and their descriptions by a prefix such as `invoice.`. Types without one come first.
+
+    `shared` starts every type, such as `stripe.`, and is not a group by itself.
+    """
+    groups: dict[str, list[tuple[str, str]]] = {}
+    for name, description in catalog:
+        prefix = None if name == NOTICE_TYPE else _TYPE_PREFIX.match(name, len(shared))  # No wildcard matches it.
+        groups.setdefault(name[: prefix.end()] if prefix else "", []).append((name, description))
+    return sorted(groups.items())
+
+
+def as_json(model: BaseModel) -> dict[str, Any]:
+    """Convert a model to the JSON object that the API would return."""
+    return model.model_dump(mode="json", by_alias=True)

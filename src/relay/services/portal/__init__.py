@@ -1,1 +1,0 @@
-"""Portal sessions and the settings of an organization's portal."""

@@ -1,0 +1,193 @@
+"""The overview, `relay top`, both forms of `relay doctor` and notices agree about what is wrong."""
+
+import re
+from datetime import timedelta
+from types import SimpleNamespace
+
+import httpx
+import pytest
+
+from relay.admin.doctor.problems import diagnose_problems
+from relay.cli.output.signals import follow_signals
+from relay.store.db.errors import StoreUnavailable
+from relay.store.notices.summary import ProblemReader
+from tests.extras.notices.test_problem_notices import Team
+from tests.services.catalog.test_failing_producers import require_numbers, violate
+from tests.services.signals.test_doctor import doctor, levels
+from tests.services.sources.test_rejections import fix, mistyped, retry, send, shown_once
+from tests.services.sources.test_source_changes import create_source
+from tests.support.asgi import call
+from tests.support.credentials import bearer
+from tests.support.failing import exhaust, gone
+from tests.support.notices import pass_time
+from tests.support.organizations import create_organization
+from tests.support.vendor_requests import source_fields
+
+
+@pytest.fixture
+async def relay(harness, browser, monkeypatch):
+    monkeypatch.setattr("relay.services.signals.cache.MIN_CACHE_SECONDS", 0)
+    monkeypatch.setattr("relay.services.signals.cache.MAX_CACHE_SECONDS", 0)
+    monkeypatch.setattr("relay.services.signals.service.PROBLEMS_SECONDS", 60)
+    key = (await harness.relay.credentials.key("admin")).secret
+    harness.relay.default_headers[:] = [bearer(key)]
+    await browser.sign_in(key)
+    return harness.relay
+
+
+async def remote_doctor(relay):
+    key = dict(relay.default_headers)["Authorization"].removeprefix("Bearer ")
+    return await doctor(httpx.ASGITransport(relay.app), key)
+
+
+async def alerts(browser):
+    return re.findall(r'data-alert="(\w+)"', (await browser.get("/console/?range=1h")).markup)
+
+
+async def agreed(relay, browser):
+    """Return the kinds of the open problems, after checking that every interface shows the same ones."""
+    await relay.activity.finish(60)
+    signals = (await relay.get("/v1/signals")).json()
+    problems, local, remote = signals["problems"], await diagnose_problems(relay.database), await remote_doctor(relay)
+    top = " ".join(map(str, next(follow_signals(SimpleNamespace(call=lambda *_: signals))).render()))
+    for problem, finding in zip(problems, local, strict=True):
+        assert (finding.level, finding in remote) == ("warning", True)
+        assert problem["title"] in finding.text
+        assert problem["title"] in top
+    shown = set(await alerts(browser)) - {"dispatcher", "failing", "dead", "vendor", "unrouted"}
+    assert shown == {"blocked" if each["blocks_events"] else each["kind"] for each in problems}
+    return [each["kind"] for each in problems]
+
+
+async def forge(relay, source, times, headers=(("x-hub-signature-256", "sha256=" + "0" * 64),)):
+    path = source["ingest_url"][source["ingest_url"].index("/in/") :]
+    for body in range(times):
+        assert (await call(relay.app, "POST", path, headers=headers, body=b"[%d, %d]" % (times, body))).status == 401
+
+
+async def working_source(relay, **fields):
+    await relay.create()
+    source = await create_source(relay, **source_fields("github"), **fields)
+    await send(relay, source)
+    await shown_once(relay, source, "last_event")
+    return source
+
+
+async def mismatches_among_successes(relay):
+    source = await working_source(relay)
+    await forge(relay, source, 3)
+    assert await send(relay, source, b"[2]") == 200
+    return source
+
+
+async def failing_producer(relay):
+    await require_numbers(relay)
+    await violate(relay, 5)
+
+
+async def blocking_dead_letter(relay):
+    await relay.create(ordering="key")
+    for _ in range(2):
+        await relay.post_event(Relay_Ordering_Key="k")
+    await relay.sql("select from advance_order_keys(100, '')")
+    await exhaust(relay)
+
+
+async def silent_source(relay):
+    await working_source(relay, expect_every_seconds=3600)
+    await pass_time(relay, timedelta(hours=2))
+
+
+async def strays(relay):
+    source = await working_source(relay)
+    await forge(relay, source, 2)
+    await forge(relay, source, 10, headers=())
+    await require_numbers(relay)
+    await violate(relay, 2)
+
+
+@pytest.mark.parametrize(
+    ("scenario", "kinds"),
+    [
+        (mismatches_among_successes, ["source_rejecting"]),
+        (failing_producer, ["producer_failing"]),
+        (blocking_dead_letter, ["endpoint_failing"]),
+        (silent_source, ["source_silent"]),
+        (strays, []),
+    ],
+)
+async def test_problems_are_shown_without_a_recipient_and_sent_to_a_new_one(relay, browser, scenario, kinds):
+    await scenario(relay)
+    assert await agreed(relay, browser) == kinds
+    team = Team(relay)
+    await team.subscribe()
+    assert await team.hear(minutes=9) == [f"chat {each}" for each in kinds]
+
+
+async def test_one_request_that_met_the_old_secret_warns_until_it_is_retried(relay, browser):
+    await relay.create()
+    source = await mistyped(relay)
+    await send(relay, source)
+    await forge(relay, source, 1)
+    assert await retry(relay, source) == {"rejected": 2}
+    assert await agreed(relay, browser) == ["source_rejecting"]
+    await fix(relay, source)
+    assert await send(relay, source, b"[2]") == 200
+    await shown_once(relay, source, "last_event")
+    assert await agreed(relay, browser) == ["source_rejecting"]
+    assert (await retry(relay, source))["rejected"] == 1
+    assert await agreed(relay, browser) == []
+
+
+async def test_mismatches_end_when_they_expire_or_are_discarded(relay, browser):
+    source = await mismatches_among_successes(relay)
+    await relay.sql("update rejections set received_at = received_at - interval '7 days'")
+    assert await agreed(relay, browser) == []
+    await forge(relay, source, 4)
+    assert await agreed(relay, browser) == ["source_rejecting"]
+    await relay.send("DELETE", f"/v1/sources/{source['id']}/rejections")
+    assert await agreed(relay, browser) == []
+
+
+async def test_a_problem_is_shown_only_to_the_tenant_that_can_fix_it(relay, browser):
+    organization = await create_organization(relay, uids=("ada",))
+    customer = organization.customers["ada"]
+    await browser.sign_in(organization.secret)
+    organization.act_in(customer)
+    source = await create_source(relay, provider="github")
+    assert await send(relay, source) == 503
+    await blocking_dead_letter(relay)
+    assert [each["blocks_events"] for each in (await relay.get("/v1/signals")).json()["problems"]] == [True]
+    organization.act_in()
+    assert await agreed(relay, browser) == ["source_rejecting"]
+    assert f"{source['id']}?tenant={customer}" in (await browser.get("/console/")).markup
+    assert not (await ProblemReader(relay.database).read("acct_default")).problems
+
+
+async def test_a_disabled_endpoint_is_shown_without_a_backlog(relay, browser):
+    await relay.create()
+    await relay.post_event()
+    await gone(relay)
+    await relay.sql("update deliveries set status = 'delivered', acked_at = now(), dead_at = null, dead_reason = null")
+    await relay.sql("delete from dead_letters_noted")
+    assert await alerts(browser) == ["failing"]
+
+
+async def test_a_failed_check_is_not_shown_as_healthy(relay, browser, monkeypatch):
+    async def fail(*_):
+        raise StoreUnavailable("timeout")
+
+    monkeypatch.setattr(ProblemReader, "read", fail)
+    assert await alerts(browser) == ["more"]
+    for findings in (await diagnose_problems(relay.database), await remote_doctor(relay)):
+        assert levels(findings)["problems"] == "warning"
+
+
+async def test_a_sources_test_at_a_paused_endpoint_is_no_backlog(relay):
+    source = await create_source(relay, **source_fields("github"))
+    endpoint = await relay.create(source=source["name"])
+    await relay.send("POST", f"/v1/endpoints/{endpoint['id']}/pause")
+    await relay.send("POST", f"/v1/sources/{source['id']}/test", {"type": "push"})
+    assert (await relay.count("deliveries"), levels(await remote_doctor(relay))["backlog"]) == (1, "ok")
+    await send(relay, source)
+    assert levels(await remote_doctor(relay))["backlog"] == "warning"

@@ -1,0 +1,86 @@
+"""Test the console's recovery pages."""
+
+import re
+from datetime import UTC, datetime, timedelta
+from urllib.parse import urlencode
+
+import pytest
+
+from tests.extras.console.pages.test_bulk import create_dead_letters, start
+from tests.extras.console.pages.test_endpoint_forms import form_fields
+from tests.services.resending.test_recoveries import outage, step
+from tests.services.resending.test_replays import finish
+
+PATH = "/console/recoveries"
+
+
+async def test_recovery_is_started_canceled_and_started_again(harness):
+    await outage(harness.relay)
+    browser = harness.browser()
+    await browser.get(PATH)
+    assert (await browser.post(PATH, {"since": "soon"})).status == 422
+    for status, count in (("canceled", "0"), ("done", "2")):
+        url = (await browser.post(PATH, {"since": "2020-01-01T00:00"})).location
+        if status == "canceled":
+            await browser.post(f"{url}/cancel", {})
+        while await step(harness.relay):
+            pass
+        page = await browser.get(url)
+        assert (page.values("data-status"), page.values("data-count")) == ([status], [count])
+        assert url in (await browser.get(PATH)).markup
+    assert "Created recovery" in (await browser.get("/console/settings/audit")).text
+
+
+async def test_default_period_is_counted_and_then_recovered(harness):
+    await outage(harness.relay)
+    browser = harness.browser()
+    url = (await browser.post(PATH, form_fields(await browser.get(PATH)) | {"dry_run": "yes"})).location
+    for is_queued in (False, True):
+        while await step(harness.relay):
+            pass
+        page = await browser.get(url)
+        assert page.values("data-count") == ["2"]
+        assert (await harness.relay.count("deliveries where status = 'dead'") == 0) == is_queued
+        if not is_queued:
+            url = (await browser.post(PATH, form_fields(page))).location
+
+
+def fields_with_token(page):
+    (token,) = re.findall(r'name="once" value="([^"]+)"', page.markup)
+    return form_fields(page) | {"once": token}
+
+
+@pytest.mark.parametrize("is_counted_first", [False, True])
+@pytest.mark.parametrize("kind", ["recoveries", "replays"])
+async def test_form_that_is_submitted_twice_starts_one_job(harness, browser, kind, is_counted_first):
+    await harness.relay.post_event()
+    endpoint = (await harness.relay.create())["id"]
+    path = PATH if kind == "recoveries" else f"/console/endpoints/{endpoint}/replays"
+    fields = fields_with_token(await browser.get(path)) | {"since": "2020-01-01T00:00", "mode": "all"}
+    count = (await browser.post(path, fields | {"dry_run": "yes"})).location
+    while await step(harness.relay):
+        pass
+    await finish(harness.relay)
+    if is_counted_first:
+        fields = fields_with_token(await browser.get(count))
+    assert [(await browser.post(path, fields)).status for _ in range(2)] == [303, 409]
+    assert await harness.relay.count(f"{kind} where not dry_run") == 1
+
+
+async def test_default_period_covers_the_outage(browser):
+    for days, hours in ((0, "24"), (2, "168"), (8, "720")):
+        began = datetime.now(UTC) - timedelta(days=days)
+        page = await browser.get(f"{PATH}?{urlencode({'began': began.isoformat()})}")
+        assert form_fields(page)["hours"] == hours
+    assert form_fields(await browser.get(f"{PATH}?began=soon"))["hours"] == "24"
+
+
+async def test_history_lists_resends_of_dead_letters(harness, browser):
+    await create_dead_letters(harness, 1)
+    assert await start(browser) in (await browser.get(PATH)).values("href")
+
+
+async def test_form_names_its_endpoint_by_the_description(harness, browser):
+    endpoint = await harness.relay.create(name="ledger", description="Billing")
+    for reference in ("ledger", endpoint["id"]):
+        assert "Billing" in (await browser.get(f"{PATH}?endpoint={reference}")).text

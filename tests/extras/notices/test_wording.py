@@ -1,0 +1,102 @@
+"""Tests for the text of notices."""
+
+from datetime import UTC, datetime, timedelta
+from uuid import UUID, uuid4
+
+import pytest
+
+from relay.domain.auth.vendor_sources import Rejected
+from relay.domain.notices.changes import Finding, Item, Problem, Report
+from relay.domain.notices.notice import Kind
+from relay.domain.notices.subjects import MAX_COUNTED, Affected, WatchedEndpoint, WatchedSource
+from relay.domain.notices.widespread import Stage, WidespreadFailure
+from relay.domain.telemetry.customers import CustomerActivity
+from relay.domain.vendors.outcomes import Rejection
+from relay.extras.notices.wording.lists import write_list
+from relay.extras.notices.wording.others import write_widespread
+from relay.extras.notices.wording.reader import Reader
+from relay.transports.discord.message import MAX_CONTENT_LENGTH
+
+START = datetime(2026, 1, 1, 12, 30, 45, tzinfo=UTC)
+TEAM = Reader("acct_default", "default", "default", "https://relay.example.com")
+CUSTOMER = Reader("acct_ada", "Ada", "Acme", "https://relay.example.com", is_customer=True, is_email=True)
+FAILING, WORKING = CustomerActivity(36, 35, "tls_certificate", 600), CustomerActivity(36, 0, None, 600)
+
+
+def write(reader, kind, *subjects, affected=Affected(12, 3)):  # noqa: B008 - immutable
+    report = Report(kind, START, START, returns=2)
+    items = [Item(kind, Finding("", each, kind, Problem(kind, START)), report, None) for each in subjects]
+    return write_list(reader, items, {each.id: affected for each in subjects})
+
+
+def test_notice_has_the_name_time_counts_command_and_link():
+    endpoint = WatchedEndpoint(UUID(int=1), "ledger", "acct_default", description="Books", last_error="http_500")
+    notice = write(TEAM, Kind.ENDPOINT_FAILING, endpoint)
+    reference = f"ep_{endpoint.id.hex}"
+    for fact in ("Books (ledger)", "2026-01-01 12:30 UTC", "HTTP 500", "12 waiting", "3 dead"):
+        assert fact in notice.text
+    assert f"  relay recover --since 2026-01-01T12:25:00Z --endpoint {reference}" in notice.text.splitlines()
+    assert notice.url == f"https://relay.example.com/console/endpoints/{reference}"
+    email = TEAM.email(notice)
+    assert (email.subject, email.text) == (notice.text.splitlines()[0], f"{notice.text}\n\n{notice.url}\n")
+
+
+@pytest.mark.parametrize("number", [1, 2, 500])
+def test_longest_notices_fit_in_a_chat_message(number):
+    reader = Reader("acct_" + "o" * 64, "o" * 100, "o" * 100, "https://relay.example.com/webhooks")
+    names = {"tenant": "acct_" + "c" * 32, "customer": "c.@" * 700}
+    endpoints = [
+        WatchedEndpoint(uuid4(), "n." * 31, description="d.@" * 700, last_error=error, blocked_since=START, **names)
+        for error in ("transformation_failed", "signing_failed", "refused_url", "tls_certificate") * 150
+    ]
+    rejection = max((each.message for each in Rejection), key=len)
+    source = WatchedSource(uuid4(), "s." * 50, START, rejected=Rejected(9, START, START), rejection=rejection, **names)
+    for kind, subjects in ((Kind.ENDPOINT_FAILING, endpoints), (Kind.SOURCE_REJECTING, [source] * 500)):
+        notice = write(reader, kind, *subjects[:number], affected=Affected(MAX_COUNTED, MAX_COUNTED, START))
+        assert len(notice.text) + len(notice.url) < MAX_CONTENT_LENGTH - 200
+        assert max(map(len, notice.text.splitlines())) < 998
+        assert number == 1 or f"{number} " in notice.text.splitlines()[0]
+
+
+@pytest.mark.parametrize(
+    ("url", "description", "shown"),
+    [
+        ("https://a.example/in/9f8a7b6c5d4e?t=hunter2", None, ["https://a.example/in/***?t=***"]),
+        ("https://a.example/in", "Orders\nand refunds", ["https://a.example/in", "Orders and refunds"]),
+        ("", "Orders", ["Orders"]),
+        ("", None, ["a-9ca10f"]),
+    ],
+)
+def test_endpoint_is_named_as_a_customer_knows_it(url, description, shown):
+    endpoint = WatchedEndpoint(uuid4(), "a-9ca10f", "acct_ada", "Ada", url, description)
+    text = write(CUSTOMER, Kind.ENDPOINT_FAILING, endpoint).text
+    assert all(text.count(each) == 1 for each in shown)
+    assert ("a-9ca10f" in text) == ("a-9ca10f" in shown)
+
+
+@pytest.mark.parametrize("kind", [Kind.ENDPOINT_DISABLED, Kind.ENDPOINT_RECOVERED])
+def test_customer_is_pointed_to_the_button_that_sends_missed_events(kind):
+    notice = write(CUSTOMER, kind, WatchedEndpoint(uuid4(), "shop", "acct_ada", "Ada"))
+    assert ("Recover" in notice.text, "relay " in notice.text, notice.url) == (True, False, None)
+
+
+@pytest.mark.parametrize("error", ["transformation_failed", "signing_failed", "refused_url", "refused_address"])
+def test_unsent_request_names_its_customer_and_does_not_blame_the_receiver(error):
+    text = write(
+        TEAM, Kind.ENDPOINT_FAILING, WatchedEndpoint(uuid4(), "shop", "acct_g", "Globex", last_error=error)
+    ).text
+    assert ("Globex" in text, "2xx" in text) == (True, False)
+
+
+@pytest.mark.parametrize("stage", Stage)
+def test_widespread_failure_has_the_cause_the_counts_and_the_next_step(stage):
+    failure = WidespreadFailure(START, START + timedelta(minutes=20), FAILING, is_reported=False)
+    text = write_widespread(TEAM, stage, failure, WORKING, 1234).text
+    for fact in ("35 of 36", "0 of 36", "12:50", "tls_certificate", "1,234", "recover --since 2026-01-01T11:30:00Z"):
+        assert fact in text
+
+
+@pytest.mark.parametrize(("reader", "customer"), [(TEAM, None), (TEAM, "Ada"), (CUSTOMER, "Ada")])
+def test_only_a_teams_own_blocked_endpoint_names_the_setting(reader, customer):
+    endpoint = WatchedEndpoint(uuid4(), "shop", reader.tenant, customer, last_error="refused_address")
+    assert ("RELAY_EGRESS_ALLOW_HOSTS" in write(reader, Kind.ENDPOINT_FAILING, endpoint).text) == (customer is None)

@@ -1,0 +1,371 @@
+"""The portal in Chromium with third-party cookies blocked, on a real Relay.
+
+Relay is at 127.0.0.1 and the host page is at localhost, which browsers treat as different sites.
+"""
+
+import csv
+import json
+import re
+import threading
+from html import escape
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from urllib.parse import quote, unquote
+
+import pytest
+import pytest_asyncio
+from playwright.async_api import expect
+
+from tests.extras.console.browser.conftest import axe_script, browser_program
+from tests.extras.portal.test_pages import HOSTILE
+from tests.support.browser import (
+    DARK,
+    LIGHT,
+    PHONE,
+    assert_accessible,
+    assert_fits_viewport,
+    monitored,
+    running_browser,
+)
+from tests.support.installation import Installation, free_port
+from tests.support.portal import BRAND, Portal, expect_heading, open_page
+from tests.support.servers.receiver import Receiver
+from tests.support.showcase import start_services
+from tests.system.conftest import LONG_TIMEOUTS, managed
+
+__all__ = ["axe_script", "browser_program"]
+
+pytestmark = pytest.mark.asyncio(loop_scope="session")
+
+HOST_PAGE = """<!doctype html><title>Host</title><link rel="icon" href="data:,">
+<script>
+messages = [];
+addEventListener("message", ({data}) => {
+  messages.push(data);
+  if (data.type === "relay.portal.height") document.querySelector("iframe").height = data.height;
+});
+</script>
+<iframe width="1000" src="%s"></iframe>"""
+BREAK_STORAGE = (
+    "Object.defineProperty(window, 'sessionStorage', {get() { throw new DOMException('', 'SecurityError'); }})"
+)
+
+
+class HostPage(BaseHTTPRequestHandler):
+    """Serves a page that frames the URL in its path."""
+
+    def do_GET(self):
+        self.send_response(200)
+        self.send_header("content-type", "text/html")
+        self.end_headers()
+        self.wfile.write((HOST_PAGE % escape(unquote(self.path[1:]))).encode())
+
+    def log_message(self, *_):
+        pass
+
+
+@pytest.fixture(scope="module")
+def relay(browser_program, shared_dsn, tmp_path_factory, request):
+    """A Relay without sample data. Each test creates its own organization."""
+    for installation in managed(Installation(tmp_path_factory.mktemp("portal"), shared_dsn, LONG_TIMEOUTS), request):
+        yield start_services(installation, free_port())
+
+
+@pytest.fixture
+def host():
+    """The origin of the host page."""
+    with ThreadingHTTPServer(("127.0.0.1", 0), HostPage) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        yield f"http://localhost:{server.server_port}"
+        server.shutdown()
+
+
+@pytest.fixture
+def receiver():
+    with Receiver() as running:
+        yield running
+
+
+@pytest_asyncio.fixture(scope="module", loop_scope="session")
+async def browser(browser_program, tmp_path_factory):
+    home = tmp_path_factory.mktemp("chromium")
+    async with running_browser(browser_program, home, "--test-third-party-cookie-phaseout") as running:
+        yield running
+
+
+async def embed(page, host, link):
+    await page.goto(f"{host}/{quote(link, safe='')}")
+    return page.frames[1]
+
+
+async def expect_message(page, **fields):
+    await page.wait_for_function(
+        "(fields) => messages.some((each) => Object.entries(fields).every(([name, value]) => each[name] === value))",
+        arg=fields,
+    )
+
+
+async def test_customer_fixes_an_endpoint_inside_another_site(relay, browser, host, receiver):
+    portal = Portal.create(relay, frame_ancestors=[host])
+    portal.api.call("PUT", "/v1/event-types/invoice.paid", {})
+    async with monitored(browser, relay.gateway.url) as monitor:
+        await monitor.context.add_init_script(BREAK_STORAGE)
+        page = await monitor.context.new_page()
+        with monitor.expecting(f"another origin: GET {host}"):
+            frame = await embed(page, host, portal.link())
+        await expect_message(page, type="relay.portal.ready")
+        assert "#" not in frame.url
+        assert await frame.evaluate("document.cookie = 'a=b; SameSite=None; Secure', document.cookie") == ""
+
+        await frame.get_by_role("link", name="Add endpoint").click()
+        await frame.get_by_label("Endpoint URL").fill(receiver.url("/status/404"))
+        await frame.get_by_role("checkbox", name="invoice.paid").check()
+        await frame.get_by_role("button", name="Add endpoint").click()
+        await expect(frame.locator(".secret")).to_contain_text("whsec_")
+        await frame.get_by_role("button", name="Send test event").click()
+        await expect(frame.locator("#summary")).to_contain_text("HTTP 404")
+        portal.customer.send("invoice.paid")
+        await receiver.wait_for_async(2, 120)
+
+        await frame.get_by_role("navigation").get_by_role("link", name="Deliveries").click()
+        await frame.get_by_label("Status").select_option("Failed")
+        await frame.get_by_role("button", name="Search").click()
+        await frame.wait_for_url("**?status=failed")
+        await frame.get_by_role("link", name="invoice.paid").click()
+        await frame.get_by_role("link", name="Edit endpoint").click()
+        await frame.get_by_label("Endpoint URL").fill(receiver.url("/ok"))
+        await frame.get_by_role("button", name="Save changes").click()
+        await frame.get_by_role("link", name="Recover", exact=True).click()
+        await frame.get_by_role("button", name="Recover", exact=True).click()
+        await expect(frame.locator("#progress .state.good")).to_be_visible()
+        await frame.get_by_role("link", name="View deliveries").click()
+        await expect(frame.locator("#log .state.good")).to_have_count(2)
+        assert {json.loads(body)["type"] for body in receiver.bodies("/ok")} == {"relay.test", "invoice.paid"}
+
+        for script, heading in (("back()", "Recovering"), ("forward()", "Deliveries")):
+            await frame.evaluate(f"history.{script}")
+            await expect_heading(frame, heading)
+        async with frame.expect_navigation():
+            await frame.evaluate("location.reload()")
+        await expect_heading(frame, "Deliveries")
+        await frame.wait_for_function("() => innerHeight === Math.ceil(document.body.getBoundingClientRect().height)")
+        assert await monitor.context.cookies() == []
+
+
+@pytest.mark.slow
+async def test_customer_tries_and_saves_a_transformation(relay, browser, receiver, axe_script):
+    portal = Portal.create(relay)
+    endpoint = portal.customer.endpoint("crm", receiver.url("/ok"))
+    portal.customer.send("invoice.paid", {"email": "ada@example.com", "note": HOSTILE})
+    async with monitored(browser, relay.gateway.url) as monitor:
+        page = await monitor.context.new_page()
+        await open_page(page, portal.link())
+        await open_page(page, f"{portal.base}/endpoints/{endpoint}")
+        await page.locator(".menu summary").click()
+        await page.get_by_role("link", name="Transformation").click()
+        await page.get_by_text("Templates").click()
+        await page.get_by_role("button", name="Remove private fields").click()
+        await expect(page.locator("#code")).to_have_value(re.compile("PRIVATE_FIELDS"))
+        await expect(page.locator("#input")).to_contain_text("ada@example.com")
+        await expect(page.locator("#output")).to_contain_text("<x-evil")
+        await expect(page.locator("#output")).not_to_contain_text("ada@example.com")
+        await assert_accessible(page, axe_script)
+        await page.get_by_role("button", name="Save transformation").click()
+        await expect(page.locator("[data-transformation=on]")).to_be_visible()
+
+
+@pytest.mark.slow
+async def test_renewal_keeps_the_form_for_the_same_customer_only(relay, browser, host, receiver):
+    portal = Portal.create(relay, frame_ancestors=[host])
+    portal.api.call("POST", "/v1/tenants", {"name": "Bob", "uid": "bob"})
+
+    def link(uid):
+        return portal.link(uid).replace("#", "?without=header,background,font#")
+
+    async with await browser.new_context() as context:
+        await context.add_init_script(BREAK_STORAGE)
+        page = await context.new_page()
+        frame = await embed(page, host, link("ada"))
+        field = frame.get_by_label("Endpoint URL")
+
+        async def submit_and_renew(uid):
+            portal.api.call("DELETE", "/v1/tenants/ada/portal-sessions")
+            await frame.get_by_role("button", name="Add endpoint").click()
+            await expect_message(page, type="relay.portal.expired", reason="session")
+            await expect(field).to_have_count(0)
+            await page.evaluate("(url) => { messages = []; document.querySelector('iframe').src = url; }", link(uid))
+            await expect_message(page, type="relay.portal.ready")
+
+        await frame.get_by_role("link", name="Add endpoint").click()
+        await expect(field).to_be_visible()
+        async with frame.expect_navigation():
+            await frame.evaluate("location.reload()")
+        await field.fill(receiver.url("/draft"))
+        await expect(frame.get_by_role("banner")).to_have_count(0)
+        await expect(frame.locator("body")).to_have_css("background-color", "rgba(0, 0, 0, 0)")
+        await expect(frame.locator("body")).to_have_css("font-family", "system-ui, sans-serif")
+
+        await submit_and_renew("ada")
+        await expect(field).to_have_value(receiver.url("/draft"))
+        await expect(frame.locator("#failure")).to_be_visible()
+        await submit_and_renew("bob")
+        await frame.get_by_role("link", name="Add endpoint").click()
+        await expect(field).to_be_empty()
+
+
+@pytest.mark.slow
+async def test_unlisted_site_cannot_frame_the_portal(relay, browser, host):
+    link = Portal.create(relay, frame_ancestors=["https://app.example.com"]).link()
+    async with await browser.new_context() as context:
+        page = await context.new_page()
+        frame = await embed(page, host, link)
+        assert frame.url.startswith("chrome-error:")
+        # The page never ran, so the link is still unused.
+        await open_page(page, link)
+        await expect_heading(page, "Endpoints")
+
+
+@pytest.mark.slow
+async def test_ended_session_tells_the_host_page(relay, browser, host, axe_script):
+    portal = Portal.create(relay, frame_ancestors=[host])
+    async with await browser.new_context() as context:
+        page, link = await context.new_page(), portal.link()
+        frame = await embed(page, host, link)
+        await expect_message(page, type="relay.portal.ready")
+
+        async def load(url):
+            await page.evaluate("(url) => { messages = []; document.querySelector('iframe').src = url; }", url)
+
+        await load(link)
+        await expect_message(page, type="relay.portal.expired", reason="link")
+        await expect(frame.get_by_role("navigation")).to_have_count(0)
+        await assert_accessible(frame, axe_script)
+
+        await load(portal.link())
+        await expect_message(page, type="relay.portal.ready")
+        portal.api.call("DELETE", "/v1/tenants/ada/portal-sessions")
+        await frame.get_by_role("link", name="Add endpoint").click()
+        await expect_message(page, type="relay.portal.expired", reason="session")
+
+        # On a slow machine, the session ends before the link is used.
+        await load(portal.link(expires_in_seconds=3))
+        await expect_message(page, type="relay.portal.expired")
+
+
+@pytest.mark.parametrize(
+    ("color", "options"), [("#ffff00", LIGHT), ("#000022", {**DARK, **PHONE})], ids=["desktop-light", "phone-dark"]
+)
+@pytest.mark.slow
+async def test_every_page_is_accessible_with_hostile_text(relay, browser, receiver, axe_script, color, options):
+    text = HOSTILE + "W" * 50
+    portal = Portal.create(relay, text.replace("\u202e", ""), name=text, logo=BRAND["logo"], color=color)
+    await portal.populate(receiver, f"{text} [a](javascript:alert(1)) ![b]({receiver.url('/image')})")
+    async with monitored(browser, relay.gateway.url, **options) as monitor:
+        page = await monitor.context.new_page()
+
+        async def check():
+            await assert_accessible(page, axe_script)
+            await assert_fits_viewport(page)
+            assert await page.locator("x-evil, main img, [href^=javascript]").count() == 0
+            assert "\u202e" not in await page.inner_text("body") + await page.title()
+
+        await open_page(page, portal.link())
+        for path in ("/portal", *portal.pages.values()):
+            await open_page(page, path)
+            await check()
+
+        await open_page(page, portal.pages["endpoint"])
+        await page.get_by_role("button", name="Reveal secret").click()
+        await expect(page.locator("[data-focus]")).to_have_text(re.compile(r"whsec_\S+"))
+        await page.locator(".menu summary").click()
+        await check()
+        with monitor.expecting("status of 422", "status of 404"):
+            await page.get_by_role("link", name="Edit endpoint").click()
+            await page.get_by_label("Endpoint URL").fill(text)
+            await page.get_by_role("button", name="Save changes").click()
+            await expect(page.locator("[aria-invalid]")).to_be_focused()
+            await check()
+            await open_page(page, f"{portal.base}/nowhere")
+            await check()
+
+
+@pytest.mark.slow
+async def test_customer_downloads_an_export_inside_another_site(relay, browser, host, receiver):
+    portal = Portal.create(relay, frame_ancestors=[host])
+    portal.customer.call("POST", "/v1/endpoints", {"url": receiver.url("/ok")})
+    receipt = portal.customer.send("invoice.paid")
+    portal.customer.call("GET", f"/v1/receipts/{receipt}/wait")
+    async with monitored(browser, relay.gateway.url) as monitor:
+        page = await monitor.context.new_page()
+        with monitor.expecting(f"another origin: GET {host}"):
+            frame = await embed(page, host, portal.link(read_only=True))
+        await frame.get_by_role("link", name="Deliveries").click()
+        await frame.get_by_role("link", name="Export").click()
+        async with page.expect_download() as started:
+            await frame.get_by_role("button", name="Download").click()
+        download = await started.value
+        _, row = csv.reader((await download.path()).read_text().splitlines())
+        assert download.suggested_filename.endswith(".csv")
+        assert receipt in row
+
+
+@pytest.mark.slow
+async def test_a_login_page_is_not_shown_as_the_portal(relay, browser):
+    portal = Portal.create(relay)
+    async with monitored(browser, relay.gateway.url) as monitor:
+        page = await monitor.context.new_page()
+        await page.goto(portal.link())
+        link = page.get_by_role("link", name="Deliveries")
+        await expect(link).to_be_visible()
+        await page.route("**/deliveries", lambda route: route.fulfill(body="<main><h1>Sign in</h1></main>"))
+        await link.click()
+        await expect(page.locator("#failure")).to_be_visible()
+        await expect(page.locator("main[data-customer]")).to_be_visible()
+
+
+async def test_phone_folds_the_filters_and_marks_a_reversed_export_period(relay, browser):
+    portal = Portal.create(relay)
+    async with monitored(browser, relay.gateway.url) as monitor:
+        page = await monitor.context.new_page()
+        await page.set_viewport_size({"width": 390, "height": 844})
+        await page.goto(portal.link())
+        await page.get_by_role("link", name="Deliveries").click()
+        await expect(page.locator(".more-filters")).to_have_js_property("open", False)
+        await page.locator(".more-filters summary").click()
+        since, until = page.locator("#since"), page.locator("#until")
+        assert (await since.bounding_box())["width"] == (await until.bounding_box())["width"]
+
+        await page.get_by_role("link", name="Export").click()
+        await expect(page.locator("[data-download]")).to_be_visible()
+        await since.fill("2020-01-02T00:00")
+        await until.fill("2020-01-01T00:00")
+        with monitor.expecting("422"):
+            await page.get_by_role("button", name="Download").click()
+            await expect(until).to_have_attribute("aria-invalid", "true")
+
+
+async def test_embedded_pages_open_at_their_top_but_the_first_does_not_scroll(relay, browser, host, receiver):
+    portal = Portal.create(relay, frame_ancestors=[host])
+    portal.customer.endpoint("main", receiver.url("/ok"))
+    for number in range(20):
+        portal.api.call("PUT", f"/v1/event-types/type.n{number}", {})
+        portal.customer.send(f"type.n{number}")
+    async with monitored(browser, relay.gateway.url) as monitor:
+        page = await monitor.context.new_page()
+        await page.set_viewport_size({"width": 1100, "height": 600})
+        with monitor.expecting(f"another origin: GET {host}"):
+            frame = await embed(page, host, "about:blank")
+        await page.add_style_tag(content="body { padding: 900px 0 }")
+        await page.locator("iframe").evaluate("(frame, link) => { frame.src = link }", portal.link())
+        await expect_message(page, type="relay.portal.ready")
+        assert await page.evaluate("scrollY") == 0
+
+        await page.locator("iframe").scroll_into_view_if_needed()
+        await frame.get_by_role("link", name="Add endpoint").click()
+        await frame.get_by_label("Endpoint URL").fill(receiver.url("/ok"))
+        await frame.get_by_role("button", name="Add endpoint").click()
+        for selector in (".secret", "main > .notice[role=status]"):
+            await expect(frame.locator(selector)).to_be_in_viewport()
+        await frame.get_by_role("navigation").get_by_role("link", name="Deliveries").click()
+        await frame.get_by_role("link", name="type.n0").click()
+        await expect_heading(frame, "type.n0")
+        await expect(frame.locator("main h1")).to_be_in_viewport()

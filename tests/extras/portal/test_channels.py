@@ -1,0 +1,44 @@
+"""A customer sees its events' channels, and edits its endpoint's."""
+
+from tests.extras.portal.test_pages import BASE, customer
+from tests.services.endpoints.test_own_format import set_defaults
+
+EDIT, NEW = f"{BASE}/endpoints/{{id}}/edit", f"{BASE}/endpoints/new"
+FACT = 'data-fact="channels"'
+
+
+async def submit(ada, path, form=None, **fields):
+    form = form or (await ada.open("GET", path)).form("channels")
+    return await ada.open("GET", (await ada.open("POST", path, **form | fields)).location)
+
+
+async def test_customer_is_warned_about_a_typo_and_about_no_channels(harness, organization):
+    ada = await customer(organization, "ada")
+    event = await harness.post_event(relay_channels="v1,v2")
+    for path in (f"events/{event['receipt_id']}", f"deliveries/{event['deliveries'][0]['id']}"):
+        assert (await ada.open("GET", f"{BASE}/{path}")).texts(FACT) == ["v1 v2"]
+    for text, shown, warnings in (
+        ("v1, v2", ["v1 v2"], set()),
+        ("v1 V2", ["v1 V2"], {"unknown-channels"}),
+        ("", [], {"every-channel"}),
+    ):
+        page = await submit(ada, EDIT, channels=text)
+        assert page.texts(FACT) == shown
+        assert {"unknown-channels", "every-channel"}.intersection(page.values("id")) == warnings
+    assert (await ada.open("POST", EDIT, channels="v/1")).values("aria-invalid") == ["true"]
+
+
+async def test_forms_keep_a_pin_that_is_newer_than_they_are(harness, organization):
+    ada = await customer(organization, "ada")
+    stale = {path: (await ada.open("GET", path)).form("channels") for path in (EDIT, NEW)}
+    await harness.send("PATCH", f"/v1/endpoints/{ada.ids['endpoints']}", {"channels": ["v1"]})
+    organization.act_in()
+    await set_defaults(harness, organization.id, channels=["v2"])
+    for path, form, fields, shown in (
+        (EDIT, stale[EDIT], {}, ["v1"]),
+        (NEW, stale[NEW], {}, ["v2"]),
+        (NEW, None, {}, ["v2"]),
+        (NEW, None, {"channels": "v1"}, ["v1"]),
+        (NEW, None, {"channels": ""}, []),
+    ):
+        assert (await submit(ada, path, form, url="https://example.com/new", **fields)).texts(FACT) == shown

@@ -1,0 +1,68 @@
+"""The catalog's table of a schema's fields."""
+
+import json
+
+import pytest
+
+from relay.extras.portal.pages.catalog.fields import MAX_DEPTH, MAX_FIELDS, MAX_VALUES, field_table
+
+
+def table(schema):
+    return field_table(json.dumps(schema).encode())
+
+
+def rows(schema):
+    return [(each.parent + each.name, each.type, each.is_required) for each in table(schema).fields]
+
+
+def test_references_arrays_and_combinations_are_followed():
+    line = {"$ref": "#/$defs/a~1b"}
+    schema = {
+        "$defs": {"a/b": {"type": "object", "properties": {"sku": {"type": "string"}}, "required": ["sku"]}},
+        "properties": {"lines": {"type": "array", "items": line}, "gift": {"anyOf": [line, {"type": "null"}]}},
+        "allOf": [{"required": ["lines"]}],
+        "oneOf": [{"properties": {name: True}, "required": [name]} for name in ("card", "iban")],
+    }
+    assert rows(schema) == [
+        ("lines", "array of object", True),
+        ("lines[].sku", "string", True),
+        ("gift", "object or null", False),
+        ("gift.sku", "string", True),
+        ("card", "", False),
+        ("iban", "", False),
+    ]
+    assert table(schema).is_whole
+
+
+def test_recursive_definition_is_listed_once():
+    node = {"properties": {"root": {"$ref": "#"}, "children": {"items": {"$ref": "#/properties/tree"}}}}
+    fields = table({"properties": {"tree": node}}).fields
+    assert [(each.name, each.repeats) for each in fields] == [("tree", None), ("root", ""), ("children", "tree")]
+
+
+@pytest.mark.parametrize(("width", "count"), [(1, MAX_DEPTH), (10, MAX_FIELDS)])
+def test_deep_or_exponential_schema_is_cut_off(width, count):
+    levels = {n: {"properties": {f"f{i}": {"$ref": f"#/$defs/{n + 1}"} for i in range(width)}} for n in range(50)}
+    fields, is_whole = table({"$ref": "#/$defs/0", "$defs": levels})
+    assert (len(fields), is_whole) == (count, False)
+
+
+def test_values_are_exact_and_bounded():
+    (field,) = field_table(b'{"properties": {"a": {"enum": [1.000000000000000001, "b", null]}}}').fields
+    assert field.values == ["1.000000000000000001", '"b"', "null"]
+    long = "x" * 50_000
+    (field,) = table({"properties": {long: {"enum": [long, *range(5_000)], "description": long}}}).fields
+    assert len(field.values) == MAX_VALUES + 1
+    assert len(repr(field)) < 2_000
+
+
+@pytest.mark.parametrize(
+    "schema", [True, {"$ref": "#"}, {"items": {"$ref": "#"}}, {"$ref": "#anchor"}, {"$ref": "#/a/b"}, {"items": [{}]}]
+)
+def test_schema_without_fields_has_no_rows(schema):
+    assert rows(schema) == []
+
+
+def test_short_description_cannot_become_a_large_table():
+    (field,) = table({"properties": {"a": {"description": "|a" * 30 + "\n" + "|-" * 30 + "\na" * 60}}}).fields
+    assert "<td" not in field.description

@@ -1,0 +1,62 @@
+"""Subjects, ordering keys and payload retention of messages, with a real dispatcher."""
+
+from hashlib import sha256
+
+import pytest
+
+from tests.extras.svix.api.harness import DEADLINE
+from tests.extras.svix.api.test_messages import MESSAGE, post
+from tests.support.installation import eventually
+
+pytestmark = pytest.mark.usefixtures("app")
+
+
+@pytest.mark.parametrize(("value", "subject"), [(b"grace", "grace"), (b"Zo\xeb", "Zoë"), (b"x" * 300, "x" * 255)])
+async def test_relay_headers_are_honored(server, organization, api, value, subject):
+    headers = {b"relay-subject": value, b"relay-ordering-key": value}
+    message = api.post("/app/ada/msg", json=MESSAGE | {"channels": ["eu"]}, headers=headers).raise_for_status()
+    ((key,),) = await server.installation.fetch(
+        "select ordering_key_of(forwarded) from journal j join tenants t on t.id = tenant where parent = $1",
+        organization.id,
+    )
+    assert key == ("grace" if value == b"grace" else sha256(value).hexdigest())
+    assert organization.native.post("/erasures?tenant=*", json={"subject": subject}).json()["count"] == 1
+    shown = api.get(f"/app/ada/msg/{message.json()['id']}").json()
+    assert (shown["payload"], shown["channels"]) == ({"expired": True}, None)
+
+
+async def test_message_retention_applies_only_after_opting_in(server, organization, api):
+    messages = [post(api, payloadRetentionHours=1).json()]
+    organization.native.patch(f"/tenants/{organization.id}", json={"svix_payload_retention": True}).raise_for_status()
+    for hours, days in (("soon", None), (None, None), (None, 5), (2, 90)):
+        messages.append(post(api, payloadRetentionHours=hours, payloadRetentionPeriod=days).json())
+    own = "tenant in (select id from tenants where parent = $1)"
+
+    async def run(sql):
+        return await server.installation.fetch(f"{sql} where {own}", organization.id)
+
+    async def are_queued():
+        return len(await run("select from payload_expiries")) == 2
+
+    async def expired():
+        payloads = [api.get(f"/app/ada/msg/{each['id']}").json()["payload"] for each in reversed(messages)]
+        return [each == {"expired": True} for each in payloads] if payloads[0] == {"expired": True} else None
+
+    await eventually(are_queued, DEADLINE, "the scan")
+    due = await run("select round(extract(epoch from due_at - now()) / 3600) from payload_expiries")
+    assert sorted(hours for (hours,) in due) == [2, 120]
+    await run("update journal set committed_at = committed_at - interval '2 hours'")
+    await run("update payload_expiries set due_at = now()")
+    await eventually(expired, DEADLINE, "the last message's expiry")
+    assert await expired() == [True, False, False, False, False]
+
+
+async def test_dispatcher_expires_a_payload(organization, api):
+    organization.native.patch(f"/tenants/{organization.id}", json={"payload_retention_seconds": 1}).raise_for_status()
+    message = post(api, key="once").json()
+
+    async def has_expired():
+        return api.get(f"/app/ada/msg/{message['id']}").json()["payload"] == {"expired": True}
+
+    await eventually(has_expired, DEADLINE, "the payload's expiry")
+    assert post(api, key="once").json() == message | {"payload": {"expired": True}}
