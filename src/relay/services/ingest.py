@@ -15,7 +15,7 @@ from relay.domain.endpoints.config import Endpoint
 from relay.domain.events.routing import TEST_EVENT_TYPE
 from relay.services.context import Context, command
 from relay.services.endpoints.service import load_endpoint
-from relay.services.endpoints.source_rules import require_control
+from relay.services.endpoints.source_links.rules import require_control
 from relay.services.event_types import find_event_type
 from relay.services.fields import Idempotent, Text, request_config
 from relay.services.parsing import invalid_field

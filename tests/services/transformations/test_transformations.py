@@ -9,8 +9,8 @@ from relay.domain import ids
 from relay.domain.endpoints.config import SignatureProfile
 from relay.domain.transformations.script import Script
 from relay.services.context import Client
-from relay.services.endpoints.transformation_models import TransformationGiven
-from relay.services.endpoints.transformations import try_on_recent_events
+from relay.services.endpoints.transformations.models import TransformationGiven
+from relay.services.endpoints.transformations.service import try_on_recent_events
 from relay.web.auth.caller import ANONYMOUS
 from tests.gateway.api.harness import ENDPOINTS, URL
 from tests.services.customers.test_customer_keys import ELSEWHERE, use_own_key

@@ -18,8 +18,8 @@ from relay.domain import ids
 from relay.services.context import Client
 from relay.services.endpoints.models import EndpointChange, EndpointShown
 from relay.services.endpoints.service import change_endpoint, get_endpoint
-from relay.services.endpoints.transformation_models import TransformationTested, TransformationToTest
-from relay.services.endpoints.transformations import (
+from relay.services.endpoints.transformations.models import TransformationTested, TransformationToTest
+from relay.services.endpoints.transformations.service import (
     RecentResults,
     event_label,
     require_editable,

@@ -43,7 +43,7 @@ from relay.domain.events.channels import CHANNEL_PATTERN
 from relay.domain.events.routing import check_pattern
 from relay.domain.ids import ENDPOINT, write
 from relay.services.declared_fields import add_fields, validated_type
-from relay.services.endpoints.auth_models import (
+from relay.services.endpoints.credentials.models import (
     OAuth2Given,
     OAuth2Shown,
     TlsGiven,
@@ -52,9 +52,9 @@ from relay.services.endpoints.auth_models import (
     shown_model,
     shown_values,
 )
-from relay.services.endpoints.filter_models import FILTER_HELP, WARNINGS_HELP, FilterPattern
-from relay.services.endpoints.secret_models import PUBLIC_KEY_HELP, SECRET_HELP
-from relay.services.endpoints.transformation_models import TransformationGiven, TransformationShown
+from relay.services.endpoints.filters.models import FILTER_HELP, WARNINGS_HELP, FilterPattern
+from relay.services.endpoints.secrets.models import PUBLIC_KEY_HELP, SECRET_HELP
+from relay.services.endpoints.transformations.models import TransformationGiven, TransformationShown
 from relay.services.endpoints.warnings import describe_rotation, endpoint_warnings
 from relay.services.fields import (
     EndpointText,

@@ -10,10 +10,12 @@ from relay.domain.endpoints import portal
 from relay.domain.endpoints.config import Endpoint, EndpointConfig
 from relay.domain.endpoints.own_format import FORMAT_FIELDS
 from relay.services.context import Context
-from relay.services.endpoints import access, transformation_rules, validation
-from relay.services.endpoints.credentials import TOKEN_URL_PREFIX, check_server_url
+from relay.services.endpoints import validation
+from relay.services.endpoints.credentials import access
+from relay.services.endpoints.credentials.validation import TOKEN_URL_PREFIX, check_server_url
 from relay.services.endpoints.defaults import inherited_defaults
 from relay.services.endpoints.models import EndpointChange, EndpointNew
+from relay.services.endpoints.transformations import rules as transformation_rules
 from relay.services.parsing import invalid_field, parse_body
 from relay.store.endpoints.config import ConfigChange
 from relay.transports.registry import DRIVERS

@@ -26,15 +26,9 @@ from relay.domain.endpoints.pinning import recovery_warnings
 from relay.domain.endpoints.portal import DEFAULT_MAX_ENDPOINTS, shown_to
 from relay.services.context import Context, command, query
 from relay.services.deps import ServiceDeps
-from relay.services.endpoints import (
-    access,
-    flow,
-    handlers,
-    portal,
-    source_rules,
-    validation,
-    vendor_conflicts,
-)
+from relay.services.endpoints import portal, validation
+from relay.services.endpoints.credentials import access
+from relay.services.endpoints.credentials.verification import verify_credentials
 from relay.services.endpoints.defaults import (
     inherited_defaults,
     skipped_format_warnings,
@@ -49,8 +43,9 @@ from relay.services.endpoints.models import (
     EndpointShown,
     created_endpoint,
 )
-from relay.services.endpoints.rotation import generate_secret, rotation_for_change
-from relay.services.endpoints.verification import verify_credentials
+from relay.services.endpoints.secrets.rotation import generate_secret, rotation_for_change
+from relay.services.endpoints.source_links import flow, handlers, vendor_conflicts
+from relay.services.endpoints.source_links import rules as source_rules
 from relay.services.endpoints.warnings import unsigned_warnings
 from relay.services.fields import TENANT_HELP, FilterText, PageQuery
 from relay.services.parsing import invalid_field, not_found

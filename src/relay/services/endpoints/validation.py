@@ -36,10 +36,16 @@ from relay.domain.endpoints.signing import InvalidSecret
 from relay.domain.vendors.options import InvalidOption
 from relay.services.context import Context
 from relay.services.deps import ServiceDeps
-from relay.services.endpoints import transformation_rules
-from relay.services.endpoints.credentials import check_authorization, read_declared, read_oauth2, read_tls, restore_url
+from relay.services.endpoints.credentials.validation import (
+    check_authorization,
+    read_declared,
+    read_oauth2,
+    read_tls,
+    restore_url,
+)
 from relay.services.endpoints.models import MAX_NAME_LENGTH, EndpointChange, EndpointNew
-from relay.services.endpoints.secret_models import SecretGiven
+from relay.services.endpoints.secrets.models import SecretGiven
+from relay.services.endpoints.transformations import rules as transformation_rules
 from relay.services.parsing import invalid_field
 from relay.store.endpoints.config import ConfigChange
 from relay.transports.interface import TransportDriver, ValidUrl

@@ -15,8 +15,8 @@ from relay.domain.filters.missing import missing_field
 from relay.domain.preview import Treatment, effects, interleave
 from relay.domain.transformations.script import PLACEHOLDER_CODE, Canceled, Script, ScriptFailure
 from relay.services.context import Context
-from relay.services.endpoints.source_rules import has_control
-from relay.services.endpoints.transformation_preview import first_attempt, run_script
+from relay.services.endpoints.source_links.rules import has_control
+from relay.services.endpoints.transformations.preview import first_attempt, run_script
 from relay.services.preview.proposal import Proposal, ProposedEndpoint
 from relay.services.preview.sampling import rule_of
 from relay.services.preview.tally import Skipped

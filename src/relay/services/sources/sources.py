@@ -16,7 +16,7 @@ from relay.domain.endpoints.signing import SECRET_ENTROPY_BYTES, new_secret
 from relay.domain.vendors.options import InvalidOption
 from relay.services.context import Context, command, query
 from relay.services.credentials.changes import apply_change, apply_source_change
-from relay.services.endpoints.flow import check_source, load_flow
+from relay.services.endpoints.source_links.flow import check_source, load_flow
 from relay.services.fields import PageQuery
 from relay.services.parsing import invalid_field, not_found
 from relay.services.sources import forwarding, vendors

@@ -14,7 +14,7 @@ from relay.domain.endpoints.vendor_conflicts import has_public_key
 from relay.domain.vendors.options import VendorOptions
 from relay.services.context import Context
 from relay.services.endpoints.service import all_endpoints
-from relay.services.endpoints.source_rules import controls_secret
+from relay.services.endpoints.source_links.rules import controls_secret
 from relay.services.parsing import invalid_field
 from relay.store.auth.audit import AuditLog
 from relay.store.journal.feed import FeedEvent

@@ -7,7 +7,7 @@ import pytest
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.extras.console.pages.vendors.routes import ENDPOINTS_IN_LIST
-from relay.services.endpoints.fan_out import MAX_EXAMINED
+from relay.services.endpoints.source_links.fan_out import MAX_EXAMINED
 from tests.extras.console.harness import values_of
 from tests.gateway.api.harness import JSON
 from tests.services.portal.test_portal_endpoints import destination

@@ -146,7 +146,7 @@ async def test_source_that_is_created_again_with_another_secret_warns(harness, a
 
 
 async def test_duplicate_url_is_rejected_beyond_the_first_page_of_handlers(admin, monkeypatch):
-    monkeypatch.setattr("relay.services.endpoints.fan_out.MAX_HANDLERS", 1)
+    monkeypatch.setattr("relay.services.endpoints.source_links.fan_out.MAX_HANDLERS", 1)
     setup = await start(admin)
     await save_secret(admin, setup, "right")
     for url in (URL, f"{URL}/2"):

@@ -42,21 +42,17 @@ from relay.extras.config_files.services.plan import Plan, diff, differing, with_
 from relay.extras.config_files.services.removals import plan_removals
 from relay.extras.config_files.services.secrets import warn_of_endpoint_secret
 from relay.services.context import Context
-from relay.services.endpoints import (
-    access,
-    portal,
-    secret_changes,
-    service,
-    transformation_rules,
-    validation,
-)
-from relay.services.endpoints.auth_models import OAuth2Shown
+from relay.services.endpoints import portal, service, validation
+from relay.services.endpoints.credentials import access
+from relay.services.endpoints.credentials.models import OAuth2Shown
+from relay.services.endpoints.credentials.verification import verify_credentials
 from relay.services.endpoints.defaults import defaults_of, with_defaults
-from relay.services.endpoints.handlers import handler_defaults
 from relay.services.endpoints.models import EndpointChange, EndpointNew, Transport, config_fields
-from relay.services.endpoints.rotation import generate_secret, is_rotation, planned_overlap, rotation_for_change
-from relay.services.endpoints.secret_models import SecretGiven
-from relay.services.endpoints.verification import verify_credentials
+from relay.services.endpoints.secrets import changes as secret_changes
+from relay.services.endpoints.secrets.models import SecretGiven
+from relay.services.endpoints.secrets.rotation import generate_secret, is_rotation, planned_overlap, rotation_for_change
+from relay.services.endpoints.source_links.handlers import handler_defaults
+from relay.services.endpoints.transformations import rules as transformation_rules
 from relay.services.endpoints.warnings import endpoint_warnings, operational_warnings, unsigned_warnings
 from relay.services.parsing import invalid_field, parse_body
 from relay.services.preview.proposal import ProposedEndpoint

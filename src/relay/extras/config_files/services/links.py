@@ -22,7 +22,7 @@ from relay.domain.endpoints.vendor_conflicts import added_conflicts, describe_co
 from relay.extras.config_files.services.models import Fields
 from relay.extras.config_files.services.plan import Plan
 from relay.services.context import Context
-from relay.services.endpoints.source_rules import NEEDS_NEW_SECRET
+from relay.services.endpoints.source_links.rules import NEEDS_NEW_SECRET
 from relay.services.parsing import invalid_field
 from relay.services.sources.forwarding import FORMER_HANDLER
 from relay.transports.registry import WEBHOOKS

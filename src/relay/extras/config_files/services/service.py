@@ -25,7 +25,7 @@ from relay.extras.config_files.services.sources import export_sources, load_sour
 from relay.extras.config_files.services.writing import write_plan
 from relay.services.context import Context, command, query
 from relay.services.credentials.tenants import find_tenant
-from relay.services.endpoints.flow import load_flow
+from relay.services.endpoints.source_links.flow import load_flow
 from relay.store.auth.tenants import TenantRow
 from relay.web.problems import ErrorCode, invalid, reject
 

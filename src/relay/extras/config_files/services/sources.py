@@ -27,7 +27,7 @@ from relay.extras.config_files.services.plan import Plan, diff, differing, with_
 from relay.extras.config_files.services.secrets import warn_of_source_secret
 from relay.services.context import Client, Context
 from relay.services.credentials.changes import FIRST_KEY
-from relay.services.endpoints.flow import producer
+from relay.services.endpoints.source_links.flow import producer
 from relay.services.parsing import invalid_field, parse_body
 from relay.services.sources import sources, vendors
 from relay.services.sources.models import SourceChange, SourceChanged, SourceNew, SourceRotated

@@ -38,8 +38,8 @@ from relay.services.credentials import tenants
 from relay.services.credentials.tenant_models import TenantChange
 from relay.services.endpoints import service as endpoints
 from relay.services.endpoints.models import EndpointChange, EndpointNew, EndpointShown
-from relay.services.endpoints.secret_changes import rotate_secret
-from relay.services.endpoints.secret_models import SecretGiven
+from relay.services.endpoints.secrets.changes import rotate_secret
+from relay.services.endpoints.secrets.models import SecretGiven
 from relay.services.endpoints.validation import validate_url
 from relay.services.parsing import invalid_field, parse_body
 from relay.services.receipts.service import get_receipt

@@ -23,11 +23,12 @@ from relay.extras.svix.rules.endpoints import digest, is_operational, schema_exa
 from relay.extras.svix.rules.urls import join_url
 from relay.extras.svix.services.event_types import load_event_type
 from relay.services.context import Context, command, query
-from relay.services.endpoints import transformation_rules, validation
+from relay.services.endpoints import validation
 from relay.services.endpoints.defaults import inherited_defaults, with_defaults
 from relay.services.endpoints.models import EndpointNew
 from relay.services.endpoints.service import load_endpoint, store_endpoint
-from relay.services.endpoints.source_rules import require_control
+from relay.services.endpoints.source_links.rules import require_control
+from relay.services.endpoints.transformations import rules as transformation_rules
 from relay.services.ingest import publish_test
 from relay.services.parsing import invalid_field
 from relay.services.publisher import EventAccepted, NewEvent

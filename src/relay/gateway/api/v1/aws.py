@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from relay.gateway.api.routing import ApiClient, Router
-from relay.services.endpoints import aws
-from relay.services.endpoints.aws import AwsIdentity
+from relay.services.endpoints.credentials import aws
+from relay.services.endpoints.credentials.aws import AwsIdentity
 
 router = Router("endpoints")
 

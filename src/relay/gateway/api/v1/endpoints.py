@@ -12,16 +12,20 @@ from relay.gateway.api.openapi.ingest import ACCEPTED
 from relay.gateway.api.removals import WITH_WARNINGS, removed
 from relay.gateway.api.routing import BODY_ERRORS, LIST_ERRORS, ApiClient, EndpointId, Router
 from relay.services import ingest
-from relay.services.endpoints import deliveries, filters, health, secret, secret_changes, service, transformations
+from relay.services.endpoints import deliveries, health, service
 from relay.services.endpoints.deliveries import DeliveryQuery
-from relay.services.endpoints.filter_models import FilterTested, FilterToTest
-from relay.services.endpoints.flow import endpoint_removal_warnings
+from relay.services.endpoints.filters import service as filters
+from relay.services.endpoints.filters.models import FilterTested, FilterToTest
 from relay.services.endpoints.health import EndpointHealthPage, EndpointHealthShown
 from relay.services.endpoints.models import EndpointChange, EndpointCreated, EndpointNew, EndpointPage, EndpointShown
-from relay.services.endpoints.secret import SecretShown
-from relay.services.endpoints.secret_models import SecretGiven, SecretRotated
+from relay.services.endpoints.secrets import changes as secret_changes
+from relay.services.endpoints.secrets import reveal as secret
+from relay.services.endpoints.secrets.models import SecretGiven, SecretRotated
+from relay.services.endpoints.secrets.reveal import SecretShown
 from relay.services.endpoints.service import EndpointListQuery, EndpointQuery, Versioned
-from relay.services.endpoints.transformation_models import TransformationTested, TransformationToTest
+from relay.services.endpoints.source_links.flow import endpoint_removal_warnings
+from relay.services.endpoints.transformations import service as transformations
+from relay.services.endpoints.transformations.models import TransformationTested, TransformationToTest
 from relay.services.preview import service as preview
 from relay.services.preview.models import Previewed
 from relay.services.receipts.models import DeliveryPage

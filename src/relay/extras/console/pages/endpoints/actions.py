@@ -26,11 +26,10 @@ from relay.extras.ui import wording
 from relay.extras.ui.rendering import format_capped
 from relay.extras.ui.snippets import endpoint_snippets, has_vendors_secret
 from relay.extras.ui.wording import overlap_end
-from relay.services.endpoints.flow import endpoint_removal_warnings
 from relay.services.endpoints.health import get_endpoint_health
 from relay.services.endpoints.models import EndpointShown
-from relay.services.endpoints.secret_changes import rotate_secret
-from relay.services.endpoints.secret_models import SecretGiven
+from relay.services.endpoints.secrets.changes import rotate_secret
+from relay.services.endpoints.secrets.models import SecretGiven
 from relay.services.endpoints.service import (
     Versioned,
     disable_endpoint,
@@ -40,6 +39,7 @@ from relay.services.endpoints.service import (
     remove_endpoint,
     resume_endpoint,
 )
+from relay.services.endpoints.source_links.flow import endpoint_removal_warnings
 from relay.services.ingest import send_test_event
 from relay.services.parsing import parse_body, parse_id
 from relay.services.preview.service import preview_removal

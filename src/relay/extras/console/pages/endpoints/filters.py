@@ -14,8 +14,8 @@ from relay.extras.console.pages.endpoints.impact import preview_subscription
 from relay.extras.console.pages.endpoints.view import PATH
 from relay.extras.console.pages.events.routes import receipt_url
 from relay.extras.console.requests import PageVisit, page_endpoint
-from relay.services.endpoints.filter_models import FilterTested, FilterToTest
-from relay.services.endpoints.filters import try_filter
+from relay.services.endpoints.filters.models import FilterTested, FilterToTest
+from relay.services.endpoints.filters.service import try_filter
 from relay.services.endpoints.models import EndpointChange
 from relay.services.endpoints.service import change_endpoint
 from relay.services.parsing import parse_body

@@ -45,12 +45,12 @@ from relay.extras.console.pages.endpoints.view import PATH, endpoint_url
 from relay.extras.console.requests import Form, PageVisit, page_endpoint
 from relay.extras.ui.rendering import as_json
 from relay.extras.ui.snippets import has_vendors_secret
-from relay.services.endpoints.fan_out import list_sent_types, producer_of
 from relay.services.endpoints.models import EndpointChange, EndpointShown
-from relay.services.endpoints.secret_changes import rotate_secret
-from relay.services.endpoints.secret_models import SecretGiven
+from relay.services.endpoints.secrets.changes import rotate_secret
+from relay.services.endpoints.secrets.models import SecretGiven
 from relay.services.endpoints.service import change_endpoint
-from relay.services.endpoints.source_rules import NEEDS_NEW_SECRET
+from relay.services.endpoints.source_links.fan_out import list_sent_types, producer_of
+from relay.services.endpoints.source_links.rules import NEEDS_NEW_SECRET
 from relay.services.parsing import bad_filter, parse_body
 from relay.services.sources.models import SourceShown
 from relay.transports.registry import DRIVERS, unsupported_fields

@@ -25,7 +25,7 @@ from relay.services.endpoints.deliveries import DeliveryQuery, list_deliveries
 from relay.services.endpoints.health import get_endpoint_health, summarize_endpoints
 from relay.services.endpoints.models import EndpointPage
 from relay.services.endpoints.service import EndpointListQuery, get_endpoint, list_endpoints
-from relay.services.endpoints.transformations import may_transform
+from relay.services.endpoints.transformations.service import may_transform
 from relay.services.receipts.service import get_payload_starts
 from relay.services.recoveries.service import get_manual_disabling
 from relay.services.signals.service import find_limited_backlog

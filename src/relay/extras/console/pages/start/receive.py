@@ -31,7 +31,7 @@ from relay.extras.console.pages.vendors.fields import (
 from relay.extras.console.pages.vendors.routes import NEW, SOURCES, current_vendor, show_new_application
 from relay.extras.console.requests import PageVisit, page_endpoint
 from relay.extras.ui.snippets import has_vendors_secret
-from relay.services.endpoints.fan_out import list_handlers
+from relay.services.endpoints.source_links.fan_out import list_handlers
 from relay.services.parsing import not_found, parse_body
 from relay.services.sources import sources
 from relay.services.sources.forwarding import suggest_name, unused_name

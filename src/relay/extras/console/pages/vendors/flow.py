@@ -11,9 +11,9 @@ from relay.domain.vendors.setup import Status, source_status
 from relay.extras.console.pages.endpoints.view import short_address
 from relay.extras.console.requests import PageVisit
 from relay.extras.ui import wording
-from relay.services.endpoints.fan_out import FanOut, producer_of, read_fan_outs
 from relay.services.endpoints.health import summarize_endpoints
 from relay.services.endpoints.models import EndpointShown
+from relay.services.endpoints.source_links.fan_out import FanOut, producer_of, read_fan_outs
 from relay.services.sources.models import SourceShown
 
 _UNREACHABLE = wording.Status("Matches nothing", "warn")

@@ -21,8 +21,8 @@ from relay.extras.console.pages.vendors.fields import (
 from relay.extras.console.pages.vendors.flow import load_flows
 from relay.extras.console.requests import PageVisit, page_endpoint
 from relay.extras.ui import wording
-from relay.services.endpoints.fan_out import list_sent_types
-from relay.services.endpoints.flow import source_removal_warnings
+from relay.services.endpoints.source_links.fan_out import list_sent_types
+from relay.services.endpoints.source_links.flow import source_removal_warnings
 from relay.services.fields import PageQuery
 from relay.services.parsing import not_found, parse_body
 from relay.services.receipts.service import ReceiptQuery, list_receipts

@@ -19,9 +19,9 @@ from relay.extras.portal.requests import Visit, page
 from relay.extras.portal.services.channels import recent_channels
 from relay.extras.portal.wording import form_errors
 from relay.extras.ui import credential_fields
-from relay.services.endpoints.aws import get_aws_identity
-from relay.services.endpoints.filter_models import FilterTested, FilterToTest
-from relay.services.endpoints.filters import try_filter
+from relay.services.endpoints.credentials.aws import get_aws_identity
+from relay.services.endpoints.filters.models import FilterTested, FilterToTest
+from relay.services.endpoints.filters.service import try_filter
 from relay.services.endpoints.models import EndpointChange, EndpointNew, EndpointShown
 from relay.services.endpoints.service import (
     change_endpoint,

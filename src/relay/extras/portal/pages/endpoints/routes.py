@@ -18,11 +18,12 @@ from relay.extras.portal.services.outage import is_outage
 from relay.extras.ui import credential_fields
 from relay.extras.ui.snippets import endpoint_snippets, has_vendors_secret
 from relay.extras.ui.wording import overlap_end
-from relay.services.endpoints import secret_changes, service
+from relay.services.endpoints import service
 from relay.services.endpoints.health import get_endpoint_health, list_endpoint_health
-from relay.services.endpoints.secret import get_secret
-from relay.services.endpoints.secret_models import SecretGiven
-from relay.services.endpoints.transformations import may_transform
+from relay.services.endpoints.secrets import changes as secret_changes
+from relay.services.endpoints.secrets.models import SecretGiven
+from relay.services.endpoints.secrets.reveal import get_secret
+from relay.services.endpoints.transformations.service import may_transform
 from relay.services.fields import PageQuery
 from relay.services.ingest import send_test_event
 from relay.services.parsing import parse_body, parse_filter

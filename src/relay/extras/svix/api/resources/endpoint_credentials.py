@@ -26,8 +26,9 @@ from relay.extras.svix.api.resources.endpoints import (
 from relay.extras.svix.api.routing import NO_CONTENT, Request, Router, respond
 from relay.extras.svix.rules.endpoints import patch_headers, split_headers
 from relay.extras.svix.rules.urls import custom_headers, header_options, url_authorization
-from relay.services.endpoints import secret, secret_changes
-from relay.services.endpoints.secret_models import SecretGiven
+from relay.services.endpoints.secrets import changes as secret_changes
+from relay.services.endpoints.secrets import reveal as secret
+from relay.services.endpoints.secrets.models import SecretGiven
 from relay.web.problems import ErrorCode, ProblemError
 from relay.web.responses import HttpResponse
 

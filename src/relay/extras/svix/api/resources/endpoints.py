@@ -37,7 +37,7 @@ from relay.extras.svix.services import endpoints
 from relay.services.context import Client
 from relay.services.endpoints import service
 from relay.services.endpoints.models import MAX_PATTERNS, EndpointChange, EndpointNew
-from relay.services.endpoints.transformation_models import TransformationGiven
+from relay.services.endpoints.transformations.models import TransformationGiven
 from relay.services.fields import without_duplicates
 from relay.services.parsing import not_found, parse_body
 from relay.services.request_model import could_fit_in

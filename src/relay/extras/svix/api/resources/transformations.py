@@ -15,8 +15,8 @@ from relay.extras.svix.api.models import Body, Identifier
 from relay.extras.svix.api.resources.endpoints import ENDPOINT, change_options, path_endpoint
 from relay.extras.svix.api.routing import NO_CONTENT, Request, Router, respond
 from relay.services.context import Client
-from relay.services.endpoints.transformation_models import TransformationShown, TransformationToTest, Variables
-from relay.services.endpoints.transformations import try_transformation
+from relay.services.endpoints.transformations.models import TransformationShown, TransformationToTest, Variables
+from relay.services.endpoints.transformations.service import try_transformation
 from relay.services.parsing import parse_body
 from relay.web.responses import HttpResponse
 

@@ -13,7 +13,7 @@ from relay.domain.auth.secret import Secret
 from relay.domain.delivery.oauth2 import PUBLIC_PARAMS, RESERVED_PARAMS
 from relay.domain.egress.masking import MASK, mask_url
 from relay.domain.endpoints.config import CredentialValues, OAuth2Options, TlsOptions
-from relay.services.endpoints.pem import normalize_certificates, normalize_private_key
+from relay.services.endpoints.credentials.pem import normalize_certificates, normalize_private_key
 from relay.services.fields import Text, without_duplicates
 from relay.services.request_model import RequestModel
 from relay.services.response_model import ResponseModel

@@ -31,7 +31,7 @@ from relay.domain.endpoints.source_link import (
 )
 from relay.services.context import Context
 from relay.services.endpoints.models import EndpointChange, EndpointNew
-from relay.services.endpoints.rotation import generate_secret
+from relay.services.endpoints.secrets.rotation import generate_secret
 from relay.services.parsing import invalid_field
 from relay.store.db.errors import EndpointChanged
 from relay.store.endpoints.config import ConfigChange, Rotation

@@ -17,8 +17,8 @@ from relay.domain.egress.policy import EgressPolicy, check_url
 from relay.domain.egress.rejection import EgressRejection
 from relay.domain.endpoints.config import CredentialValues, EndpointConfig, OAuth2Options, TlsOptions
 from relay.domain.endpoints.credentials import MASKED_SECRET
-from relay.services.endpoints.auth_models import OAuth2Given, TlsGiven
-from relay.services.endpoints.pem import is_key_pair
+from relay.services.endpoints.credentials.models import OAuth2Given, TlsGiven
+from relay.services.endpoints.credentials.pem import is_key_pair
 from relay.transports.credentials import Credential
 from relay.transports.registry import CREDENTIALS
 from relay.web.problems import ErrorCode, FieldError, ProblemError, invalid, pointer, reject

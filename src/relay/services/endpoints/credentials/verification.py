@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable, Mapping
 from relay.domain.endpoints.config import EndpointConfig
 from relay.domain.endpoints.portal import has_customer_credentials
 from relay.services.context import Context
-from relay.services.endpoints.aws import verify_identity
+from relay.services.endpoints.credentials.aws import verify_identity
 from relay.transports.aws.credentials import AWS
 
 _VERIFIERS: Mapping[str, Callable[[Context, EndpointConfig], Awaitable[None]]] = {AWS.name: verify_identity}

@@ -17,7 +17,7 @@ from relay.domain.endpoints.config import Endpoint, EndpointConfig, Transformati
 from relay.domain.transformations.script import Script
 from relay.sandbox.workers import WorkerUnavailable
 from relay.services.context import Context
-from relay.services.endpoints.transformation_models import MAX_VARIABLE_CHARACTERS, TransformationGiven
+from relay.services.endpoints.transformations.models import MAX_VARIABLE_CHARACTERS, TransformationGiven
 from relay.services.parsing import invalid_field
 from relay.web.problems import ErrorCode, FieldError, ProblemError, invalid, pointer, reject
 

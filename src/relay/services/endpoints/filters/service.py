@@ -12,7 +12,7 @@ from relay.domain.filters.event import MAX_STEPS
 from relay.domain.filters.pattern import check_filter
 from relay.domain.filters.warnings import filter_warnings
 from relay.services.context import Context, query
-from relay.services.endpoints.filter_models import FilterSample, FilterTested, FilterToTest
+from relay.services.endpoints.filters.models import FilterSample, FilterTested, FilterToTest
 from relay.services.endpoints.service import load_endpoint
 from relay.services.preview.sampling import Sampler, rule_of
 from relay.store.journal.filtering import accepts

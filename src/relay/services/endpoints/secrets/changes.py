@@ -13,16 +13,14 @@ from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.signing import profile_after_rotation
 from relay.domain.endpoints.source_link import describe_link_change
 from relay.services.context import Context, command
-from relay.services.endpoints import (
-    access,
-    handlers,
-    source_rules,
-    transformation_rules,
-    validation,
-)
-from relay.services.endpoints.rotation import generate_secret, is_rotation, is_undo
-from relay.services.endpoints.secret_models import SecretGiven, SecretRotated
+from relay.services.endpoints import validation
+from relay.services.endpoints.credentials import access
+from relay.services.endpoints.secrets.models import SecretGiven, SecretRotated
+from relay.services.endpoints.secrets.rotation import generate_secret, is_rotation, is_undo
 from relay.services.endpoints.service import Versioned, load_endpoint, load_revision, retry_if_changed
+from relay.services.endpoints.source_links import handlers
+from relay.services.endpoints.source_links import rules as source_rules
+from relay.services.endpoints.transformations import rules as transformation_rules
 from relay.services.endpoints.warnings import describe_rotation
 from relay.services.parsing import not_found
 from relay.store.endpoints.config import Rotation

@@ -9,9 +9,9 @@ from pydantic import Field
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
 from relay.services.context import Context, query
-from relay.services.endpoints.secret_models import PUBLIC_KEY_HELP, SECRET_HELP
+from relay.services.endpoints.secrets.models import PUBLIC_KEY_HELP, SECRET_HELP
 from relay.services.endpoints.service import load_endpoint
-from relay.services.endpoints.source_rules import require_readable_secret
+from relay.services.endpoints.source_links.rules import require_readable_secret
 from relay.services.fields import EndpointText, Timestamp
 from relay.services.parsing import not_found
 from relay.services.response_model import ResponseModel

@@ -24,8 +24,8 @@ from relay.domain.transformations.script import Script, ScriptInput, ScriptResul
 from relay.domain.transformations.secrets import code_has_secret, has_secrets
 from relay.portability.resources import max_json_values
 from relay.services.context import Context
-from relay.services.endpoints.transformation_models import RequestPreview
-from relay.services.endpoints.transformation_rules import worker_errors
+from relay.services.endpoints.transformations.models import RequestPreview
+from relay.services.endpoints.transformations.rules import worker_errors
 from relay.services.parsing import not_found
 from relay.services.receipts.models import PUBLISH
 from relay.services.receipts.requests import mask_destination, shown_headers

@@ -18,18 +18,18 @@ from relay.domain.filters.event import FilterInput
 from relay.domain.transformations.mistakes import code_warnings
 from relay.domain.transformations.script import Canceled, Script, ScriptFailure, Transformed
 from relay.services.context import Context, query
-from relay.services.endpoints import transformation_rules as rules
-from relay.services.endpoints.filters import MAX_EXAMINED
+from relay.services.endpoints.filters.service import MAX_EXAMINED
 from relay.services.endpoints.service import load_endpoint
-from relay.services.endpoints.source_rules import has_control, require_control
-from relay.services.endpoints.transformation_models import (
+from relay.services.endpoints.source_links.rules import has_control, require_control
+from relay.services.endpoints.source_links.vendor_conflicts import needs_same_body
+from relay.services.endpoints.transformations import rules
+from relay.services.endpoints.transformations.models import (
     TransformationError,
     TransformationGiven,
     TransformationTested,
     TransformationToTest,
 )
-from relay.services.endpoints.transformation_preview import first_attempt, preview_request, run_script, stored_attempt
-from relay.services.endpoints.vendor_conflicts import needs_same_body
+from relay.services.endpoints.transformations.preview import first_attempt, preview_request, run_script, stored_attempt
 from relay.services.parsing import invalid_field, parse_id
 from relay.services.preview.sampling import Sampler, rule_of
 from relay.services.receipts.service import get_payload

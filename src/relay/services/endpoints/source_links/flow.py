@@ -16,7 +16,8 @@ from relay.domain.endpoints.flow import Flow, Producer, Subscriber, latest_only_
 from relay.domain.endpoints.operational import OperationalEvents, operational_patterns
 from relay.domain.endpoints.pinning import default_warnings
 from relay.services.context import Context, query
-from relay.services.endpoints import source_rules, vendor_conflicts
+from relay.services.endpoints.source_links import rules as source_rules
+from relay.services.endpoints.source_links import vendor_conflicts
 from relay.services.endpoints.warnings import operational_warnings
 from relay.services.parsing import not_found
 from relay.store.auth.credentials import NoSuchSource
