@@ -24,7 +24,6 @@ from relay.settings import parsers
 from relay.settings.conninfo import InvalidConninfo
 from relay.settings.definitions import DAY, Origin, SettingDefinition, Settings, env_var_name, setting_definitions
 from relay.settings.files import read_lines
-from relay.settings.links import is_service_link
 from relay.settings.memory import fit_to_memory
 
 LEASE_MARGIN_SECS = 5.0
@@ -46,6 +45,12 @@ _BY_FILE = {f"{row.name}_FILE": row for row in setting_definitions() if row.kind
 _ALLOW_PRIVATE = "RELAY_ALLOW_PRIVATE_ENDPOINTS"
 _BOOLEAN_SUFFIX = re.compile(r"_(?:ENABLED?|DISABLED?|ON|OFF|ACTIVE)$")
 _MAX_SUGGESTIONS = 4
+
+_LINK_BY_NAME = re.compile(
+    r"RELAY_(SERVICE_.*|PORT(_.*)?)|.+_SERVICE_(HOST|PORT(_.+)?)|.+_PORT_\d+_(TCP|UDP|SCTP)(_.+)?"
+)
+_LINK_BY_VALUE = re.compile(r"[^=]+_(PORT=(tcp|udp|sctp)://.+|NAME=/.+/.+)")
+"""These names could also be a user's guess at a setting, such as `RELAY_GATEWAY_PORT=8080`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -329,7 +334,7 @@ def _read_secret_files(
 
 def _unknown_names(environ: Mapping[str, str]) -> list[str]:
     unknown = (name for name in environ if name.startswith(_PREFIX) and name not in _BY_NAME and name not in _BY_FILE)
-    return sorted(name for name in unknown if not is_service_link(name, environ))
+    return sorted(name for name in unknown if not _is_service_link(name, environ))
 
 
 def _unknown(name: str) -> SettingProblem:
@@ -396,3 +401,13 @@ def _show(row: SettingDefinition, value: object) -> str:
     if value is None and row.default is None:
         return ""
     return row.kind.show(value)
+
+
+def _is_service_link(name: str, environ: Mapping[str, str]) -> bool:
+    """Recognize the variables that Kubernetes and Docker inject for a service named `relay` or `relay-…`."""
+    # Docker also copies each variable of a linked container, as ALIAS_ENV_NAME.
+    aliases = [name[: match.start()] for match in re.finditer("_ENV_", name)]
+    evidence = [name, *(f"{alias}_{suffix}" for alias in aliases for suffix in ("NAME", "PORT"))]
+    return bool(_LINK_BY_NAME.fullmatch(name)) or any(
+        _LINK_BY_VALUE.fullmatch(f"{key}={environ.get(key)}") for key in evidence
+    )

@@ -5,7 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from relay.dispatcher.maintenance.backlog_watch import FORGET_SECONDS, BacklogWatch
+from relay.dispatcher.maintenance.queue_metrics import FORGET_SECONDS, BacklogWatch
 from relay.store.endpoints.health import EndpointHealthReader
 from relay.store.maintenance.health import HealthStore
 from relay.transports.registry import DRIVERS

@@ -4,22 +4,25 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Awaitable, Callable, Mapping
+from collections import defaultdict
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import replace
 from uuid import UUID
 
 from relay.admin.doctor.findings import Finding, Findings, failure, ok, warning
-from relay.admin.doctor.queues import diagnose_queues
 from relay.app.dispatcher import send_limits
 from relay.app.installation import one_line
 from relay.app.wiring.egress import egress_policy, platform_settings
 from relay.app.wiring.sender import log_sender_bug
 from relay.domain import ids
+from relay.domain.delivery.outcome import OutcomeClass
+from relay.domain.egress.masking import mask_error
 from relay.domain.egress.policy import check_url
 from relay.domain.egress.rejection import EgressRejection
 from relay.domain.egress.url import parse_url
 from relay.domain.endpoints.config import TlsOptions
 from relay.domain.endpoints.destination import Destination
+from relay.domain.endpoints.health import RecentAttempt
 from relay.domain.telemetry.events import Process
 from relay.net import CaBundleNotFound
 from relay.net.probe import ConnectivityProbe
@@ -31,6 +34,7 @@ from relay.store.db.errors import StoreUnavailable
 from relay.store.db.inspection import DatabaseInspector, EndpointAddress
 from relay.store.encryption.vault import Vault
 from relay.store.endpoints.destinations import Destinations
+from relay.store.endpoints.health import EndpointHealthReader
 from relay.store.maintenance.service_settings import running_service_settings
 from relay.transports.interface import Platforms
 from relay.transports.registry import DRIVERS
@@ -77,7 +81,7 @@ async def diagnose_receivers(
             found = await inspector.find_endpoints(endpoint, _parse_id(endpoint))
         tls = {} if vault is None else await _tls_options(database, vault, settings, found)
         urls = {each: _request_url(each, platform_settings(settings)) for each in found[:MAX_ENDPOINTS]}
-        queues = await diagnose_queues(database, [each for each, url in urls.items() if url is None])
+        queues = await _diagnose_queues(database, [each for each, url in urls.items() if url is None])
     except StoreUnavailable as error:
         return (failure("endpoints", one_line(error)),)
     if not found:
@@ -196,3 +200,25 @@ def _host_and_port(url: str) -> str:
     if isinstance(target, EgressRejection):
         return "The endpoint's URL"
     return target.host_and_port
+
+
+async def _diagnose_queues(database: Database, endpoints: Sequence[EndpointAddress]) -> Findings:
+    """Report the latest attempts to queues and buckets, which cannot be probed without sending them a message."""
+    by_tenant = defaultdict(list)
+    for each in endpoints:
+        by_tenant[each.tenant].append(each.id)
+    latest = {
+        health.queue.endpoint_id: health.attempts[0]
+        for tenant, ids in by_tenant.items()
+        for health in await EndpointHealthReader(database).get_many(tenant, ids)
+        if health.attempts
+    }
+    return tuple(_queue_finding(each, latest.get(each.id)) for each in endpoints)
+
+
+def _queue_finding(endpoint: EndpointAddress, latest: RecentAttempt | None) -> Finding:
+    if latest is None or latest.outcome_class is OutcomeClass.SUCCESS:
+        return ok("endpoints", f"{endpoint.name} was not probed. To check a queue or bucket, send it a test event.")
+    # An erasure removes the reason.
+    cause = mask_error(latest.reason) or latest.error_class
+    return warning(f"endpoint {endpoint.name}", f"The latest attempt failed: {cause} (tenant {endpoint.tenant})")

@@ -12,14 +12,15 @@ import math
 from dataclasses import replace
 from functools import partial
 
-from relay.dispatcher.maintenance.backlog_watch import BacklogWatch
 from relay.dispatcher.maintenance.runner import MaintenanceLoop, Round
+from relay.domain.delivery.bottleneck import MIN_BACKLOG
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Loop
-from relay.domain.telemetry.maintenance import ReportingEnded
+from relay.domain.telemetry.maintenance import BacklogLimit, BacklogLimited, ReportingEnded
 from relay.store.history.customer_totals import CustomerTotalsRecorder
 from relay.store.history.signals import AGGREGATION_BATCH_SIZE, SignalStore
 from relay.store.maintenance.health import REPORTING_INTERVAL_SECONDS, DeliveryDeadlines, HealthStore, QueueReporter
+from relay.store.queue.limited_backlogs import refresh_limited_backlogs
 
 INTERVAL_SECONDS, MAX_INTERVAL_SECONDS = REPORTING_INTERVAL_SECONDS, 30.0
 """Bounds of the interval between queue measurements. Keep the maximum below the database session's idle timeout."""
@@ -29,6 +30,9 @@ TOTALS_INTERVAL_SECONDS = 10.0
 
 SAMPLE_INTERVAL_SECONDS = 60.0
 """How often the age of the oldest unfinished receipts is saved to the database."""
+
+FORGET_SECONDS = 300.0
+"""A limit is logged again only after it has caused no backlog for this long."""
 
 
 class QueueMetricsReporter:
@@ -88,3 +92,26 @@ class QueueMetricsReporter:
         finally:
             for each in waits:
                 each.cancel()
+
+
+class BacklogWatch:
+    """The step after each queue measurement that stores the notices and logs the new ones."""
+
+    def __init__(self, worker_slots: int, emit: Listener) -> None:
+        self._worker_slots = worker_slots
+        self._emit = emit
+        self._notices: list[BacklogLimited] = []
+        self._seen_at: dict[tuple[str | None, BacklogLimit, float], float] = {}
+
+    async def check(self, session: QueueReporter, now: float) -> None:
+        """Update the notices. Without a backlog, this runs no statement."""
+        if session.backlog < MIN_BACKLOG and not self._notices:
+            return
+        self._notices = await refresh_limited_backlogs(session.connection, self._worker_slots, self._notices)
+        self._seen_at = {key: at for key, at in self._seen_at.items() if now - at < FORGET_SECONDS}
+        for notice in self._notices:
+            is_shared = notice.limit is BacklogLimit.DISPATCHER_CAPACITY
+            key = (None if is_shared else notice.endpoint_id, notice.limit, notice.value)
+            if key not in self._seen_at:
+                self._emit(notice)
+            self._seen_at[key] = now

@@ -18,7 +18,6 @@ from relay.domain.auth.source_names import MAX_NAME_LENGTH, InvalidName, check_n
 from relay.domain.auth.tenants import SETTINGS, InvalidTenant, TenantConfig, TenantKind, Unrouted, check_config
 from relay.services.context import Context, command, query
 from relay.services.credentials.changes import apply_change
-from relay.services.credentials.first_customer import require_organization
 from relay.services.credentials.tenant_models import (
     TenantChange,
     TenantLimits,
@@ -50,11 +49,13 @@ _TAKEN = {
     "uid": "Another customer of this organization already has this uid.",
 }
 
+_MAX_SUGGESTED_ORGANIZATIONS = 3
+
 
 @command()
 async def create_tenant(ctx: Context, new: TenantNew) -> TenantShown:
     if new.kind is TenantKind.CUSTOMER or (new.kind is None and new.uid is not None):
-        await require_organization(ctx, "uid" if new.kind is None else "kind")
+        await _require_organization(ctx, "uid" if new.kind is None else "kind")
     require_manager(ctx)
     if not ctx.is_operator and new.id is not None:
         # Ids are global, so choosing one would reveal whether another tenant has it.
@@ -68,7 +69,7 @@ async def create_tenant(ctx: Context, new: TenantNew) -> TenantShown:
 async def put_customer(ctx: Context, reference: str, change: TenantChange) -> tuple[TenantShown, bool]:
     """Create or update the customer with this uid, and return whether it is new. A customer's id only updates."""
     if not reference.startswith(ID_PREFIX):
-        await require_organization(ctx, "uid")
+        await _require_organization(ctx, "uid")
     require_manager(ctx)
 
     def apply(config: TenantConfig, inherited: Mapping[str, Any] | None) -> TenantConfig:
@@ -302,3 +303,36 @@ async def _write(
         raise invalid_field(str(error), _TAKEN[str(error)]) from None
     except InvalidTenant as error:
         raise invalid_field(error.field, str(error)) from None
+
+
+async def _require_organization(ctx: Context, field: str) -> None:
+    """Raise `ProblemError` unless the caller acts in an organization: `invalid` for an operator, or `scope_missing`."""
+    if ctx.is_organization:
+        return
+    cause = f"A customer needs an organization, and {ctx.tenant} is not one."
+    convert = f"`relay admin tenants update {ctx.tenant} --kind organization --restrict-customer-keys`"
+    effect = "Its keys can then act in its customers. The last flag restricts keys that you give to customers."
+    if not ctx.is_operator:
+        if ctx.caller.organization is not None:
+            remedy = "Use the organization's key, and omit Relay-Tenant, --tenant and RELAY_TENANT."
+            missing = {} if ctx.caller.home else {"scope": str(Scope.OPERATOR)}
+            raise reject(ErrorCode.SCOPE_MISSING, f"{cause} {remedy}", **missing)
+        remedy = f"Your key cannot convert it. Use an organization's key, or ask an operator to run {convert}. {effect}"
+        raise reject(ErrorCode.SCOPE_MISSING, f"{cause} {remedy}", scope=str(Scope.OPERATOR))
+    if not (organizations := await _suggest_organizations(ctx)):
+        raise invalid_field(field, f"{cause} To convert it, run {convert} and try again. {effect}")
+    remedy = f"Name an organization, such as {organizations[0]}, in Relay-Tenant or a client's `tenant`."
+    problem = invalid_field(field, f"{cause} {remedy}").problem
+    raise ProblemError(replace(problem, extra={**problem.extra, "organizations": organizations}))
+
+
+async def _suggest_organizations(ctx: Context) -> list[str]:
+    """Return organizations that an operator may have meant. One who selected a standard tenant meant that tenant."""
+    if ctx.caller.organization is not None:
+        return [ctx.caller.organization]
+    if ctx.selected_tenant is not None:
+        return []
+    found = await ctx.tenants.page(
+        None, kind=TenantKind.ORGANIZATION, search=None, after="", limit=_MAX_SUGGESTED_ORGANIZATIONS
+    )
+    return [each.id for each in found]

@@ -13,14 +13,13 @@ from pydantic import SecretStr
 
 from relay.domain import ids
 from relay.domain.auth.portal import PortalQuota
-from relay.domain.auth.tenants import TenantConfig
+from relay.domain.auth.tenants import TenantConfig, TenantKind
 from relay.domain.egress.masking import mask_echoes
 from relay.domain.endpoints.config import Endpoint, EndpointState
 from relay.domain.endpoints.destination import Destination
 from relay.domain.events.operational import NOTICE_TYPE
 from relay.domain.notices.addresses import MAX_ADDRESSES, check_address
 from relay.domain.notices.changes import DEFAULT_NOTIFY_AFTER_SECONDS, TEAM_NOTIFY_AFTER_SECONDS
-from relay.extras.notices.services.coverage import list_gaps
 from relay.extras.notices.services.models import (
     NoticeRecipient,
     NoticeResponse,
@@ -60,6 +59,15 @@ _CHECK_IT_APPEARED = (
     "Check that the notice appeared. A chat with its own format, such as Teams, may respond with a success but show "
     "nothing until the endpoint has a transformation."
 )
+
+_INSTALLATION = (
+    "The disk, the backups and the database. Those notices go to the operator's tenant, so also add it with an "
+    "operator key, without choosing a tenant."
+)
+_OTHER_TENANTS = "Other tenants and organizations. Add it in each one that you have."
+_CUSTOMERS = "A single customer's failing endpoint. To tell the customer, give it a notification email address."
+_ITSELF = "Its own failures. Add a second recipient."
+_OUTAGE = "An outage of Relay itself. Point an uptime monitor on another machine at /readyz."
 
 
 class _Outcome(NamedTuple):
@@ -111,7 +119,7 @@ async def add_recipient(ctx: Context, new: RecipientNew) -> RecipientAdded:
         change = parse_body(TenantChange, {"notify_after_seconds": new.notify_after_seconds})
         await tenants.change_tenant(ctx.client, ctx.tenant, change)
     added = await _find(ctx, address)
-    gaps = await list_gaps(ctx, added, await _show(ctx, await _statuses(ctx)))
+    gaps = await _list_gaps(ctx, added, await _show(ctx, await _statuses(ctx)))
     return RecipientAdded(**dict(added), secret=secret, not_covered=gaps, warnings=warnings)
 
 
@@ -317,3 +325,17 @@ async def _last_response(ctx: Context, delivery_id: UUID, advice: str | None) ->
         return None
     snippet = last.snippet and mask_echoes(last.snippet, last.display_url or "")
     return NoticeResponse(status_code=last.status_code, snippet=snippet, advice=advice)
+
+
+async def _list_gaps(ctx: Context, added: NoticeRecipient, recipients: Sequence[NoticeRecipient]) -> list[str]:
+    """Explain which problems a new recipient will not hear about."""
+    is_alone = not any(each.state == "active" and each.id != added.id for each in recipients)
+    itself = [_ITSELF] if added.endpoint_id and is_alone else []
+    config = (await tenants.find_tenant(ctx, ctx.tenant)).config
+    if config.parent is not None:  # The installation is not a customer's business.
+        return itself
+    elsewhere = (
+        _OTHER_TENANTS if await ctx.deps.store(NoticeSetup).hears_about_installation(ctx.tenant) else _INSTALLATION
+    )
+    customers = [_CUSTOMERS] if config.kind is TenantKind.ORGANIZATION else []
+    return [elsewhere, *customers, *itself, _OUTAGE]

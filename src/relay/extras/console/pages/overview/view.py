@@ -19,7 +19,6 @@ from relay.domain.notices.rejections import ProducerError
 from relay.domain.notices.summary import is_grouped
 from relay.domain.snapshots import OldSnapshot
 from relay.extras.console.links import tenant_url
-from relay.extras.console.pages.overview.disk import DiskCard, disk_card
 from relay.extras.console.pages.overview.signals import (
     DEAD_LETTERS,
     STATES,
@@ -35,7 +34,7 @@ from relay.services.signals.service import CustomersShown, InflowShown, LimitedB
 from relay.store.endpoints.health import EndpointSummary
 from relay.wording import snapshots
 from relay.wording.backups import backup_title, describe_backups
-from relay.wording.disk import REMEDY, TITLES
+from relay.wording.disk import REMEDY, TITLES, format_days_left, format_space
 from relay.wording.limits import DISABLED, PAUSED
 from relay.wording.signals import describe_customers, format_count, format_seconds, suggest_remedy
 
@@ -58,6 +57,12 @@ _HOLDS = {
 }
 """An adjective for the endpoints that each limit blocks. The others are busy."""
 
+_DISK_BADGES = {
+    DiskState.OK: Status("Normal", "good"),
+    DiskState.LOW: Status("Low", "warn"),
+    DiskState.FULL: Status("Full", "bad"),
+}
+
 
 class Link(NamedTuple):
     """A link's text and target."""
@@ -67,6 +72,17 @@ class Link(NamedTuple):
 
 
 _PROCESSES = Link("View settings", "/console/settings")
+
+
+@dataclass(frozen=True, slots=True)
+class DiskCard:
+    """The space for new events, and how long it lasts."""
+
+    state: DiskState
+    badge: Status
+    available: str
+    total: str
+    outlook: str
 
 
 @dataclass(frozen=True, slots=True)
@@ -144,7 +160,7 @@ def overview(
     customers, processes = signals.customers, signals.processes
     rows = _rows(tenant, signals, troubled)
     commit, oldest = commit_card(signals.commit_latency), oldest_card(signals)
-    volume = None if disk is None else disk_card(disk)
+    volume = None if disk is None else _disk_card(disk)
     alerts = [
         *_disk_alerts(volume),
         *_process_alerts(signals),
@@ -373,3 +389,8 @@ def _count(number: int, noun: str) -> str:
 def _capped(number: int, signals: SignalsShown) -> str:
     cap = signals.depth.counted_up_to
     return f"{format_count(cap)}+" if number >= cap else format_count(number)
+
+
+def _disk_card(status: DiskStatus) -> DiskCard:
+    available, total = format_space(status.space.available), format_space(status.space.total)
+    return DiskCard(status.state, _DISK_BADGES[status.state], available, total, format_days_left(status.days_left))
