@@ -38,6 +38,12 @@ def test_every_package_is_described() -> None:
     assert {name for name in packages() if f"| `{name}` |" not in text} == set()
 
 
+def test_every_extra_is_described() -> None:
+    section = CODE_MAP.read_text(encoding="utf-8").split("## Extras\n")[1].split("\n#")[0]
+    extras = {path.parent.name for path in (ROOT / "src/relay/extras").glob("*/__init__.py")}
+    assert set(re.findall(r"(?m)^\| `(\w+)` \|", section)) == extras
+
+
 def test_every_package_is_a_required_layer() -> None:
     contracts = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["tool"]["importlinter"][
         "contracts"
