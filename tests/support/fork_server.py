@@ -25,17 +25,17 @@ from relay.cli.main import main
 from relay.portability.imports import block_import
 from relay.portability.processes import set_command_line
 
-PRELOADED_PACKAGES = ("app", "cli", "gateway")
+PRELOADED_PACKAGES = ("app", "cli", "gateway", "extras.console", "extras.portal", "extras.svix.api")
 
 
 def preload():
     gc.disable()
     block_import("pydantic.v1")  # A gateway does this before it loads FastAPI.
     for package in PRELOADED_PACKAGES:
-        for module in pkgutil.walk_packages([f"{relay.__path__[0]}/{package}"], f"relay.{package}."):
+        for module in pkgutil.walk_packages(import_module(f"relay.{package}").__path__, f"relay.{package}."):
             import_module(module.name)
     relay.gateway.api.lazy_route.built_routes(
-        route for router in relay.gateway.api.v1.ROUTERS for route in router.routes
+        route for router in relay.app.wiring.routers.ROUTERS for route in router.routes
     )
     gc.freeze()
     gc.enable()

@@ -78,7 +78,8 @@ class EndpointLimits:
 class ServiceDeps:
     """The dependencies of all use cases. Create one instance per process.
 
-    A feature gets its store from `store`. A store has a field here only if it takes more than the database.
+    A feature gets its store from `store`. A store has a field here only if it needs more than the database, or if
+    tests tune its limits.
 
     `wake` notifies dispatchers that deliveries are due. `is_leaving` is true once the process has been asked to stop,
     and `is_draining` once it accepts no more work. `credential_turn_seconds` limits how long a credential change waits

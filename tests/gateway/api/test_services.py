@@ -8,8 +8,9 @@ from dataclasses import replace
 import pytest
 from msgspec import structs
 
-from relay import services
+from relay import extras, services
 from relay.domain.auth.credentials import Scope
+from relay.extras.config_files.services.service import apply_config
 from relay.services import Client, ingest
 from relay.services.audit import AuditQuery, list_audit
 from relay.services.context import UseCase
@@ -29,11 +30,12 @@ def client(harness):
 
 
 async def test_every_use_case_rejects_a_caller_without_its_scope(client):
-    modules = [
-        importlib.import_module(each.name) for each in pkgutil.walk_packages(services.__path__, "relay.services.")
-    ]
+    found = [*pkgutil.walk_packages(services.__path__, "relay.services.")]
+    found += pkgutil.walk_packages(extras.__path__, "relay.extras.")
+    modules = [importlib.import_module(module.name) for module in found if ".services" in module.name]
     use_cases = [each for module in modules for _, each in inspect.getmembers(module) if isinstance(each, UseCase)]
     assert create_endpoint in use_cases
+    assert apply_config in use_cases
     for use_case in use_cases:
         caller = structs.replace(
             ANONYMOUS, scopes=frozenset(Scope) - {use_case.scope, *use_case.permission.alternatives}

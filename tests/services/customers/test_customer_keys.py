@@ -9,7 +9,7 @@ import pytest
 from relay.domain.egress.policy import EgressPolicy
 from tests.gateway.api.harness import ENDPOINTS, URL
 from tests.net.certificate_authority import CertificateAuthority
-from tests.services.portal.test_portal_endpoints import OAUTH2, change, destination, sign_in
+from tests.services.endpoints.test_portal_endpoints import OAUTH2, change, destination, sign_in
 from tests.support.credentials import bearer
 
 ELSEWHERE = "https://other.example.com/"

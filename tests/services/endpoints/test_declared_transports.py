@@ -7,7 +7,7 @@ import pytest
 from relay.transports.login import LOGIN
 from tests.extras.config_files.test_config import apply, export
 from tests.gateway.api.harness import ENDPOINTS, URL
-from tests.services.portal.test_portal_endpoints import OAUTH2, change, destination, sign_in
+from tests.services.endpoints.test_portal_endpoints import OAUTH2, change, destination, sign_in
 from tests.support.credentials import bearer
 
 USER = {"username": "relay", "password": "hunter"}

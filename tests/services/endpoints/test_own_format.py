@@ -9,7 +9,7 @@ from relay.domain.delivery.outcome import OutcomeClass
 from relay.transports.http.request import prepare
 from tests.extras.config_files.test_config import apply, export
 from tests.gateway.api.harness import ENDPOINTS, URL
-from tests.services.portal.test_portal_endpoints import OAUTH2, change, destination, sign_in
+from tests.services.endpoints.test_portal_endpoints import OAUTH2, change, destination, sign_in
 from tests.transports.samples import BODY, CLAIMED, ENTROPY
 
 HMAC = {"header": "X-Acme-Proof"}

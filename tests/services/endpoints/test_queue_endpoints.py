@@ -9,7 +9,7 @@ from relay.domain.delivery.outcome import OutcomeClass
 from relay.settings import read
 from tests.gateway.api.harness import ENDPOINTS, URL, attempt_record
 from tests.services.endpoints.test_declared_transports import BROKER, KEY, QUEUE, USER, rejected
-from tests.services.portal.test_portal_endpoints import change
+from tests.services.endpoints.test_portal_endpoints import change
 
 RABBITMQ = {"url": "amqps://broker.example.com/?exchange=events", "login": USER}
 GATED = "select from endpoints e, gated_features('endpoints', to_jsonb(e)) f where is_used and feature = 'this region'"

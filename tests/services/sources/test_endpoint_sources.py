@@ -13,8 +13,8 @@ from relay.store.erasure.customers import CustomerDeletions, DeletionSteps
 from tests.gateway.api.harness import ENDPOINTS, JSON, URL
 from tests.released.database.vendors import sign
 from tests.services.customers.test_customer_keys import use_own_key
+from tests.services.endpoints.test_portal_endpoints import change, destination, sign_in
 from tests.services.failures.test_disabled_periods import act
-from tests.services.portal.test_portal_endpoints import change, destination, sign_in
 from tests.services.resending.test_recoveries import SKIPPING, recover
 from tests.services.resending.test_replays import pending, replay
 from tests.services.sources.test_source_changes import SOURCES, authenticate, create_source, error_summary, patch

@@ -5,7 +5,7 @@ import pytest
 from relay.services.sources.forwarding import FORMER_HANDLER
 from tests.gateway.api.harness import ENDPOINTS, JSON, URL
 from tests.services.customers.test_customer_keys import restrict, use_own_key
-from tests.services.portal.test_portal_endpoints import destination
+from tests.services.endpoints.test_portal_endpoints import destination
 from tests.services.resending.test_replays import pending, replay
 from tests.services.sources.test_endpoint_sources import SECRET, link, post
 from tests.services.sources.test_source_changes import EVENTS, SOURCES, authenticate, create_source, patch

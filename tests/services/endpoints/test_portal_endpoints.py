@@ -11,7 +11,7 @@ from relay.domain.endpoints.portal import DEFAULT_MAX_ENDPOINTS
 from relay.transports.http.request import prepare
 from tests.gateway.api.harness import ENDPOINTS, URL
 from tests.net.certificate_authority import CertificateAuthority
-from tests.services.portal.test_portal_rights import portal_headers
+from tests.services.customers.test_portal_rights import portal_headers
 from tests.support.credentials import bearer
 
 OAUTH2 = {"token_url": "https://auth.example.com/token", "client_id": "org", "client_secret": "org-secret"}
