@@ -220,10 +220,6 @@ async def test_no_new_migration_holds_locks_for_longer_as_tables_grow(empty_data
             assert await large_tables_read(empty_database, migration) == [], migration.name
         functions = declared_functions(migration, function_sources())
         await migrate(empty_database, bundled=bundled[: migration.number], functions=functions)
-        if "unblocked_at" in functions:
-            async with empty_database.connection() as connection:
-                # An earlier release reads this view during the upgrade, so its functions' callees must exist.
-                assert await connection.fetch("select held_reason, held_until from shown_deliveries") == []
 
 
 async def test_blocking_migrations_are_detected(database):

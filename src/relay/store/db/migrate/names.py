@@ -13,7 +13,7 @@ from importlib.resources import files
 from relay.store.db.calls import Connection
 from relay.store.db.errors import NotMigrated
 from relay.store.db.migrate.files import Migration, read_sql_files
-from relay.store.db.migrate.functions import PLACEHOLDERS, function_sources
+from relay.store.db.migrate.functions import function_sources
 
 OWN_SCHEMA_ADVICE = "run `CREATE SCHEMA relay` as Relay's role and add `?search_path=relay` to DATABASE_URL"
 
@@ -117,8 +117,8 @@ def _function_names() -> set[str]:
 @cache
 def _all_sql() -> str:
     schema = files("relay.store").joinpath("schema.sql").read_text(encoding="utf-8")
-    functions = PLACEHOLDERS | function_sources()
-    return re.sub("-- .*", "", "\n".join([schema, *read_sql_files("migrations").values(), *functions.values()])).lower()
+    released = [*read_sql_files("migrations").values(), *read_sql_files("migrations/frozen_functions").values()]
+    return re.sub("-- .*", "", "\n".join([schema, *released, *function_sources().values()])).lower()
 
 
 @cache
