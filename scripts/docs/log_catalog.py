@@ -148,7 +148,7 @@ DIRECT_EVENTS: dict[str, tuple[str, str]] = {
     ),
     "credential_encryption_postponed": (
         "warning",
-        "Endpoint credentials stay in plain text until no older gateway or dispatcher is connected to the database.",
+        "Endpoint credentials stay in plain text for now, because another transaction has locked their endpoints.",
     ),
     "credential_encryption_failed": (
         "warning",

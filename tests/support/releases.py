@@ -11,6 +11,8 @@ from pathlib import Path
 
 import pytest
 
+from relay import __version__
+
 ROOT = Path(__file__).parents[2]
 TIMEOUT_SECONDS = 60.0
 
@@ -31,6 +33,8 @@ RELEASES = [
     Release("0.5.0", "d13f2124fbf78c83b5b4c2939eba0000563b8d89", 182),
     Release("0.6.0", "2db48c1e89216824627d01b4ea7562e725e1a3b3", 194),
 ]
+PREVIOUS = RELEASES[-1]
+THIS_RELEASE = __version__.partition(".dev")[0]
 
 
 class ReleasedCode:

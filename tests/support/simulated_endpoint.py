@@ -83,7 +83,7 @@ class SimulatedEndpoint:
         return dict(Counter(outcome for (outcome,) in rows))
 
     async def _send(self, batch):
-        await self.harness.sql("select release_ordered(100)")
+        await self.harness.sql("select from advance_order_keys(100, '')")
         claim = await claim_due(self.harness.queue, batch=batch, token=new_id(), lease_seconds=60.0)
         if claim.deliveries:
             await self.harness.queue.record([self.attempt(each) for each in claim.deliveries])

@@ -7796,7 +7796,7 @@ export interface components {
             signature: components["schemas"]["SignatureProfile"];
             /**
              * Sign As Vendor
-             * @description False if there are `conflicts`, or while an earlier release is running.
+             * @description False if there are `conflicts`.
              */
             sign_as_vendor: boolean;
             /**

@@ -61,7 +61,6 @@ class AcceptedSchema:
     """
 
     weight: int | None
-    has_complex_patterns: bool = False
 
 
 DEFAULT_LIMITS = WorkerLimits()
@@ -91,7 +90,7 @@ class ValidatorPool:
         """
         result = await self._submit(tenant, tenant, CheckSchema(schema, is_stored), is_preview=is_preview)
         if isinstance(result, SchemaAccepted):
-            return AcceptedSchema(result.weight, result.has_complex_patterns)
+            return AcceptedSchema(result.weight)
         return _field_errors(result)
 
     async def validate(

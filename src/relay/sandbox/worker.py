@@ -57,7 +57,6 @@ class SchemaAccepted(msgspec.Struct, tag=True, array_like=True):
     """The result for a valid schema. `weight` is its validation cost per payload byte, or None if unbounded."""
 
     weight: int | None
-    has_complex_patterns: bool
 
 
 class ErrorsFound(msgspec.Struct, tag=True, array_like=True):
@@ -140,7 +139,7 @@ def _check_schema(request: CheckSchema) -> WorkerResult:
         return _errors_found(FieldError(error.pointer, error.detail))
     except SchemaCompileError as invalid:
         return _errors_found(invalid.error)
-    return SchemaAccepted(None if is_complex else weight, is_complex)
+    return SchemaAccepted(None if is_complex else weight)
 
 
 def _compile(schema: object) -> _Compiled:

@@ -95,15 +95,16 @@ async def put_schema(
 ) -> SchemaSaved:
     """Store or restore a schema version, and compile it first unless it is `checked`. Its content never changes."""
     name = read_name(f"{event_type}/{version}")
-    checked = checked or await check_schema(ctx, text)
+    if checked is None:
+        await check_schema(ctx, text)
     try:
-        put = await ctx.schemas.put(ctx.tenant, name, text, has_complex_patterns=checked.has_complex_patterns)
+        put = await ctx.schemas.put(ctx.tenant, name, text)
     except SchemaLimitReached as error:
         raise invalid_field(None, str(error)) from None
     stored, is_new = put.stored, put.is_new
     require_same(name, stored, text)
     if stored.withdrawn_at is not None:
-        restored = await ctx.schemas.restore(ctx.tenant, name, has_complex_patterns=checked.has_complex_patterns)
+        restored = await ctx.schemas.restore(ctx.tenant, name)
         stored, is_new = restored or stored, restored is not None
     listed = ListedSchema(name, len(stored.text), hashlib.sha256(stored.text).digest(), stored.created_at)
     return SchemaSaved(SchemaShown.of(listed), is_new)

@@ -291,7 +291,7 @@ CREATE TABLE public.endpoints (
     credentials jsonb DEFAULT '{}'::jsonb NOT NULL,
     transformation_revision integer DEFAULT 0 NOT NULL,
     transformation_enabled boolean,
-    breaker_holds text NOT NULL,
+    breaker_holds text DEFAULT 'all'::text NOT NULL,
     source text,
     sign_as_vendor boolean DEFAULT false NOT NULL,
     omits_vendor_query boolean DEFAULT false NOT NULL,
@@ -1442,10 +1442,6 @@ CREATE TABLE public.transformations (
     by_key boolean DEFAULT false NOT NULL
 );
 
-CREATE TABLE public.unannounced_schema (
-    number integer NOT NULL
-);
-
 CREATE TABLE public.upgrade_fence (
     oldest_schema integer NOT NULL
 );
@@ -1708,9 +1704,6 @@ ALTER TABLE ONLY public.tenants
 
 ALTER TABLE ONLY public.transformations
     ADD CONSTRAINT transformations_pkey PRIMARY KEY (endpoint_id, revision);
-
-ALTER TABLE ONLY public.unannounced_schema
-    ADD CONSTRAINT unannounced_schema_pkey PRIMARY KEY (number);
 
 ALTER TABLE public.acks_counted
     ADD CONSTRAINT upgrade_fence CHECK (public.passes_upgrade_fence()) NOT VALID;
@@ -2242,11 +2235,7 @@ CREATE CONSTRAINT TRIGGER endpoints_copied_disabled AFTER INSERT ON public.endpo
 
 CREATE CONSTRAINT TRIGGER endpoints_copied_subscriptions AFTER INSERT ON public.endpoints DEFERRABLE INITIALLY DEFERRED FOR EACH ROW WHEN ((new.status = 'disabled'::public.endpoint_status)) EXECUTE FUNCTION public.record_skipped_subscription();
 
-CREATE TRIGGER endpoints_default_breaker_holds BEFORE INSERT ON public.endpoints FOR EACH ROW WHEN ((new.breaker_holds IS NULL)) EXECUTE FUNCTION public.default_breaker_holds();
-
 CREATE CONSTRAINT TRIGGER endpoints_disabled_periods AFTER UPDATE OF status, when_disabled ON public.endpoints DEFERRABLE INITIALLY DEFERRED FOR EACH ROW WHEN (((old.status = 'disabled'::public.endpoint_status) OR (new.status = 'disabled'::public.endpoint_status))) EXECUTE FUNCTION public.record_disabled_period();
-
-CREATE TRIGGER endpoints_key_ownership BEFORE UPDATE OF headers ON public.endpoints FOR EACH ROW EXECUTE FUNCTION public.clear_key_ownership();
 
 CREATE CONSTRAINT TRIGGER endpoints_skipped_subscriptions AFTER UPDATE ON public.endpoints DEFERRABLE INITIALLY DEFERRED FOR EACH ROW WHEN ((('disabled'::public.endpoint_status = old.status) OR ('disabled'::public.endpoint_status = new.status))) EXECUTE FUNCTION public.record_skipped_subscription();
 

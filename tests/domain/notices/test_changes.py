@@ -314,12 +314,12 @@ def test_overdue_backup_gets_time_to_finish():
         (Installation(None, BackupStatus(), OldSnapshot(1, "", "", 10**6, None, None)), "old_snapshot", False),
     ],
 )
-def test_only_a_team_gets_reminders_and_only_after_an_upgrade(state, kind, is_released):
-    team, *others = (
+def test_only_a_team_gets_reminders(state, kind, is_released):
+    team, customer = (
         [each for minute in range(HOUR, 9 * DAY, HOUR) for each in listener.hear(minute, state)]
-        for listener in (Listener(), Listener(is_customer=True), Listener(is_upgrading=True))
+        for listener in (Listener(), Listener(is_customer=True))
     )
-    assert (team, others) == ([kind] * 9, [[kind] * is_released] * 2)
+    assert (team, customer) == ([kind] * 9, [kind] * is_released)
 
 
 def test_lost_start_and_end_are_repeated_daily_until_they_arrive():

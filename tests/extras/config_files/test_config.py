@@ -354,14 +354,6 @@ async def test_unlisted_default_version_gets_a_warning(harness):
     assert await named({"schemas": {"a/v1": {}}}, prune=True) == []
 
 
-async def test_withdrawal_waits_for_older_gateways(harness):
-    await apply(harness, {"schemas": {"a/v1": {}}})
-    async with harness.database.transaction() as older:
-        await older.execute("set local application_name = 'relay gateway checks'")
-        assert (await harness.send("DELETE", "/v1/schemas/a/v1")).code == "upgrade_in_progress"
-    assert (await harness.send("DELETE", "/v1/schemas/a/v1")).status == 204
-
-
 async def test_withdrawn_version_in_a_cached_catalog_is_not_an_outage(harness):
     await apply(harness, {"schemas": {"a/v1": False}})
     await harness.post_event("other")

@@ -20,6 +20,8 @@ from tests.services.receipts.test_acks import ack
 from tests.services.sources.test_source_changes import OTHER, SOURCES, SUBJECT, authenticate, create_source
 from tests.support.asgi import call
 from tests.support.credentials import bearer
+from tests.support.gates import gate
+from tests.support.releases import THIS_RELEASE
 
 BEFORE = {
     "event_types": {"old": {}},
@@ -202,9 +204,10 @@ async def test_claim_of_the_same_certificate_subject_gives_way_to_an_apply(harne
     assert (reply.status, applying.result().status) == (503, 200)
 
 
+@pytest.mark.own_database
 async def test_first_use_of_a_feature_gives_way_to_an_apply(harness, paused_apply):
-    await harness.sql("update upgrade_fence set oldest_schema = release_schema('0.3.0')")
-    async with paused_apply({"sources": {"new": {"provider": "token", "max_payload_bytes": 2048}}}) as applying:
+    await harness.sql(gate("sources", "r ->> 'name' = 'new'"))
+    async with paused_apply({"sources": {"new": {"provider": "token"}}}) as applying:
         with pytest.raises(StoreBusy):
-            await harness.sql("select raise_upgrade_fence('0.4.0')")
+            await harness.sql("select raise_upgrade_fence($1)", THIS_RELEASE)
     assert applying.result().status == 200

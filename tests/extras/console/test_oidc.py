@@ -1,5 +1,6 @@
 """The OpenID Connect client against providers that differ or misbehave."""
 
+import hashlib
 import json
 import time
 from base64 import urlsafe_b64encode
@@ -190,7 +191,8 @@ async def test_silent_provider_times_out():
 
 async def test_head_does_not_redeem_the_code(harness):
     callback = f"/console/oidc/callback?code=a&state={LOGIN.derive('state')}"
-    headers = [("Cookie", f"relay_login={LOGIN.secret.expose()}")]
+    cookie = "relay_login_" + hashlib.sha256(LOGIN.derive("state").encode()).hexdigest()[:16]
+    headers = [("Cookie", f"{cookie}={LOGIN.secret.expose()}")]
     with ScriptedServer(responding(OK)) as server:
         app = ConsoleHarness.wrapping(harness.relay, identity_provider=client(server)).app
         reply = await call(app, "HEAD", callback, headers=headers)
@@ -231,12 +233,6 @@ async def test_each_tab_finishes_its_own_login(browser, order):
 async def test_abandoned_logins_are_bounded(browser, query, kept):
     logins = [await start(browser, f"/console/events?q={query}") for _ in range(kept + 1)]
     assert [(await finish(browser, params)).status_code for params in logins] == [403] + [303] * kept
-
-
-async def test_latest_login_also_has_the_cookie_of_the_previous_release(browser):
-    params, secret = await start(browser), browser.cookies["relay_login"]
-    browser.cookies = {"relay_login": f"{secret}:%2Fconsole%2Fendpoints"}
-    assert (await finish(browser, params)).next_request.url.path == "/console/endpoints"
 
 
 @pytest.mark.parametrize(("error", "cause"), [("invalid_scope", "RELAY_OIDC_SCOPES"), ("access_denied", "AADSTS50105")])

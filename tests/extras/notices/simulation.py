@@ -145,7 +145,7 @@ class Simulation:
 
     async def _dispatch(self):
         while True:
-            await self.harness.sql("select release_ordered(100)")
+            await self.harness.sql("select from advance_order_keys(100, '')")
             claim = await claim_due(self.harness.queue, batch=20, token=new_id(), lease_seconds=60.0)
             if not claim.deliveries:
                 return

@@ -309,7 +309,7 @@ async def test_dead_letter_gets_reminders_only_while_it_blocks(harness, team):
     await harness.create(ordering="key")
     for key, result in (("a", exhaust), ("b", succeed)):
         await harness.post_event(Relay_Ordering_Key=key)
-        await harness.sql("select release_ordered(100)")
+        await harness.sql("select from advance_order_keys(100, '')")
         await result(harness)
     assert [await team.hear(2), await team.hear(25 * 60)] == [["chat dead_letters"], []]
     await harness.post_event(Relay_Ordering_Key="a")

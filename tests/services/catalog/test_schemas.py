@@ -144,17 +144,6 @@ async def test_invalid_schema_is_rejected_with_pointer(harness: Harness, schema:
     assert (await harness.get("/v1/schemas/bad/v1")).status == 404
 
 
-async def test_only_complex_patterns_wait_for_older_gateways(harness: Harness) -> None:
-    lookahead = {"pattern": "^(?!a)"}
-    async with harness.database.transaction() as older:
-        await older.execute("set local application_name = 'relay gateway checks'")
-        assert (await put(harness, "a/v1", {"pattern": "^[^@]{1,64}@[^@]{1,255}$"})).status == 201
-        assert (await put(harness, "a/v2", lookahead)).code == "upgrade_in_progress"
-        applied = await harness.send("POST", "/v1/config/apply", {"config": {"schemas": {"a/v2": lookahead}}})
-        assert applied.code == "upgrade_in_progress"
-    assert (await put(harness, "a/v2", lookahead)).status == 201
-
-
 def doubling(levels: int) -> dict[str, Any]:
     defs: dict[str, Any] = {str(level): {"allOf": [{"$ref": f"#/$defs/{level + 1}"}] * 2} for level in range(levels)}
     return {"$ref": "#/$defs/0", "$defs": {**defs, str(levels): {"type": "object"}}}

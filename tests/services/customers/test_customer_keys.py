@@ -104,13 +104,6 @@ async def test_only_the_organization_has_the_setting(harness, organization):
     assert (await restrict(harness, organization.id, False)).status == 403
 
 
-async def test_setting_waits_for_older_gateways(harness, organization):
-    async with harness.database.transaction() as older:
-        await older.execute("set local application_name = 'relay gateway checks'")
-        assert (await restrict(harness, organization.id)).json()["code"] == "upgrade_in_progress"
-    assert (await restrict(harness, organization.id)).status == 200
-
-
 async def test_upgrade_finds_the_credentials_that_a_key_set(harness, organization, secrets):
     await use_own_key(harness, organization)
     own, edited = await harness.create(**secrets), await harness.create()
@@ -123,23 +116,6 @@ async def test_upgrade_finds_the_credentials_that_a_key_set(harness, organizatio
     await harness.sql(backfill.read_text(), None)
     await use_own_key(harness, organization)
     assert [await sent_after(harness, each, url=ELSEWHERE) for each in (own, edited, foreign)] == [ALL, set(), set()]
-
-
-async def test_credential_that_an_older_gateway_replaces_is_no_longer_the_keys(harness, organization):
-    await use_own_key(harness, organization)
-    renamed, replaced = [await harness.create(name=name, headers={"X-Api-Key": "mine"}) for name in "ab"]
-    organization.act_in("ada")
-    await harness.create(name="c", headers={"X-Api-Key": "org-key"})
-    async with harness.database.transaction() as older:
-        # Version 0.2.0 writes every column, and keeps the entries of `portal_fields` that it does not know.
-        await older.execute("set local relay.schema = ''")
-        await older.execute("update endpoints set name = 'renamed', headers = headers where name = 'a'")
-        await older.execute(
-            "update endpoints e set headers = c.headers, config_secret_id = c.config_secret_id"
-            " from endpoints c where e.name = 'b' and c.name = 'c'"
-        )
-    await use_own_key(harness, organization)
-    assert [await sent_after(harness, each, url=ELSEWHERE) for each in (renamed, replaced)] == [{"headers"}, set()]
 
 
 async def test_oauth2_params_are_encrypted_and_stay_the_organizations(harness, organization):

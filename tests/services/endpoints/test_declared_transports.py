@@ -92,18 +92,12 @@ async def test_invalid_configurations_are_rejected(harness):
 
 
 @pytest.mark.parametrize(
-    ("fields", "features"),
-    [
-        (BROKER, []),
-        ({"url": BROKER["url"], "oauth2": OAUTH2 | {"client_secret": "hunter"}}, ["oauth2 or aws for Kafka"]),
-        ({"url": MSK, "aws": KEY}, ["oauth2 or aws for Kafka", "these Kafka ports"]),
-    ],
+    "fields",
+    [BROKER, {"url": BROKER["url"], "oauth2": OAUTH2 | {"client_secret": "hunter"}}, {"url": MSK, "aws": KEY}],
 )
-async def test_kafka_logins_are_hidden_and_new_ones_are_gated(harness, fields, features):
+async def test_kafka_logins_are_hidden(harness, fields):
     created = await harness.create(**fields)
     assert "hunter" not in str([created, await export(harness), await harness.sql("table endpoints")])
-    used = "select feature from endpoints e, gated_features('endpoints', to_jsonb(e)) where is_used and release = $1"
-    assert [row["feature"] for row in await harness.sql(used, "0.4.0")] == features
 
 
 async def test_missing_extra_is_rejected(harness, monkeypatch):

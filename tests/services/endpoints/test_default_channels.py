@@ -77,13 +77,6 @@ async def test_notices_and_operational_events_reach_a_pinned_endpoint(harness):
     assert [each["consumer"] for each in event["deliveries"]] == ["chat"]
 
 
-async def test_default_is_gated_until_it_is_removed(harness, organization):
-    used = "select from tenants r, gated_features('tenants', to_jsonb(r)) where is_used and release = '0.6.0'"
-    for value, count in ((["v1"], 1), (None, 0)):
-        await set_defaults(harness, organization.id, channels=value)
-        assert len(await harness.sql(used)) == count
-
-
 async def test_preview_tells_whether_events_still_lack_channels(harness):
     endpoint, verdicts = await harness.create(), []
     for event_type in ("a", "b"):

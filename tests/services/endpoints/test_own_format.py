@@ -150,20 +150,6 @@ async def test_file_applies_and_exports_the_format(harness, organization):
     assert await signs_with(harness, plain, b"ab")
 
 
-async def test_formats_are_gated(harness, organization):
-    async def gated(table):
-        used = f"select from {table} r, gated_features($1, to_jsonb(r)) where is_used and release = '0.5.0'"
-        return len(await harness.sql(used, table))
-
-    await harness.create()
-    await set_defaults(harness, organization.id, **dict.fromkeys(FORMAT))
-    assert (await gated("endpoints"), await gated("tenants")) == (0, 0)
-    await set_defaults(harness, "ada", signature="none")
-    await set_defaults(harness, organization.id, **FORMAT)
-    await harness.create()
-    assert (await gated("endpoints"), await gated("tenants")) == (3, 2)
-
-
 async def test_default_format_yields_to_a_chosen_signature(harness, organization):
     await set_defaults(harness, organization.id, signature="none", hmac={"header": "Stripe-Signature"})
     entries = {

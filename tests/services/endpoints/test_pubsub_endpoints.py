@@ -92,13 +92,8 @@ async def test_customer_needs_its_own_key_and_cannot_choose_a_server(harness, or
     assert (await change(harness, existing, **topic(key_file("new")) | {"url": URL + "2"})).status == 200
 
 
-async def test_portal_must_list_the_transport_and_both_uses_are_gated(harness, organization):
-    async def gated(table):
-        used = f"select from {table} r, gated_features($1, to_jsonb(r)) where is_used and release = '0.6.0'"
-        return len(await harness.sql(used, table))
-
-    for offered, status, count in (("sqs", 422, 0), ("pubsub", 201, 1)):
+async def test_portal_must_list_the_transport(harness, organization):
+    for offered, status in (("sqs", 422), ("pubsub", 201)):
         await offer(organization, offered)
         await sign_in(harness, organization)
         assert (await harness.send("POST", ENDPOINTS, topic())).status == status
-        assert (await gated("tenants"), await gated("endpoints")) == (count, count)

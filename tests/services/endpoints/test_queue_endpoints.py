@@ -12,7 +12,6 @@ from tests.services.endpoints.test_declared_transports import BROKER, KEY, QUEUE
 from tests.services.endpoints.test_portal_endpoints import change
 
 RABBITMQ = {"url": "amqps://broker.example.com/?exchange=events", "login": USER}
-GATED = "select from endpoints e, gated_features('endpoints', to_jsonb(e)) f where is_used and feature = 'this region'"
 
 
 def aws(scheme, name="orders", region="eu-west-1"):
@@ -23,7 +22,6 @@ def aws(scheme, name="orders", region="eu-west-1"):
 async def test_only_a_compatible_server_names_its_own_regions(harness):
     for each in (aws("s3"), QUEUE, aws("sns", region="us-gov-west-1")):
         await harness.create(**each)
-    assert await harness.sql(GATED) == []
     others = [
         *(aws("s3", "eu-west-1", region) for region in ("fr-par", "auto", "nyc3")),
         aws("sqs", region="s3-us-west-2"),
@@ -33,7 +31,6 @@ async def test_only_a_compatible_server_names_its_own_regions(harness):
         created = await harness.create(url=each["url"], aws=KEY | {"endpoint_url": "https://storage.example.com"})
         assert rejected(await change(harness, created, aws=KEY)) == "malformed"
     await harness.create(**aws("sqs", region="us-iso-east-1"))
-    assert len(await harness.sql(GATED)) == len(others) + 1
 
 
 async def test_a_destination_that_keeps_order_warns_until_the_endpoint_is_ordered(harness):

@@ -61,7 +61,7 @@ async def test_published_event_of_the_same_type_is_no_test(harness: Harness) -> 
     endpoint = await harness.create(ordering="endpoint")
     for _ in range(2):
         await harness.post_event("relay.test")
-    await harness.sql("select release_ordered(10)")
+    await harness.sql("select from advance_order_keys(10, '')")
     assert await harness.count("deliveries where due_at <= now()") == 1
     await gone(harness)
     assert (await harness.get(f"{ENDPOINTS}/{endpoint['id']}")).json()["state"] == "disabled"

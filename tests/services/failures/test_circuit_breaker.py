@@ -47,7 +47,7 @@ class Outage:
         return (await self.harness.sql("select breaker::text from endpoint_state"))[0][0]
 
     async def claim(self):
-        await self.harness.sql("select release_ordered(100)")
+        await self.harness.sql("select from advance_order_keys(100, '')")
         return (await claim_due(self.harness.queue, batch=1, token=new_id(), lease_seconds=60.0)).deliveries
 
     async def send(self, limit=50):
@@ -114,16 +114,6 @@ async def test_organization_can_change_the_default(harness, organization):
     assert (await harness.send("PATCH", f"/v1/tenants/{tenant}", change)).status == 200
     organization.act_in("ada")
     assert (await harness.create())["breaker_holds"] == "all"
-
-
-async def test_endpoint_from_an_older_gateway_gets_the_default(harness, customer):
-    await customer.create(breaker_holds="all")
-    copied = await harness.sql(
-        "insert into endpoints select c.* from endpoints e, tenants t, jsonb_populate_record(e, jsonb_build_object("
-        " 'id', gen_random_uuid(), 'tenant', t.id, 'name', 'old', 'breaker_holds', null)) c"
-        " returning (select kind from tenants where id = tenant), breaker_holds"
-    )
-    assert {tuple(row) for row in copied} == {("standard", "all"), ("organization", "retries"), ("customer", "retries")}
 
 
 async def test_sql_and_python_agree_on_connection_errors(harness):
@@ -375,17 +365,6 @@ async def test_only_retries_are_shown_as_waiting_for_the_breaker(harness, custom
     await customer.wait(1)
     assert await customer.send() == ["bad"]
     assert not await harness.sql("select from delivery_attempts where outcome_class = 'deferred'")
-
-
-async def test_dispatcher_of_an_older_version_gets_probes_instead_of_first_attempts(harness, customer):
-    await customer.start(5)
-    await harness.post_event("good")
-    await customer.wait(5)
-    is_due = (
-        "with announced as materialized (select set_config('relay.schema', $1, true))"
-        " select next_probe_at(s) <= now() from announced, endpoint_state s"
-    )
-    assert [(await harness.sql(is_due, schema))[0][0] for schema in ("66", "113")] == [False, True]
 
 
 @pytest.mark.parametrize("action", ["delivery", "receipt", "replay"])

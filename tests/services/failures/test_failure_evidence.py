@@ -64,6 +64,6 @@ async def test_failed_test_event_stops_nothing(harness, body, status, feedback):
         if resends_left:
             await harness.send("POST", f"/v1/deliveries/{claimed.id}/redrive")
     real = await harness.post_event()
-    await harness.sql("select release_ordered(10)")
+    await harness.sql("select from advance_order_keys(10, '')")
     assert (await harness.claim()).event_id == real["event_id"]
     await assert_consistent(harness.dsn)

@@ -238,7 +238,7 @@ async def test_cost_of_parking_and_releasing_ignores_parked_deliveries(harness):
         for rows in (0, 0, 5_000):
             await connection.execute(PARK_MORE, rows)
             blocks.append(0)
-            for function in (park, "release_ordered(100)"):
+            for function in (park, "advance_order_keys(100, '')"):
                 plan = await connection.fetchval(f"explain (analyze, buffers, format json) select {function}")
                 top = json.loads(plan)[0]["Plan"]
                 blocks[-1] += top["Shared Hit Blocks"] + top["Shared Read Blocks"]

@@ -129,7 +129,7 @@ async def test_release_names_its_endpoints_so_that_they_need_no_scan(harness, st
     listener, payloads = await asyncpg.connect(harness.dsn), asyncio.Queue()
     try:
         await listener.add_listener(CHANNEL, lambda *arguments: payloads.put_nowait(arguments[-1]))
-        await listener.execute("select pg_notify($1, 'start'), release_ordered(10)", CHANNEL)
+        await listener.execute("select pg_notify($1, 'start'), (advance_order_keys(10, '')).marks", CHANNEL)
         async with asyncio.timeout(20):
             while await payloads.get() != "start":
                 pass

@@ -349,7 +349,7 @@ async def test_wait_for_order_names_what_stops_the_line(harness, case):
     first = await case.start(ordering="endpoint")
     await case.expect("queued")
     await case.post()
-    await harness.sql("select release_ordered(100)")
+    await harness.sql("select from advance_order_keys(100, '')")
     await case.expect("order", first["receipt_id"])
     await case.act("pause")
     await case.expect("paused")

@@ -280,13 +280,13 @@ async def test_replayed_deliveries_do_not_expire_while_they_wait_for_their_turn(
     if mode == "all":
         await replay(harness, endpoint)
         for _ in range(2):
-            await harness.sql("select release_ordered(10)")
+            await harness.sql("select from advance_order_keys(10, '')")
             await deliver(harness)
     await replay(harness, endpoint, mode)
     await harness.sql("delete from past_generations")
     await age_deliveries(harness)
     await harness.sql("update deliveries set redriven_at = redriven_at - interval '1h'")
-    await harness.sql("select release_ordered(10)")
+    await harness.sql("select from advance_order_keys(10, '')")
 
     await sweep(harness)
 

@@ -224,7 +224,7 @@ async def test_replacement_that_rolls_back_is_repeated_by_another_sequencer(harn
     await latest.sequence()
     await latest.wait(60)
     async with harness.database.connection() as connection:
-        await connection.execute("begin; select advance_order_keys(100, '')")
+        await connection.execute("begin; select from advance_order_keys(100, '')")
         assert (await latest.store.release()).released == 0
         await connection.execute("rollback")
     assert await latest.replaced() == {}
@@ -367,7 +367,7 @@ async def test_event_that_commits_during_a_replacement_is_sent(harness, latest):
     latest.delay = 0
     await latest.post("a1", "a2")
     async with harness.database.transaction() as connection:
-        await connection.execute("select advance_order_keys(100, '')")
+        await connection.execute("select from advance_order_keys(100, '')")
         await latest.post("a3")
     assert await latest.drain() == ["a3"]
 
@@ -455,6 +455,6 @@ async def test_plans_for_a_small_table_do_not_read_the_endpoints_backlog(harness
             await latest.post(f"{key}1", f"{key}2", key=key)
             async with connection.transaction():
                 before = await connection.fetchval(rows_read)
-                await connection.execute("select advance_order_keys(100, '')")
+                await connection.execute("select from advance_order_keys(100, '')")
                 reads.append(await connection.fetchval(rows_read) - before)
     assert 0 < reads[1] < reads[0] + 50

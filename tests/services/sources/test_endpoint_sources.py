@@ -25,6 +25,7 @@ from tests.support.failing import gone
 from tests.support.pull import Consumer
 
 OTHER_URL = "https://other.example.com/hook"
+UNLINKED = "source = null, sign_as_vendor = false, filter = null, metadata = metadata - 'relay.added'"
 GENERATED = {"filter": {"metadata": {"source": "code"}}, "metadata": {SECRET_SOURCE: "code"}, "signature": "github"}
 SECRET = "the-vendors-own-long-secret-value"
 
@@ -60,9 +61,8 @@ async def link(harness, endpoint):
 
 
 async def edit_as_0_4_0(harness, assignments):
-    async with harness.database.transaction() as older:
-        await older.execute("set local relay.schema = '131'")
-        await older.execute(f"update endpoints set {assignments}")  # noqa: S608 - the tests' own text
+    """Leave the rows as an upgrade finds them after an edit by 0.4.0."""
+    await harness.sql(f"update endpoints set {assignments}, is_link_checked = false")  # noqa: S608 - the tests' own text
 
 
 @pytest.mark.parametrize(
@@ -243,19 +243,17 @@ async def test_customer_cannot_direct_the_vendors_signature(harness, organizatio
     assert (await link(harness, await harness.create(**GENERATED)))[:2] == (None, False)
 
 
-async def test_0_4_0_sees_the_link_and_cannot_end_it(harness, code):
+async def test_link_is_repeated_in_the_stored_filter_and_hidden(harness, code):
     await edit_as_0_4_0(harness, """filter = '{"id": "1"}'""")
     ((pattern, metadata),) = await harness.sql("select filter::text, metadata ->> $1 from endpoints", SECRET_SOURCE)
     assert (json.loads(pattern), metadata) == ({"id": "1", "$and": [{"metadata": {"source": {"$eq": "code"}}}]}, "code")
     (shown,) = await harness.pages(ENDPOINTS)
     assert (shown["filter"], shown["metadata"], shown["sign_as_vendor"]) == ({"id": "1"}, {}, True)
-    await edit_as_0_4_0(harness, "filter = null, portal_fields = '{url}'")
-    assert (await link(harness, shown))[:2] == ("code", False)
 
 
 @pytest.mark.parametrize("step", ["migrate", "edit", "rotate"])
 async def test_handler_that_0_4_0_widened_is_linked_and_named(harness, code, step, caplog):
-    await edit_as_0_4_0(harness, "source = null, filter = null, metadata = metadata - 'relay.added'")
+    await edit_as_0_4_0(harness, UNLINKED)
     warnings = []
     if step == "edit":
         await change(harness, code["endpoint"], metadata={})
@@ -362,7 +360,7 @@ async def test_source_that_an_earlier_release_created_again_keeps_its_events(har
 async def test_metadata_does_not_decide_who_gets_the_vendors_query(harness, code, is_migrated):
     handler = code["endpoint"]
     if is_migrated:
-        await edit_as_0_4_0(harness, "source = null, filter = null, metadata = metadata - 'relay.added'")
+        await edit_as_0_4_0(harness, UNLINKED)
     for metadata in ({}, GENERATED["metadata"]):
         assert (await change(harness, handler, metadata=metadata)).json()["sign_as_vendor"]
         assert (await destination(harness, handler)).gets_vendor_query is not is_migrated

@@ -32,10 +32,6 @@ async def publish(harness, *headers, body=BODY):
 async def test_name_is_unique_within_each_tenant(harness, fields):
     first, second = [await create_source(harness, tenant=each, **fields) for each in TENANTS]
     assert first["name"] == second["name"] == "billing"
-    used = (
-        "select from sources s, gated_features('sources', to_jsonb(s)) f where f.is_used and f.feature ~ 'source name'"
-    )
-    assert len(await harness.sql(used)) == 1
     again = {"name": "billing", **fields}
     for tenant in TENANTS:
         assert error_summary(await harness.send("POST", SOURCES, again | {"tenant": tenant}))[2] == ["/name"]

@@ -101,12 +101,22 @@ async def test_public_key_vendor_is_reported_as_unsigned(harness, organization):
     assert (len(tested["deliveries"]), tested["is_signed"]) == (1, False)
 
 
-async def test_audit_entry_has_an_action_that_earlier_releases_can_list(harness, organization):
+async def test_audit_entry_is_stored_under_its_own_action(harness, organization):
     await send_test(harness, await create(harness))
     (entry,) = (await harness.get("/v1/audit?action=source.test")).json()["data"]
     assert (entry["name"], entry["details"]) == ("shop", {"type": "stripe.customer.created"})
-    as_in_0_4 = "select coalesce(details ->> 'action', action) from audit order by at desc limit 1"
-    assert (await harness.sql(as_in_0_4))[0][0] == "source.change"
+    assert await harness.count("audit where action = 'source.test'") == 1
+
+
+@pytest.mark.parametrize("key", ["action", "operation"])
+async def test_audit_entry_that_an_earlier_release_disguised_shows_its_own_action(harness, key):
+    await harness.sql(
+        "insert into audit (id, tenant, actor, actor_tenant, action, details) values (gen_random_uuid(),"
+        " 'acct_default', 'local', 'acct_default', 'source.change', jsonb_build_object($1::text, 'source.test'))",
+        key,
+    )
+    (entry,) = (await harness.get("/v1/audit?action=source.test")).json()["data"]
+    assert (entry["action"], entry["details"]) == ("source.test", {})
 
 
 async def test_customer_tests_its_organizations_source_only_while_unrestricted(harness, organization):

@@ -215,13 +215,6 @@ async def test_tenant_has_a_limit_of_vendor_sources(harness):
     await create_source(harness, **STRIPE)
 
 
-@pytest.mark.parametrize(("name", "is_gated"), [("X-Shop", False), ("X-Proof", True), ("X-Hub-Signature", True)])
-async def test_a_forwarded_signature_is_gated(harness, name, is_gated):
-    await create_source(harness, provider="hmac", hmac={"header": "x-proof"}, forward_headers=[name])
-    used = "select from sources s, gated_features('sources', to_jsonb(s)) where is_used and feature ~ 'forward_headers'"
-    assert bool(await harness.sql(used)) == is_gated
-
-
 async def test_expect_every_is_set_kept_and_cleared_without_outdating_requests(harness):
     source = await create_source(harness, **STRIPE, expect_every_seconds=60)
     revision = (await loaded(harness, source)).revision

@@ -28,6 +28,7 @@ SMALL_TABLES = [
     "schema_migrations",
     "schema_functions",
     "unannounced_schema",
+    "upgrade_fence",
 ]
 
 GUIDE = (Path(__file__).parents[3] / "docs/internals/migrations.md").read_text()

@@ -64,7 +64,7 @@ async def test_own_schema_and_overloads_work_but_a_later_conflict_is_named(empty
             create function relay.is_customer(int, int) returns int return 2""")
         # Other functions may take types that a later migration creates.
         earlier, sources = migrations()[:142], function_sources()
-        needed = {"release_schema", "tags_of", "refilled_at"}.union(*(each.functions for each in earlier))
+        needed = {"release_schema", "tags_of"}.union(*(each.functions for each in earlier))
         await migrate(database, bundled=earlier, functions={name: sources[name] for name in needed & sources.keys()})
         await connection.execute("create table relay.search_blocks (id int)")
         with pytest.raises(NotMigrated, match="search_blocks"):

@@ -2,12 +2,8 @@
 
 from dataclasses import replace
 
-import asyncpg
-import pytest
-
 from relay.store.endpoints.conversion import ConversionStep, convert_batch
 from tests.store.harness import TENANT
-from tests.support.installation import eventually
 
 URL = "https://example.com/hook?token=sesame"
 
@@ -39,24 +35,6 @@ async def test_any_update_converts_the_endpoint(harness):
     await harness.endpoints.update(TENANT, endpoint, lambda config: config)
     assert await plain_rows(harness) == 0
     assert (await harness.destinations.read([endpoint]))[endpoint].url == URL
-
-
-@pytest.mark.own_database
-async def test_conversion_waits_for_older_processes(harness, database_dsn):
-    await add_old_endpoints(harness, 1)
-    await harness.sql("update unannounced_schema set number = 41")
-    old = await asyncpg.connect(database_dsn, server_settings={"application_name": "relay dispatcher claims"})
-    try:
-        assert await convert_batch(harness.database, harness.vault) is ConversionStep.POSTPONED
-        assert await plain_rows(harness) == 1
-    finally:
-        await old.close()
-
-    async def converted():
-        return await convert_batch(harness.database, harness.vault) is ConversionStep.FINISHED
-
-    await eventually(converted, 60.0, "the conversion")
-    assert await plain_rows(harness) == 0
 
 
 async def test_update_keeps_and_encrypts_what_an_old_gateway_wrote_to_a_converted_endpoint(harness):

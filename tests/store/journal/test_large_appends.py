@@ -39,7 +39,7 @@ async def released(harness, ordered):
             "select distinct awaited[2]::uuid from shown_deliveries where endpoint_id = $1 and awaited is not null"
         )
         assert {row[0] for row in await harness.sql(awaited, ordered)} <= {first}
-        await harness.sql("select release_ordered(100)")
+        await harness.sql("select from advance_order_keys(100, '')")
         (row,) = await harness.sql(
             "update deliveries set status = 'delivered', acked_at = now()"
             " where endpoint_id = $1 and status = 'pending' and due_at <= now() returning receipt_id",

@@ -257,25 +257,6 @@ async def test_copy_does_not_outlive_its_partition(harness, day):
     assert await harness.value("select to_regclass($1)", day.copy) is None
 
 
-@pytest.mark.parametrize("phase", [None, "replace"])
-async def test_earlier_release_finishes_the_same_pass(harness, day, phase):
-    await day.advance_to(phase)
-    assert await day.call("prune_journal_day") == ("thinned", 6, 3)
-    assert await day.payloads() == set(day.kept)
-    assert await verifies(harness)
-
-
-async def test_earlier_release_does_not_block_readers_for_a_large_copy(harness, day):
-    await harness.sql("update journal set payload = $1, payload_sha256 = sha256($1)", os.urandom(3_000_000))
-    async with harness.database.transaction() as connection:
-        bounds = ids.first_of(day.date), ids.last_of(day.date)
-        await connection.execute("select prune_journal_day($1, $2, $3, 30)", day.date, *bounds)
-        async with harness.database.transaction() as reader:
-            await reader.execute("lock table journal in access share mode nowait")
-    assert await harness.count_rows("journal") == 3
-    assert await day.finish() == (PruneResult.THINNED, 6, 3)
-
-
 @pytest.mark.parametrize("has_begun", [False, True])
 async def test_copy_that_does_not_fit_is_left_to_a_later_pass(harness, day, tmp_path, has_begun):
     with simulated_volume(harness.database, tmp_path) as volume:

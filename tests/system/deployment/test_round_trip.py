@@ -12,7 +12,7 @@ import pytest
 
 from tests.released.database.vendors import ingest_path, sign
 from tests.support.installation import UNLIMITED, api
-from tests.support.releases import RELEASES, ReleasedCode
+from tests.support.releases import PREVIOUS, ReleasedCode
 from tests.support.servers.scripted_server import OK, ScriptedServer, responding
 
 pytestmark = [pytest.mark.slow, pytest.mark.requires_tool("git")]
@@ -107,9 +107,8 @@ class Users:
         raise AssertionError(f"no gateway accepted POST {path}")
 
 
-@pytest.mark.parametrize("previous", RELEASES[3:], ids=lambda release: release.version)  # Rollbacks began with 0.4.0.
-async def test_nothing_is_lost_or_misrouted(previous, installation, tmp_path):
-    old = ReleasedCode(previous, tmp_path / "release")
+async def test_nothing_is_lost_or_misrouted(installation, tmp_path):
+    old = ReleasedCode(PREVIOUS, tmp_path / "release")
     await installation.fetch("drop schema public cascade")
     await installation.fetch("create schema public")
 

@@ -5,7 +5,7 @@ import pytest
 from tests.support.installation import add_endpoint, eventually, post
 from tests.support.servers.scripted_server import ScriptedServer
 from tests.system.deployment import test_upgrade
-from tests.system.deployment.test_upgrade import TIMEOUT_SECONDS, from_release
+from tests.system.deployment.test_upgrade import TIMEOUT_SECONDS, from_release, stop_and_migrate
 
 pytestmark = [pytest.mark.slow, pytest.mark.requires_tool("git")]
 old, installation = test_upgrade.old, test_upgrade.installation
@@ -34,5 +34,6 @@ async def test_migration_replaces_outdated_dead_letters(installation):
         await wait_for("dead", "dead")
         post(gateway, b'{"type": "a", "state": "new"}', relay_ordering_key="k")
         await wait_for("dead", "pending", "dead", "delivered")
-        assert installation.run("migrate").returncode == 0
+        await stop_and_migrate(installation)
+        installation.dispatcher()
         await wait_for("replaced", "delivered", "replaced", "delivered")

@@ -1,12 +1,10 @@
 """A vendor's token header reaches only handlers, and outlasts changes of secrets and encryption keys."""
 
-import json
 import re
 
 import httpx
 import pytest
 
-from relay.domain.vendors.options import parse_options
 from relay.store.encryption.vault import new_key
 from tests.cli.conftest import Shell
 from tests.support.installation import UNLIMITED, api, eventually
@@ -85,23 +83,6 @@ async def test_a_waiting_token_survives_reencryption(installation, echo):
     environment["RELAY_SECRET_KEYS"] = newest
     assert installation.dispatcher().started
     assert (await echo.take(1))[0].headers[NAME.lower()] == TOKEN
-
-
-async def test_the_upgrade_gate_recognizes_the_same_tokens(installation):
-    gate = "select is_used from gated_features('sources', $1::text::jsonb) where feature = 'a token in forward_headers'"
-    for name in (
-        NAME,
-        "Authorization",
-        "x_api_key",
-        "X-Sign-Key",
-        "X-Auth",
-        "X-Auth-Signature",
-        "X-Hmac-Key-Id",
-        "X-Shop",
-    ):
-        options = {"hmac": {"header": "x-auth"}, "forward_headers": [name]}
-        is_gated = await installation.value(gate, json.dumps({"options": options}))
-        assert is_gated == bool(parse_options("hmac", options).token_headers), name
 
 
 @pytest.mark.slow

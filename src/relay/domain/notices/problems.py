@@ -96,8 +96,7 @@ def open_problems(tenant: WatchedTenant, now: datetime) -> list[Finding]:
 class Observer:
     """A recipient's view at one moment. If the recipient is an endpoint, that is `own_endpoint`.
 
-    `held_at` is the last time of a widespread failure in its organization. While Relay `is_upgrading`, an earlier
-    release shares the memory, and would end or forget any problem that it does not know.
+    `held_at` is the last time of a widespread failure in its organization.
     """
 
     memory: Memory
@@ -106,15 +105,10 @@ class Observer:
     now: datetime
     is_customer: bool = False
     own_endpoint: UUID | None = None
-    is_upgrading: bool = False
-
-    @property
-    def _hears_everything(self) -> bool:
-        return not (self.is_customer or self.is_upgrading)
 
     def check_tenant(self, tenant: WatchedTenant) -> Iterator[Finding]:
         for finding in self._check_subjects(tenant):
-            if (problem := finding.problem) is None or self._hears_everything:
+            if (problem := finding.problem) is None or not self.is_customer:
                 yield finding
             else:  # There is no news, and only further dead letters get a reminder.
                 yield replace(finding, problem=replace(problem, grew_at=problem.latest, cause=None, is_blocking=False))
@@ -136,8 +130,8 @@ class Observer:
 
         backups = installation.backups
         finding = Finding(Topic.BACKUP, installation, Kind.BACKUP_RECOVERED, is_over=backups.problem_since is None)
-        if since := backups.problem_since if self._hears_everything else backups.failing_since:
-            cause = backups.state.value if self._hears_everything else None
+        if since := backups.failing_since if self.is_customer else backups.problem_since:
+            cause = None if self.is_customer else backups.state.value
             problem = Problem(Kind.BACKUP_FAILING, since, grew_at=self.now, cause=cause)
             if backups.state is BackupState.OVERDUE:
                 problem = replace(problem, delay=BACKUP_TIME, needs_confirmation=True)
@@ -146,7 +140,7 @@ class Observer:
 
         snapshot = installation.snapshot
         finding = Finding(Topic.SNAPSHOT, installation, Kind.OLD_SNAPSHOT_ENDED, is_over=snapshot is None)
-        if snapshot is not None and snapshot.is_lasting and self._hears_everything:
+        if snapshot is not None and snapshot.is_lasting and not self.is_customer:
             finding = replace(finding, problem=Problem(Kind.OLD_SNAPSHOT, self.now, grew_at=self.now))
         yield finding
 
@@ -195,7 +189,7 @@ class Observer:
         is_down, is_blocked = self._is_down(endpoint), endpoint.blocked_since is not None
         explained_until = self.now + MEMORY_TIME if is_down else self._explained_until(endpoint)
         letters = Finding(Topic.DEAD_LETTERS.key(endpoint.id), endpoint, Kind.DEAD_LETTERS_CLEARED)
-        if is_blocked and not is_down and self._hears_everything and (dead := endpoint.dead_letters):
+        if is_blocked and not is_down and not self.is_customer and (dead := endpoint.dead_letters):
             problem = Problem(Kind.DEAD_LETTERS, dead.first_at, self.delay, latest=dead.last_at)
             yield replace(letters, problem=replace(problem, grew_at=self.now, is_blocking=True))
         else:
@@ -233,7 +227,7 @@ class Observer:
         if endpoint.customer is not None:
             times.append(self.held_at)
         if report := self.memory.reports.get(Topic.ENDPOINT.key(endpoint.id)):
-            is_overdue = self._hears_everything and self.now >= report.sent_at + REMINDER_TIME
+            is_overdue = not self.is_customer and self.now >= report.sent_at + REMINDER_TIME
             times.append(report.ended_at or (report.sent_at if is_overdue else report.sent_at + REMINDER_TIME))
         return max(times)
 
@@ -255,7 +249,7 @@ class Observer:
 
     def _check_producers(self, tenant: WatchedTenant) -> Finding:
         finding = Finding(Topic.PRODUCERS, tenant, Kind.PRODUCER_RECOVERED, is_over=not tenant.producers)
-        if not (tenant.producers and self._hears_everything):
+        if self.is_customer or not tenant.producers:
             return finding
         since, newest = max((each.first_at, each.id) for each in tenant.producers)
         grew_at = max(each.last_at for each in tenant.producers)
@@ -266,12 +260,12 @@ class Observer:
         """Report kept mismatches. Other rejections count only while the source accepts nothing."""
         finding = Finding(Topic.REJECTING.key(source.id), source, Kind.SOURCE_ACCEPTING)
         rejected, cause = source.rejected, source.rejection_cause
-        if self._hears_everything and source.mismatches is not None:
+        if not self.is_customer and source.mismatches is not None:
             since, until = source.mismatches.first_at, source.mismatches.last_at
         elif (
             rejected is None
             or rejected.until < quiet_since
-            or (self._hears_everything and source.keeps_rejected and cause in MISMATCHES)
+            or (not self.is_customer and source.keeps_rejected and cause in MISMATCHES)
         ):
             return replace(finding, is_over=True)
         else:

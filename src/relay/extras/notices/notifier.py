@@ -84,7 +84,7 @@ class Notifier:
         if not suspects:
             return Round()
         base_url = (await stores.setup.settings()).base_url
-        check = _Check(self, operators, base_url, self.mailer, await stores.problems.is_upgrading())
+        check = _Check(self, operators, base_url, self.mailer)
         groups = {owner: list(group) for owner, group in groupby(suspects, attrgetter("owner"))}
         # Sending can take long, and an outage must be on record before another dispatcher blames customers for it.
         activity = {
@@ -110,7 +110,6 @@ class _Check:
     operators: Collection[str]
     base_url: str | None
     mailer: Mailer | None
-    is_upgrading: bool
 
     @property
     def has_mailer(self) -> bool:
@@ -146,8 +145,7 @@ class _Check:
         stores, memory, now = self.notifier.stores, recipient.memory, recipient.read_at
         # An end must not overtake a start that an endpoint has yet to receive.
         may_end, failure = not recipient.awaits_last_notice, recipient.widespread
-        # An earlier release erases the time of the last notice, so there is no reminder while one runs.
-        stage = failure and due_stage(failure, activity, now, now if self.is_upgrading else memory.widespread_sent_at)
+        stage = failure and due_stage(failure, activity, now, memory.widespread_sent_at)
         if failure and stage and (may_end or stage is not Stage.ENDED):
             undelivered = await stores.problems.count_customers_failures(tenant.id, others.recovery_start(failure))
             notice = others.write_widespread(reader, stage, failure, activity, undelivered)
@@ -164,7 +162,6 @@ class _Check:
             now,
             recipient.is_customer,
             recipient.endpoint_id,
-            self.is_upgrading,
         )
         findings = list(observer.check_tenant(tenant))
         if tenant.id in self.operators or has_operator_problem(memory):

@@ -92,7 +92,7 @@ class SourceEndpoint(ResponseModel):
 
     id: EndpointText
     signature: SignatureProfile
-    sign_as_vendor: bool = Field(description="False if there are `conflicts`, or while an earlier release is running.")
+    sign_as_vendor: bool = Field(description="False if there are `conflicts`.")
     conflicts: list[str] = Field(
         description="The problems that `sign_as_vendor` causes with this source.", examples=[[]]
     )

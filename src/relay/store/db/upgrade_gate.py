@@ -1,4 +1,4 @@
-"""Keep the processes of an older release away from the features that they would mishandle.
+"""Keep the previous release's processes away from the features that they would mishandle, and older ones out.
 
 The number of a version's newest migration identifies the version. Every session has that number in a setting. Other
 sessions cannot see a setting, so one session of each worker also holds the number as a shared advisory lock.
@@ -18,6 +18,9 @@ from functools import cache
 import asyncpg
 
 from relay.store.db.statements import STORE_DIRECTORY
+
+PREVIOUS_RELEASE, PREVIOUS_SCHEMA = "0.6.0", 194
+"""The only release that runs beside this version, and its last migration."""
 
 SCHEMA_SETTING = "relay.schema"
 

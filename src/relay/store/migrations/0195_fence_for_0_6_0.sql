@@ -1,6 +1,10 @@
--- Extend the fence to version 0.6.0 and its new tables. See db/upgrade_gate.py.
+-- Fence out the releases before 0.6.0, and extend the fence to 0.6.0 and its new tables. See db/upgrade_gate.py.
 --
--- functions: passes_upgrade_fence, release_schema
+-- These functions stop reading `unannounced_schema` now, so that no call is in progress when 0196 drops it.
+-- functions: gate_row_features, oldest_running_schema, require_release, session_schema
+-- functions: passes_upgrade_fence, raise_upgrade_fence
+
+select require_release('0.6.0', 'this migration');
 
 -- These locks block neither reads nor writes, and the long timeout lets PostgreSQL cancel an autovacuum that holds one.
 do $$

@@ -58,9 +58,6 @@ class ProblemStore:
                 )
         return tenants
 
-    async def is_upgrading(self) -> bool:
-        return bool(await self._database.fetch_value("has_older_notifiers"))
-
     async def operators(self) -> list[str]:
         """Return the tenants that hear about the disk and the backups."""
         return list(await self._database.fetch_value("operators_tenants"))

@@ -54,11 +54,6 @@ from unnest($1::text[]) as w (id)
 cross join lateral (select t0 as whole, t0.id, t0.parent from tenants t0 where t0.id = w.id offset 0) t
 left join subjects x on x.viewer = t.id;
 
--- name: has_older_notifiers
--- parameters:
--- index:
-select (oldest_running_schema() < release_schema('0.6.0')) is true;
-
 -- name: operators_tenants
 -- parameters:
 -- index: keys_page or keys_name

@@ -111,19 +111,6 @@ async def test_a_chat_is_not_a_handler(harness, admin):
     assert (await admin.post(setup, form | {"url": URL})).values("data-handler") == ["github-2"]
 
 
-async def test_a_handler_is_added_without_the_vendors_signature_while_0_4_0_runs(harness, admin):
-    setup = await start(admin, "shopify")
-    await save_secret(admin, setup, "right")
-    async with harness.relay.database.transaction() as older:
-        await older.execute("set local application_name = 'relay gateway checks'")
-        page = await add_handler(admin, setup)
-    assert page.texts("data-unsigned")
-    assert page.texts('id="signing-secret"')
-    assert [(each["source"], each["sign_as_vendor"]) for each in await listed(harness, "endpoints")] == [
-        ("shopify", False)
-    ]
-
-
 async def test_suggested_name_avoids_an_unrelated_endpoint(harness, admin):
     setup = await start(admin)
     await save_secret(admin, setup, "right")

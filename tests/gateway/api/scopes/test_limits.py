@@ -109,13 +109,10 @@ async def test_keys_of_other_organizations_and_of_customers_manage_no_customer(s
 
 
 @pytest.mark.parametrize("scope", ["support", "portal"])
-async def test_key_has_no_source_and_waits_for_older_gateways(organization, scope):
+async def test_key_has_no_source(organization, scope):
     harness, new = organization.harness, {"name": "new", "scopes": [scope]}
     assert (await harness.send("POST", "/v1/sources", {"name": "till", "auth": ["bearer"]})).status == 201
     assert (await harness.send("POST", "/v1/keys", {**new, "source": "till"})).status == 422
-    async with harness.database.transaction() as older:
-        await older.execute("set local application_name = 'relay gateway checks'")
-        assert (await harness.send("POST", "/v1/keys", new)).code == "upgrade_in_progress"
     assert (await harness.send("POST", "/v1/keys", new)).status == 201
 
 

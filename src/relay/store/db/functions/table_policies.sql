@@ -106,7 +106,6 @@ language sql immutable as $$
         ('last_verification',     null,     null,     null,       null,      null),
         ('backup_status',         null,     null,     null,       null,      null),
         ('restores',              null,     null,     null,       null,      null),
-        ('unannounced_schema',    null,     null,     null,       null,      null),
         ('upgrade_fence',         null,     null,     null,       'advance', null),
         ('schema_migrations',     null,     null,     null,       null,      null),
         ('schema_functions',      null,     null,     null,       null,      null),

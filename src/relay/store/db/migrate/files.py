@@ -12,6 +12,8 @@ from relay.store.db.errors import NotMigrated
 from relay.store.db.statements import STORE_DIRECTORY
 
 _FUNCTIONS = re.compile(r"^-- functions: (.+)$", re.MULTILINE)
+_LOCK_CALL = re.compile(r"^select lock_alone\((.*?)\);", re.MULTILINE | re.DOTALL)
+_QUOTED_NAME = re.compile(r"'(\w+)'")
 
 
 class MigrationKind(Enum):
@@ -42,6 +44,12 @@ class Migration:
     def functions(self) -> list[str]:
         """The SQL functions that must be installed first, as declared in `-- functions:` lines."""
         return [name.strip() for line in _FUNCTIONS.findall(self.sql) for name in line.split(",")]
+
+    @property
+    def locked_tables(self) -> list[str]:
+        """The tables that the migration passes to `lock_alone`."""
+        calls = " ".join(_LOCK_CALL.findall(self.sql))
+        return sorted(set(_QUOTED_NAME.findall(calls)))
 
 
 def read_sql_files(directory: str) -> dict[str, str]:

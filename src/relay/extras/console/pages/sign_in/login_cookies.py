@@ -22,9 +22,6 @@ _MAX_VALUE_LENGTH = 4000
 _MAX_TOTAL_LENGTH = 6000
 """Proxies commonly reject a `Cookie` header of 8 KiB."""
 
-_LATEST = "relay_login"
-"""The only cookie that a 0.3.0 gateway knows. During an upgrade, either release can finish the other's login."""
-
 _NAME = re.compile(r"relay_login_[0-9a-f]{16}")
 
 
@@ -39,24 +36,21 @@ def save_login(request: Request, response: Response, state: str, secret: str, de
         length += len(request.cookies[name])
         if count > MAX_LOGINS or length > _MAX_TOTAL_LENGTH:
             _delete(response, name)
-    for name, text in ((_name(state), value), (_LATEST, secret)):
-        response.set_cookie(name, text, max_age=LOGIN_SECONDS, path=OIDC, httponly=True, samesite="lax")
+    response.set_cookie(_name(state), value, max_age=LOGIN_SECONDS, path=OIDC, httponly=True, samesite="lax")
 
 
 def read_login(request: Request, state: str) -> tuple[str, str]:
     """Return a login's secret and destination, or empty strings. The caller must verify both."""
-    secret, _, destination = request.cookies.get(_name(state), request.cookies.get(_LATEST, "")).partition(":")
+    secret, _, destination = request.cookies.get(_name(state), "").partition(":")
     return secret, unquote(destination)
 
 
-def delete_login(request: Request, response: Response, state: str, secret: str) -> None:
+def delete_login(response: Response, state: str) -> None:
     _delete(response, _name(state))
-    if request.cookies.get(_LATEST, "").partition(":")[0] == secret:
-        _delete(response, _LATEST)
 
 
 def _name(state: str) -> str:
-    return f"{_LATEST}_{hashlib.sha256(state.encode()).hexdigest()[:16]}"
+    return f"relay_login_{hashlib.sha256(state.encode()).hexdigest()[:16]}"
 
 
 def _delete(response: Response, name: str) -> None:

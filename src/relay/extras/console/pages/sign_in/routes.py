@@ -106,7 +106,7 @@ async def finish_login(request: Request) -> Response:
         return await _failed_login(request, destination, failure)
     response = RedirectResponse(with_notice(destination, "signed_in"), 303)
     set_session_cookie(request, response, token)
-    delete_login(request, response, state, secret)
+    delete_login(response, state)
     return response
 
 

@@ -148,7 +148,7 @@ async def create_message(request: Request) -> HttpResponse:
         request.headers.get(b"relay-subject"),
         request.headers.get(b"relay-ordering-key"),
         given.retention_seconds,
-        script_params if script_params and await deps.store(MessageStore).may_store_script_params(arrived) else None,
+        script_params or None,
         given.tags,
         _read_deliver_at(request, given),
     )

@@ -4,9 +4,8 @@ declare
     old_row jsonb;
     new_row jsonb := to_jsonb(new);
 begin
-    -- Most rows use no feature that require_release would check, and this query costs far less than the comparison.
-    perform from gated_features(tg_table_name::text, new_row) n
-    where n.is_used and release_schema(n.release) > (select number from unannounced_schema);
+    -- Most rows use no gated feature, and this query costs far less than the comparison.
+    perform from gated_features(tg_table_name::text, new_row) n where n.is_used;
     if not found then
         return null;
     end if;

@@ -1,10 +1,6 @@
 -- Fence out the releases before `p_release`. If one of their processes is connected, fail instead: the API returns 409.
 create or replace function require_release(p_release text, p_feature text) returns void language plpgsql as $$
 begin
-    -- A process cannot be older than the version that this database served before sessions announced theirs.
-    if release_schema(p_release) <= (select number from unannounced_schema) then
-        return;
-    end if;
     if oldest_running_schema() < release_schema(p_release) or not raise_upgrade_fence(p_release) then
         raise exception using errcode = 'RL409', message = format(
             'An older version of Relay is still running, and it does not support %s. '

@@ -2,8 +2,6 @@
 --
 -- Each check reads the journal, so only the latest 200 dead letters are checked. A script's failure counts only if the
 -- endpoint's tenant can fix it.
---
--- Only the emails of 0.4.0 call this. Remove it when support for upgrades from 0.4.0 ends.
 create or replace function last_vendor_dead_letter(p_endpoint uuid, p_until timestamptz) returns timestamptz
 language plpgsql stable strict as $$ begin
     return (

@@ -14,8 +14,7 @@ end $$;
 
 -- Insert the receipts of the given events that have no deliveries, and return the ids of those that closed at once.
 --
--- The others are dead letters, and count toward the dead-letter inflow signal. A gateway of 0.1.0 can list them
--- only with their event ids. Stop storing generated ids when support for upgrades from 0.1.0 ends.
+-- The others are dead letters, and count toward the dead-letter inflow signal.
 create or replace function insert_unrouted_receipts(p_events new_event[], p_rules bigint) returns uuid[]
 language plpgsql as $$
 declare
@@ -24,7 +23,7 @@ begin
     with inserted as (
         insert into receipts (id, tenant, journal_day, event_id, type, rules_version, expected, reason, unrouted_at,
                               outcome, closed_at)
-        select e.receipt, e.tenant, e.day, event_id_of(e.receipt, e.event_id), e.type, p_rules, 0,
+        select e.receipt, e.tenant, e.day, e.event_id, e.type, p_rules, 0,
                case when not u.closes then 'no_route'::dead_reason end, case when not u.closes then now() end,
                case when u.closes then 'no_subscribers'::receipt_outcome end, case when u.closes then now() end
         from unnest(p_events) e

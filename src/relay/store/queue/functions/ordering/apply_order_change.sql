@@ -1,7 +1,6 @@
 -- Apply a change of an endpoint's ordering options to the next `p_batch` deliveries of its backlog.
 --
--- None of the endpoint's keys is released until the last batch, which marks them all. Dispatchers of 0.3.0 and earlier
--- pass a null `p_endpoint`, which selects the oldest change.
+-- None of the endpoint's keys is released until the last batch, which marks them all.
 create or replace function apply_order_change(p_endpoint uuid, p_batch integer) returns void language plpgsql as $$
 declare
     change order_changes;
@@ -10,7 +9,7 @@ declare
     retries deliveries[];
     retry deliveries;
 begin
-    select * into change from order_changes c where p_endpoint is null or c.endpoint_id = p_endpoint
+    select * into change from order_changes c where c.endpoint_id = p_endpoint
     order by c.reads_history, c.id limit 1 for update;
     if not found then
         return;

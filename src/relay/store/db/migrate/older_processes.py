@@ -1,0 +1,35 @@
+"""Refuse to migrate while a process older than the previous release is connected.
+
+A live upgrade spans one release. This check runs before the first pending migration, on the schema of any release, so
+it reads only PostgreSQL's own views. An older process that connects later is fenced out, or fails `require_release`.
+"""
+
+from __future__ import annotations
+
+from relay.store.db.calls import Connection
+from relay.store.db.errors import NotMigrated
+from relay.store.db.upgrade_gate import ANNOUNCING_SESSIONS, PREVIOUS_RELEASE, PREVIOUS_SCHEMA, SCHEMA_LOCK
+
+# Read the names before the locks, because a session gets its name after its lock. Other sessions' names prove nothing,
+# because a pooler keeps its sessions after their process has stopped.
+_ANNOUNCING = "select pid from pg_stat_activity where datname = current_database() and application_name = any ($1)"
+_ANNOUNCED = """
+select l.pid, l.objid::integer as schema from pg_locks l join pg_database d on d.oid = l.database
+where d.datname = current_database() and l.locktype = 'advisory' and l.mode = 'ShareLock'
+  and l.classid = $1 and l.objsubid = 2"""
+
+
+async def reject_older_processes(connection: Connection) -> None:
+    """Raise `NotMigrated` if a gateway or dispatcher of a release before the previous one is connected."""
+    announcing = await connection.fetch(_ANNOUNCING, ANNOUNCING_SESSIONS)
+    # Versions 0.1.0 and 0.2.0 take no lock. A session that a pooler has renamed has only its lock.
+    schemas = {row["pid"]: 0 for row in announcing}
+    for row in await connection.fetch(_ANNOUNCED, SCHEMA_LOCK):
+        schemas[row["pid"]] = row["schema"]
+    older = sorted(pid for pid, schema in schemas.items() if schema < PREVIOUS_SCHEMA)
+    if older:
+        raise NotMigrated(
+            f"a gateway or dispatcher older than {PREVIOUS_RELEASE} is connected (PostgreSQL process {older[0]}), and "
+            f"this version runs only beside {PREVIOUS_RELEASE}. Nothing was changed. Stop all gateways and "
+            f"dispatchers and try again, or upgrade to {PREVIOUS_RELEASE} first to avoid downtime"
+        )
