@@ -252,10 +252,6 @@ types: $(DEV)  ## Type-check src and the Python client with mypy
 contracts: $(DEV)  ## Check which package may import which
 	@$(BIN)/lint-imports --no-logo
 
-.PHONY: schema
-schema: setup  ## Regenerate src/relay/store/schema.sql from the migrations
-	@$(BIN)/python -m scripts.dump_schema
-
 .PHONY: soak
 soak: setup  ## Append, claim and record from many processes for a minute
 	@RELAY_TEST_SOAK_SECONDS=60 $(BIN)/python -m pytest -q -s tests/store/test_soak.py

@@ -124,7 +124,6 @@ nav:
       - internals/shared-resources.md
       - internals/database.md
       - internals/states.md
-      - internals/endpoint-state.md
       - internals/sql.md
       - internals/migrations.md
   - Decisions:

@@ -28,7 +28,7 @@ spec:
         # Kustomize has no hooks, so every pod migrates. Concurrent migrations wait for each other.
         - name: migrate
           image: relay-dispatcher
-          args: [migrate]
+          args: [migrate, --text]
           env:
             - name: RELAY_INITIAL_API_KEY
               valueFrom:

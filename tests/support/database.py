@@ -22,7 +22,7 @@ import pytest
 import pytest_asyncio
 
 from relay.store.db.database import Database
-from relay.store.db.migrate import migrate
+from relay.store.db.migrate import MIGRATION_TIMEOUT_SECONDS, migrate
 from tests.support.reused_database import Pools, ReusedDatabase
 from tests.support.run import is_in_memory
 from tests.support.servers.postgres import NON_DURABLE, throwaway_server
@@ -134,7 +134,7 @@ async def _ensure_current_template(server: Server) -> None:
 
 
 async def _migrate(dsn: str) -> None:
-    database = await Database.connect(dsn, name="relay-tests", size=1)
+    database = await Database.connect(dsn, name="relay-tests", size=1, timeout=MIGRATION_TIMEOUT_SECONDS)
     try:
         await migrate(database)
     finally:

@@ -1,9 +1,8 @@
-"""Migrations run once, in order, one process at a time, and produce the committed schema."""
+"""Migrations run once, in order, and one process at a time."""
 
 from __future__ import annotations
 
 import asyncio
-import re
 import sys
 from dataclasses import replace
 
@@ -12,9 +11,8 @@ import pytest
 from relay.store.db.database import Database
 from relay.store.db.errors import NotMigrated
 from relay.store.db.migrate import check_migrated, migrate, migrations
-from scripts.dump_schema import SCHEMA, dump
 from tests.store.harness import Harness
-from tests.support.servers.postgres import SELECTED_MAJOR
+from tests.support.installation import eventually
 
 pytestmark = pytest.mark.own_database
 
@@ -34,6 +32,15 @@ asyncio.run(main())
 """
 TIMEOUT_SECONDS = 60.0
 
+# An earlier release's interrupted first start leaves this table too.
+STALL_AT_LAST_STATEMENT = """
+create table schema_migrations (
+    number integer primary key, name text not null, sha256 bytea not null,
+    applied_at timestamptz not null default now());
+create function stall() returns trigger language plpgsql as $$ begin perform pg_sleep(3600); return null; end $$;
+create trigger stall after insert on schema_migrations execute function stall()"""
+IS_STALLED = "select count(*) from pg_stat_activity where datname = current_database() and wait_event = 'PgSleep'"
+
 
 async def migrating_process(dsn: str) -> asyncio.subprocess.Process:
     """Start a process that migrates when it reads a line from standard input."""
@@ -45,24 +52,16 @@ async def migrating_process(dsn: str) -> asyncio.subprocess.Process:
     return process
 
 
-def test_migrations_produce_committed_schema(database_dsn: str) -> None:
-    produced, committed = dump(database_dsn), SCHEMA.read_text(encoding="utf-8")
-    if SELECTED_MAJOR == "15":  # It prints the table's alias even in a view of a single table.
-        produced, committed = (re.sub(r"\b[a-z]\.(?=[a-z\"])", "", each) for each in (produced, committed))
-    assert produced == committed
-
-
 async def test_new_database_gets_each_migration_once(empty_database: Database) -> None:
     assert await migrate(empty_database) == [each.name for each in migrations()]
     assert await migrate(empty_database) == []
     await check_migrated(empty_database)
 
 
-async def test_new_database_logs_migration_count_once(empty_database: Database) -> None:
+async def test_new_database_logs_one_line(empty_database: Database) -> None:
     logged: list[str] = []
     await migrate(empty_database, logged.append)
-    (message,) = logged
-    assert str(len(migrations())) in message
+    assert len(logged) == 1
 
 
 async def test_migration_numbers_have_no_gaps() -> None:
@@ -76,6 +75,23 @@ async def test_concurrent_processes_apply_each_migration_once(empty_dsn: str) ->
     assert [process.returncode for process in processes] == [0, 0]
     applied = [name for out, _ in outputs for name in out.decode().split()]
     assert applied == [each.name for each in migrations()]
+
+
+async def test_killed_first_start_leaves_nothing_and_can_be_repeated(empty_dsn: str, empty_database: Database) -> None:
+    harness = Harness.for_database(empty_database)
+    async with empty_database.connection() as connection:
+        await connection.execute(STALL_AT_LAST_STATEMENT)
+    process = await migrating_process(empty_dsn)
+    process.stdin.write(b"go\n")
+    try:
+        await eventually(lambda: harness.value(IS_STALLED), TIMEOUT_SECONDS, "the tables are created")
+    finally:
+        process.kill()
+        await process.communicate()
+    await harness.sql("drop function stall cascade")
+    assert await harness.value("select to_regclass('tenants')") is None
+    assert await migrate(empty_database) == [migration.name for migration in migrations()]
+    await check_migrated(empty_database)
 
 
 async def test_unmigrated_database_error_names_command(empty_database: Database) -> None:

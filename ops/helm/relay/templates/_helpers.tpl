@@ -76,7 +76,7 @@ volumes:
 name: {{ .component }}
 image: "{{ .Values.image.repository }}:{{ include "relay.text" (.Values.image.tag | default .Chart.AppVersion) }}"
 imagePullPolicy: {{ .Values.image.pullPolicy }}
-args: [{{ .component }}]
+args: [{{ .component }}{{ if eq .component "migrate" }}, --text{{ end }}]
 env:
   {{- range $name, $value := include "relay.settings" . | fromYaml }}
   - {name: {{ $name }}, value: {{ $value | replace "$" "$$" | quote }}}

@@ -5,13 +5,12 @@ All queries are read-only. They work on an unmigrated database unless their docs
 
 from __future__ import annotations
 
-import re
 from dataclasses import dataclass
 from datetime import datetime
-from importlib.resources import files
 from uuid import UUID
 
 from relay.store.db.database import Database
+from relay.store.db.migrate.baseline import table_names
 
 MIN_POSTGRES_VERSION = 15
 
@@ -80,17 +79,17 @@ class DatabaseInspector:
 
     async def unowned_tables(self) -> tuple[str, ...]:
         """Return the Relay tables that the connected role does not own."""
-        rows = await self._database.fetch("foreign_tables", list(tables()))
+        rows = await self._database.fetch("foreign_tables", table_names())
         return tuple(row["name"] for row in rows)
 
     async def missing_privileges(self) -> tuple[str, ...]:
         """Return the privileges that the connected role lacks, such as `DELETE ON deliveries`."""
-        rows = await self._database.fetch("missing_privileges", list(tables()))
+        rows = await self._database.fetch("missing_privileges", table_names())
         return tuple(row["name"] for row in rows)
 
     async def other_writers(self) -> tuple[str, ...]:
         """Return the roles that were granted write access to a Relay table, and are not members of its owner."""
-        rows = await self._database.fetch("other_writers", list(tables()))
+        rows = await self._database.fetch("other_writers", table_names())
         return tuple(row["name"] for row in rows)
 
     async def sessions(self) -> dict[str, int]:
@@ -132,8 +131,3 @@ class DatabaseInspector:
         """Count the deliveries in the dead-letter queue. Requires a migrated database."""
         rows = await self._database.fetch("dead_by_consumer")
         return sum(row["count"] for row in rows)
-
-
-def tables() -> tuple[str, ...]:
-    schema = files("relay.store").joinpath("schema.sql").read_text(encoding="utf-8")
-    return tuple(re.findall(r"^CREATE TABLE public\.(\w+)", schema, re.MULTILINE))

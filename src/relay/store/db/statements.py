@@ -22,6 +22,8 @@ from typing import Any
 from relay.store.jobs.kinds import repeat_for_jobs
 
 STORE_DIRECTORY = Path(__file__).parents[1]
+SCHEMA_FILE = "schema.sql"
+"""The file that defines a feature's tables."""
 
 _NAME = re.compile(r"^-- name: ([a-z_]+)$", re.MULTILINE)
 _PARAMETERS = re.compile(r"^-- parameters:((?:.|\n-- )*?)\n-- index:", re.MULTILINE)
@@ -92,9 +94,9 @@ def _split_list(text: str) -> tuple[str, ...]:
 
 
 def statement_files() -> list[Path]:
-    """Return the `.sql` files in the store's Python subpackages. This excludes migrations and SQL functions."""
+    """Return the `.sql` files in the store's Python subpackages. This excludes schemas, migrations and functions."""
     packages = (marker.parent for marker in STORE_DIRECTORY.glob("*/__init__.py"))
-    return sorted(file for package in packages for file in package.glob("*.sql"))
+    return sorted(file for package in packages for file in package.glob("*.sql") if file.name != SCHEMA_FILE)
 
 
 @cache

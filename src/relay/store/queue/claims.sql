@@ -1,7 +1,7 @@
 -- Lease due deliveries. A claim never waits: it skips locked endpoints and rows.
 --
 -- `claim_deliveries` is the general claim. `claim_unblocked` is its fast path, and takes no new features.
--- docs/internals/endpoint-state.md explains the columns of `endpoint_state`.
+-- endpoints/schema.sql explains the columns of `endpoint_state`.
 
 -- name: claim_deliveries
 -- parameters: endpoints, busy, windows, shares, stuck_endpoints, token, lease_seconds, use_breaker,

@@ -1,6 +1,6 @@
 -- Find the endpoints that have deliveries to claim. These statements lock nothing.
 --
--- A delivery that commits late can be due before its endpoint's `looked_from` (see docs/internals/endpoint-state.md). Its due time
+-- A delivery that commits late can be due before its endpoint's `looked_from` (see endpoints/schema.sql). Its due time
 -- is then reported as `missed_from`, and `rewind_queues` lets the next claim see it.
 
 -- name: scan_queue

@@ -12,6 +12,7 @@ from importlib.resources import files
 
 from relay.store.db.calls import Connection
 from relay.store.db.errors import NotMigrated
+from relay.store.db.migrate.baseline import schema_sql
 from relay.store.db.migrate.files import Migration, read_sql_files
 from relay.store.db.migrate.functions import function_sources
 
@@ -116,9 +117,8 @@ def _function_names() -> set[str]:
 
 @cache
 def _all_sql() -> str:
-    schema = files("relay.store").joinpath("schema.sql").read_text(encoding="utf-8")
     released = [*read_sql_files("migrations").values(), *read_sql_files("migrations/frozen_functions").values()]
-    return re.sub("-- .*", "", "\n".join([schema, *released, *function_sources().values()])).lower()
+    return re.sub("-- .*", "", "\n".join([schema_sql(), *released, *function_sources().values()])).lower()
 
 
 @cache

@@ -5,7 +5,7 @@
 -- so. The next success then reports it as recovered.
 --
 -- Unlike the period, health survives pausing, disabling and resuming, which do not repair a receiver.
--- docs/internals/endpoint-state.md explains the columns.
+-- endpoints/schema.sql explains the columns.
 
 -- Apply successes and failures in the given order, and return the operational events. The caller must have locked the
 -- endpoints' states.

@@ -1,0 +1,48 @@
+-- The progress of retention, and what running processes report about themselves.
+
+-- The journal's days that are past retention. Pruning passes over a day in steps: see `advance_pruning`.
+create table old_days (
+    day date primary key,
+    kept bigint not null,  -- The events that the latest pass had to keep.
+    look_again_at timestamptz not null,  -- When retention next checks the day.
+    pruned_at timestamptz,  -- When events of the day were pruned.
+    swept_at timestamptz,  -- Since when their receipts and deliveries are gone too.
+    phase text,  -- The phase of the pass in progress.
+    reached uuid not null default '00000000-0000-0000-0000-000000000000',  -- The last receipt that the phase handled.
+    gone bigint not null default 0,  -- The events that the latest pass deleted.
+    kept_bytes bigint not null default 0,
+    stops uuid[],  -- The receipts at which a copying step stops, so that it scans a bounded number of deleted rows.
+    copy_schema integer,  -- The latest migration when the day's copy was created.
+    compacted_bytes bigint  -- `kept_bytes` when a copy last replaced the partition.
+);
+
+-- The journal positions that were removed on purpose, so that `relay admin verify` can tell them from lost ones.
+create table pruned_ranges (
+    day date not null,
+    partition smallint not null check (partition between 0 and 15),
+    first bigint not null check (first >= 1),
+    last bigint not null,
+    pruned_at timestamptz not null default now(),
+    by_retention boolean not null default true,  -- False for a customer's deletion or a tenant move.
+    primary key (day, partition, first),
+    check (last >= first)
+);
+create index pruned_ranges_by_retention on pruned_ranges (day) where by_retention;
+
+-- One row: the delivery up to which retention has cleared the `success_*` columns of `deliveries`.
+create table success_expiry (reached uuid not null);
+alter table success_expiry replica identity full;
+insert into success_expiry values ('00000000-0000-0000-0000-000000000000');
+
+-- When each process last reported.
+create table heartbeats (
+    process uuid primary key,
+    kind text not null,
+    reported_at timestamptz not null
+) with (fillfactor = 50);
+
+-- The settings of the gateway and of the dispatcher that started last, for `relay doctor`. Secrets are masked.
+create table service_settings (
+    kind text primary key,
+    settings jsonb not null
+);
