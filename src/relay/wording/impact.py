@@ -51,7 +51,16 @@ def describe_example(example: Mapping[str, Any]) -> str:
 
 
 def describe_coverage(impact: Mapping[str, Any]) -> str:
-    """Say how much was checked, and whether nothing was found. A preview does not compare scripts' output."""
+    """Say how much was checked, whether nothing was found, and which settings were not tried."""
+    return " ".join([_describe_sample(impact), *describe_untried(impact)])
+
+
+def describe_untried(impact: Mapping[str, Any]) -> list[str]:
+    names = impact["coverage"].get("not_tried")  # A server up to 0.6.0 does not report them.
+    return [f"The preview did not try these settings: {', '.join(names)}."] if names else []
+
+
+def _describe_sample(impact: Mapping[str, Any]) -> str:
     if not impact["checked"]:
         return "No events were checked, so the effect of this change is unknown."
     tenants = impact["coverage"]["tenants"]
@@ -59,7 +68,9 @@ def describe_coverage(impact: Mapping[str, Any]) -> str:
     checked += f" of {tenants:,} tenants." if tenants > 1 else "."
     if any(impact[kind] for kind in _SENTENCES):
         return checked
-    return f"{checked} Found no new problem{', but the result is incomplete' if impact['coverage']['gaps'] else ''}."
+    subjects = {"routing or scripts" if part["endpoint"] else "schemas" for part in impact["breakdown"]}
+    found = f"Found no new problem with {', or with '.join(sorted(subjects))}"
+    return f"{checked} {found}{', but the result is incomplete' if impact['coverage']['gaps'] else ''}."
 
 
 def caveats(impact: Mapping[str, Any]) -> list[str]:

@@ -12,7 +12,6 @@ from relay.domain.endpoints.handlers import (
     HandlerDefaults,
     lacks_rules,
     policy_for_tests,
-    retry_warnings,
 )
 
 DEFAULTS = HandlerDefaults(DEFAULT, 10, 55, {})
@@ -70,28 +69,9 @@ def test_default_attempts_fill_the_window(numbers):
     other = endpoint_policy(DEFAULT, EndpointConfig(name="", url="", retry=numbers)).for_vendors
     for policy in (DEFAULT.with_overrides(changed["retry"]), other):
         assert planned_retries(policy, 0)[1] > policy.window_seconds - policy.max_seconds
-        assert not retry_warnings(policy)
     assert DEFAULTS.override(changed, {"retry": {name: RETRY[name] for name in numbers}}) == RULES
     limited = DEFAULTS.override(RULES, {"retry": {"max_attempts": 50}})
     assert DEFAULTS.override(limited, {"retry": numbers})["retry"]["max_attempts"] == 50
-
-
-@pytest.mark.parametrize("numbers", [{"max_attempts": 50}, {"max_attempts": 1}, {"max_seconds": 60}])
-def test_attempts_that_end_before_the_window_get_a_warning(numbers):
-    assert retry_warnings(DEFAULT.with_overrides(DEFAULTS.override(RULES, {"retry": numbers})["retry"]))
-
-
-@pytest.mark.parametrize(
-    ("retry", "count"),
-    [
-        ({"max_attempts": 200}, 1),
-        ({"max_attempts": 200, "window_seconds": 604_800}, 0),
-        ({"window_seconds": 3_600}, 0),
-        ({"preset": "patient"}, 0),
-    ],
-)
-def test_added_attempts_that_do_not_fit_the_window_get_a_warning(retry, count):
-    assert len(retry_warnings(DEFAULT.with_overrides(DEFAULTS.override(RULES, {"retry": retry})["retry"]))) == count
 
 
 @pytest.mark.parametrize(

@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
+import json
 import time
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from http import HTTPStatus
 from typing import Any
 
 from relay.api_client import ApiError
 from relay.cli.api.bulk_update import BulkUpdate, Target
-from relay.cli.output.impact import fetch_impact
+from relay.cli.output.impact import fetch_preview
 from relay.command_errors import CommandFailed
+from relay.domain.endpoints import retry_changes
 from relay.wording.impact import HARMFUL
 
 MAX_ENDPOINTS = 50
@@ -39,6 +41,7 @@ class BulkPreview:
         tenants = [target.tenant for target, each in self.impacts.items() if each["checked"]]
         gaps = [text for each in impacts for text in each["coverage"]["gaps"]]
         assumptions = [text for each in impacts for text in each["assumptions"]]
+        not_tried = {name for impact in impacts for name in impact["coverage"].get("not_tried", ())}
         if 0 < len(tenants) < len(impacts):
             gaps.insert(0, f"No events were checked for {len(impacts) - len(tenants):,} of the previewed endpoints.")
         if len(set(tenants)) < len(tenants):
@@ -54,6 +57,7 @@ class BulkPreview:
                 "since": min(filter(None, (each["coverage"]["since"] for each in impacts)), default=None),
                 "complete": is_whole and all(each["coverage"]["complete"] for each in impacts),
                 "gaps": list(dict.fromkeys(gaps if is_whole else [self.coverage, *gaps])),
+                "not_tried": sorted(not_tried),
             },
             "assumptions": list(dict.fromkeys(assumptions)),
         }
@@ -64,6 +68,40 @@ class BulkPreview:
             for target, impact in self.impacts.items()
             for each in impact[key]
         ]
+
+
+@dataclass(slots=True)
+class RetryGroups:
+    """The endpoints of a bulk update, grouped by their present retries, so that a rare policy is previewed too."""
+
+    groups: dict[str, list[Target]] = field(default_factory=dict)
+
+    def add(self, target: Target, endpoint: Mapping[str, Any]) -> None:
+        settings = [endpoint.get(name) for name in (*retry_changes.FIELDS, "vendor_rules", "transport")]
+        key = json.dumps([*settings, bool(endpoint.get("source"))], sort_keys=True)
+        self.groups.setdefault(key, []).append(target)
+
+    def preview(self, bulk: BulkUpdate) -> tuple[dict[str, list[Target]], int]:
+        """Return the endpoints that would get each warning, and the number that could not be checked."""
+        warned: dict[str, list[Target]] = {}
+        unchecked, deadline = 0, time.monotonic() + MAX_SECONDS
+        for targets in sorted(self.groups.values(), key=len, reverse=True):
+            warnings = _preview_warnings(bulk, targets[0]) if time.monotonic() < deadline else None
+            if warnings is None:
+                unchecked += len(targets)
+            for warning in warnings or ():
+                warned.setdefault(warning, []).extend(targets)
+        return warned, unchecked
+
+
+def _preview_warnings(bulk: BulkUpdate, target: Target) -> list[str] | None:
+    """Return None if the preview fails, which must not prevent the change."""
+    bulk.relay.act_in(target.tenant)
+    try:
+        endpoint = bulk.relay.call("GET", target.path)
+        return fetch_preview(bulk.relay, target.path, bulk.edit.body_for(endpoint.copy)).warnings
+    except CommandFailed:
+        return None
 
 
 def _severity(part: dict[str, Any]) -> tuple[int, int]:
@@ -79,7 +117,7 @@ def preview_sample(bulk: BulkUpdate, targets: Sequence[Target], size: int = MAX_
         relay.act_in(target.tenant)
         try:
             if (endpoint := relay.find(target.path)) is not None:
-                preview.impacts[target] = fetch_impact(relay, target.path, bulk.edit.body_for(endpoint.copy))
+                preview.impacts[target] = fetch_preview(relay, target.path, bulk.edit.body_for(endpoint.copy)).impact
         except CommandFailed as error:
             if isinstance(error, ApiError) and error.status == HTTPStatus.UNPROCESSABLE_ENTITY:
                 preview.invalid[target] = str(error)

@@ -8,13 +8,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
-from typing import Any
+from typing import Any, NamedTuple
 
 from relay.api_client import ApiClient, ApiError
 from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
 from relay.command_errors import CommandFailed
-from relay.wording.impact import caveats, describe_coverage, describe_example, findings, is_harmful
+from relay.wording.impact import caveats, describe_coverage, describe_example, describe_untried, findings, is_harmful
 
 TOO_OLD = "This Relay server cannot preview changes. Upgrade it."
 
@@ -22,11 +22,19 @@ _NO_ROUTE = ("No such path", "Allowed methods")
 """How releases up to 0.5.0 reject a preview. Their `not_found` alone could also mean a wrong tenant or endpoint."""
 
 
+class Preview(NamedTuple):
+    """The response to a preview."""
+
+    impact: dict[str, Any]
+    warnings: list[str]
+
+
 def show_dry_run(relay: ApiClient, streams: Streams, path: str, body: object) -> None:
     """Print the preview of sending `body` to `path`. Raise `CommandFailed` if there is none."""
-    impact = fetch_impact(relay, path, body)
+    impact, warnings = fetch_preview(relay, path, body)
     lines = [*impact_lines(impact), "Nothing was changed."]
-    streams.result({"dry_run": True, "impact": impact}, "\n".join(map(printable, lines)))
+    streams.result({"dry_run": True, "impact": impact, "warnings": warnings}, "\n".join(map(printable, lines)))
+    streams.warn(*warnings)
     if streams.json:
         warn_of_impact(streams, impact, is_dry_run=True)
 
@@ -39,7 +47,7 @@ def previewing(relay: ApiClient, streams: Streams, path: str, body: object) -> I
     """
     failure = None
     try:
-        warn_of_impact(streams, fetch_impact(relay, path, body))
+        warn_of_impact(streams, fetch_preview(relay, path, body).impact)
     except CommandFailed as error:
         failure = str(error)
     yield
@@ -69,6 +77,9 @@ def warn_of_impact(streams: Streams, impact: Mapping[str, Any], *, is_dry_run: b
         is_uncertain = not impact["checked"] and impact["coverage"]["gaps"]
     if is_uncertain:
         streams.note(describe_coverage(impact))
+    elif is_dry_run:
+        for text in describe_untried(impact):
+            streams.note(text)
     for caveat in caveats(impact) if is_uncertain or is_harmful(impact) else ():
         streams.note(caveat)
 
@@ -77,13 +88,13 @@ def note_no_preview(streams: Streams, reason: str) -> None:
     streams.note(f"The change was not tried on recent events. {reason}")
 
 
-def fetch_impact(relay: ApiClient, path: str, body: object) -> dict[str, Any]:
+def fetch_preview(relay: ApiClient, path: str, body: object) -> Preview:
     try:
-        impact = relay.call("POST", f"{path}/preview", body=body).get("impact")
+        response = relay.call("POST", f"{path}/preview", body=body)
     except ApiError as error:
         if str(error).startswith(_NO_ROUTE):
             raise error.with_message(TOO_OLD) from None
         raise
-    if impact is None:
+    if response.get("impact") is None:
         raise CommandFailed(TOO_OLD)
-    return dict(impact)
+    return Preview(response["impact"], response.get("warnings", []))

@@ -8,11 +8,11 @@ Unless the user set `max_attempts`, it follows the other numbers, so that it nev
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from typing import Any
 
-from relay.domain.delivery.backoff import MAX_OWN_ATTEMPTS, PRESETS, RetryPolicy, planned_retries
-from relay.domain.delivery.vendor_retries import MAX_ATTEMPTS, is_complete, opts_out, vendor_policy
+from relay.domain.delivery.backoff import PRESETS, RetryPolicy
+from relay.domain.delivery.vendor_retries import is_complete, opts_out, vendor_policy
 from relay.domain.endpoints.config import BreakerHolds, EndpointConfig, RetryOn
 
 Rules = Mapping[str, Any]
@@ -35,20 +35,6 @@ def policy_for_tests(default: RetryPolicy, own: RetryPolicy) -> RetryPolicy:
     initial = vendor_policy(default, {}).numbers()
     chosen = {name: value for name, value in own.numbers().items() if value != initial[name]}
     return own if "window_seconds" in chosen or own.schedule else default.with_overrides(chosen)
-
-
-def retry_warnings(policy: RetryPolicy) -> list[str]:
-    """Warn if the attempts run out before the window ends, or if the window cannot hold added ones."""
-    if policy.schedule:
-        return []
-    attempts, seconds = planned_retries(policy)
-    time = f"{seconds / 3_600:.0f} hours" if seconds >= 7_200 else f"{seconds:.0f} seconds"
-    if policy.max_attempts > max(MAX_ATTEMPTS, planned_retries(policy, 0.0)[0]):
-        return [f"Retries end after about {time} and {attempts} attempts. To retry for longer, raise window_seconds."]
-    if planned_retries(replace(policy, max_attempts=attempts + 1))[0] == attempts:
-        return []
-    remedy = "max_attempts" if attempts < MAX_OWN_ATTEMPTS else "max_seconds"
-    return [f"Retries end at attempt {attempts}, after about {time}. To use all of window_seconds, raise {remedy}."]
 
 
 PLAIN_RULES: Rules = rules_of(EndpointConfig(name="", url=""))

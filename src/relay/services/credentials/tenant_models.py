@@ -199,7 +199,8 @@ class TenantShown(ResponseModel):
     notification_emails: list[str] = Field(examples=[["ops@example.com"]])
     created_at: Timestamp
     warnings: list[str] = Field(
-        description="After a change to `endpoint_defaults`: how many endpoints have an old value, and what to run.",
+        description="After a change to `endpoint_defaults`: whether retries get shorter, how many endpoints have an "
+        "old value, and what to run.",
         examples=[[]],
     )
 

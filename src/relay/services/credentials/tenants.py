@@ -28,6 +28,7 @@ from relay.services.credentials.tenant_models import (
 )
 from relay.services.endpoints.defaults import changed_customer_defaults, changed_defaults
 from relay.services.endpoints.old_defaults import old_default_warnings
+from relay.services.endpoints.retry_warnings import warn_of_defaults
 from relay.services.fields import without_duplicates
 from relay.services.parsing import invalid_field, not_found, parse_tenant_id
 from relay.store.auth.tenants import HasCustomers, TenantRow
@@ -62,7 +63,9 @@ async def create_tenant(ctx: Context, new: TenantNew) -> TenantShown:
         raise invalid_field("id", "Relay generates a customer's id. Put your own id in `uid`.")
     tenant, initial = new.id or ID_PREFIX + ctx.new_id().hex, _initial_config(ctx, new)
     config = with_fields(ctx, initial, new, await _parent_defaults(ctx, initial, new))
-    return await _write(ctx, config, lambda seen: ctx.tenants.create(tenant, config, credentials_version=seen))
+    shown = await _write(ctx, config, lambda seen: ctx.tenants.create(tenant, config, credentials_version=seen))
+    shown.warnings += warn_of_defaults(ctx, None, config)
+    return shown
 
 
 @command(Scope.ADMIN, Scope.PORTAL)

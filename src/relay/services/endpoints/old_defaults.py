@@ -13,6 +13,7 @@ from relay.services.context import Context
 from relay.services.deps import ServiceDeps
 from relay.services.endpoints.defaults import CUSTOMER_FIELDS, FIELDS, defaults_of
 from relay.services.endpoints.models import config_fields
+from relay.services.endpoints.retry_warnings import warn_of_defaults
 from relay.services.endpoints.validation import default_in_flight
 from relay.store.auth.tenants import EndpointGroup, TenantRow, TenantStore
 from relay.store.db.errors import StoreUnavailable
@@ -39,7 +40,14 @@ class _Change(NamedTuple):
 
 
 async def old_default_warnings(ctx: Context, tenant: TenantRow, changed: TenantConfig) -> list[str]:
-    """Describe the endpoints that have a default which `changed` replaces. Call this outside any transaction."""
+    """Describe the endpoints that have a default which `changed` replaces. Call this outside any transaction.
+
+    A warning about the new retries comes first, so that the user reads it before the command that spreads them.
+    """
+    return warn_of_defaults(ctx, tenant.config, changed) + await _count_endpoints(ctx, tenant, changed)
+
+
+async def _count_endpoints(ctx: Context, tenant: TenantRow, changed: TenantConfig) -> list[str]:
     if not (tenant.config.kind is changed.kind is TenantKind.ORGANIZATION):
         return []
     changes = list(_changes(ctx.deps, defaults_of(ctx.deps, tenant.config), defaults_of(ctx.deps, changed)))

@@ -26,7 +26,7 @@ from relay.domain.endpoints.pinning import recovery_warnings
 from relay.domain.endpoints.portal import DEFAULT_MAX_ENDPOINTS, shown_to
 from relay.services.context import Context, command, query
 from relay.services.deps import ServiceDeps
-from relay.services.endpoints import portal, validation
+from relay.services.endpoints import portal, retry_warnings, validation
 from relay.services.endpoints.credentials import access
 from relay.services.endpoints.credentials.verification import verify_credentials
 from relay.services.endpoints.defaults import (
@@ -126,7 +126,7 @@ async def create_endpoint(ctx: Context, new: EndpointNew, *, replacing: int = 0)
     created = created_endpoint(endpoint, ctx.deps, secret.expose())
     created.warnings += source_rules.implied_changes(new, None, endpoint.config)
     created.warnings += await skipped_format_warnings(ctx, new, endpoint.config)
-    created.warnings += handlers.warn_about_retry(ctx, new, endpoint)
+    created.warnings += await retry_warnings.warn_of_creation(ctx, endpoint, new.model_fields_set)
     created.warnings += await flow.check_endpoint(ctx, endpoint)
     if "channels" not in new.model_fields_set:
         created.warnings += await flow.check_default_channels(ctx, endpoint)
@@ -248,7 +248,9 @@ async def change_endpoint(
     if before and changed:
         stopped = await vendor_conflicts.reasons_to_stop(ctx, before, lambda _: changed.config, change)
         shown.value.warnings += stopped or source_rules.change_warnings(change, before, changed)
-        shown.value.warnings += handlers.warn_about_retry(ctx, change, changed)
+        shown.value.warnings += retry_warnings.warn_of_change(
+            ctx, before.config, changed.config, has_vendor_source=changed.has_vendor_source
+        )
         shown.value.warnings += recovery_warnings(
             flow.subscriber(before), changed.config.channels, has_default=has_default
         )

@@ -12,7 +12,7 @@ from relay.domain.events.operational import is_notice
 from relay.domain.events.routing import Rule, subscribes
 from relay.domain.filters.event import MAX_STEPS, FilterInput
 from relay.domain.filters.missing import missing_field
-from relay.domain.preview import Treatment, effects, interleave
+from relay.domain.preview import TRIED_FIELDS, Treatment, effects, interleave
 from relay.domain.transformations.script import PLACEHOLDER_CODE, Canceled, Script, ScriptFailure
 from relay.services.context import Context
 from relay.services.endpoints.source_links.rules import has_control
@@ -84,8 +84,7 @@ def is_risky(change: ProposedEndpoint) -> bool:
     """Return whether an existing endpoint's rule or script changes."""
     if change.before is None or change.after is None:
         return change.after is None
-    names = ("event_types", "filter", "channels", "source", "transformation")
-    return any(getattr(change.before.config, name) != getattr(change.after, name) for name in names)
+    return any(getattr(change.before.config, name) != getattr(change.after, name) for name in TRIED_FIELDS)
 
 
 async def try_endpoint(trial: Trial, proposal: Proposal, change: ProposedEndpoint) -> None:

@@ -47,6 +47,11 @@ class ImpactCoverage(ResponseModel):
     since: Timestamp | None = Field(description="When the oldest checked event arrived.")
     complete: bool = Field(description="False if nothing was checked, or if there are `gaps`.")
     gaps: list[str] = Field(description="What the counts leave out, and why.", examples=[[]])
+    not_tried: list[str] = Field(
+        description="The changed settings that a preview does not exercise, such as a rate or a timeout. The counts "
+        "and `complete` say nothing about them.",
+        examples=[["rate_per_second"]],
+    )
 
 
 class ImpactUnlabeled(ResponseModel):
@@ -72,3 +77,4 @@ class Previewed(ResponseModel):
     """The preview of a change."""
 
     impact: Impact
+    warnings: list[str] = Field(description="The warnings about retries that the change would get.", examples=[[]])

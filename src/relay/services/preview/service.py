@@ -7,12 +7,13 @@ from uuid import UUID
 
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.portal import PortalQuota
-from relay.domain.preview import interleave
+from relay.domain.preview import interleave, untried_fields
 from relay.services.context import Context, query
 from relay.services.endpoints.models import EndpointChange
+from relay.services.endpoints.retry_warnings import warn_of_change
 from relay.services.endpoints.service import load_endpoint, plan_change
 from relay.services.preview.endpoints import active_script, is_risky, try_endpoint
-from relay.services.preview.models import Impact
+from relay.services.preview.models import Impact, Previewed
 from relay.services.preview.proposal import Proposal, ProposedEndpoint
 from relay.services.preview.sampling import MISSING_TYPES
 from relay.services.preview.schemas import SchemaTrial
@@ -20,7 +21,11 @@ from relay.services.preview.trial import DEFAULT_LIMITS, PreviewLimits, Trial
 from relay.services.receipts.service import get_payload
 from relay.services.schemas import check_schema, read_name, require_same
 from relay.store.catalog.schemas import SchemaStore
+from relay.transports.registry import CREDENTIALS
 from relay.web.auth.caller import require_permission
+
+_HIDDEN_FIELDS = {"url", "headers", "tls", "oauth2", *CREDENTIALS}
+"""These count as changed whenever a request sets them. Otherwise, a preview would confirm a guess of a hidden value."""
 
 
 @query(Scope.ADMIN)
@@ -30,12 +35,18 @@ async def preview_changes(ctx: Context, proposal: Proposal, limits: PreviewLimit
 
 
 @query(Scope.ADMIN, portal=True)
-async def preview_endpoint(ctx: Context, endpoint_id: UUID, change: EndpointChange) -> Impact:
+async def preview_endpoint(ctx: Context, endpoint_id: UUID, change: EndpointChange) -> Previewed:
     endpoint = await load_endpoint(ctx, endpoint_id)
     config = (await plan_change(ctx, endpoint, change)).update(endpoint.config)
     if active_script(config) or active_script(endpoint.config):
         await ctx.use_portal_quota(PortalQuota.BULK_SCRIPT_TESTS)
-    return await _preview(ctx, Proposal([ProposedEndpoint(endpoint, config)]))
+    impact = await _preview(ctx, Proposal([ProposedEndpoint(endpoint, config)]))
+    hidden = _HIDDEN_FIELDS & change.model_fields_set
+    impact.coverage.not_tried = sorted({*untried_fields(endpoint.config, config), *hidden})
+    is_vendors = endpoint.has_vendor_source
+    if config.source is not None and config.source != endpoint.config.source:
+        is_vendors = await ctx.deps.endpoints.handlers.is_vendor_source(ctx.tenant, config.source)
+    return Previewed(impact=impact, warnings=warn_of_change(ctx, endpoint.config, config, has_vendor_source=is_vendors))
 
 
 @query(Scope.ADMIN, portal=True)

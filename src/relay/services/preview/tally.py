@@ -109,6 +109,7 @@ class Tally:
                 since=timestamps.write(min(each.received_at for each in checked)) if checked else None,
                 complete=bool(checked) and not gaps,
                 gaps=gaps,
+                not_tried=[],
             ),
             assumptions=list(dict.fromkeys(self.assumptions)),
         )

@@ -178,6 +178,7 @@ def _create(relay: ApiClient, streams: Streams, options: Mapping[str, object]) -
         created = relay.call("POST", PATH, body=body)
     streams.mark_done(f"tenant {created['id']} was created")
     _print_tenant(streams, created)
+    streams.warn(*created.get("warnings", ()))
 
 
 @api_command(

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from relay.api_client import ApiClient, ApiError
-from relay.cli.api.bulk_preview import BulkPreview, preview_sample
+from relay.cli.api.bulk_preview import BulkPreview, RetryGroups, preview_sample
 from relay.cli.api.bulk_update import BulkUpdate, Target, find_organization
 from relay.cli.api.field_errors import errors_as_options
 from relay.cli.api.resets import reset_warnings
@@ -20,9 +20,10 @@ from relay.cli.output.impact import impact_lines, note_no_preview, warn_of_impac
 from relay.cli.output.progress import StatusLine
 from relay.cli.output.streams import Streams
 from relay.command_errors import CommandFailed
+from relay.domain.endpoints import retry_changes
 from relay.domain.endpoints.operational import wants_only_notices
 from relay.domain.endpoints.selection import Condition, matches
-from relay.wording.impact import caveats, describe_coverage, is_harmful, predates_channels
+from relay.wording.impact import caveats, describe_coverage, describe_untried, is_harmful, predates_channels
 
 _REPLACED = ("event_types", "channels", "filter", "transformation", "retry", "success_statuses")
 _LOG_EVERY = 500
@@ -43,6 +44,8 @@ class _Run:
     targets: list[Target] = field(default_factory=list)
     outcomes: Counter[str] = field(default_factory=Counter)
     failures: dict[Target, str] = field(default_factory=dict)
+    retries: RetryGroups = field(default_factory=RetryGroups)
+    retry_warnings: list[str] = field(default_factory=list)
 
     @property
     def counts(self) -> dict[str, int]:
@@ -63,6 +66,7 @@ def update_all(
     run = _select(bulk, streams)
     if run.targets:
         streams.warn(*resets, *([_NEW_SIGNATURE] if edit.fields.keys() & {"signature", "hmac"} else []))
+    _warn_of_retries(bulk, run, streams)
     if dry_run:
         _show_dry_run(run, preview_sample(bulk, run.targets), streams)
         return
@@ -100,6 +104,8 @@ def _select(bulk: BulkUpdate, streams: Streams) -> _Run:
         overridden += _overrides_user_agent(bulk.edit, endpoint)
         if changed := bulk.changed_fields(endpoint):
             run.targets.append(Target(endpoint["id"], endpoint["tenant"], endpoint["name"]))
+            if any(name in changed for name in retry_changes.FIELDS):
+                run.retries.add(run.targets[-1], endpoint)
             replaced.update(name for name in changed if name in untested and endpoint.get(name))
         else:
             run.outcomes["unchanged"] += 1
@@ -131,6 +137,16 @@ def _exclusion(bulk: BulkUpdate, endpoint: Mapping[str, Any]) -> str | None:
     return "without `hmac`" if hmac and "header" not in hmac and not endpoint.get("hmac") else None
 
 
+def _warn_of_retries(bulk: BulkUpdate, run: _Run, streams: Streams) -> None:
+    warned, unchecked = run.retries.preview(bulk)
+    run.retry_warnings = list(warned)
+    for warning, targets in warned.items():
+        others = f" and {len(targets) - 1:,} more" if len(targets) > 1 else ""
+        streams.warn(f"{targets[0]}{others}: {warning}")
+    if unchecked:
+        streams.note(f"Could not check in advance whether this shortens the retries of {_endpoints(unchecked)}.")
+
+
 def _warn_of_preview(preview: BulkPreview, streams: Streams) -> None:
     impact = preview.impact()
     _warn_of_totals(preview, streams)
@@ -154,6 +170,10 @@ def _warn_of_totals(preview: BulkPreview, streams: Streams) -> None:
         streams.note(f"The preview stopped early. {preview.error}")
 
 
+def _describe_pinning(impact: Mapping[str, Any]) -> list[str]:
+    return [*caveats(impact), *describe_untried(impact)]
+
+
 def _shortened(impact: dict[str, Any]) -> dict[str, Any]:
     coverage = impact["coverage"] | {"gaps": impact["coverage"]["gaps"][:_DESCRIBED_ENDPOINTS]}
     return impact | {"breakdown": impact["breakdown"][:_DESCRIBED_ENDPOINTS], "coverage": coverage}
@@ -164,9 +184,10 @@ def _show_dry_run(run: _Run, preview: BulkPreview, streams: Streams) -> None:
         raise CommandFailed(preview.error)
     _warn_of_totals(preview, streams)
     impact, run.failures = preview.impact(), preview.invalid
-    describe = caveats if predates_channels(impact) else impact_lines
+    describe = _describe_pinning if predates_channels(impact) else impact_lines
     lines = [*(describe(_shortened(impact)) if run.targets else ()), "Nothing was changed."]
-    streams.result({"dry_run": True, **run.document(), "impact": impact}, "\n".join(map(printable, lines)))
+    document = {"dry_run": True, **run.document(), "impact": impact, "warnings": run.retry_warnings}
+    streams.result(document, "\n".join(map(printable, lines)))
     if streams.json and predates_channels(impact):
         streams.warn(*caveats(_shortened(impact)))
     elif streams.json and run.targets:
@@ -183,6 +204,7 @@ def _update_each(bulk: BulkUpdate, run: _Run, streams: Streams) -> None:
                 with errors_as_options(FIELD_FLAGS):
                     outcome, warnings = bulk.update(target)
                 run.outcomes[outcome] += 1
+                warnings = [warning for warning in warnings if warning not in run.retry_warnings]
                 notes = [f"Warning: {target}: {each}" for each in warnings if each not in warned]
                 warned.update(each for each in warnings if each in warned or len(warned) < _MAX_DISTINCT_WARNINGS)
                 if outcome == "skipped":

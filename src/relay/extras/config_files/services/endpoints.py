@@ -11,7 +11,6 @@ from pydantic_core import to_jsonable_python
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.tenants import TenantConfig, TenantKind
 from relay.domain.delivery.headers import PUBLIC_HEADERS, mask_headers
-from relay.domain.delivery.vendor_retries import endpoint_policy
 from relay.domain.egress.export_masking import mask_for_export
 from relay.domain.egress.masking import MASK
 from relay.domain.endpoints.config import (
@@ -28,11 +27,12 @@ from relay.domain.endpoints.ed25519 import PRIVATE_PREFIX
 from relay.domain.endpoints.flow import MAX_CHECKED, Subscriber
 from relay.domain.endpoints.format_secrets import rotation_warning
 from relay.domain.endpoints.handlers import FIELDS as RULE_FIELDS
-from relay.domain.endpoints.handlers import HandlerDefaults, retry_warnings
+from relay.domain.endpoints.handlers import HandlerDefaults
 from relay.domain.endpoints.implied_links import named_sources
 from relay.domain.endpoints.operational import OperationalEvents, for_own_endpoint
 from relay.domain.endpoints.own_format import is_same_format
 from relay.domain.endpoints.pinning import can_pin, default_warnings, recovery_warnings
+from relay.domain.endpoints.retry_changes import check_retries
 from relay.domain.endpoints.source_link import follows_secret
 from relay.domain.events.operational import RESERVED_PREFIX, SVIX_PREFIX
 from relay.domain.events.routing import matching_patterns
@@ -48,6 +48,7 @@ from relay.services.endpoints.credentials.models import OAuth2Shown
 from relay.services.endpoints.credentials.verification import verify_credentials
 from relay.services.endpoints.defaults import defaults_of, with_defaults
 from relay.services.endpoints.models import EndpointChange, EndpointNew, Transport, config_fields
+from relay.services.endpoints.retry_warnings import with_default_retries
 from relay.services.endpoints.secrets import changes as secret_changes
 from relay.services.endpoints.secrets.models import SecretGiven
 from relay.services.endpoints.secrets.rotation import generate_secret, is_rotation, planned_overlap, rotation_for_change
@@ -59,6 +60,7 @@ from relay.services.preview.proposal import ProposedEndpoint
 from relay.store.endpoints.config import Rotation
 from relay.transports.registry import CREDENTIALS, DRIVERS, option_errors
 from relay.web.problems import ErrorCode, reject
+from relay.wording.retries import describe_retries
 
 _ED25519 = "ed25519"
 _MASKED_SECRET = {"secret": MASK}
@@ -156,9 +158,7 @@ async def plan_endpoints(
             plan.warnings += (
                 f"{name}: {each}" for each in endpoint_warnings(config) + operational_warnings(config, events)
             )
-            if config.source in plan.vendors and (name not in existing or config.retry != existing[name].config.retry):
-                policy = endpoint_policy(ctx.deps.limits.retry, config)
-                plan.warnings += (f"{name}: {each}" for each in retry_warnings(policy.for_vendors or policy))
+            _warn_of_retries(ctx, plan, tenant, existing.get(name), config, fields)
             plan.warnings += (
                 f"{name}: {each} matches no event type in the catalog. Check its spelling."
                 for each in config.event_types
@@ -174,6 +174,18 @@ async def plan_endpoints(
     if tenant.max_endpoints is not None and total > max(tenant.max_endpoints + replacing, len(existing)):
         plan.reject(("endpoints",), f"The tenant's max_endpoints is {tenant.max_endpoints}. Remove an endpoint first.")
     await plan_removals(ctx.client, plan, [existing[name] for name in pruned])
+
+
+def _warn_of_retries(
+    ctx: Context, plan: Plan, tenant: TenantConfig, current: Endpoint | None, config: EndpointConfig, entry: Fields
+) -> None:
+    is_vendors = config.source in plan.vendors if config.source else bool(plan.vendors)
+    if current is None:
+        before = with_default_retries(ctx, defaults_of(ctx.deps, tenant), config, entry, is_vendors=is_vendors)
+    else:
+        before = current.config
+    warning = check_retries(ctx.deps.limits.retry, before, config, has_vendor_source=is_vendors)
+    plan.warnings += (f"{config.name}: {text}" for text in describe_retries(warning))
 
 
 def _plan_unlisted(plan: Plan, endpoint: Endpoint) -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import logging
 from dataclasses import replace
 
+from relay.domain.preview import LABELS, TRIED_FIELDS
 from relay.extras.config_files.services.plan import Plan
 from relay.services.context import Client
 from relay.services.preview.models import Impact
@@ -17,6 +18,8 @@ logger = logging.getLogger(__name__)
 _NOT_PREVIEWED = "The changes were not tried on recent events."
 _COVERED_SOURCE_FIELDS = ("type_prefix", "secret", "keep_rejected", "expect_every_seconds")
 """A secret has its own warnings. The unlisted fields decide how Relay reads a request, before it is stored."""
+
+_TRIED = {"endpoints": TRIED_FIELDS, "sources": ("type_prefix",), "settings": ("strict_schemas",)}
 
 
 async def preview_plan(client: Client, plan: Plan) -> Impact | None:
@@ -33,6 +36,7 @@ async def preview_plan(client: Client, plan: Plan) -> Impact | None:
         logger.exception("preview_met_bug")
         plan.warnings.append(f"{_NOT_PREVIEWED} Check Relay's logs for `preview_met_bug`.")
         return None
+    impact.coverage.not_tried = _not_tried(plan)
     if gaps:
         impact.coverage.gaps += gaps
         impact.coverage.complete = False
@@ -53,6 +57,21 @@ def _proposal(plan: Plan) -> Proposal:
     ]
     prefixes = {name: (f"{old}.", f"{new}.") for name, (old, new) in plan.changed_prefixes.items()}
     return replace(plan.proposal, endpoints=endpoints, type_prefixes=prefixes)
+
+
+def _not_tried(plan: Plan) -> list[str]:
+    """Return the changed fields that the preview does not exercise. Only an endpoint's have no section prefix."""
+    names = set()
+    for change, _ in plan.steps:
+        section = change.path[0]
+        if section not in _TRIED or change.action not in ("create", "change"):
+            continue
+        prefix = "" if section == "endpoints" else f"{section}."
+        for changed in change.fields:
+            name = changed.field.partition(".")[0]
+            if name not in (*_TRIED[section], *LABELS):
+                names.add(prefix + name)
+    return sorted(names)
 
 
 def _source_gaps(plan: Plan) -> list[str]:

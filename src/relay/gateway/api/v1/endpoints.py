@@ -156,7 +156,7 @@ async def preview_endpoint(client: ApiClient, endpoint_id: EndpointId, body: End
 
     Only the update itself verifies credentials with their provider, and checks that a name or uid is free.
     """
-    return Previewed(impact=await preview.preview_endpoint(client, endpoint_id, body))
+    return await preview.preview_endpoint(client, endpoint_id, body)
 
 
 @router.operation(

@@ -87,7 +87,8 @@ async def preview_schema(
     request: Request,
 ) -> Previewed:
     """Try a schema version on recent events. An organization's is also tried on its customers'. Nothing is saved."""
-    return Previewed(impact=await preview.preview_schema(client, event_type, version, await request.body()))
+    impact = await preview.preview_schema(client, event_type, version, await request.body())
+    return Previewed(impact=impact, warnings=[])
 
 
 @router.operation(

@@ -13,9 +13,8 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TypeVar
 
-from relay.domain.delivery.vendor_retries import endpoint_policy
-from relay.domain.endpoints.config import Endpoint, EndpointConfig
-from relay.domain.endpoints.handlers import FIELDS, HandlerDefaults, Rules, retry_warnings, rules_of
+from relay.domain.endpoints.config import EndpointConfig
+from relay.domain.endpoints.handlers import FIELDS, HandlerDefaults, Rules, rules_of
 from relay.services.context import Context
 from relay.services.endpoints import validation
 from relay.services.endpoints.defaults import inherited_defaults
@@ -72,14 +71,6 @@ async def complete_older_change(ctx: Context, old: EndpointConfig, change: Confi
         return change
     defaults = await load_defaults(ctx)
     return lambda latest: _with_older_rules(change(latest), defaults)
-
-
-def warn_about_retry(ctx: Context, body: EndpointNew | EndpointChange, endpoint: Endpoint) -> list[str]:
-    """Warn once, when a request sets `retry`, if vendors' events then run out of attempts early."""
-    if not (body.retry and endpoint.config.source and endpoint.has_vendor_source):
-        return []
-    policy = endpoint_policy(ctx.deps.limits.retry, endpoint.config)
-    return retry_warnings(policy.for_vendors or policy)
 
 
 async def _is_handler(ctx: Context, transport: str, source: str | None) -> bool:

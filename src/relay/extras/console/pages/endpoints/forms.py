@@ -17,7 +17,7 @@ from relay.domain.events.operational import NOTICE_TYPE
 from relay.domain.events.routing import InvalidPattern, check_pattern
 from relay.domain.vendors.option_fields import ENDPOINT_HMAC_FIELDS
 from relay.extras.console.catalog import all_sources, event_type_choices, find_source
-from relay.extras.console.impact import ImpactView, unseen_harm
+from relay.extras.console.impact import ImpactView, saved_page, unseen_harm
 from relay.extras.console.pages.endpoints import settings
 from relay.extras.console.pages.endpoints.actions import (
     confirm_change,
@@ -48,7 +48,7 @@ from relay.extras.ui.snippets import has_vendors_secret
 from relay.services.endpoints.models import EndpointChange, EndpointShown
 from relay.services.endpoints.secrets.changes import rotate_secret
 from relay.services.endpoints.secrets.models import SecretGiven
-from relay.services.endpoints.service import change_endpoint
+from relay.services.endpoints.service import change_endpoint, get_endpoint
 from relay.services.endpoints.source_links.fan_out import list_sent_types, producer_of
 from relay.services.endpoints.source_links.rules import NEEDS_NEW_SECRET
 from relay.services.parsing import bad_filter, parse_body
@@ -90,6 +90,9 @@ async def create(visit: PageVisit) -> Response:
     if created is None:
         return await _form(visit, submitted_values(visit.form, visit.client.deps), with_summary(errors))
     if not DRIVERS[created.transport].signs or has_vendors_secret(created):
+        stored = await get_endpoint(visit.client, ids.parse(ids.ENDPOINT, created.id))
+        if set(created.warnings) - set(stored.value.warnings):  # Its page shows only the lasting ones.
+            return saved_page(visit, "Endpoint created", endpoint_url(created.id), None, created.warnings)
         return visit.redirect_with_notice(endpoint_url(created.id), "endpoint_made")
     return show_secret(visit, created, "Endpoint created", created.secret)
 

@@ -21,6 +21,8 @@ from relay.services.preview.service import preview_endpoint
 SUBSCRIPTION_FIELDS = ("event_types", "filter", "channels", "source", "sign_as_vendor")
 """The fields that decide which events an endpoint gets. The browser sends no others for a preview."""
 
+_OTHER_FIELDS = "The preview does not try this form's other settings, such as the rate, timeout and retries."
+
 
 async def preview_subscription(visit: PageVisit) -> Impact | None:
     edited, errors = change_body(visit.form, as_json((await current_endpoint(visit)).value))
@@ -29,12 +31,15 @@ async def preview_subscription(visit: PageVisit) -> Impact | None:
     names = SUBSCRIPTION_FIELDS if visit.form.has("event_types") else ("filter",)
     if not (body := {name: edited[name] for name in names if name in edited}):
         return None
-    return await preview_endpoint(visit.client, visit.path_id(ids.ENDPOINT), parse_body(EndpointChange, body))
+    previewed = await preview_endpoint(visit.client, visit.path_id(ids.ENDPOINT), parse_body(EndpointChange, body))
+    if visit.form.has("event_types"):
+        previewed.impact.assumptions.append(_OTHER_FIELDS)
+    return previewed.impact
 
 
 async def preview_script(visit: PageVisit) -> Impact:
     change = script_change((await current_endpoint(visit)).value, {name: visit.form.text(name) for name in FIELDS})
-    return await preview_endpoint(visit.client, visit.path_id(ids.ENDPOINT), change)
+    return (await preview_endpoint(visit.client, visit.path_id(ids.ENDPOINT), change)).impact
 
 
 async def show_impact(visit: PageVisit) -> Response:

@@ -1,0 +1,249 @@
+"""Compare an endpoint's retries before and after a request, and find settings that do what the request meant.
+
+A request gets a warning if the retries end sooner than before, or if another limit ends them before a number that it
+set. The advice keeps the previous duration, and is checked by the same rule, so following it gets no warning.
+For a new endpoint, "before" is the same endpoint with its default `retry` and `max_age_seconds`.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+from math import ceil, inf
+from typing import Any, NamedTuple
+
+from relay.domain.delivery.backoff import MAX_OWN_ATTEMPTS, RetryPolicy, planned_retries
+from relay.domain.delivery.vendor_retries import endpoint_policy, is_complete, vendor_policy
+from relay.domain.endpoints.config import EndpointConfig
+
+FIELDS = ("retry", "max_age_seconds")
+"""The options that decide when retries end."""
+
+_DAY = 86_400
+_MAX_BASE_SECONDS, _MAX_DELAY_SECONDS, _MAX_WINDOW_SECONDS = _DAY, 7 * _DAY, 90 * _DAY
+_LIMITS = {"max_attempts", "window_seconds"}
+_ADVISED_ATTEMPTS = 100
+
+_ROUNDING = 0.05
+"""Other delays move the last attempt within the same window. A loss below this fraction is not reported."""
+
+
+class Retries(NamedTuple):
+    """The number of attempts and the seconds until the last one, if each fails at once."""
+
+    attempts: int
+    seconds: float
+
+
+class Outlook(NamedTuple):
+    """The retries of an endpoint's events. `of_vendors` is the same unless vendors' events have their own policy."""
+
+    usual: Retries
+    of_vendors: Retries
+
+
+class Advice(NamedTuple):
+    """The endpoint options to send instead, and the retries that they give."""
+
+    options: dict[str, Any]
+    outlook: Outlook
+
+
+@dataclass(frozen=True, slots=True)
+class RetryWarning:
+    """An unexpected result. `ended_by` is the limit that ends the retries before the request's `unused` number."""
+
+    before: Outlook
+    after: Outlook
+    is_shorter: bool
+    is_shorter_for_vendors: bool
+    unused: str | None
+    ended_by: str
+    advice: Advice | None = None
+
+
+def check_retries(
+    default: RetryPolicy, before: EndpointConfig, after: EndpointConfig, *, has_vendor_source: bool = False
+) -> RetryWarning | None:
+    """Return the warning about a change, if it needs one. `has_vendor_source` is as in `Endpoint`, after the change."""
+    if (before.retry, before.max_age_seconds) == (after.retry, after.max_age_seconds):
+        return None
+    rule = _Rule(default, has_vendor_source, only_vendors=has_vendor_source and after.source is not None)
+    warning = rule.compare(before, after)
+    if warning is None or rule.policy(after).max_attempts == 1:  # Turning retries off is deliberate.
+        return warning
+    for advised in rule.alternatives(before, after, warning):
+        # The user may follow the advice instead of the request, or after it.
+        if rule.compare(before, advised) is None and rule.compare(after, advised) is None:
+            options = {name: getattr(advised, name) for name in FIELDS}
+            changed = {name: value for name, value in options.items() if value != getattr(after, name)}
+            if after.retry != before.retry:
+                changed = {"retry": advised.retry, **changed}
+            return replace(warning, advice=Advice(changed, rule.outlook(advised)))
+    return warning
+
+
+@dataclass(frozen=True, slots=True)
+class _Rule:
+    """The comparison for one endpoint, which may get vendors' events among others, or only those."""
+
+    default: RetryPolicy
+    gets_vendors: bool
+    only_vendors: bool
+
+    def policy(self, config: EndpointConfig, *, for_vendors: bool = False) -> RetryPolicy:
+        policy = endpoint_policy(self.default, config)
+        return (policy.for_vendors or policy) if for_vendors or self.only_vendors else policy
+
+    def outlook(self, config: EndpointConfig) -> Outlook:
+        usual, of_vendors = self.policy(config), self.policy(config, for_vendors=self.gets_vendors)
+        return Outlook(_retries(usual, config.max_age_seconds), _retries(of_vendors, config.max_age_seconds))
+
+    def compare(self, before: EndpointConfig, after: EndpointConfig) -> RetryWarning | None:
+        old, new = self.outlook(before), self.outlook(after)
+        chosen = self._chosen_numbers(before, after)
+        kept_share = 1.0 if chosen & _LIMITS else 1 - _ROUNDING
+        is_shorter = new.usual.seconds < old.usual.seconds * kept_share
+        is_shorter_for_vendors = new.of_vendors.seconds < old.of_vendors.seconds * kept_share
+        ended_by = _ending_limit(self.policy(after), after.max_age_seconds)
+        unused = _unused_number(self.policy(before), self.policy(after), chosen, ended_by)
+        if not (is_shorter or is_shorter_for_vendors or unused):
+            return None
+        return RetryWarning(old, new, is_shorter, is_shorter_for_vendors, unused, ended_by)
+
+    def _chosen_numbers(self, before: EndpointConfig, after: EndpointConfig) -> set[str]:
+        """Return the numbers of `retry` to which the request gave a new value."""
+        old, chosen = self.policy(before).numbers(), set()
+        numbers = {name: value for name, value in (after.retry or {}).items() if name != "preset"}
+        for name, value in numbers.items():
+            if value != old[name]:
+                chosen.add(name)
+        attempts = numbers.pop("max_attempts", None)
+        if self.only_vendors and attempts == vendor_policy(self.default, numbers).max_attempts:
+            chosen.discard("max_attempts")  # Relay derives this one for a handler.
+        return chosen
+
+    def alternatives(
+        self, before: EndpointConfig, after: EndpointConfig, warning: RetryWarning
+    ) -> Iterator[EndpointConfig]:
+        """Yield settings that may work, starting with the closest to the request."""
+        policy, chosen = self.policy(after), self._chosen_numbers(before, after)
+        longest = max(retries.seconds for retries in (*warning.before, *warning.after))
+        wanted = policy.window_seconds if "window_seconds" in chosen else longest
+        if warning.unused == "retry":
+            yield self._with_retry(after, after.retry)
+        if warning.unused and wanted >= longest and not policy.schedule:
+            if "max_attempts" in chosen:
+                seconds = wanted if warning.unused == "window_seconds" else longest
+                yield from self._if_valid(after, _spread_attempts(policy, seconds))
+            yield from self._if_valid(after, _fill_window(policy, wanted, longest))
+        # A handler would merge an incomplete `retry` with the numbers that it has now.
+        if not (self.only_vendors and before.retry and not is_complete(before.retry)):
+            yield replace(after, retry=before.retry, max_age_seconds=before.max_age_seconds)
+        yield from self._if_valid(after, _fill_window(replace(self.policy(before), schedule=()), longest, longest))
+
+    def _if_valid(self, config: EndpointConfig, policy: RetryPolicy) -> Iterator[EndpointConfig]:
+        if policy.base_seconds <= _MAX_BASE_SECONDS and policy.window_seconds <= _MAX_WINDOW_SECONDS:
+            yield self._with_retry(config, dict(policy.numbers()))
+
+    def _with_retry(self, config: EndpointConfig, retry: dict[str, object] | None) -> EndpointConfig:
+        """Set `retry`, and raise a maximum age that would end it early."""
+        config = replace(config, retry=retry)
+        policy = self.policy(config)
+        seconds = _retries(policy).seconds
+        if seconds <= (config.max_age_seconds or inf):
+            return config
+        return replace(config, max_age_seconds=_round_up(seconds * (1 + policy.jitter), seconds))
+
+
+def _retries(policy: RetryPolicy, max_age_seconds: float | None = None) -> Retries:
+    window = min(policy.window_seconds, max_age_seconds or inf)
+    return Retries(*planned_retries(replace(policy, window_seconds=window)))
+
+
+def _next_attempt_at(policy: RetryPolicy, planned: Retries) -> float:
+    """Return when one more attempt would be made, if no limit prevented it."""
+    return _retries(replace(policy, max_attempts=planned.attempts + 1, window_seconds=inf)).seconds
+
+
+def _ending_limit(policy: RetryPolicy, max_age_seconds: float | None) -> str:
+    planned = _retries(policy)
+    if _retries(policy, max_age_seconds) != planned:
+        return "max_age_seconds"
+    return "max_attempts" if planned.attempts == policy.max_attempts else "window_seconds"
+
+
+def _unused_number(old: RetryPolicy, new: RetryPolicy, chosen: set[str], ended_by: str) -> str | None:
+    """Return the chosen number that `ended_by` defeats, or `retry` if the maximum age cuts off a longer policy."""
+    planned = _retries(new)
+    if new.max_attempts == 1:
+        return None
+    if ended_by == "max_age_seconds":
+        previous = _retries(old)
+        is_extended = planned.attempts > previous.attempts or planned.seconds > previous.seconds
+        return "retry" if is_extended else None
+    if ended_by == "max_attempts" and _next_attempt_at(new, planned) > new.window_seconds:
+        return None  # Both limits end the retries together.
+    if ended_by == "max_attempts":
+        other, used = "window_seconds", planned.seconds
+    else:
+        other, used = "max_attempts", planned.attempts
+    if other in chosen:
+        # One of two chosen limits always comes first. That is fine if the other still matters.
+        asked, earlier = getattr(new, other), getattr(old, other)
+        is_raised_in_vain = not old.schedule and used <= earlier < asked
+        if ended_by not in chosen or used < asked / 2 or is_raised_in_vain:
+            return other
+    is_delay_raised = "max_seconds" in chosen and new.max_seconds > old.max_seconds
+    if is_delay_raised and _retries(replace(new, max_seconds=old.max_seconds)) == planned:
+        return "max_seconds"
+    return None
+
+
+def _spread_attempts(policy: RetryPolicy, seconds: float) -> RetryPolicy:
+    """Keep the number of attempts, and lengthen the delays until they last for `seconds`."""
+    policy = replace(policy, window_seconds=inf)
+    even_delay = seconds / (policy.max_attempts - 1)
+    if _retries(policy).seconds < seconds:
+        step = _unit_within(even_delay)
+        caps = range(int(_round_up(policy.max_seconds, step)), _MAX_DELAY_SECONDS + 1, step)
+        index = bisect_left(caps, seconds, key=lambda cap: _retries(replace(policy, max_seconds=cap)).seconds)
+        if index < len(caps):
+            policy = replace(policy, max_seconds=caps[index])
+        else:  # Doubling from this base is too slow.
+            delay = _round_up(even_delay, even_delay)
+            policy = replace(policy, base_seconds=delay, max_seconds=delay)
+    return _fit_window(policy)
+
+
+def _fill_window(policy: RetryPolicy, window: float, at_least: float) -> RetryPolicy:
+    """Allow as many attempts as fit in `window`, and one more if they would end before `at_least` seconds."""
+    policy = replace(policy, max_attempts=MAX_OWN_ATTEMPTS, window_seconds=window)
+    delay = window / _ADVISED_ATTEMPTS
+    if policy.max_seconds < delay:
+        policy = replace(policy, max_seconds=_round_up(delay, delay))
+    planned = _retries(policy)
+    if planned.seconds >= at_least:
+        return replace(policy, max_attempts=planned.attempts)
+    return _fit_window(replace(policy, max_attempts=planned.attempts + 1))
+
+
+def _fit_window(policy: RetryPolicy) -> RetryPolicy:
+    """Choose a round window that holds all the attempts and no further one."""
+    planned = _retries(replace(policy, window_seconds=inf))
+    next_delay = _next_attempt_at(policy, planned) - planned.seconds
+    window = _round_up(planned.seconds, next_delay) if next_delay >= 1 else planned.seconds
+    return replace(policy, window_seconds=window)
+
+
+def _round_up(seconds: float, max_step: float) -> float:
+    step = _unit_within(max_step)
+    return float(ceil(seconds / step) * step)
+
+
+def _unit_within(seconds: float) -> int:
+    for unit in (_DAY, 3_600, 60):
+        if unit <= seconds:
+            return unit
+    return 1

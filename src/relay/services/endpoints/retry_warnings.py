@@ -1,0 +1,62 @@
+"""Apply the rule in `relay.domain.endpoints.retry_changes` to a new endpoint, a changed one, or a tenant's defaults."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from dataclasses import replace
+from typing import Any
+
+from relay.domain.auth.tenants import TenantConfig, TenantKind
+from relay.domain.endpoints.config import Endpoint, EndpointConfig
+from relay.domain.endpoints.operational import for_own_endpoint
+from relay.domain.endpoints.retry_changes import FIELDS, check_retries
+from relay.services.context import Context
+from relay.services.endpoints.defaults import changed_defaults, inherited_defaults
+from relay.services.endpoints.source_links.handlers import handler_defaults
+from relay.transports.registry import DRIVERS
+from relay.wording.retries import describe_retries
+
+
+def with_default_retries(
+    ctx: Context, inherited: Mapping[str, Any], config: EndpointConfig, given: Collection[str], *, is_vendors: bool
+) -> EndpointConfig:
+    """Return a new endpoint as it would be if the `given` fields had left its retries to the defaults."""
+    driver = DRIVERS[config.transport]
+    usable = for_own_endpoint(inherited, config.event_types) if ctx.is_organization else inherited
+    defaults = {**usable, **driver.defaults_for(config.url)}
+    if is_vendors and config.source and driver.is_webhook:
+        defaults["retry"] = handler_defaults(ctx, inherited).rules["retry"]
+    omitted: dict[str, Any] = {name: defaults.get(name) for name in FIELDS if name in given}
+    return replace(config, **omitted)
+
+
+async def warn_of_creation(ctx: Context, created: Endpoint, given: Collection[str]) -> list[str]:
+    if not any(name in given for name in FIELDS):
+        return []
+    inherited, is_vendors = await inherited_defaults(ctx), created.has_vendor_source
+    before = with_default_retries(ctx, inherited, created.config, given, is_vendors=is_vendors)
+    return warn_of_change(ctx, before, created.config, has_vendor_source=is_vendors)
+
+
+def warn_of_change(
+    ctx: Context, before: EndpointConfig, after: EndpointConfig, *, has_vendor_source: bool
+) -> list[str]:
+    warning = check_retries(ctx.deps.limits.retry, before, after, has_vendor_source=has_vendor_source)
+    return describe_retries(warning, with_flags=True)
+
+
+def warn_of_defaults(ctx: Context, before: TenantConfig | None, after: TenantConfig) -> list[str]:
+    """Compare an organization's defaults with its previous ones, or with those that a new organization starts with."""
+    if after.kind is not TenantKind.ORGANIZATION:
+        return []
+    if before is not None and before.kind is TenantKind.ORGANIZATION:
+        previous = before.endpoint_defaults
+    else:
+        previous = changed_defaults(ctx.deps, None, None)
+    warning = check_retries(ctx.deps.limits.retry, _inheriting(previous), _inheriting(after.endpoint_defaults))
+    return [f"endpoint_defaults: {text}" for text in describe_retries(warning)]
+
+
+def _inheriting(defaults: Mapping[str, Any] | None) -> EndpointConfig:
+    options: dict[str, Any] = {name: (defaults or {}).get(name) for name in FIELDS}
+    return EndpointConfig(name="", url="", **options)

@@ -1,0 +1,78 @@
+"""Describe a change that shortens an endpoint's retries, or that sets a number which they never reach."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from typing import Any
+
+from relay.domain.endpoints.retry_changes import Advice, RetryWarning
+from relay.wording.endpoint_flags import flags_for, shell_line
+
+_UNITS = (("day", 86_400, 3), ("hour", 3_600, 2), ("minute", 60, 2), ("second", 1, 0))
+"""Each unit's name, its seconds, and the smallest amount that is written in it."""
+
+
+def describe_retries(warning: RetryWarning | None, *, with_flags: bool = False) -> list[str]:
+    """Return one warning or none. `with_flags` repeats the advice as flags of `relay endpoints update`."""
+    if warning is None:
+        return []
+    before, after = warning.before, warning.after
+    if after.usual.attempts == after.of_vendors.attempts == 1 and warning.advice is None:
+        longest = max(before.usual.seconds, before.of_vendors.seconds)
+        if longest:
+            return [f"Retries are off: a delivery gets one attempt instead of retries for {_duration(longest)}."]
+    if warning.is_shorter:
+        sentences = [f"Retries end after {_instead_of(after.usual.seconds, before.usual.seconds)}."]
+    else:
+        sentences = [f"Retries end after {_duration(after.usual.seconds)}."]
+    if warning.unused:
+        goal = "the end of `retry`" if warning.unused == "retry" else f"`{warning.unused}`"
+        sentences.append(
+            f"`{warning.ended_by}` stops them at attempt {after.usual.attempts}, before they reach {goal}."
+        )
+    vendors_differ = (before.of_vendors, after.of_vendors) != (before.usual, after.usual)
+    if warning.is_shorter_for_vendors and vendors_differ:
+        if not (warning.is_shorter or warning.unused):
+            sentences.clear()
+        change = _instead_of(after.of_vendors.seconds, before.of_vendors.seconds)
+        sentences.append(f"Retries of vendors' events end after {change}.")
+    if warning.advice:
+        sentences.append(_describe_advice(warning.advice, with_flags=with_flags))
+    return [" ".join(sentences)]
+
+
+def _describe_advice(advice: Advice, *, with_flags: bool) -> str:
+    usual, of_vendors = advice.outlook
+    result = f"{usual.attempts} attempts over {_duration(usual.seconds)}"
+    if of_vendors != usual:
+        result += f" ({_duration(of_vendors.seconds)} for vendors' events)"
+    options = _without_fractions(advice.options)
+    settings = " and ".join(f"`{name}` to {json.dumps(value)}" for name, value in options.items())
+    text = f"For {result}, set {settings}."
+    return f"{text} In the CLI: {shell_line(flags_for(options))}" if with_flags else text
+
+
+def _without_fractions(options: Mapping[str, Any]) -> dict[str, Any]:
+    plain = dict(options)
+    for name, value in options.items():
+        if isinstance(value, dict):
+            plain[name] = _without_fractions(value)
+        elif isinstance(value, float) and value.is_integer():
+            plain[name] = int(value)
+    return plain
+
+
+def _instead_of(new: float, old: float) -> str:
+    """Write two durations, in smaller units if they would otherwise look equal."""
+    for skipped_units in range(len(_UNITS)):
+        new_text, old_text = _duration(new, skipped_units), _duration(old, skipped_units)
+        if new_text != old_text:
+            return f"{new_text} instead of {old_text}"
+    return f"{new:g} seconds instead of {old:g}"
+
+
+def _duration(seconds: float, skipped_units: int = 0) -> str:
+    unit, size, _ = next(unit for unit in _UNITS[skipped_units:] if seconds >= unit[1] * unit[2])
+    amount = round(seconds / size) if seconds >= 10 else round(seconds, 3)
+    return f"{amount:,g} {unit}{'' if amount == 1 else 's'}"
