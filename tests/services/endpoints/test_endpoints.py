@@ -225,6 +225,7 @@ async def test_patch_changes_only_given_field(harness: Harness, field: str, valu
     assert after.pop("updated_at") > before.pop("updated_at")
     if field == "retry":
         assert after.pop("retry_duration_seconds") != before.pop("retry_duration_seconds")
+        assert (len(before.pop("warnings")), len(after.pop("warnings"))) == (0, 1)
     assert after == {**before, field: value}
 
 

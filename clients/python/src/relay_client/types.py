@@ -518,6 +518,7 @@ class ImpactCoverage(TypedDict):
     since: str | None
     complete: bool
     gaps: list[str]
+    not_tried: list[str]
 
 
 class Impact(TypedDict):
@@ -535,6 +536,7 @@ class Impact(TypedDict):
 
 class Previewed(TypedDict):
     impact: Impact
+    warnings: list[str]
 
 
 class TransformationToTest(TypedDict):

@@ -65,7 +65,7 @@ async def test_a_harmless_or_seen_impact_adds_no_step(browser, path, changes, ve
 
 async def test_endpoint_form_says_that_its_other_settings_are_not_tried(browser, path):
     fields = await filled(browser, path, "edit", {"event_types": "invoice.paid", "burst": "7"})
-    assert (await browser.post(f"/console/{path}/preview", fields)).values("data-caveats")
+    assert b"data-caveats" in (await browser.post(f"/console/{path}/preview", fields)).reply.body
 
 
 async def test_trying_a_filter_and_deleting_show_the_impact_without_a_script(browser, path):
