@@ -94,7 +94,9 @@ class _Rule:
 
     def policy(self, config: EndpointConfig, *, for_vendors: bool = False) -> RetryPolicy:
         policy = endpoint_policy(self.default, config)
-        return (policy.for_vendors or policy) if for_vendors or self.only_vendors else policy
+        if for_vendors or self.only_vendors:
+            return policy.for_vendors or policy
+        return policy
 
     def outlook(self, config: EndpointConfig) -> Outlook:
         usual, of_vendors = self.policy(config), self.policy(config, for_vendors=self.gets_vendors)
@@ -115,7 +117,8 @@ class _Rule:
     def _chosen_numbers(self, before: EndpointConfig, after: EndpointConfig) -> set[str]:
         """Return the numbers of `retry` to which the request gave a new value."""
         old, chosen = self.policy(before).numbers(), set()
-        numbers = {name: value for name, value in (after.retry or {}).items() if name != "preset"}
+        numbers = dict(after.retry or {})
+        numbers.pop("preset", None)
         for name, value in numbers.items():
             if value != old[name]:
                 chosen.add(name)

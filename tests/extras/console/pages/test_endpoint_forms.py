@@ -277,7 +277,8 @@ async def test_saving_unchanged_form_changes_nothing(harness: ConsoleHarness, br
     )
     page = await edit(browser, endpoint)
     assert (page.status, page.location) == (303, f"{PATH}/{endpoint['id']}?said=endpoint_changed")
-    assert await get_endpoint(harness, endpoint) == {name: endpoint[name] for name in endpoint if name != "secret"}
+    del endpoint["secret"]
+    assert await get_endpoint(harness, endpoint) == endpoint | {"warnings": []}
 
 
 async def test_every_editable_field_can_be_changed(harness: ConsoleHarness, browser: Browser) -> None:
