@@ -224,8 +224,9 @@ async def test_patch_changes_only_given_field(harness: Harness, field: str, valu
     assert reply.status == 200
     assert after.pop("updated_at") > before.pop("updated_at")
     if field == "retry":
-        assert after.pop("retry_duration_seconds") != before.pop("retry_duration_seconds")
-        assert (len(before.pop("warnings")), len(after.pop("warnings"))) == (0, 1)
+        old_seconds, new_seconds = before.pop("retry_duration_seconds"), after.pop("retry_duration_seconds")
+        assert new_seconds != old_seconds
+        assert (before.pop("warnings"), bool(after.pop("warnings"))) == ([], new_seconds < old_seconds)
     assert after == {**before, field: value}
 
 
