@@ -29,9 +29,7 @@ def reference() -> str:
 def retry_delays(policy: RetryPolicy) -> list[float]:
     """Return the seconds between attempts when every attempt fails immediately."""
     planned: list[float] = []
-    while (
-        wait := next_retry_delay(policy, failed_attempt=len(planned) + 1, age=sum(planned), draw=_NO_JITTER)
-    ) is not None:
+    while (wait := next_retry_delay(policy, failed_attempt=len(planned) + 1, draw=_NO_JITTER)) is not None:
         planned.append(wait)
     return planned
 

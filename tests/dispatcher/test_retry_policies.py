@@ -13,9 +13,11 @@ from uuid import UUID
 import pytest
 
 from relay.domain.delivery.backoff import DEFAULT, PATIENT
+from relay.domain.delivery.circuit_breaker import BreakerPolicy
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryStatus
 from relay.domain.endpoints.config import EndpointState
 from relay.domain.telemetry.events import AttemptsRecorded, DeadLettered
+from relay.store.queue.limits import QueueLimits
 from relay.store.queue.wakeups import WakeupSender
 from tests.support.dispatching import TENANT, DispatchHarness
 from tests.support.servers.receiver import Receiver
@@ -88,9 +90,9 @@ async def test_retry_past_window_is_not_scheduled(harness: DispatchHarness, rece
 
 @pytest.mark.parametrize(
     ("last_response", "final_status"),
-    slow_after(1, [(SERVER_ERROR, DeliveryStatus.DEAD), (OK, DeliveryStatus.DELIVERED)]),
+    slow_after(1, [(SERVER_ERROR, DeliveryStatus.PENDING), (OK, DeliveryStatus.DELIVERED)]),
 )
-async def test_paused_delivery_gets_final_attempt_after_window(
+async def test_pause_uses_none_of_the_window(
     harness: DispatchHarness, last_response: bytes, final_status: DeliveryStatus
 ) -> None:
     policy = {"base_seconds": 100.0, "max_seconds": 100.0, "window_seconds": 1000.0}
@@ -110,6 +112,36 @@ async def test_paused_delivery_gets_final_attempt_after_window(
         assert len(server.requests) == 2
     delivery = await harness.delivery(receipt)
     assert (delivery.status, delivery.attempts) == (final_status, 2)
+
+
+THROTTLED = b"HTTP/1.1 429 Slow Down\r\nContent-Length: 0\r\n\r\n"
+NEVER_RESPONDED = "update endpoint_state set answered_at = null"
+TWO_QUICK_ATTEMPTS = {"max_attempts": 2, "base_seconds": 0.01, "max_seconds": 0.01}
+
+
+@pytest.mark.parametrize("breaker", [BreakerPolicy(), None])
+async def test_429_uses_no_retry_after_a_recent_success(harness: DispatchHarness, breaker) -> None:
+    with ScriptedServer(responding(OK, *[THROTTLED] * 4, SERVER_ERROR, OK)) as server:
+        endpoint = await harness.endpoint(server.url(), retry=TWO_QUICK_ATTEMPTS)
+        await harness.execute(NEVER_RESPONDED)
+        async with harness.dispatching(gates=QueueLimits(breaker=breaker)):
+            await harness.event(endpoint)
+            await until_attempts(harness, 1)
+            receipt = await harness.event(endpoint)
+            await harness.until(lambda: len(server.requests) == 7 or bool(harness.emitted(DeadLettered)))
+    delivery = await harness.delivery(receipt)
+    assert (delivery.status, delivery.attempts) == (DeliveryStatus.DELIVERED, 6)
+
+
+async def test_429_ends_a_delivery_if_the_receiver_accepts_nothing(harness: DispatchHarness) -> None:
+    with ScriptedServer(responding(*[THROTTLED] * 3)) as server:
+        endpoint = await harness.endpoint(server.url(), retry=TWO_QUICK_ATTEMPTS)
+        await harness.execute(NEVER_RESPONDED)
+        async with harness.dispatching():
+            receipt = await harness.event(endpoint)
+            await harness.until(lambda: bool(harness.emitted(DeadLettered)))
+    delivery = await harness.delivery(receipt)
+    assert (delivery.dead_reason, delivery.attempts) == (DeadReason.EXHAUSTED, 2)
 
 
 async def deliver_elsewhere(harness: DispatchHarness) -> None:

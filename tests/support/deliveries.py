@@ -38,7 +38,6 @@ def claimed(**changes: Any) -> ClaimedDelivery:
         "attempt": 1,
         "generation": 0,
         "generation_attempt": 1,
-        "generation_age": 0.0,
         "claimed_at": datetime.now(UTC),
         "event_id": "evt_1",
         "type": "order.paid",

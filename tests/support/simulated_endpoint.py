@@ -89,9 +89,12 @@ class SimulatedEndpoint:
             await self.harness.queue.record([self.attempt(each) for each in claim.deliveries])
         return claim.deliveries
 
+    def respond(self, claimed):
+        return self.outage or (self.bad_status if claimed.type.endswith("bad") else 200)
+
     def attempt(self, claimed):
         self.requests[claimed.id] += 1
-        response = self.outage or (self.bad_status if claimed.type.endswith("bad") else 200)
+        response = self.respond(claimed)
         result = SendResult(status_code=response) if isinstance(response, int) else SendResult(error_class=response)
         retry = event_policy(self._retry, claimed.forwarded)
         self._has_vendor_retries = retry is not self._retry
@@ -101,7 +104,8 @@ class SimulatedEndpoint:
             ack=AckMode.RESPONSE,
             retry=free_attempt_policy(retry) if claimed.is_free else retry,
             generation_attempt=claimed.generation_attempt,
-            generation_age=claimed.generation_age,
+            throttled_attempts=claimed.throttled_attempts,
+            has_recent_success=claimed.has_recent_success,
             draw=0.999,  # The longest schedule comes closest to disabling the endpoint.
             now=claimed.claimed_at,
             rules=StatusRules(retry_on),

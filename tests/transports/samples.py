@@ -41,7 +41,6 @@ CLAIMED = ClaimedDelivery(
     attempt=3,
     generation=1,
     generation_attempt=2,
-    generation_age=4.5,
     claimed_at=datetime(2026, 11, 30, 12, 0, 1, tzinfo=UTC),
     event_id="order-4711",
     type="invoice.paid",

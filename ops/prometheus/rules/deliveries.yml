@@ -9,8 +9,8 @@ groups:
         annotations:
           summary: A receipt has been open for more than 5 minutes
           description: >-
-            The oldest undelivered event for an active endpoint arrived {{ $value | humanizeDuration }} ago. It is still
-            within its retry window or ack deadline.
+            The oldest undelivered event for an active endpoint arrived {{ $value | humanizeDuration }} ago.
+            Relay is still trying to deliver it.
           runbook: docs/operations.md#relayreceiptsopenlong
 
       - alert: RelayReceiptsStuck
@@ -20,8 +20,8 @@ groups:
         annotations:
           summary: A receipt has been open for more than 15 minutes
           description: >-
-            The oldest undelivered event for an active endpoint arrived {{ $value | humanizeDuration }} ago. It is still
-            within its retry window or ack deadline.
+            The oldest undelivered event for an active endpoint arrived {{ $value | humanizeDuration }} ago.
+            Relay is still trying to deliver it.
           runbook: docs/operations.md#relayreceiptsstuck
 
       - alert: RelayQueueLate

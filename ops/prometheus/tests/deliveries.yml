@@ -25,7 +25,7 @@ tests:
               installation: compose
             exp_annotations:
               summary: "A receipt has been open for more than 5 minutes"
-              description: "The oldest undelivered event for an active endpoint arrived 6m 0s ago. It is still within its retry window or ack deadline."
+              description: "The oldest undelivered event for an active endpoint arrived 6m 0s ago. Relay is still trying to deliver it."
               runbook: "docs/operations.md#relayreceiptsopenlong"
       - alertname: RelayReceiptsStuck
         eval_time: 15m
@@ -38,7 +38,7 @@ tests:
               installation: compose
             exp_annotations:
               summary: "A receipt has been open for more than 15 minutes"
-              description: "The oldest undelivered event for an active endpoint arrived 16m 0s ago. It is still within its retry window or ack deadline."
+              description: "The oldest undelivered event for an active endpoint arrived 16m 0s ago. Relay is still trying to deliver it."
               runbook: "docs/operations.md#relayreceiptsstuck"
 
   - name: no receipt is open, or no dispatcher reports

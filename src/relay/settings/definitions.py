@@ -327,7 +327,7 @@ class Settings:
     retry_window_secs: float = setting(
         parsers.decimal(0.001, 90 * DAY),
         "1800",
-        "How long to keep retrying after the first attempt. A re-drive restarts this period.",
+        "Limit on the sum of a delivery's retry delays. Waiting does not count, and a re-drive resets it.",
     )
     retry_jitter: float = setting(
         parsers.decimal(0, 1), "0.2", "Fraction by which each retry delay is randomly lengthened or shortened."

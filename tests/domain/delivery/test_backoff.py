@@ -8,7 +8,15 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from relay.domain.delivery.backoff import CHAT_RETRY_OVERRIDES, DEFAULT, PATIENT, RetryPolicy, delay, next_retry_delay
+from relay.domain.delivery.backoff import (
+    CHAT_RETRY_OVERRIDES,
+    DEFAULT,
+    PATIENT,
+    RetryPolicy,
+    delay,
+    next_retry_delay,
+    remaining_delays,
+)
 
 MIDDLE = 0.5
 draws = st.floats(0, 1, exclude_max=True)
@@ -17,18 +25,17 @@ draws = st.floats(0, 1, exclude_max=True)
 def retry_delay(
     attempt: int,
     *,
-    age: float = 0.0,
     retry_after: float = 0.0,
     draw: float = MIDDLE,
     policy: RetryPolicy = DEFAULT,
 ) -> float | None:
-    return next_retry_delay(policy, failed_attempt=attempt, age=age, draw=draw, retry_after=retry_after)
+    return next_retry_delay(policy, failed_attempt=attempt, draw=draw, retry_after=retry_after)
 
 
 def attempt_ages(policy: RetryPolicy, draw: float) -> list[float]:
     """Return the age of each attempt if all attempts fail instantly and the endpoint is never blocked."""
     ages = [0.0]
-    while (wait := retry_delay(len(ages), age=ages[-1], draw=draw, policy=policy)) is not None:
+    while (wait := retry_delay(len(ages), draw=draw, policy=policy)) is not None:
         ages.append(ages[-1] + wait)
     return ages
 
@@ -56,10 +63,10 @@ def test_patient_preset_follows_standard_schedule() -> None:
 
 
 @pytest.mark.parametrize("draw", [0.0, MIDDLE, 0.999999])
-def test_chat_policy_retries_for_a_day_at_any_jitter(draw: float) -> None:
+def test_chat_policy_makes_the_same_attempts_at_any_jitter(draw: float) -> None:
     ages = attempt_ages(DEFAULT.with_overrides(CHAT_RETRY_OVERRIDES), draw)
-    assert 23 <= ages[-1] / 3600 <= 24
-    assert len(ages) < DEFAULT.with_overrides(CHAT_RETRY_OVERRIDES).max_attempts
+    assert len(ages) == 57
+    assert ages[-1] / 3600 == pytest.approx(23.57 * (0.8 + 0.4 * draw), abs=0.01)
 
 
 def test_endpoint_can_select_patient_preset() -> None:
@@ -87,9 +94,7 @@ def test_delay_stays_at_maximum_once_reached(base: float, from_attempt: int) -> 
     """Use 2,000 attempts and a one-hour cap. The computation must not overflow."""
     policy = RetryPolicy(2000, base_seconds=base, max_seconds=3600.0, window_seconds=1e9, jitter=0.2)
 
-    waits = {
-        retry_delay(attempt, age=attempt * 3600.0, policy=policy) for attempt in range(max(15, from_attempt), 1101)
-    }
+    waits = {retry_delay(attempt, policy=policy) for attempt in range(max(15, from_attempt), 1101)}
     assert waits == {3600}
     assert retry_delay(2000, policy=policy) is None
 
@@ -135,38 +140,40 @@ def test_retry_after_shorter_than_delay_is_ignored() -> None:
 
 
 def test_no_retry_after_last_attempt() -> None:
-    assert retry_delay(11, age=1110.0) is not None
-    assert retry_delay(12, age=1410.0) is None
-    assert retry_delay(13, age=0.0) is None
+    assert retry_delay(11) is not None
+    assert retry_delay(12) is None
+    assert retry_delay(13) is None
 
 
-def test_retry_beyond_window_is_not_scheduled() -> None:
-    assert retry_delay(9, age=1500.0) == 300
-    assert retry_delay(9, age=1500.5) is None
+@pytest.mark.parametrize("draw", [0.0, MIDDLE, 0.999999])
+def test_window_limits_the_sum_of_the_planned_delays(draw) -> None:
+    assert len(attempt_ages(replace(DEFAULT, window_seconds=14.0), draw)) == 4
+    assert len(attempt_ages(replace(DEFAULT, window_seconds=13.9), draw)) == 3
 
 
-def test_attempt_deferred_past_window_is_last() -> None:
-    assert retry_delay(2, age=1790.0) == 4
-    assert retry_delay(2, age=1800.0) is None
-    assert retry_delay(3, age=2400.0, retry_after=60.0) is None
+def test_retry_after_uses_none_of_the_window() -> None:
+    waits = [retry_delay(attempt, retry_after=3600.0, draw=0.0) for attempt in range(1, 13)]
+
+    assert waits == [3600] * 11 + [None]
 
 
-def test_retry_after_beyond_window_allows_one_last_attempt() -> None:
-    wait = retry_delay(1, retry_after=3600.0, draw=0.0)
+def test_extra_attempts_follow_the_planned_ones_within_minutes() -> None:
+    waits = [
+        next_retry_delay(PATIENT, failed_attempt=attempt, draw=MIDDLE, extra_attempts=2) for attempt in range(9, 13)
+    ]
 
-    assert wait == 3600
-    assert retry_delay(2, age=wait) is None
+    assert waits == [86_400, 300, 300, None]
 
 
-def test_retry_after_does_not_extend_exhausted_window() -> None:
-    assert retry_delay(9, age=1600.0, retry_after=30.0) is None
+def test_remaining_delays_count_from_the_next_attempt() -> None:
+    assert [remaining_delays(DEFAULT, attempt) for attempt in (1, 2, 11, 12, 40)] == [1410, 1408, 300, 0, 0]
 
 
 @settings(max_examples=40)
-@given(st.integers(1, 12), st.floats(0, 1800), st.floats(0, 3600), draws, st.sampled_from([DEFAULT, PATIENT]))
+@given(st.integers(1, 12), st.floats(0, 3600), draws, st.sampled_from([DEFAULT, PATIENT]))
 def test_retry_is_never_earlier_than_retry_after(
-    attempt: int, age: float, retry_after: float, draw: float, policy: RetryPolicy
+    attempt: int, retry_after: float, draw: float, policy: RetryPolicy
 ) -> None:
-    wait = retry_delay(attempt, age=age, retry_after=retry_after, draw=draw, policy=policy)
+    wait = retry_delay(attempt, retry_after=retry_after, draw=draw, policy=policy)
 
     assert wait is None or (isfinite(wait) and wait >= max(retry_after, delay(policy, attempt, draw)))

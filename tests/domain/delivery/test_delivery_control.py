@@ -22,7 +22,7 @@ ABORT, DISABLE = b"webhook-delivery: abort-message", b"webhook-delivery: disable
 
 
 def decide_for(status, lines, rules=SVIX):
-    first = {"generation_attempt": 1, "generation_age": 0, "draw": 0.5, "now": datetime(2026, 1, 1, tzinfo=UTC)}
+    first = {"generation_attempt": 1, "draw": 0.5, "now": datetime(2026, 1, 1, tzinfo=UTC)}
     return decide(SendResult(status, header_lines=lines), ack=AckMode.RESPONSE, retry=DEFAULT, rules=rules, **first)
 
 

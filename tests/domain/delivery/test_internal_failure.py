@@ -39,7 +39,6 @@ def test_endless_interruptions_end_in_a_dead_letter():
         ack=AckMode.RESPONSE,
         retry=DEFAULT,
         generation_attempt=1,
-        generation_age=0.0,
         draw=0.5,
         now=real_runtime().now(),
         internal_failures=64,

@@ -54,12 +54,11 @@ def decide_for(
     ack: AckMode = AckMode.RESPONSE,
     retry: RetryPolicy = DEFAULT,
     attempt: int = 1,
-    age: float = 0.0,
     phases: PhaseTimings | None = None,
 ) -> Decision:
     headers = (("content-type", "text/plain"),) + ((("retry-after", retry_after),) if retry_after is not None else ())
     result = SendResult(status, error, headers, phases=phases or PhaseTimings())
-    return decide(result, ack=ack, retry=retry, generation_attempt=attempt, generation_age=age, draw=0.5, now=NOW)
+    return decide(result, ack=ack, retry=retry, generation_attempt=attempt, draw=0.5, now=NOW)
 
 
 def expected_class(status: int) -> OutcomeClass:
@@ -102,7 +101,6 @@ def test_blocked_handler_is_retried_without_counting_toward_its_breaker(error: E
         ack=AckMode.RESPONSE,
         retry=DEFAULT,
         generation_attempt=1,
-        generation_age=0,
         draw=0.5,
         now=NOW,
         rules=rules,
@@ -156,9 +154,7 @@ def test_platform_status_overrides_http_status(status: int) -> None:
 
 def test_global_throttling_asks_for_a_global_hold():
     result = SendResult(429, headers=(("retry-after", "9"),), platform_status=PlatformStatus.THROTTLED_GLOBALLY)
-    decision = decide(
-        result, ack=AckMode.RESPONSE, retry=DEFAULT, generation_attempt=1, generation_age=0, draw=0.5, now=NOW
-    )
+    decision = decide(result, ack=AckMode.RESPONSE, retry=DEFAULT, generation_attempt=1, draw=0.5, now=NOW)
     assert decision.endpoint_feedback == EndpointFeedback(responded=True, hold_seconds=9, is_global_hold=True)
 
 
@@ -167,9 +163,7 @@ def test_global_throttling_asks_for_a_global_hold():
 )
 def test_failure_that_spares_the_endpoint_skips_the_breaker_but_not_a_hold(error, feedback):
     result = SendResult(error_class=error, spares_endpoint=True)
-    decision = decide(
-        result, ack=AckMode.RESPONSE, retry=DEFAULT, generation_attempt=1, generation_age=0, draw=0.5, now=NOW
-    )
+    decision = decide(result, ack=AckMode.RESPONSE, retry=DEFAULT, generation_attempt=1, draw=0.5, now=NOW)
     assert (decision.verdict, decision.endpoint_feedback) == (decide_for(error=error).verdict, feedback)
 
 
@@ -217,7 +211,7 @@ def test_egress_rejection_has_own_dead_reason_and_no_feedback(error: ErrorClass)
 
 
 def test_local_error_does_not_use_an_attempt() -> None:
-    decision = decide_for(error=ErrorClass.LOCAL, attempt=12, age=9999.0)
+    decision = decide_for(error=ErrorClass.LOCAL, attempt=12)
 
     assert decision.verdict == HandBack(HandBackReason.LOCAL)
     assert (decision.outcome_class, decision.endpoint_feedback) == (OutcomeClass.DEFERRED, None)
@@ -226,7 +220,7 @@ def test_local_error_does_not_use_an_attempt() -> None:
 @pytest.mark.parametrize("error", sorted(INTERRUPTIONS))
 @pytest.mark.parametrize("attempt", [1, 5, 12])
 def test_interrupted_attempt_is_retried_soon(error: ErrorClass, attempt: int) -> None:
-    decision = decide_for(error=error, attempt=attempt, age=1700.0)
+    decision = decide_for(error=error, attempt=attempt)
 
     assert decision.outcome_class is OutcomeClass.RETRYABLE
     assert decision.verdict == Retry(1.0, OutcomeReason.CUT_SHORT)
@@ -256,9 +250,7 @@ def test_retry_after_is_capped_at_one_hour() -> None:
 
 def test_longest_retry_after_applies() -> None:
     result = SendResult(503, headers=(("retry-after", "60"), ("retry-after", "600")))
-    decision = decide(
-        result, ack=AckMode.RESPONSE, retry=DEFAULT, generation_attempt=1, generation_age=0, draw=0, now=NOW
-    )
+    decision = decide(result, ack=AckMode.RESPONSE, retry=DEFAULT, generation_attempt=1, draw=0, now=NOW)
 
     assert decision.verdict == Retry(600, OutcomeReason.SERVER_ERROR)
 
@@ -293,26 +285,17 @@ def test_429_on_last_attempt_still_holds_endpoint() -> None:
 
 
 def test_last_attempt_exhausts_generation() -> None:
-    assert decide_for(500, attempt=11, age=1110.0).verdict == Retry(300, OutcomeReason.SERVER_ERROR)
-    assert decide_for(500, attempt=12, age=1410.0).verdict == MoveToDeadLetters(
-        DeadReason.EXHAUSTED, OutcomeReason.SERVER_ERROR
-    )
+    assert decide_for(500, attempt=11).verdict == Retry(300, OutcomeReason.SERVER_ERROR)
+    assert decide_for(500, attempt=12).verdict == MoveToDeadLetters(DeadReason.EXHAUSTED, OutcomeReason.SERVER_ERROR)
     assert decide_for(500, attempt=10, retry=PATIENT).verdict == MoveToDeadLetters(
         DeadReason.EXHAUSTED, OutcomeReason.SERVER_ERROR
     )
 
 
-def test_attempt_after_window_is_last() -> None:
-    assert decide_for(500, attempt=2, age=1800.0).verdict == MoveToDeadLetters(
-        DeadReason.EXHAUSTED, OutcomeReason.SERVER_ERROR
-    )
+def test_wait_and_send_time_use_none_of_the_window() -> None:
+    late = PhaseTimings(wait_ms=2_000_000, total_ms=2_000_000)
 
-
-def test_wait_and_send_time_count_toward_window() -> None:
-    late = PhaseTimings(wait_ms=2_000, total_ms=10_000)
-
-    assert isinstance(decide_for(500, attempt=9, age=1490.0).verdict, Retry)
-    assert isinstance(decide_for(500, attempt=9, age=1490.0, phases=late).verdict, MoveToDeadLetters)
+    assert decide_for(500, attempt=11, phases=late).verdict == Retry(300, OutcomeReason.SERVER_ERROR)
 
 
 @pytest.mark.parametrize("status", [401, 404, 410])

@@ -18,9 +18,10 @@ from relay.domain.delivery.pull import (
 )
 
 IDS = [UUID(int=number) for number in range(4)]
-FIRST = LeasedDelivery(*IDS, "worker", False, datetime(2030, 1, 1, tzinfo=UTC), 1, 0, 1, 0.0, 0.0, False)
+FIRST = LeasedDelivery(*IDS, "worker", False, datetime(2030, 1, 1, tzinfo=UTC), 1, 0, 1, 0.0, False)
 LAST = replace(FIRST, generation_attempt=DEFAULT.max_attempts)
-OLD = replace(FIRST, generation_age=DEFAULT.window_seconds + 1)
+SHORT_WINDOW = replace(DEFAULT, window_seconds=5)
+SECOND = replace(FIRST, generation_attempt=2)
 
 
 def test_a_lease_round_trips():
@@ -39,11 +40,12 @@ def test_an_ack_completes_even_the_last_attempt():
 
 def test_a_nack_follows_the_whole_retry_policy():
     assert nacked_attempt(FIRST, DEFAULT, 0.5).delay_seconds == DEFAULT.base_seconds
-    assert {nacked_attempt(each, DEFAULT, 0.5).move for each in (LAST, OLD)} == {DeliveryTransition.DEAD_LETTER}
+    assert nacked_attempt(LAST, DEFAULT, 0.5).move is DeliveryTransition.DEAD_LETTER
+    assert nacked_attempt(SECOND, SHORT_WINDOW, 0.5).move is DeliveryTransition.DEAD_LETTER
 
 
 def test_an_expired_lease_follows_only_the_attempt_limit():
-    retried = expired_attempt(OLD, DEFAULT)
+    retried = expired_attempt(SECOND, SHORT_WINDOW)
     assert (retried.move, retried.delay_seconds) == (DeliveryTransition.RETRY, 0)
     assert expired_attempt(LAST, DEFAULT).move is DeliveryTransition.DEAD_LETTER
 

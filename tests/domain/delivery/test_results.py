@@ -31,7 +31,6 @@ def test_result_decides_the_delivery_and_the_circuit_breaker(build, verdict, res
         ack=AckMode.RESPONSE,
         retry=DEFAULT,
         generation_attempt=1,
-        generation_age=0,
         draw=0.5,
         now=datetime(2026, 1, 1, tzinfo=UTC),
         rules=StatusRules(retry_on),

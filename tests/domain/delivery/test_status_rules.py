@@ -12,9 +12,7 @@ ANY = StatusRules(retry_on=RetryOn.ANY)
 
 def verdict(result, rules, *, ack=AckMode.RESPONSE, attempt=1):
     now = datetime(2026, 1, 1, tzinfo=UTC)
-    decision = decide(
-        result, ack=ack, retry=DEFAULT, generation_attempt=attempt, generation_age=0, draw=0.5, now=now, rules=rules
-    )
+    decision = decide(result, ack=ack, retry=DEFAULT, generation_attempt=attempt, draw=0.5, now=now, rules=rules)
     return type(decision.verdict)
 
 

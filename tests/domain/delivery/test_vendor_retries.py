@@ -17,15 +17,19 @@ INSTALLATION = with_vendor_policy(DEFAULT)
 
 def attempt_times(default, draw, own=None):
     policy, times = event_policy(with_vendor_policy(default, own), [VENDOR_MARK]), [0.0]
-    while delay := next_retry_delay(policy, failed_attempt=len(times), age=times[-1], draw=draw):
+    while delay := next_retry_delay(policy, failed_attempt=len(times), draw=draw):
         times.append(times[-1] + delay)
     return times
 
 
-@pytest.mark.parametrize("draw", [0, 0.5, 0.999])
 @pytest.mark.parametrize("base", [0.001, 2, 300])
-def test_last_attempt_follows_the_third_day(base, draw):
-    assert 3 * DAY <= attempt_times(replace(DEFAULT, base_seconds=base), draw)[-1] < 3.1 * DAY
+def test_last_attempt_follows_the_third_day(base):
+    assert 3 * DAY <= attempt_times(replace(DEFAULT, base_seconds=base), 0.5)[-1] < 3.1 * DAY
+
+
+@pytest.mark.parametrize(("window", "stored"), [(7 * DAY, 220), (30 * DAY, 910)])
+def test_derived_attempt_limit_is_the_one_that_handlers_have_stored(window, stored):
+    assert with_vendor_policy(DEFAULT, {"window_seconds": window}).for_vendors.max_attempts == stored
 
 
 def test_first_retries_are_as_early_as_the_defaults():
@@ -81,7 +85,8 @@ def test_pull_consumers_failures_back_off_for_three_days():
     leased = replace(LAST, is_from_vendor=True)
     assert expired_attempt(leased, INSTALLATION).delay_seconds == DEFAULT.base_seconds
     assert nacked_attempt(leased, INSTALLATION, 0.5).delay_seconds == 3_600
-    assert expired_attempt(replace(leased, generation_age=4 * DAY), INSTALLATION).dead_reason == "exhausted"
+    assert expired_attempt(replace(leased, generation_attempt=92), INSTALLATION).delay_seconds == 3_600
+    assert expired_attempt(replace(leased, generation_attempt=95), INSTALLATION).dead_reason == "exhausted"
 
 
 @pytest.mark.parametrize(("own", "expected"), [(259_200, 1_800), (60, 60)])

@@ -68,7 +68,7 @@ def test_default_attempts_fill_the_window(numbers):
     changed = DEFAULTS.override(RULES, {"retry": numbers})
     other = endpoint_policy(DEFAULT, EndpointConfig(name="", url="", retry=numbers)).for_vendors
     for policy in (DEFAULT.with_overrides(changed["retry"]), other):
-        assert planned_retries(policy, 0)[1] > policy.window_seconds - policy.max_seconds
+        assert planned_retries(policy)[1] > policy.window_seconds - policy.max_seconds
     assert DEFAULTS.override(changed, {"retry": {name: RETRY[name] for name in numbers}}) == RULES
     limited = DEFAULTS.override(RULES, {"retry": {"max_attempts": 50}})
     assert DEFAULTS.override(limited, {"retry": numbers})["retry"]["max_attempts"] == 50

@@ -304,6 +304,17 @@ async def test_notice_has_the_end_of_the_retries(harness, team, is_vendor, short
     assert shortest <= (until - since) / timedelta(minutes=1) <= longest
 
 
+async def test_end_of_the_retries_counts_from_the_next_attempt(harness, team):
+    await team.subscribe()
+    await harness.create()
+    await harness.post_event()
+    await harness.attempt(DeliveryTransition.RETRY, OutcomeClass.RETRYABLE, status_code=500, reason="500")
+    await harness.sql("update deliveries set due_at = now() + interval '1 hour'")
+    assert await team.hear(2) == ["chat endpoint_failing"]
+    since, until = map(datetime.fromisoformat, re.findall(r"(\S+ \S+) UTC", team.notice["text"]))
+    assert 80 <= (until - since) / timedelta(minutes=1) <= 90
+
+
 async def test_dead_letter_gets_reminders_only_while_it_blocks(harness, team):
     await team.subscribe()
     await harness.create(ordering="key")

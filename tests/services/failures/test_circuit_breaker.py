@@ -73,9 +73,7 @@ class Outage:
             record = attempt_record(claimed, DeliveryTransition.RETRY, OutcomeClass.RETRYABLE, status_code=status)
             record = record._replace(error_class=error_class, is_free=claimed.is_free)
             policy = free_attempt_policy(self.retry) if claimed.is_free else self.retry
-            if not next_retry_delay(
-                policy, failed_attempt=claimed.generation_attempt, age=claimed.generation_age, draw=0
-            ):
+            if not next_retry_delay(policy, failed_attempt=claimed.generation_attempt, draw=0):
                 record = record._replace(move=DeliveryTransition.DEAD_LETTER, dead_reason=DeadReason.EXHAUSTED)
         feedback = EndpointFeedback(responded=is_good or self.error == 400)
         await self.harness.queue.record([record._replace(endpoint_feedback=feedback)])

@@ -249,8 +249,8 @@ async def pass_time(harness, seconds):
 
 
 @pytest.mark.parametrize(("leased", "down"), [(200, 0), (0, 200)])
-async def test_an_expired_batch_pauses_the_retry_window(harness, any_disk, leased, down):
-    consumer = await Consumer.create(harness, retry={"base_seconds": 1, "window_seconds": 100})
+async def test_leases_and_downtime_use_none_of_the_retry_window(harness, any_disk, leased, down):
+    consumer = await Consumer.create(harness, retry={"base_seconds": 1, "window_seconds": 4})
     await harness.post_batch(2)
     any_disk()
     await consumer.receive()

@@ -46,6 +46,12 @@ LEASE = (
 )
 
 RECORD = (
+    Difference(
+        "endpoint_state",
+        "last_success_at",
+        "While an endpoint is healthy, `answered_at` stands for it.",
+        lambda fast, general: fast["first_failed_at"] is None and both_have("answered_at")(fast, general),
+    ),
     Difference("receipts", "closed_at", "It is read from the clock.", both_have("closed_at")),
     Difference(
         "deliveries",

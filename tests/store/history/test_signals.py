@@ -188,6 +188,7 @@ _BEGAN = "update deliveries set generation_started_at = now() - interval '1 hour
 _RECEIVED = "update deliveries set status = 'in_flight', received_at = now() where endpoint_id = $1"
 _LONG_AGO = "update deliveries set received_at = now() - interval '6 minutes' where endpoint_id = $1"
 _DEAD = "update deliveries set status = 'dead', dead_reason = 'exhausted', dead_at = now() where endpoint_id = $1"
+_ACCEPTS_OTHERS = "update endpoint_state set last_success_at = now() where endpoint_id = $1"
 _OWN_WINDOW = "update endpoints set retry = jsonb_build_object('window_seconds', 7200) where id = $1"
 _PRESET = "update endpoints set retry = jsonb_build_object('preset', 'patient') where id = $1"
 
@@ -198,6 +199,7 @@ _PRESET = "update endpoints set retry = jsonb_build_object('preset', 'patient') 
         pytest.param([], True, id="untried"),
         pytest.param([_BEGAN.replace("1 hour", "10 minutes")], True, id="inside the window"),
         pytest.param([_BEGAN], False, id="past the window"),
+        pytest.param([_BEGAN, _ACCEPTS_OTHERS], True, id="past the window, in a backlog"),
         pytest.param([_BEGAN, _OWN_WINDOW], True, id="inside its own window"),
         pytest.param([_BEGAN.replace("1 hour", "3 hours"), _OWN_WINDOW], False, id="past its own window"),
         pytest.param([_BEGAN, _PRESET], True, id="inside the window of the preset"),
@@ -219,6 +221,7 @@ async def test_signal_and_gauge_agree_on_open_receipts(
         (receipt,) = await harness.enqueue(1, endpoint)
         aged = "update journal set committed_at = now() - $2 * interval '1 hour' where receipt_id = $1"
         await harness.sql(aged, receipt, hours)
+    await harness.sql("update endpoint_state set answered_at = null")
     for change in changes:
         await harness.sql(change, endpoints[0])
     async with HealthStore(harness.database).reporting() as reporting:

@@ -141,13 +141,17 @@ async def test_delivery_awaiting_ack_counts_as_open(harness: Harness, health: He
 
 
 async def add_retrying_delivery(world: Harness, seconds_ago: float, retry: str | None = None) -> None:
-    """Add a 500-second-old event whose delivery was first attempted `seconds_ago` and awaits a retry."""
+    """Add a 500-second-old event whose delivery was first attempted `seconds_ago` and awaits a retry.
+
+    Its endpoint has accepted nothing.
+    """
     endpoint = await world.add_endpoint()
     await append_aged(world, 500, endpoint)
     await world.record(attempt(await world.claim_one(), DeliveryTransition.RETRY, delay=1.0))
     await world.sql(
         "update deliveries set generation_started_at = now() - $1::float8 * interval '1 second'", seconds_ago
     )
+    await world.sql("update endpoint_state set answered_at = null, last_success_at = null")
     await world.sql("update endpoints set retry = $1::text::jsonb", retry)
 
 
@@ -168,6 +172,12 @@ async def test_oldest_open_age_ignores_deliveries_past_retry_window(
     """Such a delivery is waiting for its endpoint, which the breaker and lag gauges already show."""
     await add_retrying_delivery(harness, seconds_ago, retry)
     assert ((await measure(health)).oldest_open_receipt_age > 0) == counts
+
+
+async def test_late_retry_counts_while_its_endpoint_accepts_other_events(harness: Harness, health: HealthStore) -> None:
+    await add_retrying_delivery(harness, 1900.0)
+    await harness.sql("update endpoint_state set last_success_at = now()")
+    assert (await measure(health)).oldest_open_receipt_age > 0
 
 
 async def test_delivery_past_retry_window_does_not_hide_newer_ones(harness: Harness, health: HealthStore) -> None:

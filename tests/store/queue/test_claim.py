@@ -11,7 +11,7 @@ from uuid import UUID
 import pytest
 
 from relay.domain.auth.secret import Secret
-from relay.domain.delivery.lifecycle import ClaimedDelivery, DeliveryStatus, DeliveryTransition
+from relay.domain.delivery.lifecycle import ClaimedDelivery, DeliveryStatus
 from relay.domain.delivery.outcome import DeferralReason
 from relay.domain.endpoints.config import EndpointConfig, EndpointState
 from relay.store.db.database import CommitMode, Database
@@ -19,7 +19,7 @@ from relay.store.queue.claims import Claim
 from relay.store.queue.limits import Allowance
 from relay.store.queue.scans import FIRST_ENDPOINT, SCAN_SIZE
 from tests.store import bulk
-from tests.store.harness import TENANT, Harness, attempt, count_by_endpoint, event, new_id
+from tests.store.harness import TENANT, Harness, count_by_endpoint, event, new_id
 from tests.support.claiming import claim_due, seconds_to_next_due
 
 
@@ -41,7 +41,6 @@ async def test_claim_returns_full_envelope(harness: Harness) -> None:
         attempt=1,
         generation=0,
         generation_attempt=1,
-        generation_age=0.0,
         claimed_at=claimed.claimed_at,
         event_id=envelope.event_id,
         type=envelope.type,
@@ -84,17 +83,6 @@ async def test_claim_increments_total_and_generation_attempts(harness: Harness) 
     await harness.sql("update deliveries set attempts = 7, generation = 2, generation_attempts = 3")
     claimed = await harness.claim_one()
     assert (claimed.attempt, claimed.generation, claimed.generation_attempt) == (8, 2, 4)
-
-
-async def test_generation_age_uses_database_clock(harness: Harness) -> None:
-    (endpoint,) = await harness.add_endpoints(1)
-    await harness.enqueue(1, endpoint)
-    first = await harness.claim_one()
-    await harness.record(attempt(first, DeliveryTransition.RETRY))
-    await harness.sql("update deliveries set generation_started_at = generation_started_at - interval '90 seconds'")
-    second = await harness.claim_one()
-    assert first.generation_age == 0.0
-    assert 90.0 < second.generation_age < 120.0
 
 
 async def test_claim_respects_batch_size(harness: Harness) -> None:

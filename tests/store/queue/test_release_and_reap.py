@@ -26,7 +26,7 @@ async def test_release_does_not_count_attempt(harness: Harness) -> None:
     assert (row["lease_token"], row["lease_until"], row["generation_started_at"]) == (None, None, None)
     assert row["due_at"] == before
     again = await harness.claim_one()
-    assert (again.attempt, again.generation_attempt, again.generation_age) == (1, 1, 0.0)
+    assert (again.attempt, again.generation_attempt) == (1, 1)
 
 
 async def test_release_of_later_attempt_keeps_generation_start(harness: Harness) -> None:

@@ -27,7 +27,6 @@ def retry_delay(claimed: ClaimedDelivery, retry: RetryPolicy, *headers: tuple[st
         ack=AckMode.RESPONSE,
         retry=retry,
         generation_attempt=claimed.generation_attempt,
-        generation_age=claimed.generation_age,
         draw=random.random(),
         now=claimed.claimed_at,
     )
@@ -85,6 +84,6 @@ async def test_maximum_delay_gives_valid_timestamp(harness: Harness) -> None:
     """Use a one-week delay with the maximum jitter."""
     policy = RetryPolicy(1000, base_seconds=24 * HOUR, max_seconds=168 * HOUR, window_seconds=90 * 24 * HOUR, jitter=1)
     await harness.enqueue(1, await harness.add_endpoint())
-    claimed = (await harness.claim_one())._replace(generation_attempt=999)
+    claimed = (await harness.claim_one())._replace(generation_attempt=10)
     await harness.record(attempt(claimed, DeliveryTransition.RETRY, delay=retry_delay(claimed, policy)))
     assert await harness.value("select due_at < now() + interval '15 days' and due_at >= now() from deliveries")

@@ -19,6 +19,8 @@ from tests.system.chaos.timeline import NEVER, Timeline, now, wall_clock
 TEST_TYPE = "relay.test"
 MAX_ATTEMPTS, RETRY_BASE_SECONDS, RETRY_JITTER, BREAKER_THRESHOLD = 3, 0.1, 0.2, 5
 VENDOR_MAX_ATTEMPTS = 120
+RETRY_WINDOW_SECONDS = 0.5
+"""It holds the delays of all attempts, but is shorter than most waits."""
 
 SHORT_WAIT, SHORT_DELAY, LONG_WAIT = 0.3, 1, 3600
 """In seconds. After `LONG_WAIT`, a delivery waits until an operation sends it now, cancels it or replaces it."""
@@ -152,8 +154,13 @@ class Generation:
 
     @property
     def extra_arrivals(self):
-        """The requests beyond `max_attempts`, or negative while some remain. A lost last attempt is repeated."""
-        return len(self.arrivals) - self.max_attempts - self.lost_attempts
+        """The requests beyond `max_attempts`, or negative while some remain. A lost last attempt is repeated.
+
+        Each 429 may allow one more request, unless retries are turned off.
+        """
+        statuses = [arrival.status for arrival in self.arrivals]
+        throttled = statuses.count(responses.THROTTLED) if self.max_attempts > 1 else 0
+        return len(statuses) - self.max_attempts - self.lost_attempts - throttled
 
     @property
     def last_class(self):

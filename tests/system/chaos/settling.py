@@ -47,7 +47,8 @@ def observe(world, endpoint, rows):
     consumers.read_broker(world, endpoint)
     checks.run((endpoint, rows), outcomes.events_are_routed_once, outcomes.only_operations_stop_endpoints)
     shown = {event: rows[event.id] for event in endpoint.deliveries}
-    checks.run((endpoint, shown), outcomes.only_operations_redrive, outcomes.outcomes_are_true)
+    checks.run((endpoint, shown), outcomes.only_operations_redrive, outcomes.exhausted_deliveries_had_their_retries)
+    checks.run((endpoint, shown), outcomes.outcomes_are_true)
     checks.run((endpoint, shown), liveness.waits_have_a_cause, liveness.attempts_are_scheduled)
     checks.run((endpoint, shown), scheduling.replacements_are_justified)
     by_receipt = {event.receipt: event for event in shown}

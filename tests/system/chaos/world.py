@@ -25,6 +25,7 @@ SETTINGS = {
     "poll_secs": "0.25",
     "retry_max_attempts": str(model.MAX_ATTEMPTS),
     "retry_base_secs": str(model.RETRY_BASE_SECONDS),
+    "retry_window_secs": str(model.RETRY_WINDOW_SECONDS),
     "retry_jitter": str(model.RETRY_JITTER),
     "breaker_threshold": str(model.BREAKER_THRESHOLD),
     "breaker_cooldown_secs": "0.1",

@@ -243,7 +243,6 @@ def _as_delivery(event: Mapping[str, Any], payload: bytes) -> ClaimedDelivery:
         attempt=1,
         generation=0,
         generation_attempt=1,
-        generation_age=0,
         claimed_at=received_at,
         event_id=event["event_id"],
         type=event["type"],

@@ -1,4 +1,7 @@
-"""Exponential backoff, limited by a number of attempts and a time window.
+"""Exponential backoff, limited by a number of attempts and a retry window.
+
+The window limits the sum of the policy's own delays, before jitter. It is not a deadline: time in a queue, behind a
+limit or in a request does not use it up. A policy therefore always allows the same number of attempts.
 
 A delay is always finite and non-negative. It never exceeds the policy's maximum plus jitter, unless the endpoint asks
 for more with `Retry-After`.
@@ -16,15 +19,18 @@ _MAX_DOUBLINGS = 1023
 MAX_OWN_ATTEMPTS = 1_000
 """The highest `max_attempts` that an endpoint can have."""
 
+MAX_EXTRA_DELAY_SECONDS = 300.0
+"""The longest delay before an attempt beyond the planned ones. Otherwise, a long schedule would go on for months."""
+
 
 @dataclass(frozen=True, slots=True)
 class RetryPolicy:
-    """The retry policy for a delivery. The attempt count and the time window restart when the delivery is re-driven."""
+    """The retry policy for a delivery. It starts again when the delivery is re-driven."""
 
     max_attempts: int
     base_seconds: float
     max_seconds: float
-    # How long after the first attempt retries may be scheduled.
+    # The limit on the sum of the delays.
     window_seconds: float
     # The random variation as a fraction of the delay: 0.2 means up to 20% shorter or longer.
     jitter: float
@@ -55,8 +61,7 @@ class RetryPolicy:
 
 
 # If every attempt fails immediately, this policy makes attempts at 0, 2, 6, 14, 30, 62, 126, 254, 510, 810, 1110 and
-# 1410 s. Jitter can push the twelfth to 1692 s, which is still inside the 1800 s window. Fewer attempts may fit if they
-# time out or if the endpoint is blocked in between.
+# 1410 s.
 DEFAULT = RetryPolicy(max_attempts=12, base_seconds=2.0, max_seconds=300.0, window_seconds=1800.0, jitter=0.2)
 
 _MINUTE, _HOUR, _DAY = 60.0, 3600.0, 86_400.0
@@ -79,15 +84,13 @@ PATIENT = RetryPolicy(
         24 * _HOUR,
     ),
 )
-"""The example schedule from Standard Webhooks 1.0.0: ten attempts over 75 h 35 min. Jitter can stretch that to 90 h 42
-min, which is still within `window_seconds`.
-"""
+"""The example schedule from Standard Webhooks 1.0.0: ten attempts over 75 h 35 min."""
 
 SVIX = replace(PATIENT, max_attempts=8, max_seconds=10 * _HOUR, schedule=(*PATIENT.schedule[:6], 10 * _HOUR))
 """The schedule of Svix: eight attempts over 27 h 35 min."""
 
 
-# These settings allow 57 attempts in one day, or up to 70 if jitter shortens the delays.
+# These settings allow 57 attempts in one day.
 CHAT_RETRY_OVERRIDES: Mapping[str, object] = {"max_attempts": 75, "max_seconds": 1800.0, "window_seconds": _DAY}
 """The retry settings for chat endpoints, which can be rate limited for hours."""
 
@@ -96,45 +99,53 @@ PRESETS = {"patient": PATIENT, "svix": SVIX}
 
 def delay(policy: RetryPolicy, failed_attempt: int, draw: float) -> float:
     """Return the seconds to wait after a failed attempt (the first is 1). `draw` is a random number in [0, 1)."""
-    return _base_delay(policy, failed_attempt) * (1 + policy.jitter * (2 * draw - 1))
+    return _base_delay(policy, failed_attempt) * _jitter_factor(policy, draw)
 
 
 def next_retry_delay(
-    policy: RetryPolicy, *, failed_attempt: int, age: float, draw: float, retry_after: float = 0.0
+    policy: RetryPolicy, *, failed_attempt: int, draw: float, retry_after: float = 0.0, extra_attempts: int = 0
 ) -> float | None:
-    """Return the seconds until the next attempt, or None if the delivery has run out of attempts or time.
+    """Return the seconds until the next attempt, or None if the delivery has run out of attempts.
 
-    - `age`: seconds from the start of the first attempt to the end of the failed one.
     - `retry_after`: the delay that the endpoint requested. The caller must cap it.
+    - `extra_attempts`: the number of attempts to allow after the planned ones.
     """
-    planned = delay(policy, failed_attempt, draw)
-    # A retry is scheduled only if the policy's own delay ends within the window. For example, under `DEFAULT`, a
-    # failure at age 1600 s with a delay of 300 s is not retried, because 1900 s is past the 1800 s window.
-    #
-    # Once scheduled, an attempt is always made, however long a circuit breaker, rate limit, pause or 429 delays it. For
-    # example, a failure at 62 s schedules an attempt at 126 s. If the circuit breaker stays open until 2400 s, the
-    # attempt is made then. It is the last one, because the window has ended.
-    if failed_attempt >= policy.max_attempts or age + planned > policy.window_seconds:
+    planned_attempts, _ = planned_retries(policy)
+    if failed_attempt >= planned_attempts + extra_attempts:
         return None
-    # A longer `Retry-After` is honored even past the window, and jitter only lengthens it. For example, under
-    # `DEFAULT`, an endpoint that responds to the first attempt with `Retry-After: 3600` gets one last attempt an hour
-    # later.
-    return max(planned, retry_after * (1 + policy.jitter * draw))
+    seconds = delay(policy, failed_attempt, draw)
+    if failed_attempt >= planned_attempts:
+        seconds = min(seconds, MAX_EXTRA_DELAY_SECONDS * _jitter_factor(policy, draw))
+    # Jitter only lengthens the wait for `Retry-After`.
+    return max(seconds, retry_after * (1 + policy.jitter * draw))
 
 
 @lru_cache(maxsize=256)
-def planned_retries(policy: RetryPolicy, draw: float = 0.5) -> tuple[int, float]:
-    """Return the number of attempts and the seconds until the last one, if each fails at once."""
-    attempts, age = 1, 0.0
-    while wait := next_retry_delay(policy, failed_attempt=attempts, age=age, draw=draw):
-        attempts, age = attempts + 1, age + wait
-    return attempts, age
+def planned_retries(policy: RetryPolicy) -> tuple[int, float]:
+    """Return the number of attempts, and the seconds until the last one if each fails at once and nothing waits."""
+    attempts, seconds = 1, 0.0
+    while attempts < policy.max_attempts:
+        next_attempt_at = seconds + _base_delay(policy, attempts)
+        if next_attempt_at > policy.window_seconds:
+            break
+        attempts, seconds = attempts + 1, next_attempt_at
+    return attempts, seconds
+
+
+def remaining_delays(policy: RetryPolicy, attempt: int) -> float:
+    """Return the planned seconds from this attempt to the last one."""
+    planned_attempts, _ = planned_retries(policy)
+    return sum(_base_delay(policy, failed_attempt) for failed_attempt in range(attempt, planned_attempts))
 
 
 def exponential_delay(seconds: float, times: int, maximum: float) -> float:
     """Return `seconds * 2**times`, capped at `maximum`, without overflowing."""
     product: float = seconds * 2.0 ** min(times, _MAX_DOUBLINGS)
     return min(product, maximum)
+
+
+def _jitter_factor(policy: RetryPolicy, draw: float) -> float:
+    return 1 + policy.jitter * (2 * draw - 1)
 
 
 def _base_delay(policy: RetryPolicy, failed_attempt: int) -> float:

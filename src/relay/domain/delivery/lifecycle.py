@@ -131,8 +131,6 @@ class ClaimedDelivery(NamedTuple):
     generation: int
     # The attempt number since the last re-drive. A retry policy's `max_attempts` applies to this number.
     generation_attempt: int
-    # Seconds from the first attempt since the last re-drive until `claimed_at`, by the database's clock.
-    generation_age: float
     claimed_at: datetime
     event_id: str
     type: str
@@ -153,6 +151,10 @@ class ClaimedDelivery(NamedTuple):
     source: str = ""
     # The end of the planned wait, if there was one.
     scheduled_for: datetime | None = None
+    # How many attempts since the last re-drive got a 429.
+    throttled_attempts: int = 0
+    # Whether the endpoint has recently accepted an event. It is not checked for a first attempt.
+    has_recent_success: bool = False
 
 
 def delivery_seconds(receipt_id: UUID, scheduled_for: datetime | None, acked_at: datetime) -> float:

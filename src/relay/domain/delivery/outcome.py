@@ -37,6 +37,8 @@ counts once the headers have arrived, so a 200 followed by a reset is a success.
 the circuit breaker tracks the endpoint and not its proxy. A request that Relay aborted is recorded as an attempt,
 because it may have been sent, but it counts toward a separate limit: see `internal_failure`.
 
+A throttled attempt usually does not use up a retry: see `throttling`.
+
 A failure with `spares_endpoint` is retried as usual, but does not count toward the circuit breaker.
 
 Two endpoint options change the table. A status in `success_statuses` is `accepted`. With `retry_on` set to `any`, the
@@ -53,7 +55,7 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 from enum import StrEnum
 
-from relay.domain.delivery import backoff, internal_failure, retry_after
+from relay.domain.delivery import backoff, internal_failure, retry_after, throttling
 from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.request import ErrorClass, PlatformStatus, SendResult
@@ -344,21 +346,23 @@ def decide(  # noqa: PLR0913 - grouping the arguments would create an object for
     ack: AckMode,
     retry: RetryPolicy,
     generation_attempt: int,
-    generation_age: float,
     draw: float,
     now: datetime,
     internal_failures: int = 0,
     cut_short_tries: int = 0,
+    throttled_attempts: int = 0,
+    has_recent_success: bool = False,
     rules: StatusRules = DEFAULT_STATUS_RULES,
 ) -> Decision:
     """Decide whether a delivery is complete, retried or dead-lettered after an attempt.
 
     - `generation_attempt`: the attempt's number, which restarts at 1 after a re-drive.
-    - `generation_age`: seconds from attempt 1 until this attempt was claimed.
     - `draw`: a random number in [0, 1) for jitter.
     - `now`: the current time, used only to interpret a date in `Retry-After`.
     - `internal_failures`: the number of consecutive earlier tries that failed inside Relay.
     - `cut_short_tries`: how many of those tries may have reached the endpoint.
+    - `throttled_attempts`: how many of the earlier attempts got a 429.
+    - `has_recent_success`: whether the endpoint has recently accepted another event.
     """
     if success := decide_success(result, ack, rules):
         return success
@@ -374,12 +378,14 @@ def decide(  # noqa: PLR0913 - grouping the arguments would create an object for
     if classification.outcome_class is OutcomeClass.PERMANENT:
         return _permanent_failure(classification)
     requested_delay = retry_after_seconds(result, now)
+    if classification is _THROTTLED:
+        throttled_attempts += 1
     wait = backoff.next_retry_delay(
         retry,
         failed_attempt=generation_attempt,
-        age=generation_age + (result.phases.wait_ms + result.phases.total_ms) / 1000,
         draw=draw,
         retry_after=requested_delay,
+        extra_attempts=throttling.extra_attempts(retry, throttled_attempts) if has_recent_success else 0,
     )
     verdict = (
         MoveToDeadLetters(DeadReason.EXHAUSTED, classification.reason)

@@ -1,11 +1,10 @@
 """The leases of pull consumers, and the attempts that end them.
 
 Each lease is one attempt. An ack completes the delivery. A nack schedules a retry by the endpoint's retry policy. An
-expired lease makes the delivery available at once, and only the attempt limit applies to it, because a single lease can
-outlast the retry window.
+expired lease makes the delivery available at once, and only the attempt limit applies to it.
 
 When a batch expires, any of its deliveries may have killed the consumer. That expiry therefore dead-letters none of
-them, and leaves them all their nacks and their retry window. They are soon leased one at a time, so that only the cause
+them, and leaves them all their nacks. They are soon leased one at a time, so that only the cause
 expires again.
 """
 
@@ -58,7 +57,7 @@ class Lease(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class LeasedDelivery:
-    """A delivery that is leased to a consumer. `held_seconds` and `generation_age` are measured up to now."""
+    """A delivery that is leased to a consumer. `held_seconds` is measured up to now."""
 
     id: UUID
     token: UUID
@@ -70,7 +69,6 @@ class LeasedDelivery:
     attempt: int
     generation: int
     generation_attempt: int
-    generation_age: float
     held_seconds: float
     is_expired: bool
     is_from_vendor: bool = False
@@ -79,8 +77,6 @@ class LeasedDelivery:
     scheduled_for: datetime | None = None
     batch_expiries: int = 0
     """The number of this generation's earlier attempts that expired in a batch."""
-    batch_expiry_seconds: float = 0.0
-    """The total time from the start of each of those attempts to the start of the next attempt."""
 
     @property
     def lease(self) -> Lease:
@@ -123,8 +119,7 @@ def nacked_attempt(leased: LeasedDelivery, policy: RetryPolicy, draw: float) -> 
     if leased.is_from_vendor and policy.for_vendors:
         policy = policy.for_vendors
     failures = leased.generation_attempt - leased.batch_expiries
-    age = leased.generation_age - leased.batch_expiry_seconds
-    delay = next_retry_delay(policy, failed_attempt=failures, age=age, draw=draw)
+    delay = next_retry_delay(policy, failed_attempt=failures, draw=draw)
     return _failed_attempt(leased, delay, "the consumer rejected the delivery (nack)")
 
 
@@ -136,8 +131,8 @@ def expired_attempt(leased: LeasedDelivery, policy: RetryPolicy) -> AttemptRecor
         delay = 0.0
     elif patient and leased.generation_attempt - leased.batch_expiries < patient.max_attempts:
         # Further immediate retries would use up the attempts long before the window ends.
-        failures, age = leased.generation_attempt - immediate + 1, leased.generation_age
-        delay = next_retry_delay(patient, failed_attempt=failures, age=age, draw=_NO_JITTER)
+        failures = leased.generation_attempt - immediate + 1
+        delay = next_retry_delay(patient, failed_attempt=failures, draw=_NO_JITTER)
     else:
         delay = None
     reason = f"{ErrorClass.LEASE_EXPIRED}: the consumer did not acknowledge the delivery before its lease expired"

@@ -13,7 +13,7 @@ from functools import lru_cache
 from math import inf
 from typing import Any
 
-from relay.domain.delivery.backoff import CHAT_RETRY_OVERRIDES, DEFAULT, MAX_OWN_ATTEMPTS, RetryPolicy, planned_retries
+from relay.domain.delivery.backoff import CHAT_RETRY_OVERRIDES, DEFAULT, MAX_OWN_ATTEMPTS, RetryPolicy, delay
 from relay.domain.endpoints.config import EndpointConfig, RetryOn
 from relay.domain.events.source_test import TEST_MARK
 
@@ -41,9 +41,21 @@ def vendor_policy(default: RetryPolicy, own: Mapping[str, Any]) -> RetryPolicy:
     ).with_overrides(own)
     if policy.schedule or "max_attempts" in own:
         return policy
-    # Unless the endpoint limits them, the attempts fill the window, even if jitter shortens every delay.
-    needed, _ = planned_retries(replace(policy, max_attempts=MAX_OWN_ATTEMPTS), 0.0)
-    return replace(policy, max_attempts=max(policy.max_attempts, needed))
+    return replace(policy, max_attempts=max(policy.max_attempts, _attempts_to_fill_window(policy)))
+
+
+def _attempts_to_fill_window(policy: RetryPolicy) -> int:
+    """Return how many attempts fit in the window with the shortest delays that jitter allows.
+
+    Handlers store this number, and Relay recognizes it as their default, so it must not change.
+    """
+    attempts, seconds = 1, 0.0
+    while attempts < MAX_OWN_ATTEMPTS:
+        shortest = delay(policy, attempts, draw=0.0)
+        if not shortest or seconds + shortest > policy.window_seconds:
+            break
+        attempts, seconds = attempts + 1, seconds + shortest
+    return attempts
 
 
 def is_complete(own: Mapping[str, Any]) -> bool:

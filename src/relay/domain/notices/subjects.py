@@ -20,12 +20,14 @@ MAX_COUNTED = 100_000
 class Affected:
     """The numbers of events that wait to be delivered, and of dead letters.
 
-    `retries_until` is about when the oldest failing event gets its last attempt.
+    `retries_until` is about when the oldest failing event gets its last attempt, if it never has to wait.
+    `expires_at` is when it reaches the endpoint's maximum age.
     """
 
     waiting: int = 0
     dead: int = 0
     retries_until: datetime | None = None
+    expires_at: datetime | None = None
 
 
 @dataclass(frozen=True, slots=True)

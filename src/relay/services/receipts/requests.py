@@ -109,7 +109,6 @@ def _claim(delivery: DeliveryView, event: DeliveryEvent, attempt: AttemptView, r
         attempt=attempt.attempt,
         generation=attempt.generation,
         generation_attempt=attempt.attempt,
-        generation_age=0,
         claimed_at=attempt.at,
         event_id=event.event_id,
         type=event.type,

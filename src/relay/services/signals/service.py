@@ -89,7 +89,7 @@ class CommitShown(ResponseModel):
 
 
 class OldestOpenShown(ResponseModel):
-    """The oldest open receipt that has a delivery still within its retry or acknowledgment deadline."""
+    """The oldest open receipt that has an unfinished delivery, unless that delivery is overdue."""
 
     seconds: float = Field(description="The receipt's age, or 0 if none is open.", examples=[41.7])
     receipt_id: ReceiptText | None = Field(examples=[EXAMPLE_RECEIPT])

@@ -214,7 +214,8 @@ where s.endpoint_id = $2 and exists (select from endpoints e where e.id = $2 and
 update endpoint_state s
 set held_until = now(), breaker = 'closed', failures = 0, trips = 0, opened_at = now(), cooldown_until = now(),
     probe_token = null, probe_until = null, answered_at = null, first_failed_at = null, last_error = null,
-    recovered_at = null, probes_new_events = null, failing_since = null, failed_attempts = null, failed_delivery = null
+    recovered_at = null, probes_new_events = null, failing_since = null, failed_attempts = null, failed_delivery = null,
+    last_success_at = null
 where s.endpoint_id = $2 and exists (select from endpoints e where e.id = $2 and e.tenant = $1);
 
 -- name: longest_timeouts

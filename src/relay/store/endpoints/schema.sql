@@ -204,7 +204,10 @@ create table endpoint_state (
 
     -- How many tokens a backlog waits for after it emptied the bucket: one per due delivery, up to `token_batch`. Until
     -- then, the rate limit blocks the endpoint. Null means one.
-    awaited_tokens integer
+    awaited_tokens integer,
+
+    -- Not updated while the endpoint is healthy, so read it through `latest_success`.
+    last_success_at timestamptz
 ) with (fillfactor = 50);
 
 create index endpoint_state_breaker on endpoint_state (endpoint_id) where breaker <> 'closed';

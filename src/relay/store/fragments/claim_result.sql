@@ -5,7 +5,8 @@
 -- one that queued the delivery, if any. Both are valid on `timeline` and precede `before_xid`.
 select reported.*,
        d.id, d.receipt_id, d.journal_day, d.attempts, d.generation, d.generation_attempts, now() as claimed_at,
-       date_part('epoch', now() - d.generation_started_at) as generation_age, d.internal_failures, d.cut_short_tries,
+       d.internal_failures, d.cut_short_tries, d.throttled_attempts,
+       case when d.generation_attempts > 1 then has_recent_success(d.endpoint_id) end as has_recent_success,
        d.scheduled_for, d.owed_by::xid as queued_by, event.*,
        (select case when $quorum::boolean then wal_timeline() else 0 end) as timeline,
        (select pg_snapshot_xmax(pg_current_snapshot())) as before_xid

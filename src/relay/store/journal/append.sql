@@ -84,7 +84,7 @@ returning number, case when $quorum then wal_position() end as lsn_before,
     returning id, receipt_id, endpoint_id, attempts, generation, generation_attempts, claimed_at, internal_failures,
               cut_short_tries
 )
-select j.*, d.*, 0::double precision as generation_age, p.claimed_count, null as revisit_seconds, p.is_suspect,
+select j.*, d.*, p.claimed_count, null as revisit_seconds, p.is_suspect,
        p.claimed_count >= p.slots as is_full, p.revision, p.sign_with_previous, p.starts_from_demand
 from stored j left join (picked p join delivery d on d.endpoint_id = p.endpoint_id) on true;
 

@@ -12,7 +12,7 @@ from uuid import UUID
 import asyncpg
 import msgspec
 
-from relay.domain.delivery.backoff import RetryPolicy, planned_retries
+from relay.domain.delivery.backoff import RetryPolicy, remaining_delays
 from relay.domain.delivery.vendor_retries import VENDOR_MARK, event_policy, with_vendor_policy
 from relay.domain.notices.changes import MEMORY_TIME
 from relay.domain.notices.problems import BACKLOG_AGE, BACKLOG_WINDOW
@@ -64,7 +64,10 @@ class ProblemStore:
 
     async def count_deliveries(self, endpoints: Sequence[UUID], retry: RetryPolicy) -> dict[UUID, Affected]:
         rows = await self._database.fetch("count_affected_deliveries", list(endpoints), MAX_COUNTED)
-        return {row["id"]: Affected(row["waiting"], row["dead"], _retries_until(row, retry)) for row in rows}
+        return {
+            row["id"]: Affected(row["waiting"], row["dead"], _retries_until(row, retry), row["expires_at"])
+            for row in rows
+        }
 
     async def count_unrouted(self, tenant: str) -> tuple[int, int]:
         """Return the number of unrouted events, and how many of the latest named no customer."""
@@ -80,8 +83,12 @@ def _retries_until(row: asyncpg.Record, default: RetryPolicy) -> datetime | None
         return None
     try:
         policy = with_vendor_policy(default, json.loads(row["retry"] or "{}"))
-        _, seconds = planned_retries(event_policy(policy, [VENDOR_MARK] if row["is_vendor_event"] else []))
+        policy = event_policy(policy, [VENDOR_MARK] if row["is_vendor_event"] else [])
+        seconds = remaining_delays(policy, row["next_attempt"])
     except (AttributeError, KeyError, TypeError):  # The dispatcher reports an unusable `retry`.
         return None
-    until: datetime = row["failing_since"] + timedelta(seconds=seconds)
-    return min(until, row["expires_at"] or until)
+    due_at: datetime = row["due_at"]
+    if not seconds:
+        return due_at
+    next_attempt_at: datetime = max(due_at, row["checked_at"])
+    return next_attempt_at + timedelta(seconds=seconds)

@@ -77,10 +77,11 @@ select v.id, (
         select from deliveries d where d.endpoint_id = v.id and d.status = 'dead' and d.discarded_at is null limit $2
     ) l
 ) as dead, e.retry::text, f.since as failing_since, is_vendor_event(f.journal_day, f.receipt_id) as is_vendor_event,
-f.since + e.max_age_seconds * interval '1 second' as expires_at
+f.next_attempt, f.due_at, now() as checked_at, f.since + e.max_age_seconds * interval '1 second' as expires_at
 from unnest($1::uuid[]) as v (id)
 left join lateral (select e0.retry, e0.max_age_seconds from endpoints e0 where e0.id = v.id offset 0) e on true
-left join lateral jsonb_to_record(oldest_failing_event(v.id)) as f (since timestamptz, journal_day date, receipt_id uuid) on true;
+left join lateral jsonb_to_record(oldest_failing_event(v.id))
+    as f (since timestamptz, journal_day date, receipt_id uuid, next_attempt integer, due_at timestamptz) on true;
 
 -- name: count_unrouted_events
 -- parameters: tenant, limit

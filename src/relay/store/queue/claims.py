@@ -358,7 +358,6 @@ def _claimed(row: asyncpg.Record, event: asyncpg.Record, payload: bytes, token: 
         row["attempts"],
         row["generation"],
         row["generation_attempts"],
-        row["generation_age"],
         row["claimed_at"],
         event["event_id"],
         event["type"],
@@ -375,4 +374,6 @@ def _claimed(row: asyncpg.Record, event: asyncpg.Record, payload: bytes, token: 
         row.get("is_breaker_open") or False,
         event["source"],
         row.get("scheduled_for"),
+        row.get("throttled_attempts") or 0,
+        row.get("has_recent_success") or False,
     )

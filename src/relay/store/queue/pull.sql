@@ -12,7 +12,7 @@
 -- A delivery is isolated if its last lease expired and it has had `isolate after` attempts. It is taken only when it is
 -- first, and then alone.
 --
--- `expired_tokens`, `batch_expiries` and `batch_expiry_seconds` replace the generation's attempts if a full disk omits them.
+-- `expired_tokens` and `batch_expiries` replace the generation's attempts if a full disk omits them.
 -- A batch's expiry is counted here, because its time lasts until the next lease.
 --
 -- The update compares the status as text to force a lookup by id, as in claim_deliveries.
@@ -46,11 +46,7 @@ with due as materialized (
         expired_tokens = case when d.generation_started_at is not null then d.expired_tokens end,
         batch_expiries = case when d.generation_started_at is null then null
                               when d.batch_token = d.expired_tokens[1] then coalesce(d.batch_expiries, 0) + 1
-                              else d.batch_expiries end,
-        batch_expiry_seconds = case when d.generation_started_at is null then null
-                                    when d.batch_token = d.expired_tokens[1]
-                                    then coalesce(d.batch_expiry_seconds, 0) + date_part('epoch', now() - d.claimed_at)
-                                    else d.batch_expiry_seconds end
+                              else d.batch_expiries end
     where d.id = any (array(select t.id from taken t))
       and d.status::text = 'pending'
     returning d.id, d.receipt_id, d.attempts
@@ -77,25 +73,17 @@ where e.status is null
 -- Return the endpoint's deliveries that still have these leases. The origin is in the journal, so it is optional.
 select d.id, d.lease_token as token, d.receipt_id, d.endpoint_id, e.name as consumer, e.is_customer, d.scheduled_for,
        d.claimed_at, d.attempts as attempt, d.generation, d.generation_attempts as generation_attempt,
-       extract(epoch from now() - d.generation_started_at)::double precision as generation_age,
        extract(epoch from now() - d.claimed_at)::double precision as held_seconds, d.lease_until <= now() as is_expired,
        case when d.has_omitted_history then coalesce(d.batch_expiries, 0) else b.batch_expiries end as batch_expiries,
-       case when d.has_omitted_history then coalesce(d.batch_expiry_seconds, 0) else b.batch_expiry_seconds end
-           as batch_expiry_seconds,
        $5::boolean and is_vendor_event(d.journal_day, d.receipt_id) as is_from_vendor,
        $5 and is_vendor_event(d.journal_day, d.receipt_id) and is_test_receipt(d.receipt_id) as is_source_test
 from (select e0.name, is_customer(e0.tenant) from endpoints e0 where e0.id = $1 offset 0) e
 cross join unnest($2::uuid[], $3::uuid[]) as o (delivery, token)
 cross join lateral (select * from deliveries d0 where d0.id = o.delivery offset 0) d
 cross join lateral (
-    select count(*) as batch_expiries, coalesce(date_part('epoch', sum(a.until_next)), 0) as batch_expiry_seconds
-    from (
-        select a0.reason, lead(a0.at, 1, d.claimed_at) over (order by a0.at) - a0.at as until_next
-        from delivery_attempts a0
-        where d.generation_attempts > 1 and a0.delivery_id = d.id and a0.at >= d.generation_started_at
-          and a0.generation = d.generation and not a0.late
-    ) a
-    where a.reason = $4
+    select count(*) as batch_expiries from delivery_attempts a
+    where d.generation_attempts > 1 and a.delivery_id = d.id and a.at >= d.generation_started_at
+      and a.generation = d.generation and not a.late and a.reason = $4
 ) b
 where d.lease_token = o.token and d.endpoint_id = $1;
 
@@ -105,7 +93,6 @@ where d.lease_token = o.token and d.endpoint_id = $1;
 -- Like find_leases, for the expired leases of all pull endpoints.
 select d.id, d.lease_token as token, d.receipt_id, d.endpoint_id, e.name as consumer, is_customer(e.tenant),
        d.claimed_at, d.attempts as attempt, d.generation, d.generation_attempts as generation_attempt,
-       extract(epoch from now() - d.generation_started_at)::double precision as generation_age,
        extract(epoch from now() - d.claimed_at)::double precision as held_seconds, true as is_expired,
        (d.batch_token = d.lease_token) is true as is_in_batch, is_vendor_event(d.journal_day, d.receipt_id) as is_from_vendor,
        is_vendor_event(d.journal_day, d.receipt_id) and is_test_receipt(d.receipt_id) as is_source_test

@@ -10,7 +10,8 @@
 -- Success   The delivery becomes `delivered`, and counts toward its receipt. If the endpoint acknowledges explicitly,
 --           a 2xx only ends the lease and sets `received_at`. The status stays `in_flight` until the ack arrives.
 -- Retry     A retryable failure ends the lease, and makes the same row `pending` with a later `due_at`. A permanent
---           failure, or the last one that the retry policy allows, makes it `dead`: a dead letter.
+--           failure, or the last one that the retry policy allows, makes it `dead`: a dead letter. The policy
+--           counts attempts, not time. A 429 does not count while the endpoint accepts other events, up to a limit.
 -- Re-drive  A user can resend a delivery that has no lease. The same row becomes `pending` in its next `generation`,
 --           where the retry policy starts over. Relay does this itself when an explicit ack is overdue.
 -- Cancel    A user can cancel only a `pending` delivery. It is then not sent, and has a `canceled_at`. See `status`.
@@ -88,11 +89,11 @@ create table deliveries (
     script_runs jsonb,  -- The results of its endpoint's script. See relay.domain.transformations.runs.
     first_failed_at timestamptz,  -- Unused.
     has_omitted_history boolean,  -- Whether Relay left out some of its attempts because the disk was nearly full.
-    -- A pull delivery's expired leases in this generation, and the number and total length of those in a batch.
+    -- A pull delivery's expired leases in this generation, and the number of those in a batch.
     -- They stand in for the attempts that a full disk omits.
     expired_tokens uuid[],
     batch_expiries integer,
-    batch_expiry_seconds double precision,
+    batch_expiry_seconds double precision,  -- Only 0.6.0 uses it. Remove in 0.8.0.
     -- The end of its planned wait, from the event's `deliver_at` or the endpoint's `delay_seconds`. Parking and retries
     -- overwrite `due_at`, but not this. A delivery that replaces untried ones takes over their earliest time.
     scheduled_for timestamptz,
@@ -103,6 +104,7 @@ create table deliveries (
     -- series. At two, the delivery gets an attempt instead of being replaced, so that a busy series is sent too.
     turns_lost smallint,
     bulk_generation integer,  -- The last generation that a bulk resend, replay or recovery started.
+    throttled_attempts integer,  -- The attempts of this generation that got a 429. Each may allow an extra attempt.
     check (status <> 'in_flight' or lease_token is not null or received_at is not null),
     check (status = 'in_flight' or lease_token is null),
     check ((status = 'delivered') = (acked_at is not null)),

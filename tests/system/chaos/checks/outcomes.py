@@ -1,9 +1,14 @@
 """Checks of the API's view of one endpoint's deliveries. Each takes the endpoint and its rows."""
 
-from tests.system.chaos.model import BLOCKING_REASONS, COMPLETED, UNFINISHED
+from dataclasses import replace
+
+from relay.domain.delivery.backoff import DEFAULT, planned_retries
+from relay.domain.delivery.vendor_retries import vendor_policy
+from tests.system.chaos.model import BLOCKING_REASONS, COMPLETED, RETRY_BASE_SECONDS, RETRY_WINDOW_SECONDS, UNFINISHED
 from tests.system.chaos.responses import PERMANENT, SUCCESS
 from tests.system.chaos.timeline import NEVER
 
+INSTALLATION_POLICY = replace(DEFAULT, base_seconds=RETRY_BASE_SECONDS, window_seconds=RETRY_WINDOW_SECONDS)
 _CANCELLATIONS = {"transformation": "canceled", "user": "canceled_by_user", "newer_event": "replaced"}
 
 
@@ -27,6 +32,19 @@ def only_operations_redrive(view):
     for event, row in shown.items():
         if row["generation"] != endpoint.latest(event).number:
             yield f"{endpoint.latest(event)} should be the latest generation, but Relay shows {row}"
+
+
+def exhausted_deliveries_had_their_retries(view):
+    """No wait uses up the retry window, whether for a limit, a pause, `Retry-After` or a restart."""
+    endpoint, shown = view
+    for event, row in shown.items():
+        latest = endpoint.latest(event)
+        if outcome_of(row) != "exhausted" or "exhausted" in latest.excuses or latest.outcome is not None:
+            continue
+        policy = replace(INSTALLATION_POLICY, max_attempts=endpoint.max_attempts)
+        planned, _ = planned_retries(vendor_policy(policy, {}) if endpoint.has_vendor_retries(event) else policy)
+        if latest.attempts < planned:
+            yield f"{latest} is exhausted after {latest.attempts} of {planned} attempts: {latest.arrivals}"
 
 
 def outcomes_are_true(view):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from datetime import timedelta
+from datetime import datetime, timedelta
 from typing import NamedTuple
 from uuid import UUID
 
@@ -243,20 +243,25 @@ def _endpoint_facts(item: Item, endpoint: WatchedEndpoint) -> Iterator[str]:
 
 def _outlook(item: Item, endpoint: WatchedEndpoint, affected: Affected) -> Iterator[str]:
     """Say whether the events arrive without anyone's help."""
-    until = affected.retries_until
     if endpoint.blocked_since is not None:
         yield "A dead letter blocks later events until you resend or discard it."
     if item.kind is Kind.ENDPOINT_DISABLED:
         yield "Nothing is being retried."
     elif item.kind in (Kind.ENDPOINT_FAILING, Kind.EVENT_FAILING, Kind.BACKLOG_GROWING):
-        if until is not None and until > item.report.sent_at:
-            yield f"Still retrying the oldest event, until about {minute(until)}."
-        elif until is not None:
-            yield "Still retrying, but the oldest event's next attempt may be its last."
+        if affected.retries_until is not None:
+            yield _describe_retries(affected.retries_until, affected.expires_at, now=item.report.sent_at)
         elif affected.waiting and endpoint.blocked_since is None:
             yield "Still trying the waiting events."
         if affected.dead:
             yield "Dead letters are no longer retried."
+
+
+def _describe_retries(until: datetime, expires_at: datetime | None, *, now: datetime) -> str:
+    if expires_at is not None and now < expires_at < until:
+        return f"Still retrying the oldest event, until it expires at about {minute(expires_at)}."
+    if now < min(until, expires_at or until):
+        return f"Still retrying the oldest event, until about {minute(until)}, or longer if it has to wait."
+    return "Still retrying, but the oldest event's next attempt may be its last."
 
 
 def _describe_past(item: Item) -> Iterator[str]:

@@ -52,7 +52,6 @@ def first_attempt(endpoint_id: UUID, event: FilterInput, receipt: UUID = _NO_ID)
         attempt=1,
         generation=0,
         generation_attempt=1,
-        generation_age=0,
         claimed_at=event.received_at,
         event_id=event.event_id,
         type=event.type,

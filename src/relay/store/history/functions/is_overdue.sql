@@ -1,4 +1,5 @@
--- Return whether an unfinished delivery is past its ack deadline or, if it was not received, past its retry window.
+-- Return whether an unfinished delivery is past its ack deadline or, if it was not received, older than its retry window.
+-- Such a retry is still sent.
 --
 -- `p_started_at` is its `generation_started_at`, which is null before the first attempt. `p_retry` is its endpoint's
 -- retry policy. `p_window_seconds` applies if that policy has neither a preset nor a window.

@@ -5,7 +5,8 @@
 -- database's clock.
 --
 -- Overdue deliveries are ignored, because a long outage would otherwise keep the alert firing forever. See is_overdue
--- for the last four arguments. Replayed deliveries are ignored, because their events are old by design. A parked
+-- for the last four arguments. A late retry still counts while its endpoint accepts events, because it is part of a
+-- backlog. Replayed deliveries are ignored, because their events are old by design. A parked
 -- delivery counts only behind a scheduled one. Otherwise, the delivery that it waits for decides.
 -- A source's test never counts.
 --
@@ -50,6 +51,7 @@ create or replace function oldest_open_delivery(
                              cross join lateral (select * from deliveries h0 where h0.id = f.id offset 0) h) end
                    when not is_overdue(d.received_at, d.generation_started_at, p_retry, p_window_seconds,
                                        p_preset_seconds, p_ack_seconds) then true
+                   when d.received_at is null and (select has_recent_success(p_endpoint)) then true
                    -- The presets' window also covers the three days for which a vendor's event is retried.
                    when d.received_at is null and d.generation_started_at + p_preset_seconds * interval '1 second' > now()
                         and (select may_retry_for_vendors(p_endpoint))

@@ -8,7 +8,9 @@ create or replace function oldest_failing_event(p_endpoint uuid) returns jsonb l
                                   'last_tried_at', coalesce(d.claimed_at, d.generation_started_at),
                                   'grew_at', case when count(*) over () >= 100 then now()
                                                   else max(d.generation_started_at) over () end,
-                                  'journal_day', d.journal_day)
+                                  'journal_day', d.journal_day,
+                                  'next_attempt', d.generation_attempts + (d.status = 'pending')::integer,
+                                  'due_at', case when d.due_at < parked_at() then d.due_at else now() end)
         from (select b.id, b.last_error, b.generation_started_at from oldest_backlog(p_endpoint, 100) b
               union all
               (select l.id, l.last_error, l.generation_started_at from deliveries_to(p_endpoint, 'in_flight') l

@@ -3,7 +3,7 @@
 -- Apply the attempts at `p_endpoints` in the batch's order, and return the transitions. The caller must have locked
 -- those endpoints' states.
 --
--- The same write maintains `probe_requests` and `answered_at`, even if circuit breakers are turned off.
+-- The same write maintains `probe_requests`, `answered_at` and `last_success_at`, even if circuit breakers are turned off.
 create or replace function update_breakers(p_endpoints uuid[], p_attempts finished_attempt[], p_policy breaker_policy)
 returns breaker_transition[] language plpgsql as $$
 declare
@@ -20,12 +20,16 @@ begin
         select k.* into old_state from state_of(batch.endpoint_id) k;
         continue when not found;
         s := old_state;
+        s.last_success_at := latest_success(old_state);
         foreach a in array batch.attempts loop
             if a.delivery_id = any (s.probe_requests) then
                 s.probe_requests := nullif(array_remove(s.probe_requests, a.delivery_id), '{}');
             end if;
             if p_policy.is_enabled then
                 s := breaker_after_attempt(s, a, p_policy);
+            end if;
+            if a.health_signal = 'success' then
+                s.last_success_at := now();
             end if;
             if a.breaker_signal = 'responded' and a.hold_seconds is null and a.disable_reason is null then
                 s.answered_at := case when is_last_response_stale(old_state, now()) then now() else old_state.answered_at end;
@@ -38,7 +42,7 @@ begin
         set breaker = s.breaker, failures = s.failures, trips = s.trips, opened_at = s.opened_at,
             cooldown_until = s.cooldown_until, probe_token = s.probe_token, probe_until = s.probe_until,
             probe_requests = s.probe_requests, answered_at = s.answered_at, recovered_at = s.recovered_at,
-            probes_new_events = s.probes_new_events
+            probes_new_events = s.probes_new_events, last_success_at = s.last_success_at
         where k.endpoint_id = batch.endpoint_id and k.claimed_second >= old_state.claimed_second;
 
         -- A failed early probe starts no cooldown, so there is nothing to report.

@@ -1,0 +1,63 @@
+"""A 429 uses up no retry while the endpoint accepts other events."""
+
+from dataclasses import replace
+from datetime import UTC, datetime
+from itertools import chain, repeat
+
+import pytest
+
+from relay.domain.delivery.backoff import DEFAULT, PATIENT
+from relay.domain.delivery.outcome import Retry, decide
+from relay.domain.delivery.request import ErrorClass, PlatformStatus, SendResult
+from relay.domain.endpoints.config import AckMode
+
+FAILED = SendResult(503)
+THROTTLED = SendResult(429)
+
+
+def count_attempts(results, policy=DEFAULT, *, has_recent_success=True):
+    """Return the attempt that makes the delivery a dead letter."""
+    throttled_attempts = 0
+    for attempt, result in enumerate(results, 1):
+        decision = decide(
+            result,
+            ack=AckMode.RESPONSE,
+            retry=policy,
+            generation_attempt=attempt,
+            draw=0.5,
+            now=datetime(2030, 1, 1, tzinfo=UTC),
+            throttled_attempts=throttled_attempts,
+            has_recent_success=has_recent_success,
+        )
+        if not isinstance(decision.verdict, Retry):
+            return attempt
+        throttled_attempts += result is not FAILED
+    return None
+
+
+@pytest.mark.parametrize(
+    "throttled",
+    [
+        THROTTLED,
+        SendResult(429, headers=(("retry-after", "3600"),)),
+        SendResult(error_class=ErrorClass.THROTTLED),
+        SendResult(200, platform_status=PlatformStatus.THROTTLED),
+    ],
+)
+@pytest.mark.parametrize(("policy", "planned"), [(DEFAULT, 12), (PATIENT, 10), (replace(DEFAULT, window_seconds=6), 3)])
+def test_throttled_delivery_gets_a_hundred_more_attempts(throttled, policy, planned):
+    assert count_attempts(repeat(throttled, 200), policy) == planned + 100
+
+
+def test_other_failures_keep_all_their_attempts():
+    assert count_attempts(chain(repeat(THROTTLED, 30), repeat(FAILED, 200))) == 30 + 12
+    assert count_attempts([*[FAILED] * 11, THROTTLED, FAILED]) == 13
+    assert count_attempts(repeat(FAILED, 200)) == 12
+
+
+def test_receiver_that_accepts_nothing_ends_the_delivery():
+    assert count_attempts(repeat(THROTTLED, 200), has_recent_success=False) == 12
+
+
+def test_single_attempt_is_not_repeated():
+    assert count_attempts(repeat(THROTTLED, 200), replace(DEFAULT, max_attempts=1)) == 1
