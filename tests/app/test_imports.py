@@ -30,7 +30,7 @@ GATEWAY = [
         {"asyncpg", "cryptography", "starlette", "pydantic"},
     ),
     (["relay.app.gateway"], {"fastapi", "pycurl", "relay.dispatcher"}),
-    (["relay.app.wiring.apis"], {"relay.extras.console", "relay.extras.portal", "relay.extras.svix.api.app"}),
+    (["relay.app.wiring.apis"], {"relay.extras.console", "relay.extras.portal.app", "relay.extras.svix.api.app"}),
 ]
 DISPATCHER = [
     (
