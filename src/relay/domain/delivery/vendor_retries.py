@@ -15,9 +15,10 @@ from typing import Any
 
 from relay.domain.delivery.backoff import CHAT_RETRY_OVERRIDES, DEFAULT, MAX_OWN_ATTEMPTS, RetryPolicy, delay
 from relay.domain.endpoints.config import EndpointConfig, RetryOn
+from relay.domain.events import marks
 from relay.domain.events.source_test import TEST_MARK
 
-VENDOR_MARK = ("relay-vendor", "")
+VENDOR_MARK = (marks.VENDOR, "")
 """The stored header that marks a vendor's event. Its name is reserved, so it is neither accepted nor sent."""
 
 MIN_RETRY_SECONDS = 3 * 86_400.0

@@ -7,7 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-HEADER = "relay-size-limit"
+from relay.domain.events import marks
+
+HEADER = marks.SIZE_LIMIT
 
 
 def size_limit_as_headers(limit: int) -> tuple[tuple[str, str], ...]:

@@ -9,7 +9,9 @@ from collections.abc import Iterable
 
 import msgspec
 
-HEADER = "relay-tag"
+from relay.domain.events import marks
+
+HEADER = marks.TAG
 MAX_BYTES = 4 * 1024
 TOO_LARGE = "relay:tags-too-large"
 """Replaces tags that exceed `MAX_BYTES`. In SQL, `has_tag` matches it to any tag, so no list omits the message."""

@@ -9,9 +9,10 @@ from collections.abc import Iterable, Mapping
 
 import msgspec
 
+from relay.domain.events import marks
 from relay.domain.transformations.script import FailureKind, Script, ScriptFailure
 
-HEADER = "relay-script-params"
+HEADER = marks.SCRIPT_PARAMS
 MAX_BYTES = 32 * 1024
 
 _OMITTED = b"null"

@@ -11,10 +11,9 @@ from collections.abc import Iterable
 import msgspec
 from msgspec import Struct
 
-from relay.domain.delivery.vendor_retries import VENDOR_MARK
+from relay.domain.events import marks
 
-HEADER = VENDOR_MARK[0]
-"""The name is shared with the mark, because version 0.4.0 would show any new name to `relay listen`."""
+HEADER = marks.VENDOR
 
 Headers = tuple[tuple[str, str], ...]
 

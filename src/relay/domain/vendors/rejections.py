@@ -15,6 +15,7 @@ from uuid import UUID
 
 from msgspec import Struct
 
+from relay.domain.events import marks
 from relay.domain.vendors.options import VendorOptions
 from relay.domain.vendors.outcomes import Rejection
 from relay.domain.vendors.provider import Provider
@@ -25,8 +26,7 @@ MAX_BYTES = 64 * 1024 * 1024
 MAX_DAYS = 7
 """The bounds for one source. A rejection expires before the idempotency key of a later redelivery does."""
 
-RETRIED_HEADER = "relay-retried"
-"""Stores the time at which a retried rejection first arrived, for `latest_only`. It is never sent."""
+RETRIED_HEADER = marks.RETRIED
 
 _MAX_TEST_BYTES = 8 * 1024
 """A larger unverified body is no handshake, so it is not parsed."""

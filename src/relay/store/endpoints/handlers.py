@@ -23,7 +23,7 @@ class HandlerStore:
     async def upgrade(self, installation: HandlerDefaults, only: UUID | None = None) -> bool:
         """Store the rules of every handler that lacks them. A migration cannot, because it does not know the settings.
 
-        Return whether there was one. Remove this with the support for upgrades from 0.4.0.
+        Return whether there was one.
         """
         first, last, found = only or UUID(int=0), only or UUID(int=2**128 - 1), False
         while rows := await self._database.fetch("handlers_without_rules", first, last, WEBHOOKS):

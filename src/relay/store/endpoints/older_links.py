@@ -1,7 +1,7 @@
 """Give the endpoints that 0.4.0 or earlier wrote the source that their settings imply.
 
 This compares decrypted secrets, so it is no SQL migration. It runs with every `relay migrate`, and before a change to
-an unchecked endpoint, because an earlier release keeps writing during a rolling upgrade and after a rollback.
+an unchecked endpoint, because a migration without all secret keys leaves some unchecked.
 """
 
 from __future__ import annotations

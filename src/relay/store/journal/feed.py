@@ -10,8 +10,10 @@ from datetime import datetime
 from typing import NamedTuple
 from uuid import UUID
 
+import asyncpg
 import msgspec
 
+from relay.domain.events import marks
 from relay.domain.events.envelope import JournalPosition
 from relay.store.db.calls import read_row
 from relay.store.db.database import Database
@@ -79,11 +81,11 @@ class JournalFeed:
     async def events(self, tenant: str, receipts: Sequence[UUID]) -> list[FeedEvent]:
         """Load these events in journal order, except for void and erased ones."""
         await payload_memory.reserve_for(self._database, tenant, receipts)
-        return [
-            read_row(row, FeedEvent, forwarded=_headers(row["forwarded"]), from_vendor=_headers(row["from_vendor"]))
-            for row in await self._database.fetch("feed_events", tenant, receipts)
-        ]
+        return [_event(row) for row in await self._database.fetch("feed_events", tenant, receipts)]
 
 
-def _headers(stored: str | None) -> list[tuple[str, str]]:
-    return msgspec.json.decode(stored or "[]", type=list[tuple[str, str]])
+def _event(row: asyncpg.Record) -> FeedEvent:
+    stored = msgspec.json.decode(row["forwarded"] or "[]", type=list[tuple[str, str]])
+    forwarded = [(name, value) for name, value in stored if name not in marks.ALL]
+    from_vendor = [(name, value) for name, value in stored if name == marks.VENDOR]
+    return read_row(row, FeedEvent, forwarded=forwarded, from_vendor=from_vendor)

@@ -35,13 +35,9 @@ order by j.number;
 -- name: feed_events
 -- parameters: tenant, receipts uuid[]
 -- index: receipts_pkey or receipts_page, journal_pkey
--- Void and erased events are omitted, and so are the headers that only Relay reads.
+-- Void and erased events are omitted.
 select j.receipt_id, j.event_id, j.type, j.source, j.received_at, j.partition, j.number, j.content_type, j.payload,
-       jsonb_path_query_array(j.forwarded, 'strict $[*] ? (@[0] != "relay-script-params" && @[0] != "relay-vendor"
-                                                           && @[0] != "relay-size-limit" && @[0] != "relay-tag"
-                                                           && @[0] != "relay-retried")')
-           as forwarded,
-       jsonb_path_query_array(j.forwarded, 'strict $[*] ? (@[0] == "relay-vendor")') as from_vendor, j.hops
+       j.forwarded, j.hops
 from unnest($2::uuid[]) as w (id)
 cross join lateral (
     select r0.journal_day from receipts r0 where r0.id = w.id and r0.tenant = $1 and r0.void_at is null offset 0

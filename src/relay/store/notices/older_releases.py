@@ -1,7 +1,7 @@
-"""Share a recipient's memory with release 0.4.0, which emails about endpoints and dead letters from its own columns.
+"""Read and write the stored form of a recipient's memory, which has two parts that earlier releases introduced.
 
-Those columns decide whether an endpoint's failure has been reported, so neither release repeats the other's email.
-Release 0.5.0 shares the memory, but cannot read newer kinds. Remove this module when upgrades from those two end.
+The columns `reported` and `reported_dead_letters` repeat the open reports about endpoints and dead letters, and override
+the memory. The kinds that 0.6.0 added are under the memory's key `newer_reports`.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ def read_memory(memory: Memory, failures: Reported, dead_letters: Reported, now:
 
 
 def stored_form(memory: Memory) -> dict[str, object]:
-    """Move the newer kinds to a field that 0.5.0 ignores. The statement `available_recipients` moves them back."""
+    """Move the newer kinds to `newer_reports`. The statement `available_recipients` moves them back."""
     stored = asdict(memory)
     newer = {key: stored["reports"].pop(key) for key in (Topic.PRODUCERS, Topic.SNAPSHOT) if key in memory.reports}
     return stored | {"newer_reports": newer}

@@ -87,7 +87,7 @@ returning true;
 -- name: record_memory
 -- parameters: tenant, address, token, memory, reported, reported dead letters
 -- index: email_recipients_pkey
--- Release 0.4.0 reads the last two instead of the memory.
+-- The last two repeat a part of the memory: see older_releases.py.
 update email_recipients r
 set memory = $4::text::jsonb, reported = $5::text::jsonb, reported_dead_letters = $6::text::jsonb
 where r.tenant = $1 and r.address = $2 and r.lease_token = $3;

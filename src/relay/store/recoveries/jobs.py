@@ -1,7 +1,6 @@
 """Create, read and cancel recoveries. Dispatchers carry them out: see `relay.store.recoveries.steps`.
 
-The audit log records a recovery with a replay's actions, because older gateways cannot list an action that is new.
-It can get its own when support for upgrades from 0.3.0 ends.
+The audit log records a recovery with a replay's actions, such as `replay.create`, because programs rely on them.
 """
 
 from __future__ import annotations

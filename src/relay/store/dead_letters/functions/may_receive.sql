@@ -8,7 +8,7 @@ begin
     if endpoint.source is null then
         return true;
     end if;
-    select j.source, j.received_at, (j.forwarded @> '[["relay-vendor"]]') is true as is_marked into event from journal j
+    select j.source, j.received_at, has_vendor_mark(j.forwarded) as is_marked into event from journal j
     where j.day = (select r.journal_day from receipts r where r.id = p_receipt) and j.receipt_id = p_receipt;
     if event.source is distinct from endpoint.source then
         return is_test_event(event.source) is true;

@@ -22,7 +22,7 @@ end $$;
 create or replace function is_vendor_event(p_day date, p_receipt uuid) returns boolean language plpgsql stable as $$ begin
     return exists (
         select from journal j
-        where j.day = p_day and j.receipt_id = p_receipt and j.forwarded @> '[["relay-vendor"]]');
+        where j.day = p_day and j.receipt_id = p_receipt and has_vendor_mark(j.forwarded));
 end $$;
 
 -- Return whether an event type is one that Relay uses for operational events or notices.

@@ -10,7 +10,7 @@ $$;
 
 -- Return the value of `sources.name` for a new source. If the tenant has that name already, the value is taken.
 --
--- Names are unique per tenant, but version 0.3.0 needs a unique index on the column alone. A name that another tenant
+-- Names are unique per tenant, but the column alone has a unique index. A name that another tenant
 -- has is therefore stored as `name:tenant`. The caller has locked the versions row, which serializes this.
 create or replace function stored_source_name(p_tenant text, p_name text) returns text language sql stable as $$
     select case when exists (

@@ -1,6 +1,6 @@
 -- Return whether an audit entry shows that a tenant's own credential created, changed or rotated a source.
 --
--- An action that changes no setting, such as a test, is stored as `source.change`, with its real action in `details`.
+-- An older entry can have its real action in `details`: see walk_audit.
 create or replace function is_own_source_change(a audit) returns boolean language sql immutable as $$
     select a.actor_tenant = a.tenant
        and coalesce(a.details ->> 'operation', a.details ->> 'action', a.action)
@@ -18,8 +18,6 @@ create or replace function sets_source_secret(a audit) returns boolean language 
 $$;
 
 -- Trigger: set `by_customer` on the vendor source that a customer has just created, changed or rotated.
---
--- It follows the audit log, so that it also covers changes made by gateways of 0.3.0 and 0.4.0.
 create or replace function mark_customer_source() returns trigger language plpgsql as $$
 begin
     if is_own_source_change(new) and (select t.parent is not null from tenants t where t.id = new.tenant) then
@@ -33,7 +31,7 @@ end $$;
 --
 -- A restricted customer's secret gets no overlap with its organization's, which would then sign the customer's events.
 --
--- It follows the audit log, so that it also covers gateways of 0.3.0 and 0.4.0. A tenant move copies older entries.
+-- It ignores the older audit entries that a tenant move copies.
 create or replace function mark_secret_owner() returns trigger language plpgsql as $$
 begin
     if sets_source_secret(new) and new.at >= now() and (select t.parent is not null from tenants t where t.id = new.tenant) then

@@ -5,7 +5,7 @@
 -- Return an event's type, followed by its source if a vendor sent it. A type has no spaces.
 create or replace function type_in_series(p_forwarded jsonb, p_source text, p_type text) returns text
 language sql immutable as $$
-    select case when p_forwarded @> '[["relay-vendor"]]' then p_type || ' ' || p_source else p_type end
+    select case when has_vendor_mark(p_forwarded) then p_type || ' ' || p_source else p_type end
 $$;
 
 -- Return the `series` of an event's deliveries, or null if it can neither replace nor be replaced.
@@ -60,15 +60,15 @@ $$;
 create or replace function event_in_series(p_day date, p_receipt uuid)
 returns table (number bigint, key text, type text, is_retried_rejection boolean) language sql stable as $$
     select j.number, ordering_key_of(j.forwarded), type_in_series(j.forwarded, j.source, j.type),
-           j.forwarded @> '[["relay-retried"]]'
+           retried_mark(j.forwarded) is not null
     from journal j where j.day = p_day and j.receipt_id = p_receipt offset 0
 $$;
 
 -- Return when an event's request first arrived, or null for a rejection that 0.5.0 retried.
 create or replace function first_arrival(p_day date, p_receipt uuid) returns timestamptz language sql stable as $$
-    select case when m.mark is null then j.received_at else nullif(m.mark #>> '{}', '')::timestamptz end
+    select case when m.mark is null then j.received_at else nullif(m.mark, '')::timestamptz end
     from journal j
-    cross join lateral jsonb_path_query_first(j.forwarded, 'strict $[*] ? (@[0] == "relay-retried")[1]') as m (mark)
+    cross join lateral retried_mark(j.forwarded) as m (mark)
     where j.day = p_day and j.receipt_id = p_receipt
 $$;
 

@@ -1,0 +1,24 @@
+"""The marks: facts about an event that Relay stores among its forwarded headers, in `journal.forwarded`.
+
+A mark is erased with the payload. Producers cannot set one, and neither endpoints nor listeners get it as a header.
+`store/journal/functions/marks.sql` reads the marks that SQL needs.
+"""
+
+from __future__ import annotations
+
+VENDOR = "relay-vendor"
+"""A vendor sent the event. A second entry can hold the parts of its request that only handlers get."""
+
+RETRIED = "relay-retried"
+"""The time at which a retried rejection first arrived, for `latest_only`."""
+
+SIZE_LIMIT = "relay-size-limit"
+"""The size limit of the event's source, if it exceeds RELAY_MAX_PAYLOAD_BYTES."""
+
+SCRIPT_PARAMS = "relay-script-params"
+"""A Svix message's `transformationsParams`."""
+
+TAG = "relay-tag"
+"""One of a Svix message's tags."""
+
+ALL = frozenset({VENDOR, RETRIED, SIZE_LIMIT, SCRIPT_PARAMS, TAG})
