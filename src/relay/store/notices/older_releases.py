@@ -1,7 +1,7 @@
 """Read and write the stored form of a recipient's memory, which has two parts that earlier releases introduced.
 
-The columns `reported` and `reported_dead_letters` repeat the open reports about endpoints and dead letters, and override
-the memory. The kinds that 0.6.0 added are under the memory's key `newer_reports`.
+The columns `reported` and `reported_dead_letters` repeat the open reports about endpoints and dead letters, and
+override the memory. The kinds that 0.6.0 added are under the key `newer_reports`.
 """
 
 from __future__ import annotations
