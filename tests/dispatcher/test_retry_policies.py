@@ -121,7 +121,7 @@ TWO_QUICK_ATTEMPTS = {"max_attempts": 2, "base_seconds": 0.01, "max_seconds": 0.
 
 @pytest.mark.parametrize("breaker", [BreakerPolicy(), None])
 async def test_429_uses_no_retry_after_a_recent_success(harness: DispatchHarness, breaker) -> None:
-    with ScriptedServer(responding(OK, *[THROTTLED] * 4, SERVER_ERROR, OK)) as server:
+    with ScriptedServer(responding(OK, SERVER_ERROR, *[THROTTLED] * 4, OK)) as server:
         endpoint = await harness.endpoint(server.url(), retry=TWO_QUICK_ATTEMPTS)
         await harness.execute(NEVER_RESPONDED)
         async with harness.dispatching(gates=QueueLimits(breaker=breaker)):
@@ -131,6 +131,23 @@ async def test_429_uses_no_retry_after_a_recent_success(harness: DispatchHarness
             await harness.until(lambda: len(server.requests) == 7 or bool(harness.emitted(DeadLettered)))
     delivery = await harness.delivery(receipt)
     assert (delivery.status, delivery.attempts) == (DeliveryStatus.DELIVERED, 6)
+
+
+async def test_429s_stay_uncounted_after_the_last_success_has_aged(harness: DispatchHarness) -> None:
+    retry = {"max_attempts": 3, "base_seconds": 3600.0, "max_seconds": 3600.0, "window_seconds": 86_400.0}
+    with ScriptedServer(responding(*[THROTTLED] * 3, SERVER_ERROR, OK)) as server:
+        endpoint = await harness.endpoint(server.url(), retry=retry)
+        async with harness.dispatching():
+            receipt = await harness.event(endpoint)
+            for count, hours_ago in enumerate((0, 0, 3, 3), 1):
+                await until_attempts(harness, count)
+                await harness.execute(
+                    "update endpoint_state set last_success_at = now() - $1 * interval '1 hour'", hours_ago
+                )
+                await harness.advance_time(7200.0)
+            await harness.until(lambda: len(server.requests) == 5 or bool(harness.emitted(DeadLettered)))
+    delivery = await harness.delivery(receipt)
+    assert (delivery.status, delivery.attempts) == (DeliveryStatus.DELIVERED, 5)
 
 
 async def test_429_ends_a_delivery_if_the_receiver_accepts_nothing(harness: DispatchHarness) -> None:

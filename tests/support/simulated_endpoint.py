@@ -104,12 +104,13 @@ class SimulatedEndpoint:
             ack=AckMode.RESPONSE,
             retry=free_attempt_policy(retry) if claimed.is_free else retry,
             generation_attempt=claimed.generation_attempt,
-            throttled_attempts=claimed.throttled_attempts,
+            free_attempts=claimed.free_attempts,
             has_recent_success=claimed.has_recent_success,
             draw=0.999,  # The longest schedule comes closest to disabling the endpoint.
             now=claimed.claimed_at,
             rules=StatusRules(retry_on),
         )
+        is_free = claimed.is_free or getattr(decision.verdict, "is_free", False)
         match decision.verdict:
             case Retry(delay_seconds=delay):
                 move, fields = DeliveryTransition.RETRY, {"delay_seconds": delay}
@@ -119,5 +120,5 @@ class SimulatedEndpoint:
                 move, fields = DeliveryTransition.ACK, {}
         record = attempt_record(claimed, move, decision.outcome_class, status_code=result.status_code, **fields)
         return record._replace(
-            error_class=result.error_class, endpoint_feedback=decision.endpoint_feedback, is_free=claimed.is_free
+            error_class=result.error_class, endpoint_feedback=decision.endpoint_feedback, is_free=is_free
         )

@@ -14,6 +14,7 @@ from relay.domain.delivery.backoff import (
     PATIENT,
     RetryPolicy,
     delay,
+    free_retry_delay,
     next_retry_delay,
     remaining_delays,
 )
@@ -157,12 +158,11 @@ def test_retry_after_uses_none_of_the_window() -> None:
     assert waits == [3600] * 11 + [None]
 
 
-def test_extra_attempts_follow_the_planned_ones_within_minutes() -> None:
-    waits = [
-        next_retry_delay(PATIENT, failed_attempt=attempt, draw=MIDDLE, extra_attempts=2) for attempt in range(9, 13)
-    ]
+def test_free_retries_follow_the_schedule_and_then_come_within_minutes() -> None:
+    waits = [free_retry_delay(PATIENT, attempt=attempt, draw=MIDDLE, retry_after=0.0) for attempt in (2, 9, 10, 90)]
 
-    assert waits == [86_400, 300, 300, None]
+    assert waits == [300, 86_400, 300, 300]
+    assert free_retry_delay(PATIENT, attempt=90, draw=0.0, retry_after=3600.0) == 3600
 
 
 def test_remaining_delays_count_from_the_next_attempt() -> None:

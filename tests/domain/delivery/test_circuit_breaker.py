@@ -16,7 +16,6 @@ from relay.domain.delivery.circuit_breaker import (
     slots_after_failure,
 )
 from relay.domain.delivery.request import ErrorClass, PhaseTimings, SendResult
-from relay.domain.delivery.throttling import MAX_EXTRA_ATTEMPTS
 from scripts.docs.state_tables import BREAKER_TRANSITIONS
 from tests.support.models.circuit_breaker import Breaker, BreakerObservation, cooldown, grant_probe, may_probe, observe
 
@@ -166,8 +165,6 @@ def test_breaker_follows_transition_table_for_any_sequence(data: bytes) -> None:
 def test_free_attempt_never_exhausts_a_delivery():
     last = {"failed_attempt": DEFAULT.max_attempts, "draw": 0.5}
     assert next_retry_delay(DEFAULT, **last) is None
-    assert next_retry_delay(free_attempt_policy(DEFAULT), **last) == DEFAULT.max_seconds
-    last["failed_attempt"] += MAX_EXTRA_ATTEMPTS
     assert next_retry_delay(free_attempt_policy(DEFAULT), **last) == DEFAULT.max_seconds
 
 

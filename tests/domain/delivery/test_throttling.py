@@ -17,21 +17,21 @@ THROTTLED = SendResult(429)
 
 def count_attempts(results, policy=DEFAULT, *, has_recent_success=True):
     """Return the attempt that makes the delivery a dead letter."""
-    throttled_attempts = 0
+    free_attempts = 0
     for attempt, result in enumerate(results, 1):
         decision = decide(
             result,
             ack=AckMode.RESPONSE,
             retry=policy,
-            generation_attempt=attempt,
+            generation_attempt=attempt - free_attempts,
             draw=0.5,
             now=datetime(2030, 1, 1, tzinfo=UTC),
-            throttled_attempts=throttled_attempts,
+            free_attempts=free_attempts,
             has_recent_success=has_recent_success,
         )
         if not isinstance(decision.verdict, Retry):
             return attempt
-        throttled_attempts += result is not FAILED
+        free_attempts += decision.verdict.is_free
     return None
 
 

@@ -15,7 +15,6 @@ from relay.dispatcher.pipeline.in_flight import InFlightDeliveries, InFlightDeli
 from relay.dispatcher.pipeline.internal_failures import InternalFailures
 from relay.dispatcher.pipeline.pending_outcome import CANCELED
 from relay.dispatcher.pipeline.recorder import Recorder
-from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.delivery.circuit_breaker import FIRST_ATTEMPTS_PER_SECOND, free_attempt_policy, slots_after_failure
 from relay.domain.delivery.concurrency import may_be_occasional
 from relay.domain.delivery.internal_failure import describe_exception, repeats_lost_attempt
@@ -31,7 +30,6 @@ from relay.domain.delivery.outcome import (
     decide_success,
 )
 from relay.domain.delivery.request import ErrorClass, PhaseTimings, SendResult
-from relay.domain.delivery.throttling import extra_attempts
 from relay.domain.delivery.trace_context import TRACE_ENTROPY_BYTES
 from relay.domain.delivery.vendor_retries import VENDOR_MARK
 from relay.domain.endpoints.source_link import OTHER_SOURCE, is_from_namesake, may_receive
@@ -161,7 +159,7 @@ class Executor:
             generation_attempt=claimed.generation_attempt,
             internal_failures=claimed.internal_failures,
             cut_short_tries=claimed.cut_short_tries,
-            throttled_attempts=claimed.throttled_attempts,
+            free_attempts=claimed.free_attempts,
             has_recent_success=claimed.has_recent_success,
             draw=self._runtime.draw(),
             now=_database_time(delivery, now),
@@ -211,8 +209,8 @@ class Executor:
             self._recorder.dead_letter_unsent([delivery.lease], DeadReason.SOURCE_CHANGED, OTHER_SOURCE)
         elif (size := len(claimed.payload)) > self._max_payload_bytes and size > size_limit(claimed.forwarded, 0):
             self.dead_letter(delivery, DeadReason.TOO_LARGE, "the payload is larger than RELAY_MAX_PAYLOAD_BYTES")
-        elif claimed.generation_attempt > delivery.retry.max_attempts and not _may_exceed_limit(
-            claimed, delivery.retry
+        elif claimed.generation_attempt > delivery.retry.max_attempts and not repeats_lost_attempt(
+            delivery.retry, claimed.generation_attempt, claimed.cut_short_tries
         ):
             # The last attempt normally dead-letters the delivery, unless its outcome was lost or the limit was lowered
             # since.
@@ -250,12 +248,6 @@ def _database_time(delivery: InFlightDelivery, monotonic: float) -> datetime:
     Signatures and `Retry-After` dates then stay correct even if this machine's clock is wrong.
     """
     return delivery.claimed.claimed_at + timedelta(seconds=monotonic - delivery.claimed_at)
-
-
-def _may_exceed_limit(claimed: ClaimedDelivery, retry: RetryPolicy) -> bool:
-    """Return whether an attempt beyond `max_attempts` makes up for a 429 or for a lost result."""
-    attempt = claimed.generation_attempt - extra_attempts(retry, claimed.throttled_attempts)
-    return attempt <= retry.max_attempts or repeats_lost_attempt(retry, attempt, claimed.cut_short_tries)
 
 
 def _is_from_source(claimed: ClaimedDelivery, endpoint: CachedEndpoint) -> bool:

@@ -113,7 +113,7 @@ def build_outcome(
         endpoint.prepared.display_url,
         decision.endpoint_feedback,
         response_headers.to_text(result.header_lines) if result.header_lines else None,
-        claimed.is_free,
+        claimed.is_free or (isinstance(decision.verdict, Retry) and decision.verdict.is_free),
     )
     age_at_claim = (claimed.claimed_at - (claimed.scheduled_for or claimed.received_at)).total_seconds()
     return PendingOutcome(

@@ -45,7 +45,7 @@ class AttemptRecord(NamedTuple):
     endpoint_feedback: EndpointFeedback | None = None
     # See `relay.domain.delivery.response_headers`.
     response_headers: str | None = None
-    # See `ClaimedDelivery.is_free`.
+    # The attempt does not count toward the retry policy. See `ClaimedDelivery.is_free` and `Retry.is_free`.
     is_free: bool = False
 
 

@@ -103,21 +103,25 @@ def delay(policy: RetryPolicy, failed_attempt: int, draw: float) -> float:
 
 
 def next_retry_delay(
-    policy: RetryPolicy, *, failed_attempt: int, draw: float, retry_after: float = 0.0, extra_attempts: int = 0
+    policy: RetryPolicy, *, failed_attempt: int, draw: float, retry_after: float = 0.0
 ) -> float | None:
     """Return the seconds until the next attempt, or None if the delivery has run out of attempts.
 
-    - `retry_after`: the delay that the endpoint requested. The caller must cap it.
-    - `extra_attempts`: the number of attempts to allow after the planned ones.
+    `retry_after` is the delay that the endpoint requested. The caller must cap it.
     """
     planned_attempts, _ = planned_retries(policy)
-    if failed_attempt >= planned_attempts + extra_attempts:
-        return None
-    seconds = delay(policy, failed_attempt, draw)
     if failed_attempt >= planned_attempts:
-        seconds = min(seconds, MAX_EXTRA_DELAY_SECONDS * _jitter_factor(policy, draw))
-    # Jitter only lengthens the wait for `Retry-After`.
-    return max(seconds, retry_after * (1 + policy.jitter * draw))
+        return None
+    return _at_least_retry_after(delay(policy, failed_attempt, draw), policy, draw, retry_after)
+
+
+def free_retry_delay(policy: RetryPolicy, *, attempt: int, draw: float, retry_after: float) -> float:
+    """Return the seconds to wait after an attempt that does not count. `attempt` includes earlier such attempts."""
+    planned_attempts, _ = planned_retries(policy)
+    seconds = _base_delay(policy, attempt)
+    if attempt >= planned_attempts:
+        seconds = min(seconds, MAX_EXTRA_DELAY_SECONDS)
+    return _at_least_retry_after(seconds * _jitter_factor(policy, draw), policy, draw, retry_after)
 
 
 @lru_cache(maxsize=256)
@@ -142,6 +146,11 @@ def exponential_delay(seconds: float, times: int, maximum: float) -> float:
     """Return `seconds * 2**times`, capped at `maximum`, without overflowing."""
     product: float = seconds * 2.0 ** min(times, _MAX_DOUBLINGS)
     return min(product, maximum)
+
+
+def _at_least_retry_after(seconds: float, policy: RetryPolicy, draw: float, retry_after: float) -> float:
+    # Jitter only lengthens the wait for `Retry-After`.
+    return max(seconds, retry_after * (1 + policy.jitter * draw))
 
 
 def _jitter_factor(policy: RetryPolicy, draw: float) -> float:

@@ -2,8 +2,7 @@
 
 The state lives in the database, where SQL statements implement the logic. Times are seconds on the database's clock.
 
-- Waiting uses no attempts, and none of the retry window. Every request counts toward its retry policy, except a
-  probe that a user asked for.
+- Waiting uses no attempts. A request behind an open breaker counts toward its retry policy, unless a user asked for it.
 - An open breaker holds every delivery, or only retries, as the endpoint's `breaker_holds` says.
 - After a cooldown, one trial request (the probe) is allowed. If its outcome is not recorded in time, another is
   allowed. A user's action can probe early.
@@ -19,7 +18,6 @@ from enum import StrEnum
 from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.delivery.internal_failure import MAX_LOST_RESULTS
 from relay.domain.delivery.request import ErrorClass, SendResult
-from relay.domain.delivery.throttling import MAX_EXTRA_ATTEMPTS
 
 MAX_REDUCED_CONCURRENCY = 32
 
@@ -64,8 +62,7 @@ class BreakerPolicy:
 
 def free_attempt_policy(retry: RetryPolicy) -> RetryPolicy:
     """Return the retry policy for a probe that a user asked for, whose failure exhausts nothing."""
-    max_attempts = retry.max_attempts + MAX_EXTRA_ATTEMPTS + MAX_LOST_RESULTS
-    return replace(retry, max_attempts=max_attempts, window_seconds=math.inf)
+    return replace(retry, max_attempts=retry.max_attempts + MAX_LOST_RESULTS, window_seconds=math.inf)
 
 
 def reduced_concurrency(max_in_flight: int) -> int:

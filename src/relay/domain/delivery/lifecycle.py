@@ -151,8 +151,8 @@ class ClaimedDelivery(NamedTuple):
     source: str = ""
     # The end of the planned wait, if there was one.
     scheduled_for: datetime | None = None
-    # How many attempts since the last re-drive got a 429.
-    throttled_attempts: int = 0
+    # How many attempts since the last re-drive did not count toward the retry policy.
+    free_attempts: int = 0
     # Whether the endpoint has recently accepted an event. It is not checked for a first attempt.
     has_recent_success: bool = False
 

@@ -37,7 +37,8 @@ counts once the headers have arrived, so a 200 followed by a reset is a success.
 the circuit breaker tracks the endpoint and not its proxy. A request that Relay aborted is recorded as an attempt,
 because it may have been sent, but it counts toward a separate limit: see `internal_failure`.
 
-A throttled attempt usually does not use up a retry: see `throttling`.
+A 429 is flow control. While the endpoint accepts other events, a throttled retry is free: it does not count toward the
+retry policy. Relay does not try to tell why an event is throttled, so a delivery has only `MAX_FREE_ATTEMPTS`.
 
 A failure with `spares_endpoint` is retried as usual, but does not count toward the circuit breaker.
 
@@ -55,7 +56,7 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 from enum import StrEnum
 
-from relay.domain.delivery import backoff, internal_failure, retry_after, throttling
+from relay.domain.delivery import backoff, internal_failure, retry_after
 from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.request import ErrorClass, PlatformStatus, SendResult
@@ -63,6 +64,8 @@ from relay.domain.endpoints.config import AckMode, RetryOn
 from relay.domain.open_enum import OpenEnum
 
 RETRY_AFTER_CAP_SECONDS = 3600.0
+
+MAX_FREE_ATTEMPTS = 100
 
 HOLD_CAP_SECONDS = 60.0
 """Maximum time to pause sending to an endpoint after a 429 that has no valid `Retry-After`."""
@@ -174,6 +177,8 @@ class Retry:
 
     delay_seconds: float
     reason: OutcomeReason
+    # The failed attempt does not count toward the retry policy.
+    is_free: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -350,7 +355,7 @@ def decide(  # noqa: PLR0913 - grouping the arguments would create an object for
     now: datetime,
     internal_failures: int = 0,
     cut_short_tries: int = 0,
-    throttled_attempts: int = 0,
+    free_attempts: int = 0,
     has_recent_success: bool = False,
     rules: StatusRules = DEFAULT_STATUS_RULES,
 ) -> Decision:
@@ -361,7 +366,7 @@ def decide(  # noqa: PLR0913 - grouping the arguments would create an object for
     - `now`: the current time, used only to interpret a date in `Retry-After`.
     - `internal_failures`: the number of consecutive earlier tries that failed inside Relay.
     - `cut_short_tries`: how many of those tries may have reached the endpoint.
-    - `throttled_attempts`: how many of the earlier attempts got a 429.
+    - `free_attempts`: how many of this generation's earlier attempts did not count.
     - `has_recent_success`: whether the endpoint has recently accepted another event.
     """
     if success := decide_success(result, ack, rules):
@@ -378,20 +383,17 @@ def decide(  # noqa: PLR0913 - grouping the arguments would create an object for
     if classification.outcome_class is OutcomeClass.PERMANENT:
         return _permanent_failure(classification)
     requested_delay = retry_after_seconds(result, now)
-    if classification is _THROTTLED:
-        throttled_attempts += 1
-    wait = backoff.next_retry_delay(
-        retry,
-        failed_attempt=generation_attempt,
-        draw=draw,
-        retry_after=requested_delay,
-        extra_attempts=throttling.extra_attempts(retry, throttled_attempts) if has_recent_success else 0,
-    )
-    verdict = (
-        MoveToDeadLetters(DeadReason.EXHAUSTED, classification.reason)
-        if wait is None
-        else Retry(wait, classification.reason)
-    )
+    is_flow_control = classification is _THROTTLED and has_recent_success and retry.max_attempts > 1
+    verdict: Verdict
+    if is_flow_control and free_attempts < MAX_FREE_ATTEMPTS:
+        attempt = generation_attempt + free_attempts
+        seconds = backoff.free_retry_delay(retry, attempt=attempt, draw=draw, retry_after=requested_delay)
+        verdict = Retry(seconds, classification.reason, is_free=True)
+    else:
+        wait = backoff.next_retry_delay(
+            retry, failed_attempt=generation_attempt, draw=draw, retry_after=requested_delay
+        )
+        verdict = _retry_or_exhaust(wait, classification.reason)
     hold_seconds = _hold_seconds(requested_delay, retry) if classification is _THROTTLED else 0.0
     endpoint_feedback = _feedback(classification, hold_seconds=hold_seconds)
     if result.platform_status is PlatformStatus.THROTTLED_GLOBALLY:
@@ -399,6 +401,10 @@ def decide(  # noqa: PLR0913 - grouping the arguments would create an object for
     elif result.spares_endpoint and not classification.responded:
         endpoint_feedback = None
     return Decision(classification.outcome_class, classification.reason, verdict, endpoint_feedback)
+
+
+def _retry_or_exhaust(wait: float | None, reason: OutcomeReason) -> Verdict:
+    return MoveToDeadLetters(DeadReason.EXHAUSTED, reason) if wait is None else Retry(wait, reason)
 
 
 def _interrupted(delay: float | None) -> Decision:

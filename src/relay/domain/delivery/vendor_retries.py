@@ -37,7 +37,7 @@ def vendor_policy(default: RetryPolicy, own: Mapping[str, Any]) -> RetryPolicy:
         default,
         max_attempts=max(default.max_attempts, MAX_ATTEMPTS),
         max_seconds=max_seconds,
-        # The extra delay puts the last attempt after the three days, instead of just before their end.
+        # The extra delay plans the last attempt after the three days, instead of just before their end.
         window_seconds=max(default.window_seconds, MIN_RETRY_SECONDS + max_seconds * (1 + default.jitter)),
     ).with_overrides(own)
     if policy.schedule or "max_attempts" in own:

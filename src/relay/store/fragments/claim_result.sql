@@ -5,7 +5,7 @@
 -- one that queued the delivery, if any. Both are valid on `timeline` and precede `before_xid`.
 select reported.*,
        d.id, d.receipt_id, d.journal_day, d.attempts, d.generation, d.generation_attempts, now() as claimed_at,
-       d.internal_failures, d.cut_short_tries, d.throttled_attempts,
+       d.internal_failures, d.cut_short_tries, d.free_attempts,
        case when d.generation_attempts > 1 then has_recent_success(d.endpoint_id) end as has_recent_success,
        d.scheduled_for, d.owed_by::xid as queued_by, event.*,
        (select case when $quorum::boolean then wal_timeline() else 0 end) as timeline,

@@ -374,6 +374,6 @@ def _claimed(row: asyncpg.Record, event: asyncpg.Record, payload: bytes, token: 
         row.get("is_breaker_open") or False,
         event["source"],
         row.get("scheduled_for"),
-        row.get("throttled_attempts") or 0,
+        row.get("free_attempts") or 0,
         row.get("has_recent_success") or False,
     )

@@ -13,7 +13,7 @@
 -- first, and then alone.
 --
 -- `expired_tokens` and `batch_expiries` replace the generation's attempts if a full disk omits them.
--- A batch's expiry is counted here, because its time lasts until the next lease.
+-- A batch's expiry is counted here, when its delivery is next leased.
 --
 -- The update compares the status as text to force a lookup by id, as in claim_deliveries.
 with due as materialized (

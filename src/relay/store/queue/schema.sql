@@ -11,7 +11,8 @@
 --           a 2xx only ends the lease and sets `received_at`. The status stays `in_flight` until the ack arrives.
 -- Retry     A retryable failure ends the lease, and makes the same row `pending` with a later `due_at`. A permanent
 --           failure, or the last one that the retry policy allows, makes it `dead`: a dead letter. The policy
---           counts attempts, not time. A 429 does not count while the endpoint accepts other events, up to a limit.
+--           counts attempts, not time. A retry that gets a 429 does not count while the endpoint accepts other
+--           events, up to a limit.
 -- Re-drive  A user can resend a delivery that has no lease. The same row becomes `pending` in its next `generation`,
 --           where the retry policy starts over. Relay does this itself when an explicit ack is overdue.
 -- Cancel    A user can cancel only a `pending` delivery. It is then not sent, and has a `canceled_at`. See `status`.
@@ -104,7 +105,7 @@ create table deliveries (
     -- series. At two, the delivery gets an attempt instead of being replaced, so that a busy series is sent too.
     turns_lost smallint,
     bulk_generation integer,  -- The last generation that a bulk resend, replay or recovery started.
-    throttled_attempts integer,  -- The attempts of this generation that got a 429. Each may allow an extra attempt.
+    free_attempts integer,  -- This generation's attempts that did not count: throttled retries, and users' probes.
     check (status <> 'in_flight' or lease_token is not null or received_at is not null),
     check (status = 'in_flight' or lease_token is null),
     check ((status = 'delivered') = (acked_at is not null)),

@@ -35,7 +35,7 @@ RETRY_LABELS = {
     "max_attempts": "Maximum attempts",
     "base_seconds": "First delay",
     "max_seconds": "Longest delay",
-    "window_seconds": "Retry for",
+    "window_seconds": "Retry window",
 }
 
 _CHOICES: Mapping[str, Mapping[str, str]] = {

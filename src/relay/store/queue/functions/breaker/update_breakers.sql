@@ -28,7 +28,7 @@ begin
             if p_policy.is_enabled then
                 s := breaker_after_attempt(s, a, p_policy);
             end if;
-            if a.health_signal = 'success' then
+            if a.health_signal = 'success' and a.breaker_signal = 'responded' then
                 s.last_success_at := now();
             end if;
             if a.breaker_signal = 'responded' and a.hold_seconds is null and a.disable_reason is null then

@@ -27,10 +27,7 @@ begin
             generation_attempts = d.generation_attempts - (a.is_free_retry or c.is_cut_short)::integer,
             generation_started_at = case when not a.is_free_retry or d.generation_attempts > 1
                                          then d.generation_started_at end,
-            -- A throttled attempt holds its endpoint, unless it carries a test event.
-            throttled_attempts = case when a.transition = 'retry' and not a.is_free_retry
-                                           and (a.hold_seconds is not null or a.status_code = 429 or a.error_class = 'throttled')
-                                      then coalesce(d.throttled_attempts, 0) + 1 else d.throttled_attempts end,
+            free_attempts = case when a.is_free_retry then coalesce(d.free_attempts, 0) + 1 else d.free_attempts end,
             internal_failures = case when c.is_cut_short then coalesce(d.internal_failures, 0) + 1 end,
             cut_short_tries = case when c.is_cut_short then coalesce(d.cut_short_tries, 0) + 1 end
         from unnest(p_leased) a
