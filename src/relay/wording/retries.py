@@ -22,12 +22,14 @@ def describe_retries(warning: RetryWarning | None, *, with_flags: bool = False) 
         longest = max(before.usual.seconds, before.of_vendors.seconds)
         if longest:
             return [f"Retries are off: a delivery gets one attempt instead of retries for {_duration(longest)}."]
-    if warning.is_shorter:
+    if after.usual.attempts == 1:
+        sentences = ["Retries are off: no retry fits within the limits."]
+    elif warning.is_shorter:
         sentences = [f"Retries end after {_instead_of(after.usual.seconds, before.usual.seconds)}."]
     else:
         sentences = [f"Retries end after {_duration(after.usual.seconds)}."]
     if warning.unused:
-        goal = "the end of `retry`" if warning.unused == "retry" else f"`{warning.unused}`"
+        goal = "the last attempt that `retry` plans" if warning.unused == "retry" else f"`{warning.unused}`"
         sentences.append(
             f"`{warning.ended_by}` stops them at attempt {after.usual.attempts}, before they reach {goal}."
         )
@@ -49,7 +51,8 @@ def _describe_advice(advice: Advice, *, with_flags: bool) -> str:
         result += f" ({_duration(of_vendors.seconds)} for vendors' events)"
     options = _without_fractions(advice.options)
     settings = " and ".join(f"`{name}` to {json.dumps(value)}" for name, value in options.items())
-    text = f"For {result}, set {settings}."
+    goal = f"If you did not mean that, keep {result}:" if advice.undoes_request else f"For {result},"
+    text = f"{goal} set {settings}."
     return f"{text} In the CLI: {shell_line(flags_for(options))}" if with_flags else text
 
 

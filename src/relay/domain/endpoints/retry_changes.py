@@ -48,6 +48,7 @@ class Advice(NamedTuple):
 
     options: dict[str, Any]
     outlook: Outlook
+    undoes_request: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -80,7 +81,8 @@ def check_retries(
             changed = {name: value for name, value in options.items() if value != getattr(after, name)}
             if after.retry != before.retry:
                 changed = {"retry": advised.retry, **changed}
-            return replace(warning, advice=Advice(changed, rule.outlook(advised)))
+            undoes_request = (advised.retry, advised.max_age_seconds) == (before.retry, before.max_age_seconds)
+            return replace(warning, advice=Advice(changed, rule.outlook(advised), undoes_request))
     return warning
 
 
@@ -141,6 +143,8 @@ class _Rule:
                 seconds = wanted if warning.unused == "window_seconds" else longest
                 yield from self._if_valid(after, _spread_attempts(policy, seconds))
             yield from self._if_valid(after, _fill_window(policy, wanted, longest))
+        if chosen and not chosen & _LIMITS:  # Keep the new delays, and adjust the limits to them.
+            yield from self._if_valid(after, _fill_window(policy, longest, longest))
         # A handler would merge an incomplete `retry` with the numbers that it has now.
         if not (self.only_vendors and before.retry and not is_complete(before.retry)):
             yield replace(after, retry=before.retry, max_age_seconds=before.max_age_seconds)
