@@ -12,6 +12,7 @@ from relay.admin.doctor.findings import Level
 from relay.admin.doctor.sessions import diagnose_connections, diagnose_locks
 from relay.settings import read
 from relay.store.db.database import Database
+from relay.store.db.migrate import migrations
 from tests.admin.doctor.test_checks import run_doctor
 from tests.store.harness import Harness
 from tests.support.messages import numbers
@@ -64,7 +65,8 @@ async def test_no_connected_processes_is_ok(database: Database) -> None:
 
 async def test_blocking_session_is_reported_with_its_table(database: Database, database_dsn: str) -> None:
     holder = await asyncpg.connect(database_dsn, server_settings={"application_name": "psql"})
-    waiter = await asyncpg.connect(database_dsn, server_settings={"application_name": "relay dispatcher claims"})
+    dispatcher = {"application_name": "relay dispatcher claims", "relay.schema": str(migrations()[-1].number)}
+    waiter = await asyncpg.connect(database_dsn, server_settings=dispatcher)
     try:
         async with asyncio.timeout(20):
             await holder.execute("begin; lock table endpoint_state in access exclusive mode")
