@@ -51,13 +51,18 @@ def describe_example(example: Mapping[str, Any]) -> str:
 
 
 def describe_coverage(impact: Mapping[str, Any]) -> str:
-    """Say how much was checked, whether nothing was found, and which settings were not tried."""
-    return " ".join([_describe_sample(impact), *describe_untried(impact)])
+    """Say which settings were not tried, how much was checked, and whether nothing was found."""
+    return " ".join([*describe_untried(impact), _describe_sample(impact)])
 
 
 def describe_untried(impact: Mapping[str, Any]) -> list[str]:
     names = impact["coverage"].get("not_tried")  # A server up to 0.6.0 does not report them.
-    return [f"The preview did not try these settings: {', '.join(names)}."] if names else []
+    if not names:
+        return []
+    text = f"The preview did not try these settings: {', '.join(names)}."
+    if "max_age_seconds" in names:
+        text += " Waiting deliveries that are older than a new maximum age become dead letters at once."
+    return [text]
 
 
 def _describe_sample(impact: Mapping[str, Any]) -> str:

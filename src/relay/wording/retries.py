@@ -77,5 +77,8 @@ def _instead_of(new: float, old: float) -> str:
 
 def _duration(seconds: float, skipped_units: int = 0) -> str:
     unit, size, _ = next(unit for unit in _UNITS[skipped_units:] if seconds >= unit[1] * unit[2])
-    amount = round(seconds / size) if seconds >= 10 else round(seconds, 3)
+    if unit == "day":
+        amount = round(seconds / size * 2) / 2
+    else:
+        amount = round(seconds / size) if seconds >= 10 else round(seconds, 3)
     return f"{amount:,g} {unit}{'' if amount == 1 else 's'}"

@@ -214,7 +214,7 @@ class RetryRule(RequestModel):
         if not self.model_fields_set:
             raise ValueError("Set a preset or at least one value, or use null for the defaults")
         if self.preset is not None and len(self.model_fields_set) > 1:
-            raise ValueError("A preset cannot be combined with other values")
+            raise ValueError("A preset cannot be combined with other values. Set either `preset` or your own numbers")
         if self.base_seconds is not None and self.max_seconds is not None and self.base_seconds > self.max_seconds:
             raise ValueError("base_seconds must not exceed max_seconds")
         return self

@@ -8,6 +8,7 @@ from typing import Any, NamedTuple
 from relay.domain.auth.tenants import TenantConfig, TenantKind
 from relay.domain.endpoints.config import EndpointConfig
 from relay.domain.endpoints.handlers import FIELDS as HANDLER_FIELDS
+from relay.domain.endpoints.retry_changes import FIELDS as RETRY_FIELDS
 from relay.domain.endpoints.selection import is_same, matches
 from relay.services.context import Context
 from relay.services.deps import ServiceDeps
@@ -25,6 +26,7 @@ MAX_COUNTED = 20_000
 _COUPLED = (CUSTOMER_FIELDS, ("ordering", "latest_only"))
 """Options that one command must change together. Otherwise, an endpoint could be unsigned or invalid in between."""
 
+_DESPITE_WARNING = "Only if you want the retries in the warning above for them too, run"
 _OLD_CHANNELS = "the old default for `channels`. Keep publishing to those channels until each customer has moved."
 _BEFORE_PINNING = (
     "Without channels, an endpoint gets every event. Pin it only to the version that it expects, and only once all "
@@ -44,10 +46,13 @@ async def old_default_warnings(ctx: Context, tenant: TenantRow, changed: TenantC
 
     A warning about the new retries comes first, so that the user reads it before the command that spreads them.
     """
-    return warn_of_defaults(ctx, tenant.config, changed) + await _count_endpoints(ctx, tenant, changed)
+    retry_warnings = warn_of_defaults(ctx, tenant.config, changed)
+    return retry_warnings + await _count_endpoints(ctx, tenant, changed, has_retry_warning=bool(retry_warnings))
 
 
-async def _count_endpoints(ctx: Context, tenant: TenantRow, changed: TenantConfig) -> list[str]:
+async def _count_endpoints(
+    ctx: Context, tenant: TenantRow, changed: TenantConfig, *, has_retry_warning: bool
+) -> list[str]:
     if not (tenant.config.kind is changed.kind is TenantKind.ORGANIZATION):
         return []
     changes = list(_changes(ctx.deps, defaults_of(ctx.deps, tenant.config), defaults_of(ctx.deps, changed)))
@@ -58,7 +63,12 @@ async def _count_endpoints(ctx: Context, tenant: TenantRow, changed: TenantConfi
         groups, is_complete = await ctx.deps.store(TenantStore).group_endpoints(tenant.id, options, MAX_COUNTED)
     except StoreUnavailable:  # The change may already be saved, so this must not report a failure.
         return ["Existing endpoints keep the old defaults. Relay could not count them: the database is unavailable."]
-    return [text for each in changes for text in _describe(tenant.id, each, groups, is_complete=is_complete)]
+    warnings: list[str] = []
+    for change in changes:
+        is_doubtful = has_retry_warning and not change.new.keys().isdisjoint(RETRY_FIELDS)
+        lead = _DESPITE_WARNING if is_doubtful else "To apply the new default, run"
+        warnings += _describe(tenant.id, change, groups, lead, is_complete=is_complete)
+    return warnings
 
 
 def _changes(deps: ServiceDeps, before: Mapping[str, Any], after: Mapping[str, Any]) -> Iterator[_Change]:
@@ -79,7 +89,7 @@ def _new_endpoint(deps: ServiceDeps, defaults: Mapping[str, Any]) -> dict[str, A
 
 
 def _describe(
-    organization: str, change: _Change, groups: Sequence[EndpointGroup], *, is_complete: bool
+    organization: str, change: _Change, groups: Sequence[EndpointGroup], lead: str, *, is_complete: bool
 ) -> Iterator[str]:
     """Leave out the endpoints that would not inherit the new value, adding a condition only where one is needed."""
     conditions, names = dict(change.old), ", ".join(f"`{name}`" for name in change.new)
@@ -107,7 +117,7 @@ def _describe(
         command = bulk_command(organization, conditions | ({"transport": transport} if transport else {}), change.new)
         yield (
             f"{'' if is_complete else 'At least '}{_have(count, 'of your customers')} the old default for {names}. "
-            f"{caveats}To apply the new default, run: {command}"
+            f"{caveats}{lead}: {command}"
         )
     if own := sum(each.endpoints for each in found if each.is_own and _inherits(each.transport, change)):
         yield f"{_have(own, 'of the organization itself')} the old default for {names}. Update each one by name."

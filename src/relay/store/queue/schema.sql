@@ -5,8 +5,9 @@
 -- Lease     A dispatcher or pull consumer claims `pending` deliveries whose `due_at` has passed, if their endpoint's
 --           limits allow it. The claim sets `in_flight`, `lease_token` and `lease_until`, and counts the attempt. A
 --           result changes the delivery only while it has that token. After `lease_until`, the reaper takes the token
---           and makes the delivery due at once, and the attempt stays counted. A pull consumer's expired lease is a
---           failed attempt instead. A dispatcher that releases a lease without sending takes the attempt back.
+--           and makes the delivery due at once, and the attempt stays counted, so repeated crashes can exhaust the
+--           policy. A pull consumer's expired lease is a failed attempt instead. A dispatcher that releases a lease
+--           without sending takes the attempt back.
 -- Success   The delivery becomes `delivered`, and counts toward its receipt. If the endpoint acknowledges explicitly,
 --           a 2xx only ends the lease and sets `received_at`. The status stays `in_flight` until the ack arrives.
 -- Retry     A retryable failure ends the lease, and makes the same row `pending` with a later `due_at`. A permanent
@@ -15,7 +16,8 @@
 --           events, up to a limit.
 -- Re-drive  A user can resend a delivery that has no lease. The same row becomes `pending` in its next `generation`,
 --           where the retry policy starts over. Relay does this itself when an explicit ack is overdue.
--- Cancel    A user can cancel only a `pending` delivery. It is then not sent, and has a `canceled_at`. See `status`.
+-- Cancel    A user can cancel only a `pending` delivery. It is then not sent. It is stored as `delivered`, and its
+--           `canceled_at` tells it from a success.
 -- Replace   At a `latest_only` endpoint, the sequencer cancels a delivery in favor of a later event of its `series`,
 --           and sets `replaced_by`. This happens when a `pending` delivery is first in its ordering key, and its
 --           planned wait or the later event's is over. The newest event whose `deliver_at` has passed then replaces
@@ -48,7 +50,7 @@ create table deliveries (
     endpoint_id uuid not null,
     tenant text not null,
     journal_day date not null,  -- The journal partition that holds its event.
-    -- A canceled or replaced delivery is stored as `delivered`, and has an `acked_at`. So is one that a script
+    -- Every `delivered` row has an `acked_at`, even if it was canceled or replaced. That includes one that a script
     -- canceled, which only `script_runs` shows. `delivery_state` derives the state that users see.
     status delivery_status not null default 'pending',
     due_at timestamptz not null,  -- No claim takes it before this time.

@@ -123,7 +123,8 @@ def _select(bulk: BulkUpdate, streams: Streams) -> _Run:
         )
     for name, count in replaced.items():
         streams.warn(
-            f"This replaces the whole `{name}` of {_endpoints(count)}. To keep exceptions, test it in --where."
+            f"This replaces the whole `{name}` of {_endpoints(count)}. "
+            "To skip endpoints with their own value, add a --where condition on it."
         )
     return run
 
@@ -143,6 +144,8 @@ def _warn_of_retries(bulk: BulkUpdate, run: _Run, streams: Streams) -> None:
     for warning, targets in warned.items():
         others = f" and {len(targets) - 1:,} more" if len(targets) > 1 else ""
         streams.warn(f"{targets[0]}{others}: {warning}")
+    if warned and len(run.retries.groups) > 1:
+        streams.note("These endpoints have different retries now. Follow the advice for each group, with --where.")
     if unchecked:
         streams.note(f"Could not check in advance whether this shortens the retries of {_endpoints(unchecked)}.")
 
@@ -170,7 +173,7 @@ def _warn_of_totals(preview: BulkPreview, streams: Streams) -> None:
         streams.note(f"The preview stopped early. {preview.error}")
 
 
-def _describe_pinning(impact: Mapping[str, Any]) -> list[str]:
+def _describe_limitations(impact: Mapping[str, Any]) -> list[str]:
     return [*caveats(impact), *describe_untried(impact)]
 
 
@@ -184,7 +187,7 @@ def _show_dry_run(run: _Run, preview: BulkPreview, streams: Streams) -> None:
         raise CommandFailed(preview.error)
     _warn_of_totals(preview, streams)
     impact, run.failures = preview.impact(), preview.invalid
-    describe = _describe_pinning if predates_channels(impact) else impact_lines
+    describe = _describe_limitations if predates_channels(impact) else impact_lines
     lines = [*(describe(_shortened(impact)) if run.targets else ()), "Nothing was changed."]
     document = {"dry_run": True, **run.document(), "impact": impact, "warnings": run.retry_warnings}
     streams.result(document, "\n".join(map(printable, lines)))
