@@ -21,7 +21,6 @@ begin
                                then greatest(s.failing_since, s.last_failed_at,
                                              case when is_unsent_error(s.last_error) then now() end) end,
         'fails_only_retries', only_retries,
-        'fails_one_event', only_retries,  -- Release 0.5.0 reads this name.
         'misses_events', e.status = 'disabled' and e.when_disabled = 'skip' or exists (select from oldest_backlog(e.id, 1)),
         'blocked_since', case when e.ordering <> 'none' then blocked_since(e.id) end,
         'disabled_at', (select p.disabled_at from disabled_periods p
