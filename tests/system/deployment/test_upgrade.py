@@ -14,9 +14,10 @@ import asyncpg
 import pytest
 
 from relay.store.db.database import Database
-from relay.store.db.migrate import migrate
+from relay.store.db.migrate import migrate, migrations
 from tests.extras.svix.api.harness import Server
 from tests.released.database.vendors import ingest_path, sign
+from tests.store.db.test_fence_hold import migrate_until
 from tests.support.gates import gate
 from tests.support.installation import Installation, add_endpoint, api, eventually, kill
 from tests.support.releases import PREVIOUS, RELEASES, ROOT, THIS_RELEASE, ReleasedCode
@@ -353,15 +354,18 @@ async def test_new_feature_fences_out_a_gateway_behind_a_pooler(old, installatio
         assert old_gateway.stop() == 0
 
 
-async def stop_and_migrate(installation):
-    """Stop the old processes, and return the result of `relay migrate`."""
-
+async def stop_services(installation):
     async def is_disconnected():
         return not await installation.value(HAS_PROCESSES)
 
     for service in installation.services:
         assert service.stop() == 0
     await eventually(is_disconnected, TIMEOUT_SECONDS, "the old sessions end")
+
+
+async def stop_and_migrate(installation):
+    """Stop the old processes, and return the result of `relay migrate`."""
+    await stop_services(installation)
     done = installation.run("migrate", timeout=TIMEOUT_SECONDS)
     assert done.returncode == 0, done.stderr
     return done
@@ -377,7 +381,7 @@ async def test_older_release_must_stop_and_cannot_start_again(installation, rece
     old_services = list(installation.services)
     add_endpoint(old_services[0], receiver.url())
     before, statuses = await installation.fetch(CATALOG), {}
-    for command in ("migrate", "up --single-process"):
+    for command in ("migrate", "up --single-process", "dispatcher"):
         refused = installation.run(*command.split())
         assert (refused.returncode, f"older than {PREVIOUS.version}" in refused.stderr) == (1, True), refused.stderr
     assert await installation.fetch(CATALOG) == before
@@ -414,6 +418,45 @@ async def test_older_release_upgrades_live_through_the_previous_one(installation
         gateway, dispatcher = replacements
     await wait_for_open_receipts(installation)
     assert set(statuses.values()) <= {202, 503}
+    assert {body for body, status in statuses.items() if status == 202} <= set(receiver.bodies())
+
+
+@pytest.mark.slow
+@from_release(RELEASES[-2].version)
+async def test_skipped_release_refuses_to_start_until_the_last_migration(installation, receiver, tmp_path):
+    previous, statuses = ReleasedCode(PREVIOUS, tmp_path / "previous"), {}
+    add_endpoint(installation.services[0], receiver.url())
+    await stop_services(installation)
+    for number in range(PREVIOUS.schema, len(migrations())):
+        await migrate_until(installation.dsn, number)
+        remedy = "run `relay migrate`" if number == PREVIOUS.schema else "upgrade Relay"
+        with previous.running_in(installation):
+            for command in ("gateway", "dispatcher"):
+                refused = installation.run(command)
+                assert (refused.returncode, remedy in refused.stderr) == (1, True), refused.stderr
+
+    assert installation.run("migrate").returncode == 0
+    with previous.running_in(installation):
+        gateway, _ = installation.gateway(), installation.dispatcher()
+    with api(gateway) as client:
+        publish(client, statuses).raise_for_status()
+    await wait_for_open_receipts(installation)
+    assert set(receiver.bodies()) == set(statuses)
+
+
+@pytest.mark.slow
+@from_release(RELEASES[-2].version)
+async def test_previous_release_that_takes_over_an_interrupted_upgrade_is_upgraded_live(
+    installation, receiver, tmp_path
+):
+    add_endpoint(installation.services[0], receiver.url())
+    await stop_services(installation)
+    await migrate_until(installation.dsn, PREVIOUS.schema)
+    with ReleasedCode(PREVIOUS, tmp_path / "previous").running_in(installation):
+        assert installation.run("migrate").returncode == 0
+        gateway, _ = installation.gateway(), installation.dispatcher()
+    statuses = {}
+    await migrate_step_by_step(installation, gateway, statuses)
     assert {body for body, status in statuses.items() if status == 202} <= set(receiver.bodies())
 
 

@@ -29,7 +29,8 @@ async def reject_older_processes(connection: Connection) -> None:
     older = sorted(pid for pid, schema in schemas.items() if schema < PREVIOUS_SCHEMA)
     if older:
         raise NotMigrated(
-            f"a gateway or dispatcher older than {PREVIOUS_RELEASE} is connected (PostgreSQL process {older[0]}), and "
-            f"this version runs only beside {PREVIOUS_RELEASE}. Nothing was changed. Stop all gateways and "
-            f"dispatchers and try again, or upgrade to {PREVIOUS_RELEASE} first to avoid downtime"
+            f"a gateway or dispatcher older than {PREVIOUS_RELEASE} is connected to this database (PostgreSQL process "
+            f"{older[0]}), and this version runs only beside {PREVIOUS_RELEASE}. Nothing was changed. Stop the older "
+            "gateways and dispatchers, including those that use another schema of the database, and run "
+            f"`relay migrate`. To avoid downtime, upgrade them to {PREVIOUS_RELEASE} first"
         )
