@@ -131,7 +131,7 @@ async def test_apply_fails_if_its_key_is_revoked_meanwhile(harness, paused_apply
     assert (applying.result().status, await export(harness)) == (401, before)
 
 
-async def test_apply_repeats_after_an_older_release_edits_its_source(harness, paused_apply):
+async def test_apply_gives_way_to_a_writer_that_holds_the_versions_row(harness, paused_apply):
     async def edit_versions_first():
         async with harness.database.transaction() as connection:
             await connection.execute("set local deadlock_timeout = '1min'")

@@ -205,7 +205,7 @@ async def test_replay_continues_from_the_position_of_an_older_dispatcher(harness
     await start(harness, endpoint)
     if is_listed:
         await steps(harness, page_size=2).take_step()
-        assert await harness.count("replays where reached is null and due_at > now()") == 1
+        assert await harness.count("replays where reached is null and listed is not null") == 1
     await harness.sql("update replays set reached = (select id from receipts order by id offset 9 limit 1)")
 
     await finish(harness)

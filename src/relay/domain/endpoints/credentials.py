@@ -65,7 +65,7 @@ def split_credentials(config: EndpointConfig) -> tuple[EndpointConfig, ReceiverC
 
 
 def restore_credentials(masked: EndpointConfig, credentials: ReceiverCredentials) -> EndpointConfig:
-    """Reverse `split_credentials`. Values that are not masked stay, because an older gateway may have written them."""
+    """Reverse `split_credentials`. Values that are not masked stay, because 0.1.0 may have stored them."""
     url = credentials.url if credentials.url and MASK in masked.url else masked.url
     headers = {
         name: credentials.headers.get(name, MASK) if value == MASK else value for name, value in masked.headers.items()

@@ -155,7 +155,7 @@ def changed_by_customer(
             oauth2=new.oauth2 if "oauth2" in owned else None,
         )
     fields = [*(access.entry(name) for name in _credentials(new) if name in owned), *_unchanged_entries(old, new)]
-    # Version 0.4.0 would give the secret of the named source to any endpoint that is not `public_only`.
+    # `implied_links` can give the secret of the named source to an endpoint that is not `public_only`.
     asks_for_secret = new.metadata.get(SECRET_SOURCE) not in (None, old.metadata.get(SECRET_SOURCE))
     directs_signature = new.sign_as_vendor and any(
         getattr(new, name) != getattr(old, name) for name in PROTECTED_FIELDS

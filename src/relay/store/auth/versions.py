@@ -57,7 +57,7 @@ async def require_unchanged(connection: Connection, seen_version: int, tenants: 
             raise CredentialsChanged
 
     async def lock_and_check() -> None:
-        # Version 0.3.0 can hold the versions row while it waits for a source, so give way before that is a deadlock.
+        # Other writers lock the versions row first. Give way, in case its holder waits for a row of this transaction.
         await set_lock_timeout(connection)
         try:
             await on(connection).execute("lock_versions")

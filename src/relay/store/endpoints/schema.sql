@@ -57,7 +57,7 @@ create table endpoints (
     previous_public_key text,
     adaptive_concurrency boolean not null default false,
     max_in_flight_is_explicit boolean not null default false,  -- If so, changing `adaptive_concurrency` keeps it.
-    other_transport text,  -- A transport that the enum lacks is stored as `other`, and has its name here.
+    other_transport text,  -- A transport that the enum lacks: see rows.py.
     credentials jsonb not null default '{}',  -- A transport's credentials, with `***` in place of each secret.
     transformation_revision integer not null default 0,  -- It outlasts a removed script, so no number is used twice.
     transformation_enabled boolean,  -- Null if the endpoint has no script.

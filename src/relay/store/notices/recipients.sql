@@ -11,7 +11,6 @@ insert into email_holds (tenant, held_at) values ($1, now()) on conflict (tenant
 -- name: record_widespread_failure
 -- parameters: organization, activity, whether to include email addresses
 -- index: tenants_pkey, endpoints_notified
--- Advancing `refilled_at` to now does not affect the rate limit. It stops 0.3.0 from pruning the row as idle.
 insert into email_recipients as r (tenant, address, lease_token, due_at, widespread_since, widespread_until, widespread_peak)
 select t.id, a.address, gen_random_uuid(), now(), now(), now(), $2::text::jsonb
 from tenants t cross join notice_recipients(t) a
@@ -20,8 +19,7 @@ order by a.address
 on conflict (tenant, address) do update
 set widespread_since = coalesce(r.widespread_since, now()), widespread_until = greatest(r.widespread_until, now()),
     widespread_peak = case when r.widespread_peak -> 'failing' > excluded.widespread_peak -> 'failing'
-                           then r.widespread_peak else excluded.widespread_peak end,
-    refilled_at = greatest(r.refilled_at, now());
+                           then r.widespread_peak else excluded.widespread_peak end;
 
 -- name: forget_brief_failures
 -- parameters: minimum duration interval, quiet time interval

@@ -51,7 +51,7 @@ returning p.listed = $last;
 -- name: next_replay_events
 -- parameters: tenant, replay, limit, reached receipt
 -- index: replay_events_pkey, receipts_pkey
--- The type is null if the receipt was pruned, or if a dispatcher of 0.2.0 has examined it since it was listed.
+-- The type is null if the receipt was pruned, or if a dispatcher of 0.2.0 examined it before the upgrade.
 select l.receipt_id,
        (select r.type from receipts r where r.id = l.receipt_id and (l.receipt_id <= $4::uuid) is not true) as type
 from replay_events l where l.tenant = $1 and l.replay_id = $2
@@ -158,11 +158,8 @@ where d.id = any (array(
 -- name: advance_replay
 -- parameters: id, status, reached receipt, newly examined, newly counted, seconds until the next step, newly expired, newly maybe outdated
 -- index: replays_pkey
--- A dispatcher of 0.2.0 ignores the list and continues from `reached`, so it skips nothing but can repeat events.
--- `due_at` keeps it away from a listed replay for as long as newer dispatchers take the steps.
 update replays p
 set status = $2, finished_at = case when $2::text <> 'running' then coalesce(p.finished_at, now()) end, reached = $3,
     examined = p.examined + $4, count = p.count + $5, next_step_at = clock_timestamp() + $6 * interval '1 second',
-    expired = p.expired + $7, maybe_outdated = p.maybe_outdated + $8,
-    due_at = clock_timestamp() + case when p.listed is null then $6 * interval '1 second' else interval '2 minutes' end
+    expired = p.expired + $7, maybe_outdated = p.maybe_outdated + $8
 where p.id = $1;

@@ -4,8 +4,8 @@
 -- its own ingest URL.
 create table sources (
     id uuid primary key,
-    -- Names are unique per tenant, but the index covers this column alone. A name that another tenant already has is
-    -- therefore stored as `name:tenant`. Read it with `source_name`.
+    -- Names are unique per tenant, but the index covers this column alone. Read it with `source_name`: see
+    -- functions/source_names.sql.
     name text not null check (name <> ''),
     tenant text not null references tenants,
     auth text[] not null default '{}' check (auth <@ array['bearer', 'hmac', 'mtls']),
