@@ -3,11 +3,15 @@
 from __future__ import annotations
 
 import shlex
+from collections.abc import Iterator
 from typing import NamedTuple
 
+from relay.domain.endpoints.error_labels import error_label
 from relay.domain.notices.notice import Kind
 from relay.domain.notices.rejections import ProducerError
+from relay.domain.notices.subjects import Backlog
 from relay.domain.notices.summary import OpenProblem
+from relay.wording.limits import describe_bottleneck, describe_limit
 
 
 class Description(NamedTuple):
@@ -44,6 +48,9 @@ _BY_KIND = {
         'An event keeps failing at "{name}"', "Relay is still retrying. Fix the receiver, or cancel it.", _DELIVERIES
     ),
 }
+_RETRYING = _BY_KIND[Kind.ENDPOINT_FAILING]._replace(
+    advice="Fix the receiver. Relay sends the waiting events by itself."
+)
 _BLOCKED = Description(
     'A dead letter blocks later events at "{name}"', "They wait until you resend or discard it.", _DEAD_LETTERS
 )
@@ -75,7 +82,28 @@ def describe_problem(problem: OpenProblem) -> Description:
         )
         for each in _template(problem)
     )
+    advice = " ".join(filter(None, (*_evidence(problem), advice)))
     return Description(title, advice, f"{command} --tenant {problem.tenant}")
+
+
+def describe_error(code: str) -> str:
+    return f"Last error: {error_label(code, default=code)}."
+
+
+def describe_backlog_limit(backlog: Backlog) -> str:
+    """Name what limits a backlog, if that is known. The text may end with a command."""
+    if backlog.measured is not None:
+        return f"{describe_bottleneck(backlog.measured)} `{backlog.measured.command}`."
+    return f"Events wait because {describe_limit(backlog.blocked_by)}." if backlog.blocked_by else ""
+
+
+def _evidence(problem: OpenProblem) -> Iterator[str]:
+    if problem.event_type is not None:
+        yield f"Event type: {problem.event_type}."
+    if problem.last_error is not None:
+        yield describe_error(problem.last_error)
+    if problem.backlog is not None:
+        yield describe_backlog_limit(problem.backlog)
 
 
 def _template(problem: OpenProblem) -> Description:
@@ -83,4 +111,6 @@ def _template(problem: OpenProblem) -> Description:
         return _BY_PRODUCER_ERROR[problem.producer.cause]
     if problem.blocks_events:
         return _BLOCKED
+    if problem.kind is Kind.ENDPOINT_FAILING and not problem.has_dead_letters:
+        return _RETRYING
     return _MISMATCHES if problem.kind is Kind.SOURCE_REJECTING and problem.has_mismatches else _BY_KIND[problem.kind]

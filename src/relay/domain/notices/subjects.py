@@ -11,6 +11,7 @@ from relay.domain.backups import BackupStatus
 from relay.domain.disk import DiskStatus
 from relay.domain.notices.rejections import FailingProducer, KeptMismatches
 from relay.domain.snapshots import OldSnapshot
+from relay.domain.telemetry.maintenance import BacklogLimited
 
 MAX_COUNTED = 100_000
 """A notice's counts stop here."""
@@ -31,11 +32,20 @@ class Affected:
 
 
 @dataclass(frozen=True, slots=True)
+class Failure:
+    """A failed delivery's event type, and the code of its latest error."""
+
+    event_type: str | None = None
+    error: str | None = None
+
+
+@dataclass(frozen=True, slots=True)
 class DeadLetters:
-    """The times of the oldest and the newest of some dead letters."""
+    """The times of the oldest and the newest of some dead letters, and the newest one's failure."""
 
     first_at: datetime
     last_at: datetime
+    failure: Failure | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,14 +56,24 @@ class FailingEvent:
     since: datetime
     last_tried_at: datetime
     grew_at: datetime | None = None
+    failure: Failure | None = None
 
 
 @dataclass(frozen=True, slots=True)
 class Backlog:
-    """Deliveries that wait for their turn. It `is_growing` if more arrive than leave, or if none leave."""
+    """Deliveries that wait for their turn. It `is_growing` if more arrive than leave, or if none leave.
+
+    `blocked_by` is the limit that last blocked the endpoint. A large backlog at one of Relay's limits is `measured`.
+    """
 
     since: datetime
     is_growing: bool
+    blocked_by: str | None = None
+    measured: BacklogLimited | None = None
+
+    @property
+    def limit(self) -> str | None:
+        return self.measured.limit if self.measured else self.blocked_by
 
 
 @dataclass(frozen=True, slots=True)

@@ -10,7 +10,7 @@ from relay.domain import ids
 from relay.domain.notices.notice import Kind
 from relay.domain.notices.problems import open_problems
 from relay.domain.notices.rejections import FailingProducer
-from relay.domain.notices.subjects import WatchedEndpoint, WatchedSource, WatchedTenant
+from relay.domain.notices.subjects import Backlog, Failure, WatchedEndpoint, WatchedSource, WatchedTenant
 
 MAX_PROBLEMS = 100
 
@@ -31,6 +31,10 @@ class OpenProblem:
     blocks_events: bool = False
     has_mismatches: bool = False
     producer: FailingProducer | None = None
+    last_error: str | None = None
+    event_type: str | None = None
+    has_dead_letters: bool = False
+    backlog: Backlog | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,11 +56,29 @@ def summarize(tenants: Iterable[WatchedTenant], now: datetime, *, is_complete: b
     return ProblemSummary(found[:MAX_PROBLEMS], is_complete and len(found) <= MAX_PROBLEMS)
 
 
+def _with_evidence(found: OpenProblem, endpoint: WatchedEndpoint) -> OpenProblem:
+    found = replace(found, has_dead_letters=endpoint.dead_letters is not None)
+    if found.kind is Kind.BACKLOG_GROWING:
+        return replace(found, backlog=endpoint.backlog)
+    failure = failure_of(found.kind, endpoint)
+    return replace(found, last_error=failure.error, event_type=failure.event_type)
+
+
+def failure_of(kind: Kind, endpoint: WatchedEndpoint) -> Failure:
+    """Return the failure that shows an endpoint's problem of this kind."""
+    evidence = {Kind.DEAD_LETTERS: endpoint.dead_letters, Kind.EVENT_FAILING: endpoint.failing_event}.get(kind)
+    if evidence is None:
+        return Failure(error=endpoint.last_error)
+    return evidence.failure or Failure()
+
+
 def _problems_of(tenant: WatchedTenant, now: datetime) -> Iterator[OpenProblem]:
     for finding in open_problems(tenant, now):
         subject, problem = finding.subject, finding.problem
         assert problem is not None, "only findings with a problem are open"
         found = OpenProblem(problem.kind, problem.since, tenant.id, blocks_events=problem.is_blocking)
+        if isinstance(subject, WatchedEndpoint):
+            found = _with_evidence(found, subject)
         if isinstance(subject, WatchedEndpoint | WatchedSource):
             yield replace(
                 found,

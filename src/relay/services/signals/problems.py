@@ -21,6 +21,9 @@ class OpenProblemShown(ResponseModel):
     subject_id: str | None = Field(description="The ID of the endpoint or vendor source.", examples=[EXAMPLE_ENDPOINT])
     blocks_events: bool = Field(description="Whether later events wait behind a dead letter.", examples=[False])
     cause: str | None = Field(description="For a producer, `schema` or `no_channels`.", examples=[None])
+    last_error: str | None = Field(None, description="The code of the latest error.", examples=["http_422"])
+    event_type: str | None = Field(None, description="The type of an affected event.", examples=["invoice.paid"])
+    limit: str | None = Field(None, description="What limits a backlog, such as `rate_limit`.", examples=[None])
     title: str = Field(examples=['The endpoint "ledger" has dead letters'])
     advice: str = Field(examples=["Resend or discard them."])
     command: str = Field(description="A shell command that shows more.", examples=["relay dlq list"])
@@ -35,5 +38,8 @@ class OpenProblemShown(ResponseModel):
             subject_id=problem.subject_id,
             blocks_events=problem.blocks_events,
             cause=problem.producer.cause if problem.producer else None,
+            last_error=problem.last_error,
+            event_type=problem.event_type,
+            limit=problem.backlog.limit if problem.backlog else None,
             **describe_problem(problem)._asdict(),
         )

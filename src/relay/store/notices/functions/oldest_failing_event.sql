@@ -4,7 +4,7 @@
 -- If that many are failing, their number is assumed to grow.
 create or replace function oldest_failing_event(p_endpoint uuid) returns jsonb language plpgsql stable as $$ begin
     return (
-        select jsonb_build_object('receipt_id', d.receipt_id, 'since', d.generation_started_at,
+        select jsonb_build_object('id', d.id, 'receipt_id', d.receipt_id, 'since', d.generation_started_at,
                                   'last_tried_at', coalesce(d.claimed_at, d.generation_started_at),
                                   'grew_at', case when count(*) over () >= 100 then now()
                                                   else max(d.generation_started_at) over () end,

@@ -8,9 +8,17 @@ declare
     is_own boolean := e.tenant = p_viewer.id;
     s endpoint_state;
     only_retries boolean;
+    failing_event jsonb := case when is_own then oldest_failing_event(e.id) end;
+    backlog jsonb := case when p_viewer.kind <> 'customer' then endpoint_backlog(e.id, p_backlog_age, p_window) end;
 begin
     select * into s from state_of(e.id);
     only_retries := fails_only_retries(s);
+    if failing_event is not null then
+        failing_event := failing_event || jsonb_build_object('failure', delivery_failure((failing_event ->> 'id')::uuid));
+    end if;
+    if backlog is not null then
+        backlog := backlog || backlog_limit(e, s, p_window);
+    end if;
     return jsonb_build_object(
         'id', e.id, 'name', e.name, 'tenant', e.tenant, 'url', e.url, 'description', e.description,
         'customer', (select t.name from tenants t where t.id = e.tenant and t.kind = 'customer'),
@@ -26,6 +34,5 @@ begin
         'disabled_at', (select p.disabled_at from disabled_periods p
                         where is_own and p.endpoint_id = e.id and p.enabled_at is null and p.cause <> 'manual'),
         'dead_letters', dead_letter_times(e, p_viewer.id),
-        'failing_event', case when is_own then oldest_failing_event(e.id) end,
-        'backlog', case when p_viewer.kind <> 'customer' then endpoint_backlog(e.id, p_backlog_age, p_window) end);
+        'failing_event', failing_event, 'backlog', backlog);
 end $$;
