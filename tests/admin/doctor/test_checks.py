@@ -24,7 +24,7 @@ from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
 
 from relay.admin.doctor import Finding, Level, findings, machine, receivers, run_checks
-from relay.admin.doctor.backlog import diagnose_backlog
+from relay.admin.doctor.backlog import diagnose_backlog, diagnose_standing
 from relay.admin.doctor.clocks import compare_clocks
 from relay.admin.doctor.database import _version as check_version
 from relay.admin.doctor.findings import with_timeout
@@ -693,7 +693,7 @@ async def test_explicit_egress_policy_reports_each_blocked_endpoint(
 
 async def test_disabled_endpoints_and_open_breakers_are_reported(database: Database) -> None:
     await check_endpoints(database, {"gone": CLOSED_PORT, "mute": CLOSED_PORT})
-    assert await diagnose_backlog(database, DEFAULT_RETENTION) == ()
+    assert await diagnose_standing(database) == ()
     async with database.connection() as connection:
         await connection.execute(
             "update endpoints set status = 'disabled', status_reason = 'it said 410' where name = 'gone'"
@@ -702,7 +702,7 @@ async def test_disabled_endpoints_and_open_breakers_are_reported(database: Datab
             "update endpoint_state s set breaker = 'open', trips = 1, cooldown_until = now() from endpoints e"
             " where e.id = s.endpoint_id and e.name = 'mute'"
         )
-    disabled, breakers = await diagnose_backlog(database, DEFAULT_RETENTION)
+    disabled, breakers = await diagnose_standing(database)
     assert (disabled.check, disabled.level) == ("endpoint gone", Level.WARNING)
     assert re.search("it said 410.*`relay endpoints resume gone`", disabled.text)
     assert (breakers.check, "mute" in breakers.text) == ("breakers", True)

@@ -251,6 +251,7 @@ async def test_counts(site, kind):
 async def test_reports(harness, organization, team, kind):
     await team.subscribe()
     await (await Handler.create(harness)).add(kind)
+    await pass_time(harness, timedelta(minutes=3))
     async with harness.health.reporting() as reporter:
         gauges = await reporter.measure()
     findings = levels(await doctor(httpx.ASGITransport(harness.app), organization.secret))

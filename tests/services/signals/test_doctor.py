@@ -3,15 +3,17 @@
 import asyncio
 import re
 from contextlib import asynccontextmanager
+from datetime import timedelta
 
 import httpx
 import pytest
 
 from relay.admin.doctor import api
-from relay.admin.doctor.failing import diagnose_failing
 from relay.admin.doctor.remote import diagnose_through_api
+from relay.admin.doctor.traffic import diagnose_traffic
 from tests.support.credentials import bearer
 from tests.support.failing import exhaust
+from tests.support.notices import pass_time
 
 
 async def doctor(transport, key, *, tenant=None, endpoint=None, within=60.0):
@@ -49,6 +51,7 @@ async def break_endpoints(harness, organization):
         endpoint = await harness.create(name="shop")
         await harness.post_event("a")
         await exhaust(harness)
+    await pass_time(harness, timedelta(minutes=3))
     return endpoint["id"]
 
 
@@ -78,7 +81,7 @@ async def test_database_and_api_name_the_same_endpoints(harness, organization, t
     key = await harness.credentials.key("operator")
     through_api = text_of(await doctor(transport, key.secret), "failing endpoints")
     assert "ada / shop" in through_api
-    assert through_api == text_of(await diagnose_failing(harness.database), "failing endpoints")
+    assert through_api == text_of(await diagnose_traffic(harness.database), "failing endpoints")
 
 
 async def test_open_breakers_name_tenants_as_failing_endpoints_do(harness, organization, transport):

@@ -17,10 +17,9 @@ from relay.admin.doctor.api import ApiReader, open_api
 from relay.admin.doctor.backlog import diagnose_backlog
 from relay.admin.doctor.backups import diagnose_backups
 from relay.admin.doctor.broker import diagnose_broker, diagnose_shared_stream
-from relay.admin.doctor.customers import diagnose_customers
 from relay.admin.doctor.database import diagnose_database
 from relay.admin.doctor.emails import diagnose_emails
-from relay.admin.doctor.failing import diagnose_failing
+from relay.admin.doctor.entries import without_notes
 from relay.admin.doctor.findings import (
     CHECK_TIMEOUT_SECONDS,
     Finding,
@@ -35,12 +34,12 @@ from relay.admin.doctor.findings import (
 from relay.admin.doctor.gateway import GatewayDiagnosis, diagnose_gateway
 from relay.admin.doctor.limits import diagnose_limits
 from relay.admin.doctor.notices import diagnose_notices
-from relay.admin.doctor.problems import diagnose_problems
 from relay.admin.doctor.receivers import diagnose_receivers
 from relay.admin.doctor.running import RunningSettings, read_running_settings
 from relay.admin.doctor.sessions import diagnose_snapshots
 from relay.admin.doctor.size import diagnose_size
 from relay.admin.doctor.sources import diagnose_flows, diagnose_secret_copies
+from relay.admin.doctor.traffic import diagnose_traffic
 from relay.admin.threads import DaemonThreadExecutor
 from relay.app.installation import find_installation
 from relay.app.wiring.embedded import SERVICE_SETTINGS_ADVICE, NoDatabase, names_a_server
@@ -202,18 +201,14 @@ class _InstallationChecks:
         vault = await asyncio.to_thread(_find_vault, self._shell)
         effective, endpoint = await self._effective_settings(), self._endpoint
         receivers = await diagnose_receivers(database, effective, endpoint, self._has_unknown_settings, vault=vault)
-        limits = await diagnose_limits(database, endpoint)
         if endpoint is not None:
-            return (*receivers, *limits)
+            return without_notes((*receivers, *await diagnose_limits(database, endpoint)))
         size = await diagnose_size(database, retention_windows(effective))
         self._pending_deliveries = 0 if database.disk is None else database.disk.pending_deliveries
         return (
             *await diagnose_shared_stream(effective, database),
-            *await diagnose_customers(database),
-            *await diagnose_failing(database),
             *receivers,
-            *limits,
-            *await diagnose_problems(database),
+            *await diagnose_traffic(database),
             *await diagnose_flows(database),
             *await diagnose_secret_copies(database, vault),
             *await diagnose_emails(database),

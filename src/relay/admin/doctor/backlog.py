@@ -9,7 +9,7 @@ from __future__ import annotations
 import shlex
 from collections.abc import Sequence
 
-from relay.admin.doctor.findings import Finding, Findings, failure, warning
+from relay.admin.doctor.findings import Finding, Findings, Subject, failure, warning
 from relay.app.installation import one_line
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
@@ -22,20 +22,28 @@ MAX_LISTED = 20
 
 MAX_BREAKERS = 5
 
+DEAD_LETTERS = "dead letters"
 
-async def diagnose_backlog(database: Database, windows: RetentionPeriods) -> Findings:
+
+async def diagnose_standing(database: Database) -> Findings:
     inspector = DatabaseInspector(database)
     try:
         disabled = await inspector.disabled(MAX_LISTED + 1)
         breakers = await inspector.open_breakers()
         dead = await inspector.dead_letters()
+    except StoreUnavailable as error:
+        return (failure("standing", one_line(error)),)
+    letters = [dead_letter_finding(str(dead))] if dead else []
+    return (*disabled_findings(disabled), *breaker_findings(breakers), *letters)
+
+
+async def diagnose_backlog(database: Database, windows: RetentionPeriods) -> Findings:
+    try:
         overdue = await Retention(database).overdue(windows)
         jobs = await failing_jobs(database, MAX_LISTED)
     except StoreUnavailable as error:
         return (failure("standing", one_line(error)),)
-    findings = [*disabled_findings(disabled), *breaker_findings(breakers)]
-    if dead:
-        findings.append(dead_letter_finding(str(dead)))
+    findings = []
     if overdue.attempts or overdue.events or overdue.unswept:
         findings.append(_retention_finding(overdue))
     if overdue.payloads:
@@ -52,6 +60,7 @@ def disabled_findings(disabled: Sequence[tuple[str, str, str | None]]) -> Findin
             f"endpoint {name}",
             f"Disabled ({reason or 'no reason was recorded'}). Fix the cause, then run "
             f"`relay endpoints resume {shlex.quote(name)}` in the tenant {tenant}.",
+            Subject(tenant, name),
         )
         for name, tenant, reason in disabled[:MAX_LISTED]
     ]
@@ -68,11 +77,14 @@ def breaker_findings(breakers: Sequence[tuple[str, str, str]]) -> Findings:
     names += ", …" if len(breakers) > MAX_BREAKERS else ""
     name, tenant, _ = breakers[0]
     advice = f"Run `relay endpoints show {shlex.quote(name)} --tenant {tenant}` to see when sending resumes."
-    return (warning("breakers", f"Circuit breakers are open after repeated failures: {names}. {advice}"),)
+    text = f"Circuit breakers are open after repeated failures: {names}. {advice}"
+    return (warning("breakers", text, note=f"Open circuit breakers: {names}"),)
 
 
 def dead_letter_finding(count: str, options: str = "") -> Finding:
-    return warning("dead letters", f"{count} in the dead-letter queue. See `relay dlq list{options}`.")
+    command = f"`relay dlq list{options}`"
+    text = f"{count} in the dead-letter queue. See {command}."
+    return warning(DEAD_LETTERS, text, note=f"Dead letters: {count} ({command})")
 
 
 def _retention_finding(overdue: RetentionBacklog) -> Finding:

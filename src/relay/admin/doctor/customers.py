@@ -6,7 +6,7 @@ from collections.abc import Mapping
 
 from relay.admin.doctor.backlog import MAX_LISTED
 from relay.admin.doctor.failing import describe_error, suspects
-from relay.admin.doctor.findings import Finding, Findings, failure, ok, warning
+from relay.admin.doctor.findings import Finding, Findings, Level, failure, ok, warning
 from relay.app.installation import one_line
 from relay.domain.telemetry.customers import CustomerActivity
 from relay.store.db.database import Database
@@ -37,10 +37,14 @@ def customer_findings(organizations: Mapping[str, CustomerActivity], total: Cust
     return tuple(_finding(*each) for each in (*overall, *affected[:MAX_LISTED]))
 
 
+def is_widespread(findings: Findings) -> bool:
+    return any(finding.check == CHECK and finding.level is Level.FAULT for finding in findings)
+
+
 def _finding(scope: str, activity: CustomerActivity) -> Finding:
     summary = f"In {scope}, {_describe(activity)}."
     if not activity.is_widespread:
-        return warning(CHECK, f"{summary} See `relay endpoints list --tenant '*'`.")
+        return warning(CHECK, f"{summary} See `relay endpoints list --tenant '*'`.", note=summary.removesuffix("."))
     remedy = suggest_remedy(activity.shared_symptom)
     if activity.shared_symptom is not None and (causes := suspects(activity.common_error)):
         remedy = f"{describe_error(activity.common_error)}. The cause may be on your side. Check {causes}"

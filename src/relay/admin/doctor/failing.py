@@ -5,21 +5,16 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Sequence
 
-from relay.admin.doctor.findings import Findings, failure, warning
-from relay.app.installation import one_line
+from relay.admin.doctor.findings import Finding, Findings, Subject, warning
 from relay.domain import ids
 from relay.domain.delivery.request import ErrorClass
 from relay.domain.endpoints.error_labels import error_label
-from relay.store.db.database import Database
-from relay.store.db.errors import StoreUnavailable
-from relay.store.db.inspection import DatabaseInspector, FailingEndpoint
+from relay.store.db.inspection import FailingEndpoint
 
 CHECK = "failing endpoints"
 MAX_CAUSES = 8
 MAX_NAMED = 5
 """The maximum number of endpoints that are named for one cause."""
-
-_MAX_READ = 1_000
 
 _SUSPECTS = {
     (ErrorClass.TLS_CERTIFICATE, ErrorClass.TLS_FAILED): "the dispatchers' RELAY_CA_FILE, CA bundle and clock",
@@ -58,10 +53,14 @@ def next_step(endpoint: FailingEndpoint) -> str:
 
 def failing_findings(endpoints: Sequence[FailingEndpoint], *, is_complete: bool) -> Findings:
     groups = group_by_cause(endpoints)
-    findings = [warning(CHECK, _describe(group, is_complete=is_complete)) for group in groups[:MAX_CAUSES]]
-    if others := sum(map(len, groups[MAX_CAUSES:])):
-        findings.append(warning(CHECK, f"{others:,} more fail for other reasons. See the console's overview."))
+    findings = [_finding(_describe(group, is_complete=is_complete), group) for group in groups[:MAX_CAUSES]]
+    if others := [endpoint for group in groups[MAX_CAUSES:] for endpoint in group]:
+        findings.append(_finding(f"{len(others):,} more fail for other reasons. See the console's overview.", others))
     return tuple(findings)
+
+
+def _finding(text: str, endpoints: Sequence[FailingEndpoint]) -> Finding:
+    return warning(CHECK, text, *(Subject(endpoint.tenant, endpoint.name) for endpoint in endpoints))
 
 
 def _describe(group: Sequence[FailingEndpoint], *, is_complete: bool) -> str:
@@ -69,11 +68,3 @@ def _describe(group: Sequence[FailingEndpoint], *, is_complete: bool) -> str:
     count = f"{len(group):,}{'' if is_complete else '+'} endpoint{'s' if len(group) > 1 or not is_complete else ''}"
     more = ", …" if len(group) > MAX_NAMED else ""
     return f"{describe_error(group[0].last_error)} at {count}: {names}{more}. {next_step(group[0])}"
-
-
-async def diagnose_failing(database: Database) -> Findings:
-    try:
-        found = await DatabaseInspector(database).failing(_MAX_READ + 1)
-    except StoreUnavailable as error:
-        return (failure(CHECK, one_line(error)),)
-    return failing_findings(found[:_MAX_READ], is_complete=len(found) <= _MAX_READ)

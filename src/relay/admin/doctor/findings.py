@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import Coroutine
 from dataclasses import dataclass
 from enum import StrEnum
+from typing import NamedTuple
 
 from relay.process.errors import import_error_message
 
@@ -21,13 +22,27 @@ class Level(StrEnum):
     SKIPPED = "skipped"
 
 
+class Subject(NamedTuple):
+    """An endpoint or a source."""
+
+    tenant: str
+    name: str
+    is_source: bool = False
+
+
 @dataclass(frozen=True, slots=True)
 class Finding:
-    """The result of one check. `text` is a single line that includes the remedy if there is a problem."""
+    """The result of one check. `text` is a single line that includes the remedy if there is a problem.
+
+    Findings about the same `subjects` are printed as one entry. A finding with a `note` is a measurement that is no
+    problem of its own, such as the number of dead letters. It is printed in that short form.
+    """
 
     check: str
     level: Level
     text: str
+    subjects: frozenset[Subject] = frozenset()
+    note: str | None = None
 
 
 Findings = tuple[Finding, ...]
@@ -37,12 +52,12 @@ def ok(check: str, text: str) -> Finding:
     return Finding(check, Level.OK, text)
 
 
-def warning(check: str, text: str) -> Finding:
-    return Finding(check, Level.WARNING, text)
+def warning(check: str, text: str, *subjects: Subject, note: str | None = None) -> Finding:
+    return Finding(check, Level.WARNING, text, frozenset(subjects), note)
 
 
-def failure(check: str, text: str) -> Finding:
-    return Finding(check, Level.FAULT, text)
+def failure(check: str, text: str, *subjects: Subject) -> Finding:
+    return Finding(check, Level.FAULT, text, frozenset(subjects))
 
 
 def skipped(check: str, text: str) -> Finding:

@@ -1,46 +1,81 @@
-"""Warn about the problems that notices report. Other checks group failing endpoints and dead letters."""
+"""Present the open problems, which the overview and notices also show."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import dataclass
+from datetime import datetime
 
+from relay.admin.doctor import failing, limits
 from relay.admin.doctor.api import Json
-from relay.admin.doctor.backlog import MAX_LISTED
-from relay.admin.doctor.findings import Findings, warning
-from relay.app.installation import one_line
+from relay.admin.doctor.backlog import DEAD_LETTERS, MAX_LISTED
+from relay.admin.doctor.findings import Findings, Subject, warning
+from relay.domain import ids
 from relay.domain.notices.notice import Kind
-from relay.domain.notices.summary import is_grouped
-from relay.services.signals.problems import OpenProblemShown
-from relay.store.db.database import Database
-from relay.store.db.errors import StoreUnavailable
-from relay.store.notices.summary import ProblemReader
+from relay.services.signals.problems import has_failed_long_enough
+from relay.store.db.inspection import FailingEndpoint
 
 CHECK = "problems"
 
-_CHECKS = {Kind.SOURCE_REJECTING: "sources", Kind.SOURCE_SILENT: "sources", Kind.PRODUCER_FAILING: "producers"}
+_CHECKS = {
+    Kind.SOURCE_REJECTING: "sources",
+    Kind.SOURCE_SILENT: "sources",
+    Kind.PRODUCER_FAILING: "producers",
+    Kind.ENDPOINT_FAILING: failing.CHECK,
+    Kind.DEAD_LETTERS: DEAD_LETTERS,
+}
 
 
-async def diagnose_problems(database: Database) -> Findings:
-    try:
-        summary = await ProblemReader(database).read(None)
-    except StoreUnavailable as error:
-        return (warning(CHECK, f"Not checked: {one_line(error)}"),)
-    shown = [OpenProblemShown.of(each).model_dump() for each in summary.problems]
-    return _findings(shown, is_complete=summary.is_complete)
+@dataclass(frozen=True, slots=True)
+class ProblemList:
+    """The open problems at one time, in the API's form. `is_widespread` says whether many customers are failing."""
+
+    problems: Sequence[Json]
+    is_complete: bool
+    at: datetime
+    is_widespread: bool
+
+    def select_failing(self, endpoints: Sequence[FailingEndpoint]) -> list[FailingEndpoint]:
+        """Of the endpoints whose last request failed, return those that are a problem.
+
+        The list decides. It lacks customers' failures, and may be cut short, so those are judged by their duration.
+        """
+        listed = {_subject(problem) for problem in self.problems if problem["kind"] == Kind.ENDPOINT_FAILING}
+        selected = []
+        for endpoint in endpoints:
+            is_unknown = endpoint.is_outside_list or not self.is_complete
+            is_serious = self.is_widespread or has_failed_long_enough(endpoint.failing_since, self.at)
+            if Subject(endpoint.tenant, endpoint.name) in listed or (is_unknown and is_serious):
+                selected.append(endpoint)
+        return selected
 
 
-def problem_findings(signals: Sequence[Json]) -> Findings:
-    """Report the problems in the API's signals. Servers before 0.6.0 list none."""
-    problems = [problem for each in signals for problem in each.get("problems", ())]
-    return _findings(problems, is_complete=not any(each.get("problems_incomplete") for each in signals))
-
-
-def _findings(problems: Sequence[Json], *, is_complete: bool) -> Findings:
-    findings = [
-        warning(_CHECKS.get(each["kind"], CHECK), f"{each['title']}. {each['advice']} See `{each['command']}`.")
-        for each in problems
-        if not is_grouped(each["kind"], blocks_events=each["blocks_events"])
-    ]
-    if len(findings) > MAX_LISTED or not is_complete:
+def problem_findings(listed: ProblemList, others: Findings) -> Findings:
+    """Report each problem, without repeating the failures and limits that the `others` describe."""
+    named = {(other.check, subject) for other in others for subject in other.subjects}
+    findings = []
+    for problem in listed.problems:
+        check, subject = _check(problem), _subject(problem)
+        if problem["kind"] in (Kind.ENDPOINT_FAILING, Kind.ENDPOINT_DISABLED) and (check, subject) in named:
+            continue
+        is_explained = problem["kind"] == Kind.BACKLOG_GROWING and (limits.CHECK, subject) in named
+        advice = "" if is_explained else f" {problem['advice']}"
+        text = f"{problem['title']}.{advice} See `{problem['command']}`."
+        findings.append(warning(check, text) if subject is None else warning(check, text, subject))
+    if len(findings) > MAX_LISTED or not listed.is_complete:
         findings[MAX_LISTED:] = [warning(CHECK, "There may be more problems. Fix these, then check again.")]
     return tuple(findings)
+
+
+def _check(problem: Json) -> str:
+    if problem["blocks_events"]:
+        return CHECK
+    if problem["kind"] == Kind.ENDPOINT_DISABLED:
+        return f"endpoint {problem['name']}"
+    return _CHECKS.get(problem["kind"], CHECK)
+
+
+def _subject(problem: Json) -> Subject | None:
+    if problem["subject_id"] is None:
+        return None
+    return Subject(problem["tenant"], problem["name"], is_source=problem["subject_id"].startswith(ids.SOURCE))

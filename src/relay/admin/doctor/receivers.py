@@ -9,7 +9,7 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import replace
 from uuid import UUID
 
-from relay.admin.doctor.findings import Finding, Findings, failure, ok, warning
+from relay.admin.doctor.findings import Finding, Findings, Subject, failure, ok, warning
 from relay.app.dispatcher import send_limits
 from relay.app.installation import one_line
 from relay.app.wiring.egress import egress_policy, platform_settings
@@ -188,7 +188,9 @@ async def _probe_endpoint(
     check = f"endpoint {endpoint.name}"
     if error is None:
         return ok(check, f"{_host_and_port(url)} is reachable (tenant {endpoint.tenant})")
-    return failure(check, f"{_host_and_port(url)}: {error} (tenant {endpoint.tenant})")
+    return failure(
+        check, f"{_host_and_port(url)}: {error} (tenant {endpoint.tenant})", Subject(endpoint.tenant, endpoint.name)
+    )
 
 
 def _host_and_port(url: str) -> str:
@@ -221,4 +223,6 @@ def _queue_finding(endpoint: EndpointAddress, latest: RecentAttempt | None) -> F
         return ok("endpoints", f"{endpoint.name} was not probed. To check a queue or bucket, send it a test event.")
     # An erasure removes the reason.
     cause = mask_error(latest.reason) or latest.error_class
-    return warning(f"endpoint {endpoint.name}", f"The latest attempt failed: {cause} (tenant {endpoint.tenant})")
+    text = f"The latest attempt failed: {cause} (tenant {endpoint.tenant})"
+    note = f"The latest attempt at {endpoint.name} failed: {cause}"
+    return warning(f"endpoint {endpoint.name}", text, Subject(endpoint.tenant, endpoint.name), note=note)

@@ -5,15 +5,17 @@ from __future__ import annotations
 from collections.abc import Coroutine, Iterator, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager
 from dataclasses import replace
+from datetime import datetime
 
 import httpx
 
 from relay.admin.doctor import backlog, customers, failing, notices, sources
 from relay.admin.doctor.api import MAX_TENANTS, ApiFailed, ApiReader, Json
 from relay.admin.doctor.backlog import MAX_LISTED
-from relay.admin.doctor.findings import Finding, Findings, failure, ok, skipped, warning, with_timeout
+from relay.admin.doctor.entries import without_notes
+from relay.admin.doctor.findings import Finding, Findings, Subject, failure, ok, skipped, warning, with_timeout
 from relay.admin.doctor.limits import limit_findings
-from relay.admin.doctor.problems import problem_findings
+from relay.admin.doctor.problems import ProblemList, problem_findings
 from relay.domain import ids
 from relay.domain.telemetry.customers import CustomerActivity
 from relay.store.db.inspection import FailingEndpoint
@@ -57,21 +59,32 @@ async def _run_check(check: Coroutine[None, None, Findings], within: float) -> F
 async def _diagnose_all(api: ApiReader) -> Findings:
     tenants = await api.tenants()
     signals = {each["id"] or "your tenant": await api.signals(each["id"]) for each in tenants.items}
+    about_customers = tuple(_customer_findings(signals))
+    listed = _read_problems([*signals.values()], is_widespread=customers.is_widespread(about_customers))
+    # The requests have their own timeouts, so that a slow list cannot hide an outage that the signals show.
+    endpoints = await _run_check(_diagnose_endpoints(api, signals, listed), _ENDPOINTS_SECONDS)
+    backlogs = tuple(_backlog_findings([*signals.values()]))
+    has_list = all("problems" in shown for shown in signals.values())  # Servers before 0.6.0 have none.
     findings = [
-        *_customer_findings(signals),
-        # These have their own timeouts, so that a slow list cannot hide an outage that the signals show.
-        *await _run_check(_diagnose_endpoints(api, signals), _ENDPOINTS_SECONDS),
+        *about_customers,
+        *endpoints,
+        *(problem_findings(listed, (*endpoints, *backlogs)) if has_list else ()),
         *await _run_check(_diagnose_breakers(api, [*signals.values()]), _BREAKERS_SECONDS),
         *await _run_check(sources.diagnose_flows_through_api(api, tenants.items), _SOURCES_SECONDS),
         *await notices.diagnose_notices_through_api(api, tenants.items),
-        *problem_findings([*signals.values()]),
-        *_backlog_findings([*signals.values()]),
+        *backlogs,
         *_signal_findings(signals),
     ]
     if not tenants.is_complete:
         text = f"The signals of only {MAX_TENANTS} tenants were checked. Set RELAY_TENANT to check another."
         findings.append(warning("tenants", text))
-    return tuple(findings)
+    return tuple(findings) if has_list else without_notes(tuple(findings))
+
+
+def _read_problems(signals: Sequence[Json], *, is_widespread: bool) -> ProblemList:
+    problems = [problem for shown in signals for problem in shown.get("problems", ())]
+    is_complete = not any(shown.get("problems_incomplete", True) for shown in signals)
+    return ProblemList(problems, is_complete, datetime.fromisoformat(signals[-1]["at"]), is_widespread)
 
 
 def _customer_findings(signals: Mapping[str, Json]) -> Iterator[Finding]:
@@ -100,13 +113,17 @@ async def _diagnose_breakers(api: ApiReader, signals: Sequence[Json]) -> Finding
 
 def _backlog_findings(signals: Sequence[Json]) -> Iterator[Finding]:
     limited = [one for each in signals for one in each["limited_backlogs"]]
-    yield from limit_findings([(one["tenant_name"], one["consumer"], one["text"], one["command"]) for one in limited])
+    yield from limit_findings(
+        [(Subject(one["tenant"], one["consumer"]), one["tenant_name"], one["text"], one["command"]) for one in limited]
+    )
     if any(each["depth"]["dead"] for each in signals):
         spans_tenants = len(signals) > 1 or any(map(_is_organization, signals))
         yield backlog.dead_letter_finding(_count(signals, "dead"), " --tenant '*'" if spans_tenants else "")
     pending = f"Pending deliveries: {_count(signals, 'pending')}"
     if blocked := sorted({cause for each in signals for cause in each["closed_lanes"]}):
-        yield warning("backlog", f"{pending}. Some are blocked ({', '.join(blocked)}). See `relay top`.")
+        causes = ", ".join(blocked)
+        text = f"{pending}. Some are blocked ({causes}). See `relay top`."
+        yield warning("backlog", text, note=f"{pending}, some blocked ({causes})")
     elif not limited:
         yield ok("backlog", pending)
 
@@ -118,32 +135,41 @@ def _count(signals: Sequence[Json], status: str) -> str:
 
 
 def _signal_findings(signals: Mapping[str, Json]) -> Findings:
-    problems = []
+    findings = []
     commit = next(iter(signals.values()))["commit_latency"]  # All tenants share it.
     if _is_abnormal(commit) and not wording.is_commit_inconclusive(commit):
         latency = wording.format_seconds(commit["p99_seconds"])
-        problems.append(f"Commits are slow (p99 {latency}). Check the database's disk and load.")
-    for tenant, each in signals.items():
-        if _is_abnormal(oldest := each["oldest_open_receipt"]):
+        findings.append(warning("signals", f"Commits are slow (p99 {latency}). Check the database's disk and load."))
+    for tenant, shown in signals.items():
+        if _is_abnormal(oldest := shown["oldest_open_receipt"]):
+            note = f"An event has waited {wording.format_seconds(oldest['seconds'])}"
             command = f"relay events show {oldest['receipt_id']} --tenant {oldest['tenant']}"
-            problems.append(f"An event has waited {wording.format_seconds(oldest['seconds'])}. See `{command}`.")
-        if _is_abnormal(inflow := each["dead_letter_inflow"]):
+            findings.append(warning("signals", f"{note}. See `{command}`.", note=note))
+        if _is_abnormal(inflow := shown["dead_letter_inflow"]):
             names = [row["consumer"] or wording.NO_ROUTE for row in inflow["data"] if _is_abnormal(row)]
-            listed = ", ".join(names[: failing.MAX_NAMED])
-            problems.append(f"In {tenant}, dead letters are rising: {listed}. See `relay dlq list --since 15m`.")
-    return tuple(warning("signals", each) for each in problems) or (ok("signals", "None is above its threshold"),)
+            note = f"In {tenant}, dead letters are rising: {', '.join(names[: failing.MAX_NAMED])}"
+            findings.append(warning("signals", f"{note}. See `relay dlq list --since 15m`.", note=note))
+    return tuple(findings) or (ok("signals", "None is above its threshold"),)
 
 
 def _is_abnormal(signal: Json) -> bool:
     return signal["verdict"] in ("warn", "page")
 
 
-async def _diagnose_endpoints(api: ApiReader, signals: Mapping[str, Json]) -> Findings:
+async def _diagnose_endpoints(api: ApiReader, signals: Mapping[str, Json], listed: ProblemList) -> Findings:
     listing = await api.endpoints()
     endpoints = [*listing.items]
     if not listing.is_complete:
         endpoints += await _read_blocked(api, [*signals.values()], {each["id"] for each in endpoints})
-    found = [_failing_endpoint(each) for each in endpoints if each["health"] == "failing"]
+    has_customers = any(map(_is_organization, signals.values()))
+    # A single tenant may be known only by its key or uid.
+    has_only_own = len(signals) == 1 and not has_customers
+    unhealthy = [
+        _failing_endpoint(shown, is_outside_list=not (has_only_own or shown["tenant"] in signals))
+        for shown in endpoints
+        if shown["health"] == "failing"
+    ]
+    found = listed.select_failing(unhealthy)
     named = {
         each.tenant
         for group in failing.group_by_cause(found)[: failing.MAX_CAUSES]
@@ -151,7 +177,6 @@ async def _diagnose_endpoints(api: ApiReader, signals: Mapping[str, Json]) -> Fi
     }
     names = {tenant: await api.tenant_name(tenant) for tenant in named}
     found = [replace(each, tenant_name=names.get(each.tenant, each.tenant)) for each in found]
-    has_customers = any(map(_is_organization, signals.values()))
     disabled = [
         (each["name"], each["tenant"], each["state_reason"])
         for each in endpoints
@@ -177,9 +202,10 @@ async def _read_blocked(api: ApiReader, signals: Sequence[Json], known: set[str]
     return [each for each in found if each is not None]
 
 
-def _failing_endpoint(shown: Json) -> FailingEndpoint:
-    endpoint_id = ids.parse(ids.ENDPOINT, shown["id"])
-    return FailingEndpoint(endpoint_id, shown["name"], shown["tenant"], shown["tenant"], shown["last_error"])
+def _failing_endpoint(shown: Json, *, is_outside_list: bool = True) -> FailingEndpoint:
+    endpoint_id, tenant = ids.parse(ids.ENDPOINT, shown["id"]), shown["tenant"]
+    since = datetime.fromisoformat(shown["failing_since"])
+    return FailingEndpoint(endpoint_id, shown["name"], tenant, tenant, shown["last_error"], since, is_outside_list)
 
 
 async def _diagnose_one(api: ApiReader, wanted: str) -> Findings:

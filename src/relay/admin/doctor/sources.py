@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 
 from relay.admin.doctor.api import ApiReader, Json
 from relay.admin.doctor.backlog import MAX_LISTED
-from relay.admin.doctor.findings import Finding, Findings, failure, skipped, warning
+from relay.admin.doctor.findings import Finding, Findings, Subject, failure, skipped, warning
 from relay.app.installation import one_line
 from relay.domain.endpoints.flow import Flow, Subscriber, link_warnings
 from relay.domain.endpoints.operational import OperationalEvents, subscription_warnings
@@ -63,7 +63,8 @@ async def diagnose_flows_through_api(api: ApiReader, tenants: Sequence[Json]) ->
     findings: list[Finding] = []
     for tenant in tenants:
         sources = await api.sources(tenant["id"])
-        findings += (_finding(each["tenant"], text) for each in sources.items for text in each.get("warnings", ()))
+        for source in sources.items:
+            findings += _source_findings(source["tenant"], source["name"], source.get("warnings", ()))
         if not sources.is_complete:
             findings.append(skipped(_CHECK, f"Only {len(sources.items)} sources of one tenant were checked."))
     return _shortened(findings)
@@ -87,15 +88,23 @@ def _possible_warnings(endpoint: Subscriber) -> list[str]:
 
 
 def _flow_findings(tenant: str, flow: Flow, events: OperationalEvents) -> Iterator[Finding]:
-    yield from (_finding(tenant, text) for text in flow.warnings())
+    for name, warnings in flow.warnings_by_source().items():
+        if name in flow.sources:
+            yield from _source_findings(tenant, name, warnings)
+        else:
+            yield from (_finding(tenant, text) for text in warnings)
     for name, endpoint in flow.endpoints.items():
         yield from (_finding(tenant, f"{name}: {text}") for text in subscription_warnings(endpoint, events))
     if flow.sources and not flow.is_complete:
         yield skipped(_CHECK, f"{tenant} has too many sources or endpoints to check that each source is received.")
 
 
-def _finding(tenant: str, text: str) -> Finding:
-    return warning(_CHECK, f"{text} (tenant {tenant})")
+def _source_findings(tenant: str, source: str, warnings: Sequence[str]) -> list[Finding]:
+    return [_finding(tenant, text, Subject(tenant, source, is_source=True)) for text in warnings]
+
+
+def _finding(tenant: str, text: str, *subjects: Subject) -> Finding:
+    return warning(_CHECK, f"{text} (tenant {tenant})", *subjects)
 
 
 def _shortened(findings: Sequence[Finding]) -> Findings:

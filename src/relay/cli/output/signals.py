@@ -52,7 +52,6 @@ class SignalsView:
             yield escaped_text(f"! Signals unavailable: {self.missing}", "yellow")
         else:
             yield from _problems(self.values)
-            yield from _limited_backlogs(self.values.get("limited_backlogs", []))
             if customers := self.values.get("customers"):
                 yield _customers(customers)
             if "customers_unmeasured" in self.values:
@@ -89,17 +88,19 @@ def _parse_signals(response: object) -> SignalsView:
 
 
 def _problems(signals: Json) -> Iterator[RenderableType]:
-    problems = signals.get("problems", [])
-    for each in problems[:MAX_PROBLEMS]:
-        yield escaped_text(f"! {each['title']}", "bold yellow")
+    """List the problems and the limited backlogs. A limit follows its endpoint's problem, as part of that entry."""
+    problems, backlogs = signals.get("problems", []), signals.get("limited_backlogs", [])
+    limits = {backlog["endpoint_id"]: backlog for backlog in backlogs[:MAX_BACKLOGS]}
+    for problem in problems[:MAX_PROBLEMS]:
+        yield escaped_text(f"! {problem['title']}", "bold yellow")
+        if backlog := limits.pop(problem["subject_id"], None):
+            yield escaped_text(f"  {backlog['text']}")
+            yield ShellCommand(backlog["command"])
     if problems[MAX_PROBLEMS:] or "problems_incomplete" in signals:
         yield escaped_text("  Check for more problems: relay doctor")
-
-
-def _limited_backlogs(backlogs: list[Json]) -> Iterator[RenderableType]:
-    for each in backlogs[:MAX_BACKLOGS]:
-        yield escaped_text(f"! {each['tenant_name']} / {each['consumer']}: {each['text']}", "bold yellow")
-        yield ShellCommand(each["command"])
+    for backlog in limits.values():
+        yield escaped_text(f"! {backlog['tenant_name']} / {backlog['consumer']}: {backlog['text']}", "bold yellow")
+        yield ShellCommand(backlog["command"])
     if len(backlogs) > MAX_BACKLOGS:
         yield escaped_text(f"  and {len(backlogs) - MAX_BACKLOGS} more: relay top --json")
 

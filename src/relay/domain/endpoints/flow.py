@@ -214,9 +214,12 @@ class Flow:
             warnings += (f"{each.name}: {text}" for text in (*_former_type(source, each), *debouncing))
         return [*warnings, *self._unreceived(source)]
 
-    def warnings(self) -> list[str]:
+    def warnings_by_source(self) -> dict[str, list[str]]:
         names = {*self.sources, *(each.source for each in self.endpoints.values() if each.source)}
-        return [text for name in sorted(names)[: 2 * MAX_CHECKED] for text in self.source_warnings(name)]
+        return {name: self.source_warnings(name) for name in sorted(names)[: 2 * MAX_CHECKED]}
+
+    def warnings(self) -> list[str]:
+        return [text for warnings in self.warnings_by_source().values() for text in warnings]
 
     def unchecked(self, names: Iterable[str], *, without: str | None = None) -> list[str]:
         """Warn if an incomplete flow shows no endpoint for these sources, other than the endpoint `without`."""

@@ -6,6 +6,7 @@ from datetime import datetime, timedelta
 from typing import Literal
 
 from relay.api_client import PAGE_SIZE
+from relay.domain.notices.notice import Kind
 from relay.extras.mcp.disclosure import QUOTE_LENGTH
 from relay.extras.mcp.reader import Json, Reader
 from relay.extras.mcp.responses import (
@@ -30,7 +31,7 @@ def list_problems(reader: Reader) -> Json:
     signals = reader.get("signals")
     health = reader.get("endpoint-health", limit=PAGE_SIZE)
     groups = reader.get("dead-letters/groups", limit=MAX_ROWS)
-    unhealthy = [each for each in health["data"] if each["state"] != "active" or each.get("health") == "failing"]
+    unhealthy = [endpoint for endpoint in health["data"] if _is_unhealthy(endpoint, signals)]
     waiting = [each for each in health["data"] if each["pending"] and each not in unhealthy]
     waiting.sort(key=lambda each: -each["pending"])
     problems, backlogs = signals.get("problems", []), signals.get("limited_backlogs", [])
@@ -61,6 +62,16 @@ def list_problems(reader: Reader) -> Json:
             else None,
         ),
     }
+
+
+def _is_unhealthy(endpoint: Json, signals: Json) -> bool:
+    """Return whether an endpoint is stopped or listed as failing. Without a complete list, its health decides."""
+    if endpoint["state"] != "active":
+        return True
+    if signals.get("problems_incomplete", True):
+        return bool(endpoint.get("health") == "failing")
+    failing = [problem["subject_id"] for problem in signals["problems"] if problem["kind"] == Kind.ENDPOINT_FAILING]
+    return endpoint["id"] in failing
 
 
 def _problem(reader: Reader, problem: Json) -> Json:

@@ -363,7 +363,7 @@ async def summarize_endpoints(ctx: Context, endpoints: Sequence[str]) -> dict[st
     keys = [ids.parse(ENDPOINT, each) for each in endpoints]
     return {
         write(ENDPOINT, each.id): each
-        for each in await ctx.deps.store(EndpointHealthReader).summaries(ctx.tenant, [], keys)
+        for each in await ctx.deps.store(EndpointHealthReader).summaries(ctx.tenant, keys)
     }
 
 

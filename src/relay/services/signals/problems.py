@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from datetime import datetime, timedelta
+
 from pydantic import Field
 
 from relay.domain.notices.summary import OpenProblem
@@ -9,6 +11,11 @@ from relay.services.fields import EXAMPLE_ENDPOINT, Timestamp
 from relay.services.response_model import ResponseModel
 from relay.web import timestamps
 from relay.wording.problems import describe_problem
+
+
+def has_failed_long_enough(failing_since: datetime, now: datetime) -> bool:
+    """Apply the list's threshold to an endpoint that it does not cover, such as a customer's."""
+    return now - failing_since >= timedelta(minutes=2)
 
 
 class OpenProblemShown(ResponseModel):

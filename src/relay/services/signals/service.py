@@ -360,7 +360,7 @@ async def find_vendor_dead_letters(ctx: Context, limit: int) -> list[str]:
 async def find_troubled_endpoints(
     ctx: Context, problems: Sequence[OpenProblemShown], limit: int
 ) -> list[EndpointSummary]:
-    """Summarize the endpoints that are in `problems`, are failing or blocked, or have new dead letters.
+    """Summarize the endpoints that are in `problems`, or are failing or blocked.
 
     An organization's customers are included. At most `limit` endpoints of each kind are returned.
     """
@@ -373,10 +373,7 @@ async def find_troubled_endpoints(
         ids.parse(ids.ENDPOINT, each.subject_id) for each in problems if each.subject_id and each.kind in GROUPED_KINDS
     ]
     endpoints = [*reported[:limit], *failing[:limit], *disabled[:limit], *limited[:limit]]
-    names = [each.consumer for each in read.inflow if each.consumer and each.letters][:limit]
-    return (
-        await ctx.deps.store(EndpointHealthReader).summaries(ctx.tenant, names, endpoints) if names or endpoints else []
-    )
+    return await ctx.deps.store(EndpointHealthReader).summaries(ctx.tenant, endpoints) if endpoints else []
 
 
 @query()

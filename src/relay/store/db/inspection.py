@@ -58,13 +58,18 @@ class LockHolder:
 
 @dataclass(frozen=True, slots=True)
 class FailingEndpoint:
-    """An endpoint that has had no success since its last failure. A customer's `tenant_name` is its uid, if any."""
+    """An endpoint that has had no success since its last failure. A customer's `tenant_name` is its uid, if any.
+
+    It `is_outside_list` if its tenant's open problems are not read, as for a customer.
+    """
 
     id: UUID
     name: str
     tenant: str
     tenant_name: str
     last_error: str | None
+    failing_since: datetime
+    is_outside_list: bool
 
 
 class DatabaseInspector:

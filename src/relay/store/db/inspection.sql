@@ -80,7 +80,8 @@ order by e.tenant, e.id;
 -- name: endpoints_with_failures
 -- parameters: max
 -- index: endpoint_state_unhealthy, endpoints_pkey, tenants_pkey
-select s.endpoint_id as id, e.name, e.tenant, coalesce(t.uid, t.name) as tenant_name, s.last_error
+select s.endpoint_id as id, e.name, e.tenant, coalesce(t.uid, t.name) as tenant_name, s.last_error, s.failing_since,
+       t.parent is not null as is_outside_list
 from (
     select s0.endpoint_id, s0.last_error, least(s0.first_failed_at, s0.failing_since) as failing_since
     from endpoint_state s0
@@ -88,7 +89,9 @@ from (
 cross join lateral (
     select e0.name, e0.tenant from endpoints e0 where e0.id = s.endpoint_id and e0.removed_at is null offset 0
 ) e
-cross join lateral (select t0.uid, t0.name from tenants t0 where t0.id = e.tenant and t0.removed_at is null offset 0) t
+cross join lateral (
+    select t0.uid, t0.name, t0.parent from tenants t0 where t0.id = e.tenant and t0.removed_at is null offset 0
+) t
 where s.failing_since > '-infinity'
 order by s.failing_since desc, s.endpoint_id desc
 limit $1;

@@ -119,11 +119,9 @@ class EndpointHealthReader:
         """Return the health of the tenant's endpoints in the given order. Recent attempts exclude deferrals."""
         return await self._read(tenant, endpoints, LIST_SAMPLE_SIZE, LIST_SAMPLE_SIZE, with_deferrals=False)
 
-    async def summaries(self, tenant: str, names: Sequence[str], endpoints: Sequence[UUID]) -> list[EndpointSummary]:
-        """Summarize the tenant's endpoints that have these names, and its own or its customers' that have these IDs."""
-        return await self._database.fetch(
-            "endpoint_summaries", tenant, names, endpoints, MAX_COUNTED, into=EndpointSummary
-        )
+    async def summaries(self, tenant: str, endpoints: Sequence[UUID]) -> list[EndpointSummary]:
+        """Summarize those of the endpoints that belong to the tenant or its customers."""
+        return await self._database.fetch("endpoint_summaries", tenant, endpoints, MAX_COUNTED, into=EndpointSummary)
 
     async def blocked_keys(self, tenant: str, endpoint: UUID) -> list[BlockedKey]:
         return await self._database.fetch(

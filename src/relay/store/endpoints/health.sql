@@ -26,28 +26,21 @@ cross join lateral state_of(e.id) s
 cross join lateral count_pending(e.id, $3) p;
 
 -- name: endpoint_summaries
--- parameters: tenant, names text[], endpoints uuid[], max counted
--- index: endpoints_name or endpoints_every_name, endpoints_pkey, tenants_pkey, endpoint_state_pkey, deliveries_pending or deliveries_to_unscheduled, deliveries_dead_endpoint
+-- parameters: tenant, endpoints uuid[], max counted
+-- index: endpoints_pkey, tenants_pkey, endpoint_state_pkey, deliveries_pending or deliveries_to_unscheduled, deliveries_dead_endpoint
 select e.id, e.name, e.description, e.url, e.tenant, t.name as tenant_name, e.status::text as state,
        unhealthy_since(s) as failing_since, s.last_error, s.breaker <> 'closed' as has_open_breaker,
        p.pending, p.scheduled,
        (select count(*) from (
            select from deliveries d
            where d.endpoint_id = e.id and d.status = 'dead' and d.discarded_at is null
-           order by d.endpoint_id, d.dead_at, d.id limit $4
+           order by d.endpoint_id, d.dead_at, d.id limit $3
        ) c) as dead
-from (
-    select unnest($3::uuid[]) as id
-    union
-    select named.id from unnest($2::text[]) as n (name)
-    cross join lateral (
-        select e0.id from endpoints e0 where e0.tenant = $1 and e0.name = n.name and e0.removed_at is null offset 0
-    ) named
-) w
+from (select distinct unnest($2::uuid[]) as id) w
 cross join lateral (select * from endpoints e0 where e0.id = w.id offset 0) e
 cross join lateral (select t0.id, t0.name, t0.parent, t0.removed_at from tenants t0 where t0.id = e.tenant offset 0) t
 cross join lateral state_of(e.id) s
-cross join lateral count_pending(e.id, $4) p
+cross join lateral count_pending(e.id, $3) p
 where e.removed_at is null and t.removed_at is null and $1 in (t.id, t.parent);
 
 -- name: recent_attempts

@@ -7,7 +7,7 @@ from types import SimpleNamespace
 import httpx
 import pytest
 
-from relay.admin.doctor.problems import diagnose_problems
+from relay.admin.doctor.traffic import diagnose_traffic
 from relay.cli.output.signals import follow_signals
 from relay.store.db.errors import StoreUnavailable
 from relay.store.notices.summary import ProblemReader
@@ -48,13 +48,16 @@ async def agreed(relay, browser):
     """Return the kinds of the open problems, after checking that every interface shows the same ones."""
     await relay.activity.finish(60)
     signals = (await relay.get("/v1/signals")).json()
-    problems, local, remote = signals["problems"], await diagnose_problems(relay.database), await remote_doctor(relay)
+    problems, remote = signals["problems"], await remote_doctor(relay)
+    # These problems are not grouped by cause, so each has a finding with its title.
+    findings = await diagnose_traffic(relay.database)
+    local = [found for found in findings if found.note is None and found.check != "failing endpoints"]
     top = " ".join(map(str, next(follow_signals(SimpleNamespace(call=lambda *_: signals))).render()))
     for problem, finding in zip(problems, local, strict=True):
         assert (finding.level, finding in remote) == ("warning", True)
         assert problem["title"] in finding.text
         assert problem["title"] in top
-    shown = set(await alerts(browser)) - {"dispatcher", "failing", "dead", "vendor", "unrouted"}
+    shown = set(await alerts(browser)) - {"dispatcher", "dead"}
     assert shown == {"blocked" if each["blocks_events"] else each["kind"] for each in problems}
     return [each["kind"] for each in problems]
 
@@ -179,7 +182,7 @@ async def test_a_failed_check_is_not_shown_as_healthy(relay, browser, monkeypatc
 
     monkeypatch.setattr(ProblemReader, "read", fail)
     assert await alerts(browser) == ["more"]
-    for findings in (await diagnose_problems(relay.database), await remote_doctor(relay)):
+    for findings in (await diagnose_traffic(relay.database), await remote_doctor(relay)):
         assert levels(findings)["problems"] == "warning"
 
 

@@ -4,21 +4,26 @@ from __future__ import annotations
 
 import re
 from copy import deepcopy
+from datetime import UTC, datetime, timedelta
 from typing import Any
 
 import pytest
 
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
+from relay.domain.notices.notice import Kind
+from relay.domain.notices.summary import OpenProblem, ProblemSummary
 from relay.extras.console.pages.overview.signals import OPEN_END, STATES
 from relay.extras.console.pages.overview.view import MAX_ROWS, overview
+from relay.services.signals.problems import OpenProblemShown
 from relay.services.signals.service import SignalsShown
 from relay.wording.signals import format_count, format_dead_letters, format_seconds
 from tests.extras.console.harness import Browser, ConsoleHarness
 from tests.gateway.api.openapi_document import response_example
 from tests.support.credentials import bearer
-from tests.support.failing import exhaust
+from tests.support.failing import exhaust, fail
 from tests.support.harness_vendor import create_vendor
+from tests.support.notices import pass_time
 from tests.support.organizations import create_organization
 
 SIGNALS: dict[str, Any] = response_example("read_signals")
@@ -53,6 +58,7 @@ def test_outage_comes_first_and_slow_commits_are_only_a_warning():
     assert ("warn", "#commit") not in alert_links(document)
     document["commit_latency"]["p99_seconds"] = 2
     document["oldest_open_receipt"]["tenant"] = "acct_ada"
+    document["depth"]["dead"] = 0
     first, *others = alert_links(document)
     assert (first, others[-1]) == (("bad", "/console/recoveries"), ("warn", "#commit"))
     view = view_of(document)
@@ -103,23 +109,28 @@ def test_no_dispatcher_alert_if_one_runs_or_backlog_is_empty(dispatchers: int, p
     assert ("bad", "/console/settings") not in alert_links(document)
 
 
-def test_oldest_receipt_warning_links_to_receipt() -> None:
+def test_old_receipt_shows_only_in_its_signal() -> None:
     document = signals()
+    before = alert_links(document)
     document["oldest_open_receipt"] |= {"verdict": "warn", "seconds": 480.0}
-    receipt = document["oldest_open_receipt"]["receipt_id"]
-    assert alert_links(document)[-1] == ("warn", f"/console/receipts/{receipt}")
-    assert "8 min" in view_of(document).alerts[-1].title
+    card = view_of(document).oldest
+    assert (card.state, card.value) == (STATES["warn"], "8 min")
+    assert card.url == f"/console/receipts/{document['oldest_open_receipt']['receipt_id']}"
+    assert alert_links(document) == before
 
 
-def test_unrouted_alert_links_to_no_route_filter() -> None:
-    document = signals()
+def test_unrouted_events_are_one_alert_that_links_to_the_no_route_filter() -> None:
+    problem = OpenProblem(Kind.UNROUTED_EVENTS, datetime.now(UTC), "acct_default")
+    document = signals(problems=[OpenProblemShown.of(problem).model_dump()])
     document["dead_letter_inflow"]["data"][0] |= {
         "consumer": None, "letters": 1, "reasons": {"no_route": 1}, "verdict": "page"
     }  # fmt: skip
     unrouted = "/console/dead-letters?reason=no_route"
-    assert (alert_links(document)[0], view_of(document).inflow.url) == (("bad", unrouted), unrouted)
-    document["depth"]["dead"] = 0
-    assert alert_links(document) == []
+    assert (alert_links(document), view_of(document).inflow.url) == ([("bad", unrouted)], unrouted)
+
+
+def test_dead_letters_that_are_no_open_problem_are_a_note() -> None:
+    assert alert_links(signals()) == [("note", "/console/dead-letters")]
 
 
 def test_inflow_shows_the_most_severe_endpoint() -> None:
@@ -256,11 +267,11 @@ async def test_the_page_shows_the_tenants_signals(harness: ConsoleHarness, brows
     assert page.status == 200
     assert ["1"] in [numbers(text) for text in page.texts('href="/console/dead-letters"')]
     assert 'href="/console/dead-letters?consumer=ledger"' in page.markup
-    assert (page.values("data-alert"), len(page.values("data-cause"))) == (["dispatcher", "failing", "dead"], 1)
+    assert (page.values("data-alert"), len(page.values("data-cause"))) == (["dispatcher", "failing"], 1)
     assert any(link.startswith("/console/receipts/") for link in page.values("href"))
 
 
-async def test_first_dead_letter_of_a_vendor_is_an_alert(harness: ConsoleHarness, browser: Browser) -> None:
+async def test_alert_says_that_a_vendor_does_not_resend(harness: ConsoleHarness, browser: Browser) -> None:
     relay, key = harness.relay, (await harness.relay.credentials.key("admin", "ingest")).secret
     relay.default_headers[:] = [bearer(key)]
     await browser.sign_in(key)
@@ -269,8 +280,8 @@ async def test_first_dead_letter_of_a_vendor_is_an_alert(harness: ConsoleHarness
     for send in (relay.post_event, await create_vendor(relay)):
         await send()
         await exhaust(relay)
-        alerts.append((await browser.get("/console/")).values("data-alert")[-1])
-    assert alerts == ["dead", "vendor"]
+        alerts.append("vendor" in "".join((await browser.get("/console/")).texts('data-alert="failing"')))
+    assert alerts == [False, True]
 
 
 async def test_consumer_name_is_escaped(harness: ConsoleHarness, browser: Browser) -> None:
@@ -302,6 +313,7 @@ def rows(page) -> list[str]:
 async def test_endpoint_is_listed_once_by_severity(harness, browser, state, breaker, has_failed, tones):
     endpoint = (await harness.relay.create(description="Billing"))["id"]
     await harness.relay.post_event()
+    await fail(harness.relay)
     await harness.relay.sql("update endpoints set status = $1", state)
     await harness.relay.sql(
         "update endpoint_state set breaker = $1, cooldown_until = now() + interval '1 hour',"
@@ -309,6 +321,7 @@ async def test_endpoint_is_listed_once_by_severity(harness, browser, state, brea
         breaker,
         has_failed,
     )
+    await pass_time(harness.relay, timedelta(minutes=3))
     page = await browser.get("/console/")
     assert re.findall(r'class="state (\w+)"', "".join(rows(page))) == tones
     assert page.text.count("Billing") == len(tones)
@@ -327,6 +340,7 @@ async def test_noisy_customer_gets_one_row_and_hides_no_other(harness, browser):
         "update endpoint_state s set first_failed_at = e.created_at, last_error = 'tls_certificate'"
         " from endpoints e where e.id = s.endpoint_id"
     )
+    await pass_time(harness.relay, timedelta(minutes=3))
     await browser.sign_in(organization.secret)
     page = await browser.get("/console/")
     listed = [re.search(r"tenant=(\w+)", each)[1] for each in rows(page)]
@@ -334,10 +348,34 @@ async def test_noisy_customer_gets_one_row_and_hides_no_other(harness, browser):
     assert page.values("data-cause") == ["tls_certificate"] * 2
 
 
+async def test_one_failed_request_at_a_customer_needs_no_attention(harness, browser):
+    organization = await create_organization(harness.relay)
+    organization.act_in("ada")
+    await harness.relay.create()
+    await harness.relay.post_event()
+    await fail(harness.relay)
+    await browser.sign_in(organization.secret)
+    assert (await browser.get("/console/")).values("data-alert") == ["dispatcher"]
+
+
+async def test_list_that_is_cut_short_hides_no_failing_endpoint(harness, browser, monkeypatch):
+    async def read(*_):
+        return ProblemSummary((), is_complete=False)
+
+    monkeypatch.setattr("relay.store.notices.summary.ProblemReader.read", read)
+    await harness.relay.create()
+    await harness.relay.post_event()
+    await fail(harness.relay)
+    await pass_time(harness.relay, timedelta(minutes=3))
+    page = await browser.get("/console/")
+    assert (page.values("data-alert"), len(rows(page))) == (["dispatcher", "failing", "more"], 1)
+
+
 async def test_long_table_is_cut_and_a_reader_gets_no_recover_button(harness, browser):
     for _ in range(MAX_ROWS + 2):
         await harness.relay.create()
-    await harness.relay.sql("update endpoint_state set first_failed_at = now()")
+    await harness.relay.sql("update endpoint_state set failing_since = now(), last_failed_at = now()")
+    await pass_time(harness.relay, timedelta(minutes=3))
     page = await browser.get("/console/")
     assert (len(rows(page)), len(page.texts('class="all"'))) == (MAX_ROWS, 1)
     assert "/console/recoveries?began=" in page.markup

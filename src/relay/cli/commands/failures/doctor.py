@@ -9,6 +9,7 @@ from collections import Counter, defaultdict
 import click
 
 from relay.admin.doctor import Findings, Level, failure, run_checks
+from relay.admin.doctor.entries import Report, arrange
 from relay.api_client import is_loopback_url, tls_verification
 from relay.cli.input.options import example, json_option, text_option
 from relay.cli.output.streams import Streams
@@ -36,31 +37,43 @@ def command(streams: Streams, endpoint: str | None) -> int:
     findings = _findings(endpoint)
     has_errors = any(finding.level is Level.FAULT for finding in findings)
     if streams.json:
-        checks = [{"check": each.check, "level": each.level, "text": each.text} for each in findings]
+        checks = [
+            {"check": finding.check, "level": finding.level, "text": finding.text, "is_note": finding.note is not None}
+            for finding in findings
+        ]
         streams.document({"ok": not has_errors, "checks": checks})
     else:
-        _show(streams, findings)
+        _show(streams, arrange(findings))
     return FAILED if has_errors else DONE
 
 
-def _show(streams: Streams, findings: Findings) -> None:
-    """Print a summary, then the findings, worst first. Checks that were skipped for the same reason share a line."""
-    show(streams, escaped_text(_summary(findings), "bold"))
-    width = max((len(each.check) for each in findings if each.level is not Level.SKIPPED), default=0)
+def _show(streams: Streams, report: Report) -> None:
+    """Print a summary, the problems, a line of notes, and the rest. Checks skipped for one reason share a line."""
+    by_level = defaultdict(list)
+    for entry in report.entries:
+        by_level[entry[0].level].append(entry)
+    show(streams, escaped_text(_summary(report), "bold"))
+    width = max((len(entry[0].check) for entry in report.entries if entry[0].level is not Level.SKIPPED), default=0)
+
+    def show_row(label: str, style: str, check: str, text: str) -> None:
+        show(streams, escaped_text(f"{label:<9}", style) + escaped_text(check, "bold") + escaped_text(text))
+
+    for level in (Level.FAULT, Level.WARNING, Level.OK):
+        if level is Level.OK and report.notes:
+            show_row("note", "dim", "", " ".join(f"{finding.note}." for finding in report.notes))
+        for first, *others in by_level[level]:
+            show_row(level, _STYLES[level], f"{first.check:<{width}}  ", first.text)
+            for finding in others:
+                show_row("", "", " " * (width + 2), finding.text)
     skipped = defaultdict(list)
-    rows: list[tuple[Level, str, str]] = []
-    for each in sorted(findings, key=lambda each: [*_STYLES].index(each.level)):
-        if each.level is Level.SKIPPED:
-            skipped[each.text].append(each.check)
-        else:
-            rows.append((each.level, f"{each.check:<{width}}  ", each.text))
-    rows += [(Level.SKIPPED, f"{', '.join(checks)}: ", text) for text, checks in skipped.items()]
-    for level, check, text in rows:
-        show(streams, escaped_text(f"{level:<9}", _STYLES[level]) + escaped_text(check, "bold") + escaped_text(text))
+    for (finding,) in by_level[Level.SKIPPED]:
+        skipped[finding.text].append(finding.check)
+    for text, checks in skipped.items():
+        show_row(Level.SKIPPED, _STYLES[Level.SKIPPED], f"{', '.join(checks)}: ", text)
 
 
-def _summary(findings: Findings) -> str:
-    counts = Counter(each.level for each in findings)
+def _summary(report: Report) -> str:
+    counts = Counter(entry[0].level for entry in report.entries)
     levels = [each for each in (Level.FAULT, Level.WARNING) if counts[each]]
     problems = [f"{counts[each]} {each}{'s' * (counts[each] > 1)}" for each in levels]
     return f"Found {' and '.join(problems) or 'no problems'}.{' Some checks were skipped.' * (Level.SKIPPED in counts)}"

@@ -1,11 +1,12 @@
 """Build the overview: what needs action, the backlog and the health signals.
 
-Values are rounded to their displayed precision, so two snapshots that look the same compare equal.
+The open problems decide what is wrong with the traffic. Values are rounded to their displayed precision, so two
+snapshots that look the same compare equal.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from typing import NamedTuple
@@ -21,7 +22,6 @@ from relay.domain.snapshots import OldSnapshot
 from relay.extras.console.links import tenant_url
 from relay.extras.console.pages.overview.signals import (
     DEAD_LETTERS,
-    STATES,
     SignalCard,
     commit_card,
     dead_letters_url,
@@ -29,8 +29,8 @@ from relay.extras.console.pages.overview.signals import (
     oldest_card,
 )
 from relay.extras.ui.wording import FAILING, Status, endpoint_label
-from relay.services.signals.problems import OpenProblemShown
-from relay.services.signals.service import CustomersShown, InflowShown, LimitedBacklogShown, SignalsShown
+from relay.services.signals.problems import OpenProblemShown, has_failed_long_enough
+from relay.services.signals.service import CustomersShown, LimitedBacklogShown, SignalsShown
 from relay.store.endpoints.health import EndpointSummary
 from relay.wording import snapshots
 from relay.wording.backups import backup_title, describe_backups
@@ -70,6 +70,8 @@ class Link(NamedTuple):
     name: str
     url: str
 
+
+_VENDORS_DO_NOT_RESEND = "A vendor will not send its events again, because Relay accepted them."
 
 _PROCESSES = Link("View settings", "/console/settings")
 
@@ -159,23 +161,24 @@ def overview(
 ) -> Overview:
     customers, processes = signals.customers, signals.processes
     rows = _rows(tenant, signals, troubled)
+    failing_customers = customers if customers and customers.failing > _count_brief(tenant, signals, troubled) else None
     commit, oldest = commit_card(signals.commit_latency), oldest_card(signals)
     volume = None if disk is None else _disk_card(disk)
     alerts = [
         *_disk_alerts(volume),
         *_process_alerts(signals),
-        *_failure_alerts(customers, rows),
-        *_problem_alerts(tenant, signals),
-        *_dead_letter_alerts(signals, bool(with_vendor_dead_letters), has_no_customer),
+        *_failure_alerts(failing_customers, rows, has_vendor_letters=bool(with_vendor_dead_letters)),
+        *_problem_alerts(tenant, signals, has_no_customer=has_no_customer),
         *_backup_alerts(backups),
         *_snapshot_alerts(snapshot),
-        *_delay_alerts(signals, commit, oldest, is_explained=any(each.pending for each in rows)),
+        *_commit_alerts(signals, commit),
+        *_dead_letter_notes(signals, rows, has_vendor_letters=bool(with_vendor_dead_letters)),
     ]
     return Overview(
         is_organization=customers is not None,
         alerts=sorted(alerts, key=lambda each: each.tone != "bad"),
         rows=rows[:MAX_ROWS],
-        more=_more(customers, rows),
+        more=_more(failing_customers, rows),
         backlog=_backlog(signals),
         holds=_holds(signals),
         limited=[(_limited_link(tenant, each, troubled), each) for each in signals.limited_backlogs[:MAX_BACKLOGS]],
@@ -192,8 +195,11 @@ def overview(
 
 def _rows(tenant: str, signals: SignalsShown, troubled: Sequence[EndpointSummary]) -> list[Row]:
     """Return a row for each of the tenant's own endpoints, then one for each customer. The most severe come first."""
-    inflows = {each.consumer: each for each in signals.dead_letter_inflow.data if each.letters}
-    rows = [row for each in troubled if (row := _row(tenant, each, inflows))]
+    rows = []
+    for endpoint in troubled:
+        if status := _status(tenant, endpoint, signals):
+            error = _error(tenant, endpoint, signals)
+            rows.append(_row(tenant, endpoint, status, error))
     rows.sort(
         key=lambda row: (row.customer is not None, row.status.tone != "bad", -row.pending - row.dead, row.endpoint)
     )
@@ -203,22 +209,53 @@ def _rows(tenant: str, signals: SignalsShown, troubled: Sequence[EndpointSummary
     return list(first.values())
 
 
-def _row(tenant: str, endpoint: EndpointSummary, inflows: Mapping[str | None, InflowShown]) -> Row | None:
-    """Return None if the endpoint needs no action, for example because it recovered after the signals were read."""
-    customer = None if endpoint.tenant == tenant else endpoint.tenant
-    inflow = None if customer else inflows.get(endpoint.name)
-    error = endpoint.last_error if endpoint.failing_since else None
+def _status(tenant: str, endpoint: EndpointSummary, signals: SignalsShown) -> Status | None:
+    """Return the status of an endpoint's row, or None if it needs none."""
+    problems = [problem for problem in signals.problems if problem.subject_id == _id(endpoint)]
+    kinds = [problem.kind for problem in problems if is_grouped(problem.kind, blocks_events=problem.blocks_events)]
+    if not problems and (endpoint.tenant != tenant or signals.problems_incomplete):
+        kinds = _unlisted_kinds(endpoint, signals)
+    if Kind.ENDPOINT_DISABLED in kinds:
+        return Status("Disabled", "bad")
+    if Kind.ENDPOINT_FAILING in kinds:
+        return FAILING if endpoint.has_open_breaker or endpoint.dead else FAILING._replace(tone="warn")
+    return Status("Has dead letters", "warn") if kinds else None
+
+
+def _unlisted_kinds(endpoint: EndpointSummary, signals: SignalsShown) -> list[str]:
+    """Judge an endpoint that the list cannot speak for, because it is a customer's or the list is cut short."""
     if endpoint.state == DISABLED:
-        status = Status("Disabled", "bad")
-    elif endpoint.failing_since and endpoint.state != PAUSED:
-        # A first failure is retried soon, so it needs no action yet.
-        status = FAILING if endpoint.has_open_breaker or endpoint.dead else FAILING._replace(tone="warn")
-    elif inflow and endpoint.dead:
-        status = Status("Has dead letters", "bad" if inflow.verdict == "page" else "warn")
-    else:
-        return None
-    if inflow and not error:
-        error = max(inflow.reasons, key=inflow.reasons.__getitem__)
+        return [Kind.ENDPOINT_DISABLED]
+    if endpoint.failing_since is None or endpoint.state == PAUSED:
+        return []
+    is_widespread = signals.customers is not None and signals.customers.verdict == "page"
+    has_lasted = has_failed_long_enough(endpoint.failing_since, datetime.fromisoformat(signals.at))
+    return [Kind.ENDPOINT_FAILING] if is_widespread or has_lasted else []
+
+
+def _count_brief(tenant: str, signals: SignalsShown, troubled: Sequence[EndpointSummary]) -> int:
+    """Count the customers that are known to have failed only briefly, or whose problem is another one."""
+    brief, lasting = set(), set()
+    for endpoint in troubled:
+        if _status(tenant, endpoint, signals):
+            lasting.add(endpoint.tenant)
+        elif endpoint.failing_since and endpoint.state != PAUSED:
+            brief.add(endpoint.tenant)
+    return len(brief - lasting - {tenant})
+
+
+def _error(tenant: str, endpoint: EndpointSummary, signals: SignalsShown) -> str | None:
+    """Return the endpoint's last error, or else the most common reason of its new dead letters."""
+    if endpoint.failing_since and endpoint.last_error:
+        return endpoint.last_error
+    for inflow in signals.dead_letter_inflow.data:
+        if inflow.letters and (tenant, inflow.consumer) == (endpoint.tenant, endpoint.name):
+            return max(inflow.reasons, key=inflow.reasons.__getitem__)
+    return None
+
+
+def _row(tenant: str, endpoint: EndpointSummary, status: Status, error: str | None) -> Row:
+    customer = None if endpoint.tenant == tenant else endpoint.tenant
     return Row(
         endpoint=Link(endpoint_label(endpoint), tenant_url(f"{ENDPOINTS}/{_id(endpoint)}", customer)),
         customer=Link(endpoint.tenant_name, tenant_url(ENDPOINTS, customer)) if customer else None,
@@ -269,13 +306,17 @@ def _process_alerts(signals: SignalsShown) -> Iterator[Alert]:
             yield Alert("totals", "warn", f"The customers' totals are {format_seconds(age)} old", _PROCESSES, check)
 
 
-def _failure_alerts(customers: CustomersShown | None, rows: Sequence[Row]) -> Iterator[Alert]:
+def _failure_alerts(
+    customers: CustomersShown | None, rows: Sequence[Row], *, has_vendor_letters: bool
+) -> Iterator[Alert]:
     """Yield the alert that heads the table. A few failing customers are their own problem, so they are a warning."""
     own = [each for each in rows if each.customer is None]
     advice = "Fix the cause, then recover to send what was missed."
+    if has_vendor_letters:
+        advice += f" {_VENDORS_DO_NOT_RESEND}"
     began = min((each.since for each in rows if each.since), default=None)
     recover = Link("Recover", "/console/recoveries" + (f"?{urlencode({'began': began})}" if began else ""))
-    if customers and customers.failing and (customers.verdict == "page" or not own):
+    if customers and (customers.verdict == "page" or not own):
         title = describe_customers(customers.active, customers.failing, None)
         if customers.verdict == "page":
             advice = f"{suggest_remedy(customers.shared_symptom)}, then recover."
@@ -288,38 +329,33 @@ def _failure_alerts(customers: CustomersShown | None, rows: Sequence[Row]) -> It
         yield Alert("failing", tone, f"{number} {'needs' if len(rows) == 1 else 'need'} attention", recover, advice)
 
 
-def _dead_letter_alerts(signals: SignalsShown, are_vendors: bool, has_no_customer: bool) -> Iterator[Alert]:
-    """Yield nothing once the queue is empty, although the inflow still counts what was resent or discarded."""
+def _dead_letter_notes(signals: SignalsShown, rows: Sequence[Row], *, has_vendor_letters: bool) -> Iterator[Alert]:
+    """Mention dead letters that are no open problem, such as old ones or a customer's."""
     dead = signals.depth.dead
-    if not dead:
-        return
-    unrouted = sum(each.letters for each in signals.dead_letter_inflow.data if each.consumer is None)
-    if unrouted:
-        title = f"{_count(unrouted, 'event')} matched no endpoint in the last 15 minutes"
-        advice = "Subscribe an endpoint, then resend."
-        if has_no_customer:
-            advice = "The latest named no customer. If it is for one, publish it again with Relay-Tenant."
-        yield Alert("unrouted", "bad", title, Link("View events", dead_letters_url(None)), advice)
-    if dead > unrouted or are_vendors:
+    has_problem = any(problem.blocks_events or _is_unrouted(problem) for problem in signals.problems)
+    if dead and not has_problem and not any(row.dead for row in rows):
         title = f"{_capped(dead, signals)} dead {'letter is' if dead == 1 else 'letters are'} waiting"
-        advice = "Relay does not retry them until you resend them."
-        if are_vendors:
-            advice = "A vendor will not send its events again, because Relay accepted them."
-        yield Alert("vendor" if are_vendors else "dead", "warn", title, Link("Review", DEAD_LETTERS), advice)
+        advice = _VENDORS_DO_NOT_RESEND if has_vendor_letters else "Relay does not retry them until you resend them."
+        yield Alert("dead", "note", title, Link("Review", DEAD_LETTERS), advice)
 
 
-def _problem_alerts(tenant: str, signals: SignalsShown) -> Iterator[Alert]:
-    """Yield the problems of notices, except those that the table and the count of dead letters show."""
-    problems = [
-        each
-        for each in signals.problems
-        if each.kind != Kind.UNROUTED_EVENTS and not is_grouped(each.kind, blocks_events=each.blocks_events)
-    ]
-    for each in problems[:MAX_PROBLEMS]:
-        link = _problem_link(each)
-        link = link._replace(url=tenant_url(link.url, None if each.tenant == tenant else each.tenant))
-        tone = "bad" if each.blocks_events or each.kind == Kind.PRODUCER_FAILING else "warn"
-        yield Alert("blocked" if each.blocks_events else each.kind, tone, each.title, link, each.advice)
+def _is_unrouted(problem: OpenProblemShown) -> bool:
+    """Return whether the problem is about the dead letters of events that matched no endpoint."""
+    return problem.kind == Kind.UNROUTED_EVENTS and problem.subject_id is None
+
+
+def _problem_alerts(tenant: str, signals: SignalsShown, *, has_no_customer: bool) -> Iterator[Alert]:
+    """Yield the open problems, except those that the table shows."""
+    problems = [each for each in signals.problems if not is_grouped(each.kind, blocks_events=each.blocks_events)]
+    for problem in problems[:MAX_PROBLEMS]:
+        link = _problem_link(problem)
+        link = link._replace(url=tenant_url(link.url, None if problem.tenant == tenant else problem.tenant))
+        is_critical = problem.blocks_events or problem.kind in (Kind.PRODUCER_FAILING, Kind.UNROUTED_EVENTS)
+        advice = problem.advice
+        if has_no_customer and _is_unrouted(problem):
+            advice = "The latest named no customer. If it is for one, publish it again with Relay-Tenant."
+        kind = "blocked" if problem.blocks_events else problem.kind
+        yield Alert(kind, "bad" if is_critical else "warn", problem.title, link, advice)
     if problems[MAX_PROBLEMS:] or signals.problems_incomplete:
         link = Link("View endpoints", ENDPOINTS)
         yield Alert("more", "warn", "This list is incomplete", link, "Run relay doctor to check for more problems.")
@@ -328,7 +364,9 @@ def _problem_alerts(tenant: str, signals: SignalsShown) -> Iterator[Alert]:
 def _problem_link(problem: OpenProblemShown) -> Link:
     if problem.blocks_events:
         return Link("Review", dead_letters_url(problem.name))
-    if problem.kind in (Kind.SOURCE_REJECTING, Kind.SOURCE_SILENT):
+    if _is_unrouted(problem):
+        return Link("View events", dead_letters_url(None))
+    if problem.subject_id is not None and problem.subject_id.startswith(ids.SOURCE):
         return Link("View the source", f"/console/settings/sources/{problem.subject_id}")
     if problem.subject_id is not None:
         return Link("View the endpoint", f"{ENDPOINTS}/{problem.subject_id}")
@@ -337,13 +375,7 @@ def _problem_link(problem: OpenProblemShown) -> Link:
     return Link("View events", "/console/events")
 
 
-def _delay_alerts(
-    signals: SignalsShown, commit: SignalCard, oldest: SignalCard, *, is_explained: bool
-) -> Iterator[Alert]:
-    """An old event is no news if the table already shows an endpoint with a backlog."""
-    if oldest.url and oldest.state in (STATES["warn"], STATES["page"]) and not is_explained:
-        title = f"An event has been pending for {oldest.value}"
-        yield Alert("oldest", oldest.state.tone, title, Link("View the event", oldest.url))
+def _commit_alerts(signals: SignalsShown, commit: SignalCard) -> Iterator[Alert]:
     if commit.state.tone == "warn" and (signals.commit_latency.p99_seconds or 0) >= SLOW_COMMIT_SECONDS:
         advice = f"Senders wait up to {commit.value}. Check the database's load and disk."
         yield Alert("commit", "warn", "Events are stored slowly", Link("View the signal", "#commit"), advice)
