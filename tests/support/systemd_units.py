@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from pathlib import Path
@@ -26,9 +27,8 @@ def unit(name: str) -> Mapping[str, Sequence[str]]:
 
 
 def command(name: str) -> list[str]:
-    """Return the arguments of the unit's `ExecStart` command."""
-    (line,) = unit(name)["ExecStart"]
-    program, *args = line.split()
+    """Return the arguments of the unit's first `ExecStart` command."""
+    program, *args = shlex.split(unit(name)["ExecStart"][0])
     assert program == COMMAND
     return args
 

@@ -87,6 +87,7 @@ def test_a_source_needs_an_endpoint_unless_it_may_send_to_customers():
     for unreceived in (flow(), flow(is_organization=True), flow(source=OWN)):
         assert kinds(unreceived.warnings()) == ["unreceived"]
     assert flow(source=OWN, is_organization=True).warnings() == []
+    assert Flow({"job": Producer("job", "heartbeat", "token")}, {}).warnings() == []
 
 
 def test_a_change_warns_only_about_what_it_disconnects():

@@ -1,6 +1,8 @@
 """`relay sources catch-up`, with a real Relay and a stand-in for GitHub."""
 
+import asyncio
 import json
+import shlex
 import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -111,16 +113,76 @@ def test_organization_and_app(github, source, run, tmp_path, hook, command):
     assert run(command=command).results == ["recovered"]
 
 
-@pytest.mark.requires_tool("systemd-analyze")
+def run_unit(running, github, credentials):
+    """Run the unit's commands under its system call filter as systemd does, and return whether the unit succeeded."""
+    environment = {"RELAY_URL": running.gateway.url, **systemd_units.environment(systemd_units.CATCH_UP, credentials)}
+    for line in systemd_units.unit(systemd_units.CATCH_UP)["ExecStart"]:
+        expanded = line.removeprefix("-").replace(systemd_units.COMMAND, str(RELAY)).replace("%d", str(credentials))
+        args = shlex.split(expanded.replace("$ARGUMENTS", f"code --repo acme/shop --api-url {github.api_url}"))
+        command = [*filtered(systemd_units.CATCH_UP), *args]
+        done = subprocess.run(command, env=environment, timeout=DEADLINE, capture_output=True, text=True, check=False)
+        assert TOKEN not in done.stdout + done.stderr
+        assert "/in/" not in done.stdout + done.stderr
+        if done.returncode != 0 and not line.startswith("-"):
+            return False
+    return True
+
+
 @pytest.mark.usefixtures("run")
-def test_command_of_the_systemd_unit_runs_under_its_filter(running, github, tmp_path):
+@pytest.mark.requires_tool("systemd-analyze", "curl")
+def test_unit_without_a_heartbeat_file_still_catches_up(running, github, tmp_path):
     (tmp_path / "github").write_text(TOKEN)
-    line = " ".join(systemd_units.command(systemd_units.CATCH_UP))
+    (default,) = systemd_units.unit(systemd_units.CATCH_UP)["SetCredential"]
+    name, _, content = default.partition(":")
+    (tmp_path / name).write_text(content)
     guid = github.record(0)
-    args = line.replace("$ARGUMENTS", f"code --repo acme/shop --api-url {github.api_url}").replace("%d", ".").split()
-    environment = {"RELAY_URL": running.gateway.url, **systemd_units.environment(systemd_units.CATCH_UP, tmp_path)}
-    subprocess.run([*filtered(systemd_units.CATCH_UP), RELAY, *args], env=environment, timeout=DEADLINE, check=True)
+    assert run_unit(running, github, tmp_path)
     assert github.redelivered == [guid]
+
+
+@pytest.mark.usefixtures("run")
+@pytest.mark.requires_tool("systemd-analyze", "curl")
+async def test_unit_that_keeps_failing_causes_a_notice(running, client, github, receiver, tmp_path):
+    fields = {"name": "catch-up-shop", "provider": "token", "type_prefix": "heartbeat", "expect_every_seconds": 21_600}
+    created = client.post("/v1/sources", json=fields).raise_for_status().json()
+    assert created["warnings"] == []
+    (tmp_path / "heartbeat").write_text(f"url = {created['ingest_url']}\n")
+    add_endpoint(client, receiver.url(), event_types=["relay.notice"])
+
+    def notices():
+        return [json.loads(body) for body in receiver.bodies()]
+
+    async def run_with(token):
+        (tmp_path / "github").write_text(token)
+        return await asyncio.to_thread(run_unit, running, github, tmp_path)
+
+    async def has_heartbeat():
+        return client.get(f"/v1/sources/{created['id']}").json()["last_event"]
+
+    async def hear(count):
+        async def has_arrived():
+            return len(notices()) >= count
+
+        await eventually(has_arrived, DEADLINE, "the notice arrives")
+        return [notice["kind"] for notice in notices()]
+
+    assert await run_with(TOKEN)
+    assert (await eventually(has_heartbeat, DEADLINE, "the heartbeat is recorded"))["type"] == "heartbeat.catch_up"
+    assert not await run_with("expired")
+    assert client.get("/v1/signals").json()["problems"] == []
+
+    await running.installation.fetch(
+        "update sources set last_event = jsonb_set(last_event, '{at}', to_jsonb(now() - interval '6 hours'))"
+        " where source_name(name) = 'catch-up-shop'"
+    )
+    assert not await run_with("expired")
+    assert await hear(1) == ["source_silent"]
+    assert "catch-up-shop" in notices()[0]["text"].splitlines()[0]
+    assert created["ingest_url"].rpartition("/")[2] not in str(notices())
+
+    assert await run_with(TOKEN)
+    assert await hear(2) == ["source_silent", "source_resumed"]
+    assert len(client.get("/v1/receipts?source=catch-up-shop").json()["data"]) == 1
 
 
 def test_dry_run_pages_only_through_the_period(github, run, receiver):

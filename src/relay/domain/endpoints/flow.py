@@ -22,6 +22,9 @@ from relay.domain.vendors.providers import PROVIDERS
 MAX_CHECKED = 500
 """How many of a tenant's sources, and of its endpoints, are checked against each other."""
 
+HEARTBEAT_PREFIX = "heartbeat"
+"""A source with this type prefix only shows that a job still runs, so it needs no endpoint."""
+
 _MAX_PATTERNS = 5_000
 _MAX_FLOW_STEPS = 10 * MAX_STEPS
 _MAX_GENERAL = 5
@@ -265,7 +268,7 @@ class Flow:
         return any(each.receives(source, self._solver) for each in self.endpoints.values())
 
     def _unreceived(self, source: Producer) -> Iterator[str]:
-        if not self._is_received(source):
+        if source.type_prefix != HEARTBEAT_PREFIX and not self._is_received(source):
             has_own = any(each.source == source.name for each in self.endpoints.values())
             remedy = "Check its endpoints' types, filters and states." if has_own else "Give an endpoint this source."
             yield f'No endpoint receives the events of "{source.name}". {remedy}'
