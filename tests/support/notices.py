@@ -21,7 +21,7 @@ _TIMES = {
 }
 _DOCUMENTS = {
     "email_recipients": "memory reported reported_dead_letters",
-    "sources": "last_event last_duplicate last_rejection rejected",
+    "sources": "last_event last_duplicate last_rejection rejected seen_types",
 }
 _SHIFT = r"""
 create or replace function pg_temp.shifted(document jsonb, by interval) returns jsonb language plpgsql as $$ begin

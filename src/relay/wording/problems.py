@@ -22,9 +22,12 @@ class Description(NamedTuple):
     command: str
 
 
-SECOND_SECRET = (
-    "If other requests pass, keep the secret, and add a source for the second one. "  # noqa: S105 - advice
-    "For Stripe Connect, save both secrets in one source, joined by a comma."
+_SECOND_SECRET = "If other requests pass, keep the secret, and add a source for the second one."  # noqa: S105 - advice
+_STRIPE_CONNECT = "For Stripe Connect, save both secrets in one source, joined by a comma."
+
+LOST_HANDLER = (
+    "A handler was deleted, or its event types are mistyped. Subscribe an endpoint, then resend the missed events. "
+    "If nothing needs them, stop them at the vendor."
 )
 
 _ENDPOINT, _SOURCE = "relay endpoints show {id}", "relay sources show {id}"
@@ -56,9 +59,10 @@ _BLOCKED = Description(
 )
 _MISMATCHES = Description(
     'The source "{name}" rejected requests',
-    f"A secret is probably wrong or missing. Fix it, then retry them before they expire. {SECOND_SECRET}",
+    "A secret is probably wrong or missing. Fix it, then retry them before they expire. {second_secret}",
     "relay sources rejections {id}",
 )
+_NO_HANDLER = Description('Events from "{name}" reach no handler', LOST_HANDLER, _SOURCE)
 _BY_PRODUCER_ERROR = {
     ProducerError.SCHEMA: Description(
         'Events from "{name}" fail their schema',
@@ -78,12 +82,20 @@ def describe_problem(problem: OpenProblem) -> Description:
     name = problem.name if problem.customer is None else f"{problem.customer} / {problem.name}"
     title, advice, command = (
         each.format(
-            name=name, argument=shlex.quote(problem.name or ""), id=problem.subject_id, producer=problem.producer
+            name=name,
+            argument=shlex.quote(problem.name or ""),
+            id=problem.subject_id,
+            producer=problem.producer,
+            second_secret=second_secret_advice(problem.provider),
         )
         for each in _template(problem)
     )
     advice = " ".join(filter(None, (*_evidence(problem), advice)))
     return Description(title, advice, f"{command} --tenant {problem.tenant}")
+
+
+def second_secret_advice(provider: str | None) -> str:
+    return f"{_SECOND_SECRET} {_STRIPE_CONNECT}" if provider == "stripe" else _SECOND_SECRET
 
 
 def describe_error(code: str) -> str:
@@ -111,6 +123,8 @@ def _template(problem: OpenProblem) -> Description:
         return _BY_PRODUCER_ERROR[problem.producer.cause]
     if problem.blocks_events:
         return _BLOCKED
+    if problem.kind is Kind.UNROUTED_EVENTS and problem.subject_id is not None:
+        return _NO_HANDLER
     if problem.kind is Kind.ENDPOINT_FAILING and not problem.has_dead_letters:
         return _RETRYING
     return _MISMATCHES if problem.kind is Kind.SOURCE_REJECTING and problem.has_mismatches else _BY_KIND[problem.kind]

@@ -2,14 +2,16 @@
 
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
+from itertools import pairwise
 from uuid import UUID
 
 import pytest
 
-from relay.domain.auth.vendor_sources import Rejected
+from relay.domain.auth.vendor_sources import Rejected, SignedRejected
 from relay.domain.backups import BackupStatus
 from relay.domain.disk import MIB, DiskSpace, DiskStatus
 from relay.domain.notices.changes import Memory, RateLimit, retry_delay, review
+from relay.domain.notices.handlers import Routing, SeenType
 from relay.domain.notices.problems import (
     Observer,
     has_operator_problem,
@@ -22,6 +24,7 @@ from relay.domain.notices.subjects import (
     Backlog,
     DeadLetters,
     FailingEvent,
+    Failure,
     Installation,
     WatchedEndpoint,
     WatchedSource,
@@ -217,8 +220,14 @@ def test_backlog_is_reported_early_only_if_it_keeps_growing():
     ]
 
 
+def kept(count, first, last):
+    return KeptMismatches(count, at(first), at(last), at(first + 7 * DAY))
+
+
 def source(accepted=None, rejected=None, **fields):
     rejected = rejected and Rejected(rejected[0], at(rejected[1]), at(rejected[2]))
+    if rejected and fields.get("rejection_cause") != "signature_missing":
+        fields["signed"] = SignedRejected(rejected.count, rejected.since, rejected.until)
     accepted_at = None if accepted is None else at(accepted)
     fields = {"rejection": "The signature does not match."} | fields
     return WatchedSource(ID, "stripe", at(-10), accepted_at=accepted_at, rejected=rejected, **fields)
@@ -230,12 +239,12 @@ def source(accepted=None, rejected=None, **fields):
         (source(0, (3, 1, 2)), 2),
         (source(0, (2, 1, 2)), None),
         (source(0, (9, 1, 2), rejection_cause="signature_missing"), None),
-        (source(-2 * DAY, (9, -DAY, 0), rejection_cause="signature_missing"), 1),
+        (source(-2 * DAY, (9, -DAY, 0), rejection_cause="signature_missing", is_overdue=True), 1),
         (source(1, (5, 0, 2)), None),
         (source(3, (3, 1, 2)), None),
         (source(None, (3, 1, 2), rejection=None), None),
-        (source(3, (3, 1, 2), mismatches=KeptMismatches(3, at(1), at(2))), 2),
-        (source(0, (3, 1, 2), rejection_cause="signature_mismatch", keeps_rejected=True), None),
+        (source(3, (3, 1, 2), mismatches=kept(3, 1, 2)), 2),
+        (source(-2 * DAY, (9, -DAY, 0), rejection_cause="signature_missing"), None),
     ],
     ids=[
         "series",
@@ -246,7 +255,7 @@ def source(accepted=None, rejected=None, **fields):
         "accepted since",
         "fixed",
         "kept",
-        "discarded",
+        "junk at a quiet source",
     ],
 )
 def test_source_is_reported_for_lasting_rejections(state, first_minute):
@@ -309,7 +318,7 @@ def test_overdue_backup_gets_time_to_finish():
         (failing(0, misses_events=True), "endpoint_failing", True),
         (failing(0, misses_events=True, disabled_at=at(1)), "endpoint_disabled", True),
         (replace(HEALTHY, dead_letters=letters(0), blocked_since=at(0)), "dead_letters", True),
-        (source(1, mismatches=KeptMismatches(3, at(0), at(9 * DAY))), "source_rejecting", False),
+        (source(1, mismatches=KeptMismatches(3, at(0), at(9 * DAY), at(16 * DAY))), "source_rejecting", False),
         (FailingProducer(ID, "app", ProducerError.SCHEMA, "a", 9, at(0), at(9 * DAY)), "producer_failing", False),
         (Installation(None, BackupStatus(), OldSnapshot(1, "", "", 10**6, None, None)), "old_snapshot", False),
     ],
@@ -344,6 +353,82 @@ def test_failure_that_starts_to_block_is_news():
     assert [len(listener.hear(*each)) for each in ((2, failing(0)), (30, blocked), (40, blocked))] == [1, 1, 0]
     (finding,) = open_problems(WatchedTenant("acct_a", (blocked,)), at(30))
     assert finding.problem.is_blocking
+
+
+@pytest.mark.parametrize(
+    ("error", "can_fix", "streak"), [("http_503", True, 1), ("http_503", False, 1), ("http_429", False, 9)]
+)
+def test_occasional_failures_neither_hide_a_backlog_nor_are_listed(error, can_fix, streak):
+    listener, kinds = Listener(), []
+    for minute in range(10, 20):
+        state = failing(minute - streak, last_error=error, can_fix=can_fix, backlog=Backlog(at(0), is_growing=True))
+        kinds += listener.hear(minute, state)
+        listed = open_problems(WatchedTenant("acct_a", (state,)), at(minute))
+        assert [finding.problem.kind for finding in listed] == ["backlog_growing"]
+    assert kinds == ["backlog_growing"]
+
+
+@pytest.mark.parametrize(
+    ("fields", "kinds"),
+    [
+        ({}, ["endpoint_failing"]),
+        ({"last_error": "http_429"}, []),
+        ({"dead_letters": letters(5)}, ["endpoint_failing"]),
+        ({"dead_letters": DeadLetters(at(0), at(0), Failure(is_permanent=True))}, ["dead_letters"]),
+        ({"dead_letters": letters(-DAY)}, ["dead_letters"]),
+        ({"failing_event": FailingEvent(ID, at(-DAY), at(0))}, ["event_failing"]),
+    ],
+)
+def test_one_new_event_is_no_outage_if_there_is_a_better_explanation(fields, kinds):
+    assert Listener().hear(10, failing(0, fails_one_new_event=True, **fields)) == kinds
+
+
+@pytest.mark.parametrize("hours_to_die", [1, 10, 70, 74])
+def test_one_bad_event_a_day_gives_one_notice_a_day(hours_to_die):
+    listener, heard, lifetime = Listener(), [], hours_to_die * HOUR
+    for minute in range(0, 14 * DAY, HOUR):
+        arrived = range(0, minute + 1, DAY)
+        dead = [start + lifetime for start in arrived if start + lifetime <= minute]
+        retried = [start for start in arrived if start + lifetime > minute]
+        event = FailingEvent(ID, at(retried[0]), at(minute), at(retried[-1])) if retried else None
+        state = replace(HEALTHY, failing_event=event, dead_letters=letters(dead[0], dead[-1]) if dead else None)
+        heard += [minute for _ in listener.hear(minute, state)]
+    assert 13 <= len(heard) <= 15
+    assert all(later - earlier >= DAY for earlier, later in pairwise(heard[1:]))
+
+
+def test_kept_requests_get_reminders_and_their_expiry_is_a_loss():
+    listener, fixed = Listener(), source(HOUR, (4, 0, 1), mismatches=kept(4, 0, 1))
+    assert [day for day in range(7) if listener.hear(day * DAY + 2, fixed)] == [0, 5, 6]
+    assert listener.hear(7 * DAY, replace(fixed, mismatches=kept(1, 1, 1))) == []
+    assert listener.hear(7 * DAY + 1, replace(fixed, mismatches=None)) == ["events_lost"]
+    assert listener.items[0].report.lost == 4
+    assert listener.hear(9 * DAY, replace(fixed, mismatches=None)) == []
+
+
+@pytest.mark.parametrize(
+    ("day", "state", "kinds"),
+    [
+        (1, source(0), ["source_accepting"]),
+        (1, source(HOUR, (3, 1, 2)), ["source_accepting"]),
+        (1, source(0, (3, 1, 2), rejection=None), []),
+        (8, source(0, (3, 1, 2)), ["events_lost"]),
+    ],
+    ids=["discarded", "accepted", "unproven", "expired"],
+)
+def test_rejections_end_well_only_by_a_success_or_a_discard(day, state, kinds):
+    listener = Listener()
+    assert listener.hear(2, source(0, (3, 1, 2))) == ["source_rejecting"]
+    assert listener.hear(day * DAY, state) == kinds
+
+
+def test_lost_handler_is_reported_to_a_team_and_apart_from_its_own_unrouted_events():
+    lost = source(0, routing=Routing("stripe", "stripe", {"stripe.a": SeenType(at(0), at(0), was_routed=True)}, ()))
+    fixed, forgotten = Listener(), Listener()
+    assert fixed.hear(2, lost, letters(0)) == ["unrouted_events"] * 2
+    assert fixed.hear(3, source(0), letters(0)) == ["unrouted_events_cleared"]
+    assert forgotten.hear(2, lost) + forgotten.hear(8 * DAY, lost) == ["unrouted_events"]
+    assert Listener(is_customer=True).hear(DAY, lost) == []
 
 
 def test_retries_back_off():

@@ -211,7 +211,7 @@ SCENARIOS = {
     "healthy with stray invalid events": (schema, stray_invalid_event, []),
     "paused": (paused, traffic, []),
     "old dead letter": (bad_event, traffic, [DEAD]),
-    "old dead letter at a quiet endpoint": (bad_event, None, [FAILING]),
+    "old dead letter at a quiet endpoint": (bad_event, None, [DEAD]),
     "outage blocks a key": (partial(short_outage, ordering="key"), traffic, Daily(FAILING)),
     "ordered handler rejects an event": (
         partial(bad_vendor_events, number=1, ordering="endpoint"),

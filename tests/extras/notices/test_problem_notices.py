@@ -17,6 +17,7 @@ from relay.store.backup.status import BackupStore
 from relay.store.maintenance.service_settings import save_service_settings
 from relay.store.notices.problems import ProblemStore
 from relay.store.notices.setup import NoticeSetup
+from relay.store.notices.summary import ProblemReader
 from relay.wording import no_customer
 from tests.gateway.api.harness import JSON
 from tests.store.timeouts import DEADLINE
@@ -129,6 +130,7 @@ async def test_dead_letter_among_good_events(harness, team):
         await team.attempt(result)
     assert [await team.hear(1), await team.hear(1)] == [[], ["chat dead_letters"]]
     assert team.notice["url"] == f"{BASE_URL}/console/dead-letters?consumer=ledger"
+    assert all(fact in team.notice["text"] for fact in ("invoice.paid", "408"))
     await harness.send("POST", "/v1/dead-letters/discard", {})
     assert await team.hear() == ["chat dead_letters_cleared"]
 
@@ -145,6 +147,7 @@ async def test_only_an_organizations_events_lack_a_customer(harness, team):
     assert await marked() == [True, True]
     assert await team.hear(2) == ["chat unrouted_events"]
     assert no_customer.ADVICE in team.notice["text"]
+    assert await harness.sql("select from receipts where position(type in $1) > 0", team.notice["text"])
 
 
 async def test_events_without_a_subscriber(harness, team):
@@ -186,6 +189,7 @@ async def test_event_that_fails_for_hours_among_good_ones(harness, team):
     await retry(fail)
     assert [await team.hear(30), await team.hear(30)] == [[], ["chat event_failing"]]
     assert team.notice["url"] == f"{BASE_URL}/console/receipts/{bad['receipt_id']}"
+    assert all(fact in team.notice["text"] for fact in ("invoice.paid", "500"))
     await retry(succeed)
     assert await team.hear() == ["chat event_failing_ended"]
 
@@ -244,8 +248,8 @@ async def create_stripe(harness, **fields):
     await harness.create(name="handler", event_types=["stripe.*"])
     url, numbers = created.json()["ingest_url"], iter(range(1000))
 
-    async def send(**options):
-        body = json.dumps({"id": f"evt_{next(numbers)}", "type": "invoice.paid"}).encode()
+    async def send(event_id=None, event_type="invoice.paid", **options):
+        body = json.dumps({"id": event_id or f"evt_{next(numbers)}", "type": event_type}).encode()
         request = signed_request("stripe", url, body, **options)
         reply = await call(harness.app, "POST", urlsplit(url).path, headers=[JSON, *request.headers.items()], body=body)
         await harness.activity.finish(DEADLINE)
@@ -278,6 +282,55 @@ async def test_kept_mismatches_are_a_problem_until_they_are_gone(harness, team):
     assert await team.hear(60) == []
     await harness.sql("delete from rejections")
     assert await team.hear() == ["chat source_accepting"]
+
+
+async def test_three_mismatches_in_a_row_at_a_quiet_source_end_as_a_loss(harness, team):
+    await team.subscribe()
+    send = await create_stripe(harness)
+    await send()
+    await harness.sql("update deliveries set status = 'delivered', acked_at = now()")
+    for _ in range(2):
+        await send(secret="whsec_wrong")
+        assert await team.hear(4 * 24 * 60) == []
+    await send(secret="whsec_wrong")
+    assert [await team.hear(), await team.hear(36 * 60)] == [["chat source_rejecting"]] * 2
+    assert "9 days" in team.notice["text"].splitlines()[0]
+    assert [await team.hear(2 * 24 * 60), await team.hear(4 * 24 * 60)] == [[], ["chat events_lost"]]
+    assert "3 rejected requests" in team.notice["text"]
+
+
+async def test_kept_requests_count_until_their_events_arrive_another_way(harness, team):
+    await team.subscribe()
+    send = await create_stripe(harness)
+    await send()
+    for event_id in "abc":
+        await send(event_id, secret="whsec_wrong")
+    assert await team.hear(2) == ["chat source_rejecting"]
+    for event_id, expected in (("a", []), ("b", []), ("c", ["chat source_accepting"])):
+        await send(event_id)
+        assert await team.hear() == expected
+    assert "--retry" not in team.notice["text"]
+
+
+@pytest.mark.parametrize("types", [["invoice.*"], ["stripe.charge.*", "stripe.invoce.*"], None])
+async def test_vendors_events_that_lose_their_handler(harness, team, types):
+    await team.subscribe()
+    send = await create_stripe(harness)
+    (handler,) = (found for found in (await harness.get("/v1/endpoints")).json()["data"] if found["name"] == "handler")
+    path = f"/v1/endpoints/{handler['id']}"
+    await harness.send("PATCH", path, {"event_types": ["stripe.invoice.*", "stripe.charge.*"]})
+    for event_type in ("invoice.paid", "charge.failed", "payout.paid"):
+        await send(event_type=event_type)
+    assert await team.hear(5) == []
+    await (harness.send("PATCH", path, {"event_types": types}) if types else harness.send("DELETE", path))
+    await send()
+    assert await team.hear(2) == ["chat unrouted_events"]
+    assert "stripe.invoice.paid" in team.notice["text"]
+    assert await team.hear(2) == []
+    (problem,) = (await ProblemReader(harness.database).read(None)).problems
+    assert (problem.kind, problem.name, problem.event_type) == ("unrouted_events", "payments", "stripe.invoice.paid")
+    await harness.create(event_types=["stripe.invoice.*", "stripe.charge.*"])
+    assert await team.hear() == ["chat unrouted_events_cleared"]
 
 
 async def test_newer_kinds_are_stored_where_the_previous_release_does_not_read(harness, team):

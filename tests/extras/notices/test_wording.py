@@ -5,7 +5,7 @@ from uuid import UUID, uuid4
 
 import pytest
 
-from relay.domain.auth.vendor_sources import Rejected
+from relay.domain.auth.vendor_sources import SignedRejected
 from relay.domain.notices.changes import Finding, Item, Problem, Report
 from relay.domain.notices.notice import Kind
 from relay.domain.notices.subjects import MAX_COUNTED, Affected, WatchedEndpoint, WatchedSource
@@ -50,7 +50,14 @@ def test_longest_notices_fit_in_a_chat_message(number):
         for error in ("transformation_failed", "signing_failed", "refused_url", "tls_certificate") * 150
     ]
     rejection = max((each.message for each in Rejection), key=len)
-    source = WatchedSource(uuid4(), "s." * 50, START, rejected=Rejected(9, START, START), rejection=rejection, **names)
+    source = WatchedSource(
+        uuid4(),
+        "s." * 50,
+        START - timedelta(days=1),
+        signed=SignedRejected(9, START, START),
+        rejection=rejection,
+        **names,
+    )
     for kind, subjects in ((Kind.ENDPOINT_FAILING, endpoints), (Kind.SOURCE_REJECTING, [source] * 500)):
         notice = write(reader, kind, *subjects[:number], affected=Affected(MAX_COUNTED, MAX_COUNTED, START))
         assert len(notice.text) + len(notice.url) < MAX_CONTENT_LENGTH - 200

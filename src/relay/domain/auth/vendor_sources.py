@@ -23,6 +23,8 @@ MAX_VENDOR_SOURCES = 100
 
 MAX_EXPECT_EVERY_SECONDS = 90 * 86_400
 
+MAX_SEEN_TYPES = 100
+
 
 @dataclass(frozen=True, slots=True)
 class LastEvent:
@@ -74,7 +76,23 @@ class Rejected(RequestCount):
     """The requests that a source has rejected in a row."""
 
 
-Activity = LastEvent | LastDuplicate | LastRejection | NotKept | Rejected
+@dataclass(frozen=True, slots=True)
+class SignedRejected(RequestCount):
+    """Those of the `Rejected` requests that no scanner would send."""
+
+
+@dataclass(frozen=True, slots=True)
+class SeenTypes:
+    """The receipt of a source's latest event of each type. The newest is last."""
+
+    receipts: dict[str, UUID]
+
+    def plus(self, later: SeenTypes) -> SeenTypes:
+        earlier = [pair for pair in self.receipts.items() if pair[0] not in later.receipts]
+        return SeenTypes(dict([*earlier, *later.receipts.items()][-MAX_SEEN_TYPES:]))
+
+
+Activity = LastEvent | LastDuplicate | LastRejection | NotKept | Rejected | SignedRejected | SeenTypes
 
 
 @dataclass(frozen=True, slots=True)

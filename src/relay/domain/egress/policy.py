@@ -58,10 +58,6 @@ NEVER_ALLOWED_BY_HOST = NEVER_ALLOWED | {EgressRejectionReason.METADATA, EgressR
 
 _LOCALHOST = IPv4Address("127.0.0.1")
 
-_UNENCRYPTED = EgressRejection(
-    EgressRejectionReason.SCHEME,
-    "the connection must use TLS; set RELAY_REQUIRE_HTTPS=false to allow unencrypted connections",
-)
 _UNREADABLE_ADDRESS = EgressRejection(
     EgressRejectionReason.UNREADABLE_ADDRESS, "the hostname resolves to an invalid address; check its DNS records"
 )
@@ -127,7 +123,10 @@ def check_server(
         return EgressRejection(EgressRejectionReason.HOST, "the server must be a valid hostname or address, and a port")
     if policy.allowed_ports is not None:
         policy = replace(policy, allowed_ports=policy.allowed_ports.union(standard_ports))
-    by_url = _UNENCRYPTED if policy.require_https and not tls else _check_scheme_and_port(policy, target)
+    by_url = _check_scheme_and_port(policy, target)
+    if policy.require_https and not tls:
+        hint = _https_hint(policy, "unencrypted connections")
+        by_url = EgressRejection(EgressRejectionReason.SCHEME, f"the connection must use TLS{hint}")
     if addresses is None:
         return _check_target(policy, target, _known_address(target), by_url) or target
     return _check_resolved(policy, target, addresses, by_url) or target
@@ -185,9 +184,15 @@ def _check_target(
     return EgressRejection(rejection.reason, f"{problem}; {remedy}; otherwise, {other_remedy}", target.host_and_port)
 
 
+def _https_hint(policy: EgressPolicy, allowed: str) -> str:
+    """Name the setting, but not for one customer's sake, because it weakens every tenant's protection."""
+    is_for_team = not (policy.public_only or policy.for_customer)
+    return f"; set RELAY_REQUIRE_HTTPS=false to allow {allowed}" if is_for_team else ""
+
+
 def _check_scheme_and_port(policy: EgressPolicy, target: ParsedUrl) -> EgressRejection | None:
     if policy.require_https and target.scheme != "https":
-        hint = "" if policy.public_only else "; set RELAY_REQUIRE_HTTPS=false to allow http://"
+        hint = _https_hint(policy, "http://")
         return EgressRejection(EgressRejectionReason.SCHEME, f"the URL must start with https://{hint}")
     if policy.allowed_ports is not None and target.port not in policy.allowed_ports:
         allowed = ", ".join(map(str, sorted(policy.allowed_ports))) or "none"

@@ -5,6 +5,7 @@ notices. A delayed notice is therefore never out of date, and only a reported pr
 
 A problem is open while its condition holds. It is reported again each day if it has grown or its notice did not arrive.
 A problem that keeps returning must stay away for longer before it counts as ended, so flapping causes few notices.
+If some of its events expire, it ends with a notice of that loss instead of good news.
 """
 
 from __future__ import annotations
@@ -37,6 +38,12 @@ SETTLE_TIMES = (timedelta(), timedelta(minutes=15), timedelta(hours=6))
 MEMORY_TIME = timedelta(days=7)
 """How long an ended problem is remembered. Older evidence starts no problem."""
 
+EXPIRY_WARNING_TIME = 2 * REMINDER_TIME
+"""Kept requests get reminders for this long before they expire."""
+
+_READ_TIME = timedelta(minutes=1)
+"""A check reads its subjects up to this long after its own time."""
+
 
 class RateLimit(NamedTuple):
     """A recipient gets up to `burst` notices at once, and then one per `refill`."""
@@ -68,6 +75,9 @@ class Problem:
 
     It gets a reminder if it `grew_at` a time after its last notice. A problem that holds up events grows all the time.
     It is news if it starts again with another `cause`, or once a dead letter `is_blocking` later events.
+    While it `is_on_hold`, no notice is sent, because another problem's notice may cover it.
+
+    It has `kept` requests, of which the first `expires_at` a time. It `has_losses` if earlier ones have expired.
     """
 
     kind: Kind
@@ -79,6 +89,10 @@ class Problem:
     grew_at: datetime | None = None
     cause: str | None = None
     is_blocking: bool = False
+    is_on_hold: bool = False
+    kept: int = 0
+    expires_at: datetime | None = None
+    has_losses: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -100,6 +114,7 @@ class Report:
     """The last notice about a problem's start, and its end. `since` is None if release 0.4.0 sent the notice.
 
     `unconfirmed` is the receipt of a notice to an endpoint, until it arrives. `news` has the times of recent news.
+    `kept` and `expires_at` are the problem's at the last check. At least `lost` requests have expired.
     """
 
     kind: Kind
@@ -113,6 +128,9 @@ class Report:
     is_blocking: bool = False
     news: tuple[datetime, ...] = ()
     unconfirmed: UUID | None = None
+    kept: int = 0
+    expires_at: datetime | None = None
+    lost: int = 0
 
     @property
     def settle_time(self) -> timedelta:
@@ -121,6 +139,16 @@ class Report:
     def needs_reminder(self, now: datetime, grew_at: datetime | None = None) -> bool:
         has_grown = grew_at is not None and grew_at > self.sent_at
         return now >= self.sent_at + REMINDER_TIME and (has_grown or self.unconfirmed is not None)
+
+    def counting_losses(self, problem: Problem | None, now: datetime) -> Report:
+        """Note the problem's kept requests. If the first has gone when it was due to, it expired."""
+        kept, expires_at = (problem.kept, problem.expires_at) if problem else (0, None)
+        was_due = self.expires_at is not None and self.expires_at <= now + _READ_TIME
+        expired = max(self.kept - kept, 1) if was_due and expires_at != self.expires_at else 0
+        return replace(self, kept=kept, expires_at=expires_at, lost=self.lost + expired)
+
+    def end_kind(self, finding: Finding) -> Kind:
+        return Kind.EVENTS_LOST if self.lost else finding.end
 
     def recent_news(self, now: datetime) -> tuple[datetime, ...]:
         return tuple(each for each in self.news if now < each + REMINDER_TIME)
@@ -181,27 +209,35 @@ def review(findings: Sequence[Finding], memory: Memory, now: datetime, *, may_en
         age = timedelta() if problem is None else now - suspected.get(finding.key, problem.since)
         is_due = problem is not None and age >= problem.delay
         if previous is not None:
-            over_since = None if is_due else previous.over_since or (now if finding.is_over else None)
+            previous = previous.counting_losses(problem, now)
+            is_over = finding.is_over or (problem is None and previous.lost > 0)
+            over_since = None if is_due else previous.over_since or (now if is_over else None)
             reports[finding.key] = previous = replace(previous, over_since=over_since)
-            if may_end and finding.is_over and over_since and now >= over_since + previous.settle_time:
-                due.append(Item(finding.end, finding, replace(previous, sent_at=now, ended_at=now), previous))
+            if may_end and is_over and over_since and now >= over_since + previous.settle_time:
+                ending = replace(previous, sent_at=now, ended_at=now)
+                due.append(Item(previous.end_kind(finding), finding, ending, previous))
         elif finding.is_over and (ended := reports.get(finding.key)) and ended.needs_reminder(now):
-            due.append(Item(finding.end, finding, replace(ended, sent_at=now), ended))
-        if problem is not None and (previous is None or _needs_repeating(problem, previous, now)):
+            due.append(Item(ended.end_kind(finding), finding, replace(ended, sent_at=now), ended))
+        if problem and not problem.is_on_hold and (previous is None or _needs_repeating(problem, previous, now)):
             item = Item(problem.kind, finding, _start(problem, reports.get(finding.key), now), previous)
             if is_due:
                 due.append(item)
             elif age >= problem.delay / 2:  # It is halfway to a notice of its own, so it joins one that is due anyway.
                 joining.append(item)
-    kind = min((each.kind for each in due), key=list(Kind).index, default=None)
-    items = [each for each in (*due, *joining) if each.kind is kind]
+    first = min(due, key=lambda item: list(Kind).index(item.kind), default=None)
+    items = [item for item in (*due, *joining) if first and _share_a_notice(item, first)]
     reports |= {each.finding.key: each.report for each in items}
     return Review(items, replace(memory, reports=reports, suspected=suspected))
 
 
+def _share_a_notice(item: Item, other: Item) -> bool:
+    return item.kind is other.kind and type(item.finding.subject) is type(other.finding.subject)
+
+
 def _needs_repeating(problem: Problem, last: Report, now: datetime) -> bool:
     has_news = _is_news(problem, last) and len(last.recent_news(now)) < MAX_NEWS
-    return problem.is_worse or has_news or last.needs_reminder(now, problem.grew_at)
+    expires_soon = problem.kept and problem.expires_at and problem.expires_at <= now + EXPIRY_WARNING_TIME
+    return problem.is_worse or has_news or last.needs_reminder(now, now if expires_soon else problem.grew_at)
 
 
 def _is_news(problem: Problem, last: Report) -> bool:
@@ -211,11 +247,12 @@ def _is_news(problem: Problem, last: Report) -> bool:
 
 def _start(problem: Problem, last: Report | None, now: datetime) -> Report:
     new = Report(problem.kind, problem.since, now, problem.latest, cause=problem.cause, is_blocking=problem.is_blocking)
+    new = replace(new, kept=problem.kept, expires_at=problem.expires_at, lost=int(problem.has_losses))
     if last is None or (last.ended_at and now >= last.ended_at + RETURN_TIME):
         return new
     news = last.recent_news(now) + ((now,) if _is_news(problem, last) else ())
     if last.ended_at is None:
-        return replace(new, since=last.since, returns=last.returns, news=news)
+        return replace(new, since=last.since, returns=last.returns, news=news, lost=last.lost)
     return replace(new, returns=last.returns + 1, news=news)
 
 

@@ -25,6 +25,7 @@ class Kind(StrEnum):
     BACKUP_FAILING = "backup_failing"
     OLD_SNAPSHOT = "old_snapshot"
 
+    EVENTS_LOST = "events_lost"
     WIDESPREAD_FAILURE_ENDED = "widespread_failure_ended"
     SOURCE_ACCEPTING = "source_accepting"
     PRODUCER_RECOVERED = "producer_recovered"

@@ -14,13 +14,18 @@ from uuid import UUID
 
 from relay.domain.backups import BackupState
 from relay.domain.disk import DiskState, DiskStatus
-from relay.domain.notices.changes import MEMORY_TIME, REMINDER_TIME, Finding, Memory, Problem
+from relay.domain.notices.changes import MEMORY_TIME, REMINDER_TIME, TEAM_NOTIFY_AFTER_SECONDS, Finding, Memory, Problem
 from relay.domain.notices.notice import Kind
+from relay.domain.notices.sources import find_lost_handler, find_rejections, has_stopped_rejecting, quiet_since
 from relay.domain.notices.subjects import DeadLetters, Installation, WatchedEndpoint, WatchedSource, WatchedTenant
-from relay.domain.vendors.outcomes import Rejection
 
 RECOVERY_TIME = timedelta(minutes=10)
 """The time after a widespread failure that an organization has to re-enable endpoints before they are reported."""
+
+FAILING_TIME = timedelta(seconds=TEAM_NOTIFY_AFTER_SECONDS)
+"""An endpoint is listed as failing once it has had no success for this long."""
+
+THROTTLED = "http_429"
 
 FAILING_EVENT_TIME = timedelta(hours=2)
 
@@ -33,18 +38,6 @@ LONG_BACKLOG_TIME = timedelta(minutes=30)
 """A shrinking backlog is a problem once it is this old, and is reported if it stays so for as long again."""
 
 REJECTING_TIME = timedelta(minutes=1)
-MIN_REJECTED = 3
-"""Fewer rejections in a row may be strays."""
-JUNK_TIME = timedelta(days=1)
-"""Requests that a scanner could have sent count only if a source gets nothing else for this long."""
-
-MISMATCHES = (
-    Rejection.SECRET_MISSING,
-    Rejection.SECRET_UNREADABLE,
-    Rejection.SIGNATURE_MISMATCH,
-    Rejection.URL_SIGNATURE_MISMATCH,
-)
-_JUNK = (Rejection.METHOD_NOT_ALLOWED, Rejection.SIGNATURE_MISSING, Rejection.SIGNATURE_MALFORMED)
 
 BACKUP_TIME = timedelta(hours=1)
 """How long an overdue backup may take after Relay was stopped for days."""
@@ -87,9 +80,13 @@ def needs_operator(installation: Installation) -> bool:
 
 
 def open_problems(tenant: WatchedTenant, now: datetime) -> list[Finding]:
-    """Return a tenant's problems, whether or not they have lasted long enough for a notice."""
-    observer = Observer(Memory(), timedelta(), now - MEMORY_TIME, now)
-    return [each for each in observer.check_tenant(tenant) if each.problem is not None]
+    """Return a tenant's problems, even those whose notice is not due yet. Only a failure must have lasted."""
+    found = []
+    for finding in Observer(Memory(), FAILING_TIME, now - MEMORY_TIME, now).check_tenant(tenant):
+        problem = finding.problem
+        if problem and (problem.kind is not Kind.ENDPOINT_FAILING or now >= problem.since + FAILING_TIME):
+            found.append(finding)
+    return found
 
 
 @dataclass(frozen=True, slots=True)
@@ -111,7 +108,8 @@ class Observer:
             if (problem := finding.problem) is None or not self.is_customer:
                 yield finding
             else:  # There is no news, and only further dead letters get a reminder.
-                yield replace(finding, problem=replace(problem, grew_at=problem.latest, cause=None, is_blocking=False))
+                problem = replace(problem, grew_at=problem.latest, cause=None, is_blocking=False, expires_at=None)
+                yield replace(finding, problem=problem)
 
     def _check_subjects(self, tenant: WatchedTenant) -> Iterator[Finding]:
         for endpoint in tenant.endpoints:
@@ -168,7 +166,7 @@ class Observer:
             problem = Problem(Kind.ENDPOINT_DISABLED, since, latest=disabled_at, is_worse=is_worse)
         elif failing_since is None:
             return replace(finding, is_over=endpoint.is_ok)
-        elif endpoint.fails_only_retries:
+        elif self._has_only_bad_events(endpoint, failing_since):
             return replace(finding, is_over=bool(report and failing_since > report.sent_at))
         # After a widespread failure, a working endpoint still counts as failing until its next attempt.
         elif endpoint.can_fix and failed_at is not None and not self._is_held(endpoint, failed_at):
@@ -180,6 +178,22 @@ class Observer:
         grew_at = self.now if endpoint.misses_events else letters.last_at if letters else None
         return replace(finding, problem=replace(problem, grew_at=grew_at, cause=endpoint.last_error))
 
+    def _has_only_bad_events(self, endpoint: WatchedEndpoint, failing_since: datetime) -> bool:
+        """Return whether the failures since an endpoint's last success are due to their events, and are no outage.
+
+        Retries of earlier failures prove nothing. Neither does one new event, if the receiver rejected it or throttled
+        it, or is known to fail some events.
+        """
+        if self.is_customer or not endpoint.fails_one_new_event:
+            return endpoint.fails_only_retries
+        letters, event = endpoint.dead_letters, endpoint.failing_event
+        if letters and letters.last_at > self.now - MEMORY_TIME:
+            was_rejected = letters.failure is not None and letters.failure.is_permanent
+            if was_rejected or letters.first_at < failing_since:
+                return True
+        has_failed_before = event is not None and event.since + FAILING_EVENT_TIME < failing_since
+        return has_failed_before or endpoint.last_error == THROTTLED
+
     def _is_held(self, endpoint: WatchedEndpoint, failed_at: datetime) -> bool:
         """Return whether a widespread failure covers this one. Its notice is only about customers."""
         return endpoint.customer is not None and failed_at <= self.held_at
@@ -188,22 +202,7 @@ class Observer:
         """Find the problems of an endpoint that works for most events."""
         is_down, is_blocked = self._is_down(endpoint), endpoint.blocked_since is not None
         explained_until = self.now + MEMORY_TIME if is_down else self._explained_until(endpoint)
-        letters = Finding(Topic.DEAD_LETTERS.key(endpoint.id), endpoint, Kind.DEAD_LETTERS_CLEARED)
-        if is_blocked and not is_down and not self.is_customer and (dead := endpoint.dead_letters):
-            problem = Problem(Kind.DEAD_LETTERS, dead.first_at, self.delay, latest=dead.last_at)
-            yield replace(letters, problem=replace(problem, grew_at=self.now, is_blocking=True))
-        else:
-            yield from self._check_dead_letters(letters, Kind.DEAD_LETTERS, endpoint.dead_letters, explained_until)
-
-        retried = Finding(Topic.FAILING_EVENT.key(endpoint.id), endpoint, Kind.EVENT_FAILING_ENDED)
-        event, report = endpoint.failing_event, self.memory.open_report(retried.key)
-        if event is not None and self.now >= event.since + FAILING_EVENT_TIME:
-            problem = Problem(Kind.EVENT_FAILING, event.since, self.delay, grew_at=event.grew_at)
-            yield replace(retried, problem=problem) if event.last_tried_at > explained_until else retried
-        elif self.memory.open_report(letters.key) or not (
-            report and endpoint.dead_letters and endpoint.dead_letters.last_at > max(report.sent_at, explained_until)
-        ):  # Otherwise the notice about its dead letter is the follow-up.
-            yield replace(retried, is_over=True)
+        yield from self._check_bad_events(endpoint, explained_until, is_blocking=is_blocked and not is_down)
 
         backlog = endpoint.backlog
         waiting = Finding(Topic.BACKLOG.key(endpoint.id), endpoint, Kind.BACKLOG_CLEARED, is_over=backlog is None)
@@ -214,12 +213,57 @@ class Observer:
             waiting = replace(waiting, problem=problem)
         yield waiting
 
-    def _is_down(self, endpoint: WatchedEndpoint) -> bool:
-        """Return whether all of an endpoint's trouble is part of a failure, or follows from a user's action."""
+    def _check_bad_events(
+        self, endpoint: WatchedEndpoint, explained_until: datetime, *, is_blocking: bool
+    ) -> Iterator[Finding]:
+        """Find the events that keep failing, and the dead letters that they become. They share one notice a day."""
+        letters = Finding(Topic.DEAD_LETTERS.key(endpoint.id), endpoint, Kind.DEAD_LETTERS_CLEARED)
+        retried = Finding(Topic.FAILING_EVENT.key(endpoint.id), endpoint, Kind.EVENT_FAILING_ENDED)
+        dead, event, report = endpoint.dead_letters, endpoint.failing_event, self.memory.open_report(retried.key)
+        keeps_failing = event is not None and self.now >= event.since + FAILING_EVENT_TIME
+
+        is_on_hold = dead is not None and self._may_be_outage(endpoint, dead.last_at)
+        if dead and is_blocking and not self.is_customer:
+            problem = Problem(Kind.DEAD_LETTERS, dead.first_at, self.delay, latest=dead.last_at, grew_at=self.now)
+            yield replace(letters, problem=replace(problem, is_blocking=True, is_on_hold=is_on_hold))
+        else:
+            is_on_hold = is_on_hold or (keeps_failing and self._was_reported_today(retried))
+            yield from self._check_dead_letters(
+                letters, Kind.DEAD_LETTERS, dead, explained_until, is_on_hold=is_on_hold
+            )
+
+        if event and keeps_failing:
+            is_on_hold = self._may_be_outage(endpoint, event.last_tried_at) or self._was_reported_today(letters)
+            problem = Problem(Kind.EVENT_FAILING, event.since, self.delay, grew_at=event.grew_at, is_on_hold=is_on_hold)
+            yield replace(retried, problem=problem) if event.last_tried_at > explained_until else retried
+        elif not (report and dead and dead.last_at > report.sent_at):  # An event that died is no good news.
+            yield replace(retried, is_over=True)
+
+    def _was_reported_today(self, finding: Finding) -> bool:
+        report = self.memory.open_report(finding.key)
+        return report is not None and self.now < report.sent_at + REMINDER_TIME
+
+    def _outage_since(self, endpoint: WatchedEndpoint) -> datetime | None:
+        """Return since when an endpoint has failed every event, however briefly."""
         # A resumed endpoint is not reported as failing until its next attempt, which may never come.
         was_reported = self.is_customer and self.memory.open_report(Topic.ENDPOINT.key(endpoint.id)) is not None
-        is_failing = endpoint.failing_since is not None and (endpoint.last_failed_at is not None or was_reported)
-        return not endpoint.is_active or (is_failing and not endpoint.fails_only_retries)
+        since = endpoint.failing_since if endpoint.last_failed_at is not None or was_reported else None
+        return None if since is None or self._has_only_bad_events(endpoint, since) else since
+
+    def _may_be_outage(self, endpoint: WatchedEndpoint, failed_at: datetime) -> bool:
+        """Return whether the notice about an outage will cover a failure, if the outage lasts."""
+        since = self._outage_since(endpoint) if endpoint.can_fix else None
+        return since is not None and (self.is_customer or failed_at >= since)
+
+    def _is_down(self, endpoint: WatchedEndpoint) -> bool:
+        """Return whether all of an endpoint's trouble is part of a lasting failure, or follows from a user's action."""
+        since = self._outage_since(endpoint)
+        if since is None or not endpoint.is_active:
+            return not endpoint.is_active
+        if endpoint.can_fix:
+            return self.now >= since + self.delay
+        # An organization does not hear of its customer's failure, so throttling must not hide the backlog.
+        return self.now >= since + FAILING_TIME and endpoint.last_error != THROTTLED
 
     def _explained_until(self, endpoint: WatchedEndpoint) -> datetime:
         """Return the time up to which the notices about an earlier failure cover an endpoint's trouble."""
@@ -232,13 +276,19 @@ class Observer:
         return max(times)
 
     def _check_dead_letters(
-        self, finding: Finding, kind: Kind, letters: DeadLetters | None, explained_until: datetime
+        self,
+        finding: Finding,
+        kind: Kind,
+        letters: DeadLetters | None,
+        explained_until: datetime,
+        *,
+        is_on_hold: bool = False,
     ) -> Iterator[Finding]:
         if letters is None:
             yield replace(finding, is_over=True)
         elif letters.last_at > explained_until:
             problem = Problem(kind, letters.first_at, self.delay, latest=letters.last_at, grew_at=letters.last_at)
-            yield replace(finding, problem=problem)
+            yield replace(finding, problem=replace(problem, is_on_hold=is_on_hold))
         # Older ones are forgotten, so that their expiry is no good news.
         elif letters.last_at > self.now - MEMORY_TIME:
             yield finding
@@ -256,36 +306,26 @@ class Observer:
         problem = Problem(Kind.PRODUCER_FAILING, since, self._rejecting_delay, grew_at=grew_at, cause=str(newest))
         return replace(finding, problem=problem)
 
-    def _check_rejections(self, source: WatchedSource, quiet_since: datetime) -> Finding:
-        """Report kept mismatches. Other rejections count only while the source accepts nothing."""
-        finding = Finding(Topic.REJECTING.key(source.id), source, Kind.SOURCE_ACCEPTING)
-        rejected, cause = source.rejected, source.rejection_cause
-        if not self.is_customer and source.mismatches is not None:
-            since, until = source.mismatches.first_at, source.mismatches.last_at
-        elif (
-            rejected is None
-            or rejected.until < quiet_since
-            or (not self.is_customer and source.keeps_rejected and cause in MISMATCHES)
-        ):
-            return replace(finding, is_over=True)
-        else:
-            since, until = rejected.since, rejected.until
-            is_series = rejected.count >= MIN_REJECTED and since > quiet_since and until > self.now - MEMORY_TIME
-            if not is_series or source.rejection is None or (cause in _JUNK and until < since + JUNK_TIME):
-                return finding
-        return replace(finding, problem=Problem(Kind.SOURCE_REJECTING, since, self._rejecting_delay, grew_at=until))
-
     def _check_source(self, source: WatchedSource) -> Iterator[Finding]:
-        quiet_since = source.accepted_at or source.created_at
-        rejecting = self._check_rejections(source, quiet_since)
-        yield rejecting
+        key = Topic.REJECTING.key(source.id)
+        visible = replace(source, mismatches=None) if self.is_customer else source
+        rejecting = find_rejections(visible, self._rejecting_delay, self.now)
+        is_over = rejecting is None and has_stopped_rejecting(source, self.memory.open_report(key))
+        yield Finding(key, source, Kind.SOURCE_ACCEPTING, rejecting, is_over)
+
+        lost = None if self.is_customer else find_lost_handler(source, self.delay)
+        # Like old dead letters, old events are forgotten without good news.
+        if lost is None or (lost.latest and lost.latest > self.now - MEMORY_TIME):
+            yield Finding(
+                Topic.UNROUTED.key(source.id), source, Kind.UNROUTED_EVENTS_CLEARED, lost, is_over=lost is None
+            )
 
         if source.expect_every_seconds is not None:
-            silent = Finding(Topic.SILENT.key(source.id), source, Kind.SOURCE_RESUMED)
+            silent, since = Finding(Topic.SILENT.key(source.id), source, Kind.SOURCE_RESUMED), quiet_since(source)
             report, limit = self.memory.open_report(silent.key), timedelta(seconds=source.expect_every_seconds)
-            if self.now < quiet_since + limit:
-                yield replace(silent, is_over=bool(report and report.since and quiet_since > report.since))
-            elif rejecting.problem and source.rejected and source.rejected.until > quiet_since:
+            if self.now < since + limit:
+                yield replace(silent, is_over=bool(report and report.since and since > report.since))
+            elif rejecting and source.rejected and source.rejected.until > since:
                 yield silent
             else:
-                yield replace(silent, problem=Problem(Kind.SOURCE_SILENT, quiet_since, grew_at=self.now))
+                yield replace(silent, problem=Problem(Kind.SOURCE_SILENT, since, grew_at=self.now))

@@ -14,11 +14,12 @@ from uuid import UUID
 
 @dataclass(frozen=True, slots=True)
 class KeptMismatches:
-    """A vendor source's kept requests that probably met a wrong or missing secret."""
+    """A vendor source's kept requests that probably met a wrong or missing secret. One `expires_at` first."""
 
     count: int
     first_at: datetime
     last_at: datetime
+    expires_at: datetime
 
 
 class ProducerError(StrEnum):

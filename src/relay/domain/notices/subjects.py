@@ -6,9 +6,10 @@ from dataclasses import dataclass
 from datetime import datetime
 from uuid import UUID
 
-from relay.domain.auth.vendor_sources import Rejected
+from relay.domain.auth.vendor_sources import Rejected, SignedRejected
 from relay.domain.backups import BackupStatus
 from relay.domain.disk import DiskStatus
+from relay.domain.notices.handlers import Routing
 from relay.domain.notices.rejections import FailingProducer, KeptMismatches
 from relay.domain.snapshots import OldSnapshot
 from relay.domain.telemetry.maintenance import BacklogLimited
@@ -33,10 +34,11 @@ class Affected:
 
 @dataclass(frozen=True, slots=True)
 class Failure:
-    """A failed delivery's event type, and the code of its latest error."""
+    """A failed delivery's event type, and the code of its latest error. It `is_permanent` if it got no retry."""
 
     event_type: str | None = None
     error: str | None = None
+    is_permanent: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,8 +84,9 @@ class WatchedEndpoint:
 
     `can_fix` is false if its failure is for another tenant to fix. `disabled_at` is set only if Relay disabled it.
     `last_failed_at` is set only if it is active, and has failed since it last succeeded or was resumed. With
-    `fails_only_retries`, those failures are all retries of events that had failed before. It `misses_events` if some
-    wait, or if it skips them. `blocked_since` is the time of a dead letter that blocks later events.
+    `fails_only_retries`, those failures are all retries of events that had failed before. With
+    `fails_one_new_event`, one other event is among them. It `misses_events` if some wait,
+    or if it skips them. `blocked_since` is the time of a dead letter that blocks later events.
     """
 
     id: UUID
@@ -99,6 +102,7 @@ class WatchedEndpoint:
     last_failed_at: datetime | None = None
     last_error: str | None = None
     fails_only_retries: bool = False
+    fails_one_new_event: bool = False
     misses_events: bool = False
     blocked_since: datetime | None = None
     disabled_at: datetime | None = None
@@ -111,7 +115,8 @@ class WatchedEndpoint:
 class WatchedSource:
     """A vendor source. `accepted_at` is the time of its last event or duplicate.
 
-    `rejection` explains the last of the `rejected` requests, and is None if its cause is known to be fixed.
+    `rejection` explains the last of the `rejected` requests, and is None if its cause is known to be fixed. It
+    `is_overdue` if it has never had an event, or none for as long as its last ten took.
     """
 
     id: UUID
@@ -125,8 +130,11 @@ class WatchedSource:
     rejection: str | None = None
     has_kept_requests: bool = False
     rejection_cause: str | None = None
-    keeps_rejected: bool = False
     mismatches: KeptMismatches | None = None
+    signed: SignedRejected | None = None
+    is_overdue: bool = False
+    provider: str | None = None
+    routing: Routing | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -138,6 +146,7 @@ class WatchedTenant:
     sources: tuple[WatchedSource, ...] = ()
     unrouted: DeadLetters | None = None
     producers: tuple[FailingProducer, ...] = ()
+    unrouted_types: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

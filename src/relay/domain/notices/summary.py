@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 
 from relay.domain import ids
+from relay.domain.notices.handlers import lost_types
 from relay.domain.notices.notice import Kind
 from relay.domain.notices.problems import open_problems
 from relay.domain.notices.rejections import FailingProducer
@@ -35,6 +36,7 @@ class OpenProblem:
     event_type: str | None = None
     has_dead_letters: bool = False
     backlog: Backlog | None = None
+    provider: str | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,6 +81,9 @@ def _problems_of(tenant: WatchedTenant, now: datetime) -> Iterator[OpenProblem]:
         found = OpenProblem(problem.kind, problem.since, tenant.id, blocks_events=problem.is_blocking)
         if isinstance(subject, WatchedEndpoint):
             found = _with_evidence(found, subject)
+        elif isinstance(subject, WatchedSource):
+            lost = lost_types(subject.routing) if problem.kind is Kind.UNROUTED_EVENTS else {}
+            found = replace(found, provider=subject.provider, event_type=next(iter(lost), None))
         if isinstance(subject, WatchedEndpoint | WatchedSource):
             yield replace(
                 found,
@@ -91,4 +96,4 @@ def _problems_of(tenant: WatchedTenant, now: datetime) -> Iterator[OpenProblem]:
         elif problem.kind is Kind.PRODUCER_FAILING:
             yield from (replace(found, since=each.first_at, name=each.name, producer=each) for each in tenant.producers)
         else:
-            yield found
+            yield replace(found, event_type=next(iter(tenant.unrouted_types), None))

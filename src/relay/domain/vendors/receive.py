@@ -128,7 +128,7 @@ def read_event(options: VendorOptions, request: VendorRequest) -> VendorEvent:
         )
     elif is_form(request):
         forwarded += (FORM_HEADER,)
-    key, hook = _read_key(options, request), _read_hook(options, request)
+    key, hook = read_key(options, request), _read_hook(options, request)
     place = options.ordering_key_from
     return VendorEvent(
         _read_type(options, request),
@@ -159,7 +159,8 @@ def _normalize(text: str) -> str:
     return _NOT_IN_A_TYPE.sub("_", text[:MAX_EVENT_TYPE_LENGTH].strip()).strip(SEPARATORS)
 
 
-def _read_key(options: VendorOptions, request: VendorRequest) -> str | None:
+def read_key(options: VendorOptions, request: VendorRequest) -> str | None:
+    """Return the value that identifies the request's event, if it has one. The request can be unverified."""
     for place in options.ids:
         text = request.read(place)
         if _USABLE_AS_KEY.fullmatch(text):

@@ -39,6 +39,8 @@ _NEVER_AN_EVENT = frozenset(
         Rejection.HANDSHAKE_INVALID,
     }
 )
+SCANNER_CAUSES = (Rejection.METHOD_NOT_ALLOWED, Rejection.SIGNATURE_MISSING, Rejection.SIGNATURE_MALFORMED)
+"""The causes for which a scanner's requests are rejected."""
 _UNLIKELY_TO_PASS = frozenset({Rejection.SIGNATURE_MISSING, Rejection.SIGNATURE_MALFORMED, Rejection.TIMESTAMP_STALE})
 
 _UNNEEDED_HEADERS = (
@@ -85,6 +87,7 @@ class NewRejection(Struct, frozen=True):
     request: KeptRequest
     fingerprint: bytes
     max_repeats: int
+    event_key: str | None = None
 
 
 @dataclass(frozen=True, slots=True)

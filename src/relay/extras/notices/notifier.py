@@ -168,7 +168,10 @@ class _Check:
             own = observer.check_installation(await _read_installation(stores))
             findings += [each if tenant.id in self.operators else replace(each, problem=None) for each in own]
         items, memory = review(findings, memory, now, may_end=may_end)
-        return _Due(await self._write(reader, items) if items else None, [each.finding.key for each in items], memory)
+        if not items:
+            return _Due(None, (), memory)
+        notice = others.with_duration(await self._write(reader, items), items)
+        return _Due(notice, [item.finding.key for item in items], memory)
 
     async def _write(self, reader: Reader, items: Sequence[Item]) -> Notice:
         problems, subject = self.notifier.stores.problems, items[0].finding.subject
@@ -177,7 +180,9 @@ class _Check:
         if isinstance(subject, WatchedTenant):
             if items[0].finding.key == Topic.PRODUCERS:
                 return others.write_producers(reader, items[0], subject.producers)
-            return others.write_unrouted(reader, items[0], *await problems.count_unrouted(subject.id))
+            return others.write_unrouted(
+                reader, items[0], subject.unrouted_types, *await problems.count_unrouted(subject.id)
+            )
         listed = [each.finding.subject for each in items[: lists.MAX_LISTED]]
         endpoints = [each.id for each in listed if isinstance(each, WatchedEndpoint)]
         return lists.write_list(reader, items, await problems.count_deliveries(endpoints, self.notifier.retry))

@@ -1,7 +1,8 @@
 """Read and write the stored form of a recipient's memory, which has two parts that earlier releases introduced.
 
 The columns `reported` and `reported_dead_letters` repeat the open reports about endpoints and dead letters, and
-override the memory. The kinds that 0.6.0 added are under the key `newer_reports`.
+override the memory. The kinds that 0.6.0 added are under the key `newer_reports`. The reports about sources
+without a handler are under `handler_reports`, because 0.6.0 would forget them at every check.
 """
 
 from __future__ import annotations
@@ -35,10 +36,11 @@ def read_memory(memory: Memory, failures: Reported, dead_letters: Reported, now:
 
 
 def stored_form(memory: Memory) -> dict[str, object]:
-    """Move the newer kinds to `newer_reports`. The statement `available_recipients` moves them back."""
+    """Move the newer kinds to their own keys. The statement `available_recipients` moves them back."""
     stored = asdict(memory)
     newer = {key: stored["reports"].pop(key) for key in (Topic.PRODUCERS, Topic.SNAPSHOT) if key in memory.reports}
-    return stored | {"newer_reports": newer}
+    handlers = {key: stored["reports"].pop(key) for key in memory.reports if key.startswith(f"{Topic.UNROUTED}:")}
+    return stored | {"newer_reports": newer, "handler_reports": handlers}
 
 
 def write_memory(memory: Memory) -> tuple[Reported, Reported]:

@@ -32,20 +32,16 @@ select jsonb_build_object(
         cross join lateral (select e0 as whole, e0.name, e0.removed_at from endpoints e0 where e0.id = v.id offset 0) e
         where e.removed_at is null order by e.name),
     'sources', array(
-        select jsonb_build_object(
-            'id', s.id, 'name', source_name(s.name), 'created_at', s.created_at, 'tenant', s.tenant,
-            'customer', (select c.name from tenants c where c.id = s.tenant and c.kind = 'customer'),
-            'accepted_at', last_accepted_at(s.whole), 'expect_every_seconds', s.expect_every_seconds,
-            'rejected', s.rejected, 'rejection_cause', s.last_rejection ->> 'cause', 'mismatches', kept_mismatches(s.whole),
-            'keeps_rejected', s.keep_rejected is not false
-                              and ((s.not_kept ->> 'until')::timestamptz >= (s.rejected ->> 'since')::timestamptz) is not true,
-            'rejection', case when s.last_rejection ->> 'cause' <> 'secret_missing' or s.secret_id is null
-                              then s.last_rejection ->> 'detail' end,
-            'has_kept_requests', exists (select from rejections j where j.source_id = s.id and j.retried_at is null))
+        select watch_source(s.whole)
         from unnest(x.ids) as v (id)
-        cross join lateral (select s0 as whole, s0.* from sources s0 where s0.id = v.id offset 0) s
+        cross join lateral (select s0 as whole, s0.name, s0.removed_at from sources s0 where s0.id = v.id offset 0) s
         where s.removed_at is null and source_owner(s.whole) = t.id order by s.name),
     'producers', case when t.parent is null then failing_producers(t.id) else '[]' end,
+    'unrouted_types', array(
+        select l.type from (select r.type, r.unrouted_at from receipts r
+                            where r.tenant = t.id and r.unrouted_at is not null and t.parent is null
+                            order by r.unrouted_at desc, r.id desc limit 100) l
+        group by l.type order by max(l.unrouted_at) desc),
     'unrouted', (
         select jsonb_build_object('first_at', min(r.unrouted_at), 'last_at', max(r.unrouted_at)) from receipts r
         where r.tenant = t.id and r.unrouted_at is not null and t.parent is null having min(r.unrouted_at) is not null)

@@ -104,6 +104,7 @@ class RejectionStore:
             subject_digest=new.subject_digest,
             request=request,
             fingerprint=new.fingerprint,
+            event_key=new.event_key,
         )
         return len(request)
 
@@ -145,11 +146,11 @@ class RejectionStore:
             await _audit(connection, author, source, AuditAction.SOURCE_RETRY_REJECTIONS, total)
 
     async def discard(self, source: SourceRow, author: AuditActor) -> None:
-        """Delete a source's rejections, and reset its count of those that were not kept."""
+        """Delete a source's rejections, and reset its counts of them."""
         async with self._database.transaction() as connection:
             await on(connection).execute("lock_rejections", source.id)
             deleted = await on(connection).fetch("delete_rejections_of_source", source.id)
-            await on(connection).execute("reset_not_kept", source.id)
+            await on(connection).execute("reset_rejection_counts", source.id)
             await _audit(connection, author, source, AuditAction.SOURCE_DISCARD_REJECTIONS, len(deleted))
 
     async def retry_next(self, source: SourceRow, after: Position, verify: Verify) -> tuple[Position, Results] | None:

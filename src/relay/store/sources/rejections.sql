@@ -30,13 +30,14 @@ update rejections r set repeated_at = greatest(r.received_at, r.repeated_at, $2)
 where r.id = $1 and ($4::bytea is not null or r.cause <> $3 or r.repeated_at + interval '1 minute' < $2);
 
 -- name: insert_rejection
--- parameters: id, tenant, source_id, received_at, cause, body_bytes, subject_digest, request, fingerprint
+-- parameters: id, tenant, source_id, received_at, cause, body_bytes, subject_digest, request, fingerprint, event_key
 -- index: secrets_pkey
 -- Every release deletes old secrets that no endpoint or source uses. This one never gets old, and goes with its row.
 with ageless as (update secrets s set created_at = 'infinity' where s.id = $id)
-insert into rejections (id, tenant, source_id, received_at, cause, body_bytes, subject_hash, request, fingerprint)
+insert into rejections (id, tenant, source_id, received_at, cause, body_bytes, subject_hash, request, fingerprint,
+                        event_key)
 values ($id, $tenant, $source_id, $received_at, $cause, $body_bytes, subject_hash($tenant, $subject_digest), $request,
-        $fingerprint);
+        $fingerprint, $event_key);
 
 -- name: list_rejections
 -- parameters: tenant, source id, days double precision, after time, after id, limit
@@ -79,10 +80,10 @@ delete from rejections r
 where r.id = any (array(select r0.id from rejections r0 where r0.source_id = $1 for update skip locked))
 returning r.id;
 
--- name: reset_not_kept
+-- name: reset_rejection_counts
 -- parameters: source id
 -- index: sources_pkey
-update sources s set not_kept = null where s.id = $1;
+update sources s set not_kept = null, rejected = null where s.id = $1;
 
 -- name: prune_rejections
 -- parameters: days double precision, batch integer

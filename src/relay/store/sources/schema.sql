@@ -38,7 +38,8 @@ create table sources (
     taken_over_at timestamptz,  -- When an organization last replaced the secret of its restricted customer.
     is_continued boolean not null default false,  -- Whether this deleted source was created again with the same secret.
     expect_every_seconds integer,  -- A longer silence causes a notice.
-    rejected jsonb  -- The latest run of rejected requests: its `count`, `since` and `until`.
+    rejected jsonb,  -- The latest run of rejected requests. See `add_rejected`.
+    seen_types jsonb  -- Whether an endpoint got the latest event of each type. See `add_seen_types`.
 );
 alter table sources add constraint sources_vendor_check check (
     provider is null
@@ -82,7 +83,8 @@ create table rejections (
     retried_at timestamptz,  -- When a retry last failed.
     fingerprint bytea,  -- Copies of one request share it, and are stored in one row.
     repeats bytea,  -- The later copies, encrypted and without their bodies.
-    repeated_at timestamptz  -- When the latest copy arrived. The row's expiry counts from then.
+    repeated_at timestamptz,  -- When the latest copy arrived. The row's expiry counts from then.
+    event_key text  -- The idempotency key that its event has if it arrives another way.
 );
 alter table rejections alter column request set storage external;
 create index rejections_of_source on rejections (source_id, received_at, id);

@@ -17,7 +17,16 @@ from relay.domain import ids
 from relay.domain.auth.audit import AuditAction, source_changes
 from relay.domain.auth.credentials import Proof, SourceConfig, hash_secret
 from relay.domain.auth.secret import Secret
-from relay.domain.auth.vendor_sources import Activity, LastDuplicate, LastEvent, LastRejection, NotKept, Rejected
+from relay.domain.auth.vendor_sources import (
+    Activity,
+    LastDuplicate,
+    LastEvent,
+    LastRejection,
+    NotKept,
+    Rejected,
+    SeenTypes,
+    SignedRejected,
+)
 from relay.domain.endpoints.source_link import UnmarkedPeriod, VendorSecret
 from relay.domain.vendors.rejections import MAX_DAYS
 from relay.store.auth.credentials import AdminKeyRequired, CredentialStore, NoSuchSource, write_unique
@@ -149,7 +158,7 @@ class SourceStore:
         """Store up to one record of each kind per vendor source, and return the sources skipped as locked."""
         source_ids = list({source_id for source_id, _ in activity})
         encoded = {(source_id, type(record)): msgspec.json.encode(record).decode() for source_id, record in activity}
-        kinds = (LastEvent, LastDuplicate, LastRejection, NotKept, Rejected)
+        kinds = (LastEvent, LastDuplicate, LastRejection, NotKept, Rejected, SignedRejected, SeenTypes)
         columns = [[encoded.get((each, kind)) for each in source_ids] for kind in kinds]
         rows = await self._database.fetch("record_source_activity", source_ids, *columns, MAX_DAYS)
         return {row["id"] for row in rows}

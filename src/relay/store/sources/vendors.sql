@@ -110,12 +110,11 @@ where j.source = $2 and j.erased_at is null and may_receive(w.endpoint_id, w.rec
 update sources s set is_continued = true where s.id = any ($1::uuid[]) and not s.is_continued;
 
 -- name: record_source_activity
--- parameters: id[], event[], duplicate[], rejection[], not kept[], rejected[], days double precision
+-- parameters: id[], event[], duplicate[], rejection[], not kept[], rejected[], signed[], types[], days double precision
 -- index: sources_pkey
 -- Keep the later of two records, because gateways write independently. Return the sources that are locked,
 -- because waiting for one tenant's apply would hold the other tenants' rows.
--- The count of rejections that were not kept starts again after a pause of `days`. The count of `rejected` starts again
--- after an accepted request.
+-- The count of rejections that were not kept starts again after a pause of `days`.
 with locked as materialized (
     select s.id from sources s where s.id = any ($1::uuid[]) for no key update skip locked
 ), updated as (
@@ -126,19 +125,14 @@ with locked as materialized (
                               then s.last_rejection else coalesce(n.rejection, s.last_rejection) end,
         last_duplicate = case when (s.last_duplicate ->> 'at')::timestamptz > (n.duplicate ->> 'at')::timestamptz
                               then s.last_duplicate else coalesce(n.duplicate, s.last_duplicate) end,
-        not_kept = case when (s.not_kept ->> 'until')::timestamptz > (n.not_kept ->> 'since')::timestamptz - $7 * interval '1 day'
-                        then s.not_kept || jsonb_build_object(
-                            'count', (s.not_kept -> 'count')::bigint + (n.not_kept -> 'count')::bigint,
-                            'until', n.not_kept -> 'until')
+        not_kept = case when (s.not_kept ->> 'until')::timestamptz > (n.not_kept ->> 'since')::timestamptz - $9 * interval '1 day'
+                        then add_request_counts(s.not_kept, n.not_kept)
                         else coalesce(n.not_kept, s.not_kept) end,
-        rejected = case when n.rejected is not null
-                             and (s.rejected ->> 'since')::timestamptz > coalesce(last_accepted_at(s), '-infinity')
-                        then s.rejected || jsonb_build_object(
-                            'count', (s.rejected -> 'count')::bigint + (n.rejected -> 'count')::bigint,
-                            'until', n.rejected -> 'until')
-                        else coalesce(n.rejected, s.rejected) end
+        rejected = case when n.rejected is null then s.rejected else add_rejected(s, n.rejected, n.signed) end,
+        seen_types = case when n.types is null then s.seen_types else add_seen_types(s.seen_types, n.types -> 'receipts') end
     from unnest($1::uuid[], $2::text[]::jsonb[], $3::text[]::jsonb[], $4::text[]::jsonb[], $5::text[]::jsonb[],
-                $6::text[]::jsonb[]) as n (id, event, duplicate, rejection, not_kept, rejected)
+                $6::text[]::jsonb[], $7::text[]::jsonb[], $8::text[]::jsonb[])
+         as n (id, event, duplicate, rejection, not_kept, rejected, signed, types)
     where s.id = n.id and s.id = any (array(select l.id from locked l))
 )
 select s.id from sources s where s.id = any ($1) and s.id <> all (array(select l.id from locked l));

@@ -94,6 +94,7 @@ async def blocking_dead_letter(relay):
         await relay.post_event(Relay_Ordering_Key="k")
     await relay.sql("select from advance_order_keys(100, '')")
     await exhaust(relay)
+    await pass_time(relay, timedelta(minutes=2))
 
 
 async def silent_source(relay):

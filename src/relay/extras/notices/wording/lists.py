@@ -13,12 +13,15 @@ from relay.domain.delivery.request import ErrorClass
 from relay.domain.egress.masking import mask_endpoint_url
 from relay.domain.endpoints.error_labels import SIGNING_FAILED, error_label
 from relay.domain.notices.changes import MEMORY_TIME, Item
+from relay.domain.notices.handlers import lost_types
 from relay.domain.notices.notice import Kind, Notice
-from relay.domain.notices.problems import MISMATCHES
+from relay.domain.notices.sources import quiet_since, rejected_in_a_row
 from relay.domain.notices.subjects import Affected, WatchedEndpoint, WatchedSource
+from relay.domain.notices.summary import failure_of
+from relay.domain.vendors.rejections import SCANNER_CAUSES
 from relay.extras.notices.wording.reader import Reader, count, minute, since_option
 from relay.wording.endpoints import endpoint_label, is_generated_name
-from relay.wording.problems import SECOND_SECRET
+from relay.wording.problems import LOST_HANDLER, describe_backlog_limit, describe_error, second_secret_advice
 from relay.wording.signals import format_seconds
 
 MAX_LISTED = 20
@@ -83,7 +86,19 @@ _WORDING = {
     ),
     Kind.BACKLOG_CLEARED: _Wording("has caught up with its backlog", "have caught up with their backlogs"),
     Kind.SOURCE_REJECTING: _Wording("is rejecting requests", "are rejecting requests", page="settings/sources"),
-    Kind.SOURCE_ACCEPTING: _Wording("no longer rejects requests", "no longer reject requests", page="settings/sources"),
+    Kind.SOURCE_ACCEPTING: _Wording(
+        "has no more rejected requests", "have no more rejected requests", page="settings/sources"
+    ),
+    Kind.EVENTS_LOST: _Wording("has lost events", "have lost events", page="settings/sources"),
+    Kind.UNROUTED_EVENTS: _Wording(
+        "has events that reach no handler", "have events that reach no handler", LOST_HANDLER, page="settings/sources"
+    ),
+    Kind.UNROUTED_EVENTS_CLEARED: _Wording(
+        "has a handler again",
+        "have handlers again",
+        "The events that it missed are not sent until you resend them. Put the handler's name in the command.",
+        page="settings/sources",
+    ),
     Kind.SOURCE_SILENT: _Wording(
         "has gone silent",
         "have gone silent",
@@ -111,6 +126,7 @@ _UNSENT_ADVICE: Mapping[str | None, str] = {
     ErrorClass.REFUSED_URL: _NOT_ALLOWED,
     ErrorClass.REFUSED_ADDRESS: _NOT_ALLOWED,
 }
+_RETRYING = "Check that the receiver is reachable and responds with a 2xx status. Waiting events follow by themselves."
 _UNBLOCK = (
     "`relay dlq list` shows a blocking dead letter and its error. Fix the receiver and run the command above, or skip "
     "the event with `relay dlq discard`."
@@ -195,7 +211,7 @@ def _endpoint_name(reader: Reader, endpoint: WatchedEndpoint) -> str:
 
 def _endpoint_entry(reader: Reader, item: Item, endpoint: WatchedEndpoint, affected: Affected) -> _Entry:
     kind, since, reference = item.kind, item.report.since, ids.write(ids.ENDPOINT, endpoint.id)
-    facts = [*_endpoint_facts(item, endpoint), _describe_counts(affected), *_outlook(item, endpoint, affected)]
+    facts = [*_endpoint_facts(reader, item, endpoint), _describe_counts(affected), *_outlook(item, endpoint, affected)]
     facts += [f"ID: {reference}"] if reader.is_customer else []
     url, command, advice = reader.link(f"endpoints/{reference}", endpoint.tenant), None, ""
     was_disabled = item.previous is not None and item.previous.kind is Kind.ENDPOINT_DISABLED
@@ -208,6 +224,8 @@ def _endpoint_entry(reader: Reader, item: Item, endpoint: WatchedEndpoint, affec
             advice = _UNSENT_ADVICE.get(endpoint.last_error, "")
             if advice == _NOT_ALLOWED and endpoint.customer is None:
                 advice = _ALLOW_HOST
+            if not affected.dead and not reader.is_customer:
+                command, advice = f"endpoints show {reference}", advice or _RETRYING
     elif kind is Kind.DEAD_LETTERS:
         command = f"events resend --state dead --endpoint {reference}"
         url = reader.link("dead-letters", endpoint.tenant, consumer=endpoint.name)
@@ -221,7 +239,7 @@ def _endpoint_entry(reader: Reader, item: Item, endpoint: WatchedEndpoint, affec
     return _Entry(_endpoint_name(reader, endpoint), facts, command, url, advice)
 
 
-def _endpoint_facts(item: Item, endpoint: WatchedEndpoint) -> Iterator[str]:
+def _endpoint_facts(reader: Reader, item: Item, endpoint: WatchedEndpoint) -> Iterator[str]:
     problem = item.finding.problem
     if problem is None:
         yield from _describe_past(item)
@@ -233,12 +251,24 @@ def _endpoint_facts(item: Item, endpoint: WatchedEndpoint) -> Iterator[str]:
         yield f"The first failed at {minute(problem.since)}."
         if problem.latest is not None and minute(problem.latest) != minute(problem.since):
             yield f"The latest failed at {minute(problem.latest)}."
+        yield from _describe_failure(reader, item.kind, endpoint)
     elif endpoint.failing_event is not None and item.kind is Kind.EVENT_FAILING:
         receipt = ids.write(ids.RECEIPT, endpoint.failing_event.receipt_id)
         yield f"Event {receipt} has been failing since {minute(problem.since)}."
+        yield from _describe_failure(reader, item.kind, endpoint)
     else:
         yield f"The oldest event has waited since {minute(problem.since)}."
         yield f"The backlog is {'not ' if endpoint.backlog and endpoint.backlog.is_growing else ''}shrinking."
+        if endpoint.backlog and (limit := describe_backlog_limit(endpoint.backlog)):
+            yield limit
+
+
+def _describe_failure(reader: Reader, kind: Kind, endpoint: WatchedEndpoint) -> Iterator[str]:
+    failure = failure_of(kind, endpoint)
+    if failure.event_type is not None:
+        yield f"Event type: {reader.name(failure.event_type, by_customer=False)}."
+    if failure.error is not None:
+        yield f"Last error: {error_label(failure.error)}." if reader.is_customer else describe_error(failure.error)
 
 
 def _outlook(item: Item, endpoint: WatchedEndpoint, affected: Affected) -> Iterator[str]:
@@ -276,30 +306,57 @@ def _describe_counts(affected: Affected) -> str:
 
 def _source_entry(reader: Reader, item: Item, source: WatchedSource) -> _Entry:
     problem, reference = item.finding.problem, ids.write(ids.SOURCE, source.id)
+    facts = [] if problem else list(_describe_past(item))
     command, advice = None, ""
-    if problem is None:
-        facts = list(_describe_past(item))
-    elif item.kind is Kind.SOURCE_REJECTING and (kept := source.mismatches):
-        facts = [f"It has kept {count(kept.count, 'unverified request')} since {minute(kept.first_at)}."]
-        # At a source that has worked, the latest rejection may be a scanner's.
-        is_relevant = source.accepted_at is None or source.rejection_cause in MISMATCHES
-        facts.append((is_relevant and source.rejection) or "Their signatures did not match its secret.")
-        facts += [SECOND_SECRET] if source.accepted_at else []
-    elif item.kind is Kind.SOURCE_REJECTING and source.rejected is not None:
-        requests = count(source.rejected.count, "request")
-        facts = [f"It has rejected {requests} since {minute(problem.since)}.", source.rejection or ""]
-    else:
-        limit = format_seconds(source.expect_every_seconds or 0)
-        facts = [f"It has had no event since {minute(problem.since)}, and expects one every {limit}."]
-        command = f"sources show {reference}"
-    if item.kind in (Kind.SOURCE_REJECTING, Kind.SOURCE_ACCEPTING):
-        if not (source.has_kept_requests or source.mismatches):
-            advice = "Relay has no rejected requests to retry. If events are missing, resend them from the vendor."
-        else:
+    if item.kind in (Kind.SOURCE_REJECTING, Kind.SOURCE_ACCEPTING, Kind.EVENTS_LOST):
+        facts += _rejection_facts(item, source)
+        advice = _rejection_advice(reader, item, source)
+        if source.has_kept_requests or source.mismatches:
             command = f"sources rejections {reference} --retry"
-            when = "Once the cause is fixed, retry them" if problem else "Retry them"
-            advice = f"Relay keeps rejected requests for up to a week. {when} to recover their events."
-    if item.kind is Kind.SOURCE_REJECTING and not reader.is_customer:
-        advice = f"You can change a source's secret and options on its page. {advice}"
+    elif item.kind in (Kind.UNROUTED_EVENTS, Kind.UNROUTED_EVENTS_CLEARED):
+        since = item.report.since or item.report.sent_at
+        command = f"events resend --status missing {since_option(since)} --endpoint HANDLER"
+        if problem is not None:
+            types = reader.names(list(lost_types(source.routing)), by_customer=source.customer is not None)
+            facts.append(f"No endpoint has received these types since {minute(since)}: {types}.")
+    elif problem is not None:
+        limit = format_seconds(source.expect_every_seconds or 0)
+        facts.append(f"It has had no event since {minute(problem.since)}, and expects one every {limit}.")
+        command = f"sources show {reference}"
     name = reader.name(source.name, by_customer=source.customer is not None)
     return _Entry(name, facts, command, reader.link(f"settings/sources/{reference}", source.tenant), advice)
+
+
+def _rejection_facts(item: Item, source: WatchedSource) -> Iterator[str]:
+    report, kept, run = item.report, source.mismatches, rejected_in_a_row(source, item.report.sent_at)
+    # At a source that has worked, the latest rejection may be a scanner's.
+    is_scanners = source.accepted_at is not None and source.rejection_cause in SCANNER_CAUSES
+    if item.finding.problem is None:
+        if report.since is not None and quiet_since(source) <= report.since:
+            yield "It has accepted no request since, so the cause may remain."
+    elif kept is not None:
+        yield f"It has kept {count(kept.count, 'unverified request')} since {minute(kept.first_at)}."
+        yield f"The first expires at {minute(kept.expires_at)}."
+        yield (not is_scanners and source.rejection) or "Their signatures did not match its secret."
+        if source.accepted_at is not None:
+            yield second_secret_advice(source.provider)
+    elif run is not None:
+        yield f"It has rejected {count(run.count, 'request')} since {minute(run.since)}."
+        if source.rejection and not (is_scanners and run is source.signed):
+            yield source.rejection
+    if report.lost:
+        yield f"At least {count(report.lost, 'rejected request')} can no longer be retried."
+
+
+def _rejection_advice(reader: Reader, item: Item, source: WatchedSource) -> str:
+    is_open = item.finding.problem is not None
+    if item.kind is Kind.EVENTS_LOST:
+        return "Relay no longer has those requests. Resend their events from the vendor, if it still has them."
+    if source.has_kept_requests or source.mismatches:
+        when = "Once the cause is fixed, retry them" if is_open else "Retry them"
+        advice = f"Relay keeps rejected requests for up to a week. {when} to recover their events."
+    else:
+        advice = "Relay has no rejected requests to retry. If events are missing, resend them from the vendor."
+    if is_open and not reader.is_customer:
+        return f"You can change a source's secret and options on its page. {advice}"
+    return advice

@@ -42,12 +42,24 @@ def write_test(reader: Reader, delay: timedelta) -> Notice:
     return reader.notice(Kind.TEST, "This is a test notice", text, url=reader.link(""))
 
 
-def write_unrouted(reader: Reader, item: Item, events: int, without_customer: int) -> Notice:
+def with_duration(notice: Notice, items: Sequence[Item]) -> Notice:
+    """Add to a reminder's headline how long its problems have lasted, so that it does not look like a new one."""
+    days = []
+    for item in items:
+        is_reminder = item.previous is not None and item.previous.kind is item.kind
+        days.append((item.report.sent_at - item.report.since).days if is_reminder and item.report.since else 0)
+    if min(days) < 1:
+        return notice
+    headline, separator, rest = notice.text.partition("\n")
+    return notice._replace(text=f"{headline} (still, after {count(min(days), 'day')}){separator}{rest}")
+
+
+def write_unrouted(reader: Reader, item: Item, types: Sequence[str], events: int, without_customer: int) -> Notice:
     url = reader.link("dead-letters", reason="no_route")
     if (problem := item.finding.problem) is None:
         text = "They were resent or discarded."
         return reader.notice(item.kind, "The events without a subscriber are cleared", text, url=url)
-    advice = "The link shows their types. Subscribe an endpoint to those, then resend them:\n"
+    advice = "Subscribe an endpoint to those types, then resend them:\n"
     if without_customer:
         which = "Each" if without_customer == events else f"At least {without_customer} of them"
         advice = (
@@ -58,6 +70,7 @@ def write_unrouted(reader: Reader, item: Item, events: int, without_customer: in
         item.kind,
         "Events named no customer" if 0 < events == without_customer else "Events have no subscriber",
         f"The dead-letter queue has {count(events, 'event')} that matched no endpoint, since {minute(problem.since)}.",
+        f"The latest have these types: {reader.names(types, by_customer=False)}.",
         advice + reader.command("events resend --state dead --reason no_route"),
         "If nothing needs these events, discard them, and have an operator set the tenant's `unrouted` to `close`.",
         url=url,

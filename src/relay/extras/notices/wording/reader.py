@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from urllib.parse import urlencode
@@ -13,6 +14,7 @@ from relay.domain.notices.subjects import MAX_COUNTED
 DEFAULT_TENANT = "acct_default"
 
 _MAX_NAME_LENGTH = 80
+_MAX_NAMES = 5
 
 # Chats and mail programs find mentions, commands and links in plain text.
 _ACTIVE = re.compile(r"@|:(?=/|\S+:)|[.\u3002\uff0e\uff61](?=\w)|(?<!\S)/(?=\w)")
@@ -44,6 +46,10 @@ class Reader:
             inert = _ACTIVE.sub(lambda found: f"[{found[0]}]", text.translate(_DELIMITERS))
             return f'"{inert}"'
         return text
+
+    def names(self, texts: Sequence[str], *, by_customer: bool) -> str:
+        listed = ", ".join(self.name(text, by_customer=by_customer) for text in texts[:_MAX_NAMES])
+        return f"{listed} and {len(texts) - _MAX_NAMES} more" if texts[_MAX_NAMES:] else listed
 
     def link(self, path: str, tenant: str | None = None, **query: str) -> str | None:
         """Return the URL of a console page in a tenant, by default the reader's. A customer has only the portal."""

@@ -1,4 +1,4 @@
-"""Store each vendor source's last event, duplicate and rejection, and count its rejections.
+"""Store each vendor source's last event, duplicate and rejection and its event types, and count its rejections.
 
 A request only replaces a value in memory. A background task writes the values of all sources in one statement, at most
 once per interval, and keeps each until it has been written.
@@ -11,7 +11,7 @@ import logging
 from dataclasses import replace
 from uuid import UUID
 
-from relay.domain.auth.vendor_sources import Activity, RequestCount
+from relay.domain.auth.vendor_sources import Activity, RequestCount, SeenTypes
 from relay.domain.runtime import Runtime
 from relay.store.db.errors import StoreUnavailable
 from relay.store.replication.barrier import cancel_and_wait
@@ -34,6 +34,8 @@ class ActivityRecorder:
 
     def record(self, source_id: UUID, activity: Activity) -> None:
         earlier = self._unwritten.get((source_id, type(activity)))
+        if isinstance(activity, SeenTypes) and isinstance(earlier, SeenTypes):
+            activity = earlier.plus(activity)
         if isinstance(activity, RequestCount) and isinstance(earlier, RequestCount):
             activity = earlier.plus(activity)
         self._unwritten[source_id, type(activity)] = activity

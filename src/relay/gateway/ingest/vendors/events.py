@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from relay.domain import ids
 from relay.domain.auth.credentials import CredentialSet
-from relay.domain.auth.vendor_sources import LastDuplicate, LastEvent, PayloadLimit, VendorSource
+from relay.domain.auth.vendor_sources import LastDuplicate, LastEvent, PayloadLimit, SeenTypes, VendorSource
 from relay.domain.events.idempotency import ANY_CONTENT, vendor_keys
 from relay.domain.events.ordering_key import with_ordering_key
 from relay.domain.events.size_limit import size_limit_as_headers
@@ -128,6 +128,7 @@ class VendorEvents:
                     trace.record_publish(info.validated - arrived, runtime.monotonic() - arrived, caller, 1)
                     trace.record_event(posted.type, submission.envelope.event_id, receipt_id, posted.forwarded)
                 self._activity.record(source.id, accepted := LastEvent(runtime.now(), posted.type, receipt_id))
+                self._activity.record(source.id, SeenTypes({posted.type: receipt_id}))
                 return accepted
             if duplicate := await self._review_duplicate(submission, receipt_id):
                 self._deps.emit(IdempotentReplay())

@@ -15,10 +15,12 @@ from uuid import UUID
 
 from relay.domain import fair_share, ids
 from relay.domain.auth.vendor_sources import NotKept, VendorSource
+from relay.domain.events.idempotency import vendor_key
 from relay.domain.events.subject import subject_digest
+from relay.domain.events.type_from import TypeHeader
 from relay.domain.runtime import Runtime
 from relay.domain.vendors.outcomes import Rejection
-from relay.domain.vendors.receive import read_subject
+from relay.domain.vendors.receive import read_key, read_subject
 from relay.domain.vendors.rejections import KeptRequest, NewRejection, Usage
 from relay.domain.vendors.repeats import max_repeats, stored_fingerprint
 from relay.domain.vendors.request import VendorRequest
@@ -31,6 +33,9 @@ from relay.store.sources.rejections import RejectionStore
 MAX_WAITING_BYTES = 32 * 1024 * 1024
 _OVERHEAD_BYTES = 8 * 1024
 """What a waiting request costs beyond its content. This also bounds their number."""
+
+_MAX_PARSED_BYTES = 256 * 1024
+"""A larger unverified body is not searched for its event's ID."""
 
 BATCH = 50
 RECHECK_SECONDS = 1.0
@@ -74,7 +79,10 @@ class RejectionKeeper:
             return
         rejection_id = ids.uuid7(int(at.timestamp() * 1000), self._runtime.entropy(ids.ENTROPY_BYTES))
         subject, repeats = _subject(source, request, limit), max_repeats(request, limit)
-        waiting = _Waiting(NewRejection(rejection_id, at, cause, subject, request, digest, repeats), cost)
+        rejection = NewRejection(
+            rejection_id, at, cause, subject, request, digest, repeats, _event_key(source, request)
+        )
+        waiting = _Waiting(rejection, cost)
         self._queues.setdefault((source.tenant, source.id), []).append(waiting)
         self._held[source.id] += cost
         self._total += cost
@@ -138,6 +146,17 @@ class RejectionKeeper:
             del self._usage[oldest]
         if not has_room:
             self._usage[source_id] = usage, now + RECHECK_SECONDS
+
+
+def _event_key(source: VendorSource, request: KeptRequest) -> str | None:
+    """Return the idempotency key that the request's event would get."""
+    assert source.options is not None, "only a supported source verifies requests"
+    sent = VendorRequest("POST", request.target, request.headers, request.body)
+    reads_body = not all(isinstance(place, TypeHeader) for place in source.options.ids)
+    if reads_body and len(request.body) > _MAX_PARSED_BYTES:
+        return None
+    key = read_key(source.options, sent)
+    return None if key is None else vendor_key(source.id, source.revision.overrides.get("id_from", ""), key)
 
 
 def _subject(source: VendorSource, request: KeptRequest, limit: int) -> bytes | None:

@@ -20,12 +20,13 @@ from starlette.types import Scope
 
 from relay.domain import ids
 from relay.domain.auth.credentials import CredentialSet
-from relay.domain.auth.vendor_sources import INGEST_PATH, Rejected, VendorSource
+from relay.domain.auth.vendor_sources import INGEST_PATH, Rejected, SignedRejected, VendorSource
 from relay.domain.fair_share import Owner
 from relay.domain.telemetry.events import VendorRequestRejected
 from relay.domain.vendors.outcomes import Outcome, Rejection, Reply, VendorEvent
 from relay.domain.vendors.providers import PROVIDERS
 from relay.domain.vendors.rejections import (
+    SCANNER_CAUSES,
     KeptRequest,
     awaits_challenge,
     is_verification_test,
@@ -154,13 +155,15 @@ class VendorHandler(IngestHandler):
             rejection = responses.last_rejection(problem, request.source, self._runtime.now())
             self._activity.record(request.source.id, rejection)
             if request.is_counted:
-                self._count(request.source)
+                self._count(request.source, rejection.cause)
             if problem.code in (ErrorCode.OVERLOADED, ErrorCode.BODY_TIMEOUT):
                 self._log_dropped(request.source.id, problem)
 
-    def _count(self, source: VendorSource) -> None:
+    def _count(self, source: VendorSource, cause: str) -> None:
         now = self._runtime.now()
         self._activity.record(source.id, Rejected(1, now, now))
+        if cause not in SCANNER_CAUSES:
+            self._activity.record(source.id, SignedRejected(1, now, now))
         if source.provider in PROVIDERS:
             self._emit(VendorRequestRejected(source.provider))
 
@@ -212,7 +215,7 @@ class VendorHandler(IngestHandler):
 
     def _hold(self, scope: Scope, request: _Request, source: VendorSource, body: bytes) -> bool:
         async def reject() -> None:
-            self._count(source)
+            self._count(source, Rejection.SIGNATURE_MISSING)
             await self._keep(scope, request, source, body, Rejection.SIGNATURE_MISSING)
 
         return self._challenges.hold(source, body, KeptRequest("", _target(scope), scope["headers"], body).size, reject)

@@ -3,6 +3,7 @@ create or replace function delivery_failure(p_delivery uuid) returns jsonb langu
     return (
         select jsonb_build_object(
             'event_type', (select r.type from receipts r where r.id = d.receipt_id),
+            'is_permanent', d.status = 'dead' and d.dead_reason = 'permanent_failure',
             'error', coalesce((
                 select coalesce(a.error_class, 'http_' || a.status_code) from delivery_attempts a
                 where a.delivery_id = d.id and a.at >= d.generation_started_at

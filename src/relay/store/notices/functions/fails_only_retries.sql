@@ -1,7 +1,12 @@
 -- Return whether a failing endpoint has only failed retries of a few bad events, which is no outage.
 --
 -- Those are events that had their first attempt before its last success. A receiver that Relay cannot reach is down.
-create or replace function fails_only_retries(s endpoint_state) returns boolean language plpgsql stable as $$
+create or replace function fails_only_retries(s endpoint_state) returns boolean language sql stable as $$
+    select fails_few_events(s, 0)
+$$;
+
+-- Return the same, but allow up to `p_new` events that had their first attempt later.
+create or replace function fails_few_events(s endpoint_state, p_new integer) returns boolean language plpgsql stable as $$
 declare
     too_many constant integer := 100;
     -- Longer than a first attempt and its record take, unless a receiver has an unusual timeout.
@@ -17,7 +22,7 @@ begin
         order by d.endpoint_id desc, d.id desc limit 1));
     return (
         select count(*) between 1 and too_many - 1
-               and bool_and(coalesce(t.generation_started_at, time_in_id(t.id)) <= worked_at)
+               and count(*) filter (where coalesce(t.generation_started_at, time_in_id(t.id)) > worked_at) <= p_new
         from (
             select d.id, d.receipt_id, d.generation_started_at from deliveries d
             where d.endpoint_id = s.endpoint_id and d.claimed_at > worked_at

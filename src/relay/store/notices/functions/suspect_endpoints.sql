@@ -38,11 +38,12 @@ returns table (tenant text, endpoint_id uuid) language sql stable as $$
     cross join lateral (
         select e.tenant
         union all
-        -- Add a customer's organization if it may have to fix the problem: a backlog at a healthy endpoint, a script,
-        -- or a request that Relay could not build.
+        -- Add a customer's organization if it may have to fix the problem: a backlog at an endpoint that is not down,
+        -- a script, or a request that Relay could not build. The interval is relay.domain.notices.problems.FAILING_TIME.
         select t.parent from tenants t cross join lateral state_of(e.id) s
         where t.id = e.tenant and t.parent is not null
-          and ((x.symptom = 'old_backlog' and e.status = 'active' and s.failing_since is null)
+          and ((x.symptom = 'old_backlog' and e.status = 'active'
+                and (s.failing_since is null or s.failing_since > now() - interval '2 minutes' or s.last_error = 'http_429'))
                or e.transformation_enabled is not null
                or is_unsent_error(s.last_error))
     ) recipient

@@ -29,6 +29,7 @@ begin
                                then greatest(s.failing_since, s.last_failed_at,
                                              case when is_unsent_error(s.last_error) then now() end) end,
         'fails_only_retries', only_retries,
+        'fails_one_new_event', not only_retries and fails_few_events(s, 1),
         'misses_events', e.status = 'disabled' and e.when_disabled = 'skip' or exists (select from oldest_backlog(e.id, 1)),
         'blocked_since', case when e.ordering <> 'none' then blocked_since(e.id) end,
         'disabled_at', (select p.disabled_at from disabled_periods p

@@ -1,30 +1,50 @@
+-- Return the requests that a source keeps, unless they have expired or their events have arrived another way.
+create or replace function unrecovered_requests(s sources)
+returns table (cause text, received_at timestamptz, last_at timestamptz, retried_at timestamptz, expires_at timestamptz)
+language plpgsql stable as $$
+declare
+    max_days constant integer := 7;  -- relay.domain.vendors.rejections.MAX_DAYS
+    cutoff timestamptz := rejection_cutoff(s.tenant, max_days);
+begin
+    return query
+    select r.cause, r.received_at, l.at, r.retried_at, now() + (l.at - cutoff)
+    from rejections r cross join lateral (select coalesce(r.repeated_at, r.received_at) as at) l
+    where r.source_id = s.id and l.at > cutoff
+      and (select true from idempotency_keys k
+           where k.tenant = s.tenant and k.source = source_name(s.name) and k.key = r.event_key) is null;
+end $$;
+
 -- Return a source's kept requests that probably met a wrong or missing secret, or null if they may be strays.
 -- The fields are those of relay.domain.notices.rejections.KeptMismatches.
 --
--- Three are a problem if they arrived within a day, or were over a third of the requests. Later successes change neither.
--- One is enough if the secret is unproven, was missing, or has changed since the request was tried.
+-- Three are a problem if they came in a row or within a day, or were over a third of the requests. They stay one until
+-- the last has been retried. One is enough if the secret is unproven, was missing, or has changed since it was tried.
 -- Unsigned requests count only until the source's first event, because the vendor may lack the secret until then.
 create or replace function kept_mismatches(s sources) returns jsonb language plpgsql stable as $$
 declare
-    max_days constant integer := 7;  -- relay.domain.vendors.rejections.MAX_DAYS
     is_unproven boolean := last_accepted_at(s) is null;
+    kept record;
+    is_frequent boolean;
 begin
-    return (
-        with kept as (
-            select r.cause, r.received_at, r.repeated_at, r.retried_at,
-                   r.received_at - lag(r.received_at, 2) over (order by r.received_at) as time_for_three
-            from rejections r
-            where r.source_id = s.id and coalesce(r.repeated_at, r.received_at) > (select rejection_cutoff(s.tenant, max_days))
-              and (r.cause in ('secret_missing', 'secret_unreadable', 'signature_mismatch', 'url_signature_mismatch')
-                   or r.cause = 'signature_missing' and is_unproven)
-        )
-        select jsonb_build_object('count', count(*), 'first_at', min(r.received_at),
-                                  'last_at', max(coalesce(r.repeated_at, r.received_at)))
-        from kept r
-        having min(r.time_for_three) < interval '1 day'
-            or bool_or(r.cause <> 'signature_missing' and (
-                is_unproven or r.cause in ('secret_missing', 'secret_unreadable')
-                or coalesce(r.retried_at, r.received_at) < (select k.created_at from secrets k where k.id = s.secret_id)))
-            or case when count(*) >= 3 then not has_accepted_events(
-                s.tenant, source_name(s.name), null, min(r.received_at), max(r.received_at), 2 * count(*)) end);
+    if not exists (select from rejections r where r.source_id = s.id) then
+        return null;
+    end if;
+    select count(*) as count, min(r.received_at) as first_at, max(r.received_at) as newest_at, max(r.last_at) as last_at,
+           min(r.expires_at) as expires_at, min(r.time_for_three) as time_for_three,
+           bool_or(r.cause <> 'signature_missing' and (
+               is_unproven or r.cause in ('secret_missing', 'secret_unreadable')
+               or coalesce(r.retried_at, r.received_at) < (select k.created_at from secrets k where k.id = s.secret_id)
+               or r.retried_at is null and r.received_at <= (s.rejected ->> 'problem_until')::timestamptz)) as is_no_stray
+    into kept from (
+        select u.*, u.received_at - lag(u.received_at, 2) over (order by u.received_at) as time_for_three
+        from unrecovered_requests(s) u
+        where u.cause in ('secret_missing', 'secret_unreadable', 'signature_mismatch', 'url_signature_mismatch')
+           or u.cause = 'signature_missing' and is_unproven
+    ) r;
+    is_frequent := case when kept.count < 3 then false when kept.time_for_three < interval '1 day' then true
+                        else not has_accepted_events(
+                            s.tenant, source_name(s.name), null, kept.first_at, kept.newest_at, 2 * kept.count) end;
+    return case when is_frequent or kept.is_no_stray then jsonb_build_object(
+        'count', kept.count, 'first_at', kept.first_at, 'last_at', kept.last_at, 'expires_at', kept.expires_at,
+        'is_frequent', is_frequent) end;
 end $$;

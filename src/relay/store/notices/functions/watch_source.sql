@@ -1,0 +1,53 @@
+-- Return a vendor source, with the fields of relay.domain.notices.subjects.WatchedSource.
+create or replace function watch_source(s sources) returns jsonb language plpgsql stable as $$
+declare
+    overdue_events constant integer := 10;
+    accepted_at timestamptz := last_accepted_at(s);
+begin
+    return jsonb_build_object(
+        'id', s.id, 'name', source_name(s.name), 'created_at', s.created_at, 'tenant', s.tenant, 'provider', s.provider,
+        'customer', (select c.name from tenants c where c.id = s.tenant and c.kind = 'customer'),
+        'accepted_at', accepted_at, 'expect_every_seconds', s.expect_every_seconds,
+        'rejected', s.rejected, 'signed', s.rejected -> 'signed', 'rejection_cause', s.last_rejection ->> 'cause',
+        'rejection', case when s.last_rejection ->> 'cause' <> 'secret_missing' or s.secret_id is null
+                          then s.last_rejection ->> 'detail' end,
+        'mismatches', kept_mismatches(s),
+        'has_kept_requests', exists (select from unrecovered_requests(s) u where u.retried_at is null),
+        'is_overdue', case when (s.rejected ->> 'until')::timestamptz > accepted_at then has_accepted_events(
+            s.tenant, source_name(s.name), null, accepted_at - (now() - accepted_at), accepted_at, overdue_events)
+            else accepted_at is null end,
+        'routing', source_routing(s));
+end $$;
+
+-- Return the fields of relay.domain.notices.handlers.Routing, or null if an endpoint got the latest event of each type.
+--
+-- A deleted pull endpoint is left out, because `relay listen` creates those for a moment.
+create or replace function source_routing(s sources) returns jsonb language plpgsql stable as $$
+declare
+    max_checked constant integer := 500;  -- relay.domain.endpoints.flow.MAX_CHECKED
+begin
+    if (s.seen_types @? '$.*.missed_since') is not true then
+        return null;
+    end if;
+    return jsonb_build_object(
+        'source', source_name(s.name), 'type_prefix', coalesce(s.options ->> 'type_prefix', s.provider),
+        'types', s.seen_types,
+        'handlers', array(
+            select jsonb_build_object('created_at', e.created_at, 'removed_at', e.removed_at, 'settings', jsonb_build_object(
+                'name', e.name, 'source', e.source, 'event_types', e.event_types, 'filter', e.filter, 'channels', e.channels))
+            from endpoints e
+            where e.tenant = s.tenant and coalesce(e.source = source_name(s.name), true)
+              and (e.removed_at is null or e.removed_at > s.created_at and not is_pulled(e.transport))
+            order by e.removed_at is not null, e.source is null, e.id desc limit max_checked));
+end $$;
+
+-- Return whether some of a source's events have reached no endpoint since a time.
+--
+-- An organization can have very many sources with filters, so a customer's counts only if it has routed nothing since.
+create or replace function has_missed_events(s sources, p_since timestamptz) returns boolean
+language plpgsql stable as $$ begin
+    return (
+        select max(t.at) filter (where t.missed_since is not null) > p_since and (
+            (max(t.at) filter (where t.missed_since is null) > max(t.missed_since)) is not true or not is_customer(s.tenant))
+        from jsonb_each(s.seen_types) e, jsonb_to_record(e.value) as t (at timestamptz, missed_since timestamptz));
+end $$;
