@@ -36,7 +36,9 @@ _DELIVERIES, _DEAD_LETTERS = "relay deliveries list --endpoint {id}", "relay dlq
 _BY_KIND = {
     Kind.SOURCE_REJECTING: Description('The source "{name}" rejects its requests', "Check the reason.", _SOURCE),
     Kind.SOURCE_SILENT: Description(
-        'The source "{name}" is silent', "An expected event is overdue. Check the webhook at the vendor.", _SOURCE
+        'The source "{name}" is silent',
+        "An expected event is overdue. Check the webhook or job that sends it.",
+        _SOURCE,
     ),
     Kind.ENDPOINT_DISABLED: Description('The endpoint "{name}" is disabled', "Fix it, then recover.", _ENDPOINT),
     Kind.ENDPOINT_FAILING: Description('The endpoint "{name}" is failing', "Fix it, then recover.", _DELIVERIES),

@@ -30,6 +30,7 @@ from relay.domain.notices.subjects import (
     WatchedSource,
     WatchedTenant,
 )
+from relay.domain.notices.summary import summarize
 from relay.domain.snapshots import OldSnapshot
 
 START = datetime(2026, 1, 1, tzinfo=UTC)
@@ -172,14 +173,49 @@ def test_failure_covers_its_dead_letters_retries_and_backlog():
     assert listener.hear(3 * DAY + 2, replace(HEALTHY, dead_letters=letters(3 * DAY))) == ["dead_letters"]
 
 
-def test_further_dead_letters_are_reported_daily_and_old_ones_are_forgotten():
-    listener = Listener()
+@pytest.mark.parametrize(
+    ("is_customer", "day", "last"),
+    [(False, 29, ["dead_letters_cleared"]), (False, 30, ["events_lost"]), (True, 30, [])],
+)
+def test_further_dead_letters_are_reported_daily_and_their_expiry_is_a_loss(is_customer, day, last):
+    listener = Listener(is_customer=is_customer, dead_letter_lifetime=timedelta(days=30))
 
     def hear(minute, last):
         return listener.hear(minute, replace(HEALTHY, dead_letters=letters(0, last)))
 
     assert [hear(1, 0), hear(2, 0), hear(DAY, 100), hear(DAY + 2, 100)] == [[], ["dead_letters"], [], ["dead_letters"]]
-    assert hear(3 * DAY, 100) + hear(8 * DAY, 100) + listener.hear(30 * DAY, HEALTHY) == []
+    assert hear(3 * DAY, 100) + hear(8 * DAY, 100) == []
+    assert listener.hear(day * DAY, HEALTHY) == last
+
+
+def test_old_dead_letters_are_listed_but_start_no_notice():
+    state = replace(HEALTHY, dead_letters=letters(0))
+    assert Listener().hear(8 * DAY, state) == []
+    assert len(open_problems(WatchedTenant("acct_a", (state,)), at(8 * DAY))) == 1
+
+
+def test_retries_behind_an_open_breaker_are_no_backlog():
+    state = replace(HEALTHY, backlog=Backlog(at(0), is_growing=True, has_only_retries=True))
+    assert open_problems(WatchedTenant("acct_a", (state,)), at(HOUR)) == []
+
+
+@pytest.mark.parametrize(
+    ("endpoints", "sources", "expected"),
+    [
+        ([replace(HEALTHY, dead_letters=DeadLetters(at(0), at(0), Failure("a", "http_422")))], [], ("a", "http_422")),
+        ([failing(0, last_error="http_503")], [], (None, "http_503")),
+        ([], [source(0, routing=Routing("stripe", "stripe", {"a": SeenType(at(0), at(0), True)}, ()))], ("a", None)),
+    ],
+)
+def test_listed_problem_has_its_event_type_and_error(endpoints, sources, expected):
+    (problem,) = summarize([WatchedTenant("acct_a", endpoints, sources)], at(HOUR), is_complete=True).problems
+    assert (problem.event_type, problem.last_error) == expected
+
+
+def test_listed_backlog_has_its_limit():
+    state = replace(HEALTHY, backlog=Backlog(at(0), is_growing=True, blocked_by="rate_limit"))
+    (problem,) = summarize([WatchedTenant("acct_a", (state,))], at(HOUR), is_complete=True).problems
+    assert (problem.backlog.limit, problem.last_error) == ("rate_limit", None)
 
 
 def test_unrouted_events_are_reported_and_cleared():

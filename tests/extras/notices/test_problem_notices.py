@@ -14,6 +14,7 @@ from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.notices.changes import TEAM_LIMIT
 from relay.extras.notices.notifier import TURN_SECONDS
 from relay.store.backup.status import BackupStore
+from relay.store.maintenance.retention import Retention
 from relay.store.maintenance.service_settings import save_service_settings
 from relay.store.notices.problems import ProblemStore
 from relay.store.notices.setup import NoticeSetup
@@ -133,6 +134,21 @@ async def test_dead_letter_among_good_events(harness, team):
     assert all(fact in team.notice["text"] for fact in ("invoice.paid", "408"))
     await harness.send("POST", "/v1/dead-letters/discard", {})
     assert await team.hear() == ["chat dead_letters_cleared"]
+
+
+@pytest.mark.parametrize("is_routed", [True, False])
+async def test_dead_letters_that_expire_end_as_a_loss(harness, team, is_routed):
+    await team.subscribe()
+    if is_routed:
+        await harness.create(event_types=["invoice.*"])
+        for result in (exhaust, succeed):
+            await team.attempt(result)
+    else:
+        await harness.post_event()
+    assert [len(await team.hear(2)), await team.hear(90 * 24 * 60)] == [1, []]
+    assert len((await ProblemReader(harness.database).read(None)).problems) == 1
+    await Retention(harness.database).expire_dead_letters(90, batch=10)
+    assert await team.hear() == ["chat events_lost"]
 
 
 async def test_only_an_organizations_events_lack_a_customer(harness, team):

@@ -8,7 +8,8 @@ import pytest
 from relay.domain.auth.vendor_sources import SignedRejected
 from relay.domain.notices.changes import Finding, Item, Problem, Report
 from relay.domain.notices.notice import Kind
-from relay.domain.notices.subjects import MAX_COUNTED, Affected, WatchedEndpoint, WatchedSource
+from relay.domain.notices.rejections import KeptMismatches
+from relay.domain.notices.subjects import MAX_COUNTED, Affected, Backlog, WatchedEndpoint, WatchedSource
 from relay.domain.notices.widespread import Stage, WidespreadFailure
 from relay.domain.telemetry.customers import CustomerActivity
 from relay.domain.vendors.outcomes import Rejection
@@ -93,6 +94,24 @@ def test_unsent_request_names_its_customer_and_does_not_blame_the_receiver(error
         TEAM, Kind.ENDPOINT_FAILING, WatchedEndpoint(uuid4(), "shop", "acct_g", "Globex", last_error=error)
     ).text
     assert ("Globex" in text, "2xx" in text) == (True, False)
+
+
+@pytest.mark.parametrize("provider", ["stripe", "github"])
+def test_advice_about_a_second_secret_fits_the_vendor(provider):
+    kept = KeptMismatches(3, START, START, START)
+    source = WatchedSource(uuid4(), "shop", START, accepted_at=START, provider=provider, mismatches=kept)
+    assert ("Stripe" in write(TEAM, Kind.SOURCE_REJECTING, source).text) == (provider == "stripe")
+
+
+def test_backlog_names_its_limit():
+    endpoint = WatchedEndpoint(uuid4(), "shop", backlog=Backlog(START, is_growing=True, blocked_by="rate_limit"))
+    assert "rate_per_second" in write(TEAM, Kind.BACKLOG_GROWING, endpoint).text
+
+
+@pytest.mark.parametrize("dead", [0, 1])
+def test_recovery_is_advised_only_if_there_are_dead_letters(dead):
+    notice = write(TEAM, Kind.ENDPOINT_FAILING, WatchedEndpoint(uuid4(), "shop"), affected=Affected(5, dead))
+    assert ("relay recover" in notice.text) == bool(dead)
 
 
 @pytest.mark.parametrize("stage", Stage)

@@ -99,12 +99,14 @@ async def test_one_failed_request_at_a_customer_is_no_problem(harness, organizat
 
 
 async def test_dead_letters_are_an_entry_while_they_are_a_problem_and_then_a_note(harness, key):
-    await harness.create()
+    endpoint = await harness.create()
     for outcome in (exhaust, succeed):
         await harness.post_event()
         await outcome(harness)
     assert [headings(findings) for findings in await both_ways(harness, key)] == [["dead letters"]] * 2
     await pass_time(harness, timedelta(days=8))
+    assert headings(await diagnose_traffic(harness.database)) == ["dead letters"]
+    await harness.send("POST", f"/v1/endpoints/{endpoint['id']}/pause")
     findings = await diagnose_traffic(harness.database)
     assert (headings(findings), [note.check for note in arrange(findings).notes]) == ([], ["dead letters"])
 

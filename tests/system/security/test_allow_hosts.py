@@ -110,5 +110,6 @@ def test_apply_and_the_svix_api_use_the_entry_only_for_the_organization(installa
             client.post("/api/v1/app/ada/endpoint", json=endpoint),
             client.post("/api/v1/import/check/endpoints", json=endpoint),
         ):
-            assert (response.status_code, "RELAY_REQUIRE_HTTPS" in response.text) == (422, True), response.text
+            assert (response.status_code, "https://" in response.text) == (422, True), response.text
+            assert "RELAY_REQUIRE_HTTPS" not in response.text
             assert SETTING not in response.text

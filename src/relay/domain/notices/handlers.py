@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 from functools import lru_cache
 
-from relay.domain.endpoints.flow import Producer, Subscriber
+from relay.domain.endpoints.flow import HEARTBEAT_PREFIX, Producer, Subscriber
 from relay.domain.events.routing import ALL, matching_patterns
 from relay.domain.filters.satisfiability import Solver
 from relay.domain.filters.warnings import MAX_STEPS
@@ -55,7 +55,7 @@ class Routing:
 
 def lost_types(routing: Routing | None) -> dict[str, SeenType]:
     """Return the types that lost their handler, with the latest first."""
-    if routing is None:
+    if routing is None or routing.type_prefix == HEARTBEAT_PREFIX:
         return {}
     producer, solver = Producer(routing.source, routing.type_prefix), Solver(MAX_STEPS)
     present = [handler for handler in routing.handlers if handler.removed_at is None]

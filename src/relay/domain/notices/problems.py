@@ -102,6 +102,7 @@ class Observer:
     now: datetime
     is_customer: bool = False
     own_endpoint: UUID | None = None
+    dead_letter_lifetime: timedelta | None = None
 
     def check_tenant(self, tenant: WatchedTenant) -> Iterator[Finding]:
         for finding in self._check_subjects(tenant):
@@ -207,6 +208,8 @@ class Observer:
         backlog = endpoint.backlog
         waiting = Finding(Topic.BACKLOG.key(endpoint.id), endpoint, Kind.BACKLOG_CLEARED, is_over=backlog is None)
         is_explained = is_blocked or self.now <= explained_until
+        if backlog and backlog.has_only_retries and endpoint.last_error != THROTTLED:
+            is_explained = True  # These are failing events.
         if backlog and not is_explained and (backlog.is_growing or self.now >= backlog.since + LONG_BACKLOG_TIME):
             delay = max(BACKLOG_TIME if backlog.is_growing else LONG_BACKLOG_TIME, self.delay - BACKLOG_AGE)
             problem = Problem(Kind.BACKLOG_GROWING, backlog.since, delay, needs_confirmation=True, grew_at=self.now)
@@ -224,8 +227,8 @@ class Observer:
 
         is_on_hold = dead is not None and self._may_be_outage(endpoint, dead.last_at)
         if dead and is_blocking and not self.is_customer:
-            problem = Problem(Kind.DEAD_LETTERS, dead.first_at, self.delay, latest=dead.last_at, grew_at=self.now)
-            yield replace(letters, problem=replace(problem, is_blocking=True, is_on_hold=is_on_hold))
+            problem = self._dead_letter_problem(Kind.DEAD_LETTERS, dead)
+            yield replace(letters, problem=replace(problem, grew_at=self.now, is_blocking=True, is_on_hold=is_on_hold))
         else:
             is_on_hold = is_on_hold or (keeps_failing and self._was_reported_today(retried))
             yield from self._check_dead_letters(
@@ -286,12 +289,18 @@ class Observer:
     ) -> Iterator[Finding]:
         if letters is None:
             yield replace(finding, is_over=True)
-        elif letters.last_at > explained_until:
-            problem = Problem(kind, letters.first_at, self.delay, latest=letters.last_at, grew_at=letters.last_at)
-            yield replace(finding, problem=replace(problem, is_on_hold=is_on_hold))
-        # Older ones are forgotten, so that their expiry is no good news.
-        elif letters.last_at > self.now - MEMORY_TIME:
+        elif self.is_customer and letters.last_at <= self.now - MEMORY_TIME:
+            return  # They are forgotten, so that their end causes no email.
+        elif explained_until > self.now and self.memory.open_report(finding.key) is None:
             yield finding
+        else:
+            is_on_hold = is_on_hold or letters.last_at <= explained_until
+            yield replace(finding, problem=replace(self._dead_letter_problem(kind, letters), is_on_hold=is_on_hold))
+
+    def _dead_letter_problem(self, kind: Kind, letters: DeadLetters) -> Problem:
+        lifetime = self.dead_letter_lifetime
+        problem = Problem(kind, letters.first_at, self.delay, latest=letters.last_at, grew_at=letters.last_at)
+        return replace(problem, expires_at=None if lifetime is None else letters.first_at + lifetime)
 
     @property
     def _rejecting_delay(self) -> timedelta:
@@ -314,7 +323,7 @@ class Observer:
         yield Finding(key, source, Kind.SOURCE_ACCEPTING, rejecting, is_over)
 
         lost = None if self.is_customer else find_lost_handler(source, self.delay)
-        # Like old dead letters, old events are forgotten without good news.
+        # The vendor may have stopped sending these types, so old events are forgotten, without good news.
         if lost is None or (lost.latest and lost.latest > self.now - MEMORY_TIME):
             yield Finding(
                 Topic.UNROUTED.key(source.id), source, Kind.UNROUTED_EVENTS_CLEARED, lost, is_over=lost is None

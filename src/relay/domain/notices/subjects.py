@@ -66,12 +66,14 @@ class Backlog:
     """Deliveries that wait for their turn. It `is_growing` if more arrive than leave, or if none leave.
 
     `blocked_by` is the limit that last blocked the endpoint. A large backlog at one of Relay's limits is `measured`.
+    It `has_only_retries` if it is just a few failed events that wait for the circuit breaker.
     """
 
     since: datetime
     is_growing: bool
     blocked_by: str | None = None
     measured: BacklogLimited | None = None
+    has_only_retries: bool = False
 
     @property
     def limit(self) -> str | None:

@@ -26,6 +26,7 @@ from relay.extras.notices.wording.reader import Reader
 from relay.store.backup.status import BackupStore
 from relay.store.db.snapshots import SnapshotStore
 from relay.store.disk.forecast import DiskForecast
+from relay.store.maintenance.retention import DEFAULT_RETENTION
 from relay.store.notices.problems import ProblemStore, Suspect
 from relay.store.notices.recipients import Recipient, RecipientStore
 from relay.store.notices.setup import NoticeSetup
@@ -71,6 +72,7 @@ class Notifier:
     runtime: Runtime
     emit: Listener
     retry: RetryPolicy = DEFAULT
+    dead_days: int = DEFAULT_RETENTION.dead_days
 
     def loop(self) -> MaintenanceLoop:
         return MaintenanceLoop(Loop.NOTIFIER, self.step, INTERVAL_SECONDS, MAX_INTERVAL_SECONDS)
@@ -162,6 +164,7 @@ class _Check:
             now,
             recipient.is_customer,
             recipient.endpoint_id,
+            timedelta(days=self.notifier.dead_days),
         )
         findings = list(observer.check_tenant(tenant))
         if tenant.id in self.operators or has_operator_problem(memory):

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from datetime import datetime, timedelta
+from datetime import datetime
 
 from pydantic import Field
 
+from relay.domain.notices.problems import FAILING_TIME
 from relay.domain.notices.summary import OpenProblem
 from relay.services.fields import EXAMPLE_ENDPOINT, Timestamp
 from relay.services.response_model import ResponseModel
@@ -15,7 +16,7 @@ from relay.wording.problems import describe_problem
 
 def has_failed_long_enough(failing_since: datetime, now: datetime) -> bool:
     """Apply the list's threshold to an endpoint that it does not cover, such as a customer's."""
-    return now - failing_since >= timedelta(minutes=2)
+    return now - failing_since >= FAILING_TIME
 
 
 class OpenProblemShown(ResponseModel):

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
+from datetime import timedelta
 from uuid import UUID
 
 import asyncpg
 
 from relay.domain.auth.tenants import TenantKind
-from relay.domain.notices.changes import MEMORY_TIME
 from relay.domain.notices.problems import BACKLOG_AGE
 from relay.domain.notices.summary import ProblemSummary, summarize
 from relay.store.db.database import Database
@@ -16,6 +16,9 @@ from relay.store.notices.problems import ProblemStore
 MAX_SUBJECTS = 500
 FEW_SUBJECTS = 50
 """Checking this many is cheaper than a search of the installation, which other tenants' outages slow down."""
+
+_ANY_AGE = timedelta(days=36_500)
+"""Old dead letters start no notice, but stay listed."""
 
 
 class ProblemReader:
@@ -43,4 +46,4 @@ class ProblemReader:
             rows = await database.fetch("list_own_subjects", tenant, MAX_SUBJECTS + 1)
             if kind == TenantKind.CUSTOMER or len(rows) <= FEW_SUBJECTS:
                 return rows
-        return await database.fetch("find_problem_subjects", tenant, MEMORY_TIME, BACKLOG_AGE, MAX_SUBJECTS + 1)
+        return await database.fetch("find_problem_subjects", tenant, _ANY_AGE, BACKLOG_AGE, MAX_SUBJECTS + 1)

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection
 from datetime import datetime
-from typing import NamedTuple
+from typing import Any, NamedTuple
 from uuid import UUID
 
 import msgspec
@@ -37,6 +37,16 @@ from relay.store.encryption.keys import store_secret
 from relay.store.sources.source_rows import SourceRow, read_period, read_source, read_vendor_secrets
 
 MAX_COUNTED = 1_000
+
+_ACTIVITY_PARAMETERS = {
+    "events": LastEvent,
+    "duplicates": LastDuplicate,
+    "rejections": LastRejection,
+    "not_kept": NotKept,
+    "rejected": Rejected,
+    "signed": SignedRejected,
+    "types": SeenTypes,
+}
 
 
 class WaitingEvents(NamedTuple):
@@ -158,9 +168,10 @@ class SourceStore:
         """Store up to one record of each kind per vendor source, and return the sources skipped as locked."""
         source_ids = list({source_id for source_id, _ in activity})
         encoded = {(source_id, type(record)): msgspec.json.encode(record).decode() for source_id, record in activity}
-        kinds = (LastEvent, LastDuplicate, LastRejection, NotKept, Rejected, SignedRejected, SeenTypes)
-        columns = [[encoded.get((each, kind)) for each in source_ids] for kind in kinds]
-        rows = await self._database.fetch("record_source_activity", source_ids, *columns, MAX_DAYS)
+        columns: dict[str, Any] = {}
+        for name, kind in _ACTIVITY_PARAMETERS.items():
+            columns[name] = [encoded.get((source_id, kind)) for source_id in source_ids]
+        rows = await self._database.fetch("record_source_activity", ids=source_ids, days=MAX_DAYS, **columns)
         return {row["id"] for row in rows}
 
     async def change_source(

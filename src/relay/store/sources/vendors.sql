@@ -110,13 +110,13 @@ where j.source = $2 and j.erased_at is null and may_receive(w.endpoint_id, w.rec
 update sources s set is_continued = true where s.id = any ($1::uuid[]) and not s.is_continued;
 
 -- name: record_source_activity
--- parameters: id[], event[], duplicate[], rejection[], not kept[], rejected[], signed[], types[], days double precision
+-- parameters: ids, events, duplicates, rejections, not_kept, rejected, signed, types, days
 -- index: sources_pkey
 -- Keep the later of two records, because gateways write independently. Return the sources that are locked,
 -- because waiting for one tenant's apply would hold the other tenants' rows.
 -- The count of rejections that were not kept starts again after a pause of `days`.
 with locked as materialized (
-    select s.id from sources s where s.id = any ($1::uuid[]) for no key update skip locked
+    select s.id from sources s where s.id = any ($ids::uuid[]) for no key update skip locked
 ), updated as (
     update sources s
     set last_event = case when (s.last_event ->> 'at')::timestamptz > (n.event ->> 'at')::timestamptz
@@ -125,14 +125,16 @@ with locked as materialized (
                               then s.last_rejection else coalesce(n.rejection, s.last_rejection) end,
         last_duplicate = case when (s.last_duplicate ->> 'at')::timestamptz > (n.duplicate ->> 'at')::timestamptz
                               then s.last_duplicate else coalesce(n.duplicate, s.last_duplicate) end,
-        not_kept = case when (s.not_kept ->> 'until')::timestamptz > (n.not_kept ->> 'since')::timestamptz - $9 * interval '1 day'
+        not_kept = case when (s.not_kept ->> 'until')::timestamptz > (n.not_kept ->> 'since')::timestamptz
+                                                                  - $days * interval '1 day'
                         then add_request_counts(s.not_kept, n.not_kept)
                         else coalesce(n.not_kept, s.not_kept) end,
         rejected = case when n.rejected is null then s.rejected else add_rejected(s, n.rejected, n.signed) end,
         seen_types = case when n.types is null then s.seen_types else add_seen_types(s.seen_types, n.types -> 'receipts') end
-    from unnest($1::uuid[], $2::text[]::jsonb[], $3::text[]::jsonb[], $4::text[]::jsonb[], $5::text[]::jsonb[],
-                $6::text[]::jsonb[], $7::text[]::jsonb[], $8::text[]::jsonb[])
+    from unnest($ids::uuid[], $events::text[]::jsonb[], $duplicates::text[]::jsonb[],
+                $rejections::text[]::jsonb[], $not_kept::text[]::jsonb[], $rejected::text[]::jsonb[],
+                $signed::text[]::jsonb[], $types::text[]::jsonb[])
          as n (id, event, duplicate, rejection, not_kept, rejected, signed, types)
     where s.id = n.id and s.id = any (array(select l.id from locked l))
 )
-select s.id from sources s where s.id = any ($1) and s.id <> all (array(select l.id from locked l));
+select s.id from sources s where s.id = any ($ids) and s.id <> all (array(select l.id from locked l));

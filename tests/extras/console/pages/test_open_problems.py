@@ -94,7 +94,6 @@ async def blocking_dead_letter(relay):
         await relay.post_event(Relay_Ordering_Key="k")
     await relay.sql("select from advance_order_keys(100, '')")
     await exhaust(relay)
-    await pass_time(relay, timedelta(minutes=2))
 
 
 async def silent_source(relay):
@@ -122,6 +121,8 @@ async def strays(relay):
 )
 async def test_problems_are_shown_without_a_recipient_and_sent_to_a_new_one(relay, browser, scenario, kinds):
     await scenario(relay)
+    await relay.activity.finish(60)
+    await pass_time(relay, timedelta(minutes=2))
     assert await agreed(relay, browser) == kinds
     team = Team(relay)
     await team.subscribe()

@@ -19,6 +19,7 @@ from relay.domain.notices.sources import quiet_since, rejected_in_a_row
 from relay.domain.notices.subjects import Affected, WatchedEndpoint, WatchedSource
 from relay.domain.notices.summary import failure_of
 from relay.domain.vendors.rejections import SCANNER_CAUSES
+from relay.extras.notices.wording.others import describe_expiry
 from relay.extras.notices.wording.reader import Reader, count, minute, since_option
 from relay.wording.endpoints import endpoint_label, is_generated_name
 from relay.wording.problems import LOST_HANDLER, describe_backlog_limit, describe_error, second_secret_advice
@@ -89,7 +90,7 @@ _WORDING = {
     Kind.SOURCE_ACCEPTING: _Wording(
         "has no more rejected requests", "have no more rejected requests", page="settings/sources"
     ),
-    Kind.EVENTS_LOST: _Wording("has lost events", "have lost events", page="settings/sources"),
+    Kind.EVENTS_LOST: _Wording("has lost events", "have lost events", page=""),
     Kind.UNROUTED_EVENTS: _Wording(
         "has events that reach no handler", "have events that reach no handler", LOST_HANDLER, page="settings/sources"
     ),
@@ -102,8 +103,8 @@ _WORDING = {
     Kind.SOURCE_SILENT: _Wording(
         "has gone silent",
         "have gone silent",
-        "Check at the vendor that the webhook is still enabled and has the right URL. If such a pause is normal, raise "
-        "the source's expect_every_seconds.",
+        "Check that the webhook or job that sends its events still runs and has the right URL. If such a pause is "
+        "normal, raise the source's expect_every_seconds.",
         "Check at the vendor that the webhook is still enabled and has the right URL.",
         "settings/sources",
     ),
@@ -241,7 +242,9 @@ def _endpoint_entry(reader: Reader, item: Item, endpoint: WatchedEndpoint, affec
 
 def _endpoint_facts(reader: Reader, item: Item, endpoint: WatchedEndpoint) -> Iterator[str]:
     problem = item.finding.problem
-    if problem is None:
+    if item.kind is Kind.EVENTS_LOST:
+        yield describe_expiry(item)
+    elif problem is None:
         yield from _describe_past(item)
     elif item.kind in _FAILURES:
         yield f"Failing since {minute(problem.since)}."

@@ -54,8 +54,15 @@ def with_duration(notice: Notice, items: Sequence[Item]) -> Notice:
     return notice._replace(text=f"{headline} (still, after {count(min(days), 'day')}){separator}{rest}")
 
 
+def describe_expiry(item: Item) -> str:
+    since = "" if item.report.since is None else f" The first had failed at {minute(item.report.since)}."
+    return f"Dead letters expired before anyone resent them.{since} Only their sender can send them again."
+
+
 def write_unrouted(reader: Reader, item: Item, types: Sequence[str], events: int, without_customer: int) -> Notice:
     url = reader.link("dead-letters", reason="no_route")
+    if item.kind is Kind.EVENTS_LOST:
+        return reader.notice(item.kind, "Events without a subscriber were lost", describe_expiry(item), url=url)
     if (problem := item.finding.problem) is None:
         text = "They were resent or discarded."
         return reader.notice(item.kind, "The events without a subscriber are cleared", text, url=url)

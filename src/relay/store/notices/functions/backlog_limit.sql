@@ -5,6 +5,8 @@ language plpgsql stable as $$ begin
         'blocked_by', case when s.last_error = 'http_429' and s.last_failed_at > now() - p_window then 'retry_after'
                            when s.found_closed_at > now() - p_window then s.found_closed_reason
                            when s.full_at > now() - p_window then 'endpoint_concurrency' end,
+        'has_only_retries', s.breaker <> 'closed' and (
+            select count(*) < 100 and count(*) filter (where b.attempts = 0) = 0 from oldest_backlog(e.id, 100) b),
         'measured', (select b.notice from limited_backlogs b
                      where b.endpoint_id = e.id and b.revision = e.revision and b.measured_at > now() - interval '1 minute'));
 end $$;
