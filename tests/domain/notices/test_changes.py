@@ -78,6 +78,15 @@ def letters(first, last=None):
     return DeadLetters(at(first), at(last or first))
 
 
+def source(accepted=None, rejected=None, **fields):
+    rejected = rejected and Rejected(rejected[0], at(rejected[1]), at(rejected[2]))
+    if rejected and fields.get("rejection_cause") != "signature_missing":
+        fields["signed"] = SignedRejected(rejected.count, rejected.since, rejected.until)
+    accepted_at = None if accepted is None else at(accepted)
+    fields = {"rejection": "The signature does not match."} | fields
+    return WatchedSource(ID, "stripe", at(-10), accepted_at=accepted_at, rejected=rejected, **fields)
+
+
 def test_each_change_of_an_endpoint_is_reported_once():
     listener = Listener()
     assert listener.hear(1, failing(0)) == []
@@ -258,15 +267,6 @@ def test_backlog_is_reported_early_only_if_it_keeps_growing():
 
 def kept(count, first, last):
     return KeptMismatches(count, at(first), at(last), at(first + 7 * DAY))
-
-
-def source(accepted=None, rejected=None, **fields):
-    rejected = rejected and Rejected(rejected[0], at(rejected[1]), at(rejected[2]))
-    if rejected and fields.get("rejection_cause") != "signature_missing":
-        fields["signed"] = SignedRejected(rejected.count, rejected.since, rejected.until)
-    accepted_at = None if accepted is None else at(accepted)
-    fields = {"rejection": "The signature does not match."} | fields
-    return WatchedSource(ID, "stripe", at(-10), accepted_at=accepted_at, rejected=rejected, **fields)
 
 
 @pytest.mark.parametrize(
