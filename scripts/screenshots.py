@@ -28,7 +28,14 @@ from tests.extras.console.browser.conftest import sign_in
 from tests.extras.console.browser.pages import key_for, patterns, urls
 from tests.support.browser import DARK, LIGHT, PHONE, find_browser, monitored, running_browser
 from tests.support.installation import eventually, free_port
-from tests.support.showcase import WAIT_SECONDS, Showcase, standalone_installation, standalone_showcase, start_services
+from tests.support.showcase import (
+    WAIT_SECONDS,
+    Showcase,
+    age_failures,
+    standalone_installation,
+    standalone_showcase,
+    start_services,
+)
 
 IMAGE_DIRECTORY = ROOT / "docs" / "images"
 MAX_BYTES = 150_000
@@ -122,6 +129,7 @@ async def settle(scene: Showcase) -> None:
             await connection.execute(_INSERT_HISTORY)
     finally:
         await database.close()
+    await age_failures(scene)
 
     async def has_signals() -> bool:
         signals = scene.call("GET", "/v1/signals")

@@ -224,6 +224,15 @@ async def _wait_for_states(showcase: Showcase) -> None:
         receipts["unacked"], lambda each: each["payouts"]["waiting_for"] == "ack", "an awaited acknowledgment"
     )
     await showcase.until(receipts["redriven"], _all("delivered"), "the re-driven delivery")
+    await age_failures(showcase)
+
+
+async def age_failures(showcase: Showcase) -> None:
+    """Make the failures old enough to be open problems."""
+    await showcase.installation.fetch(
+        "update endpoint_state s set first_failed_at = unhealthy_since(s) - interval '10 minutes'"
+        " where unhealthy_since(s) is not null"
+    )
 
 
 @contextmanager

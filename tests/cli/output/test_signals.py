@@ -54,6 +54,18 @@ def test_each_signal_shows_verdict_normal_range_and_thresholds() -> None:
     assert numbers(ledger) == [7, 1, 5, 20]
 
 
+def test_limit_is_part_of_its_endpoints_problem() -> None:
+    problem = {"title": "ledger is behind", "subject_id": "ep_1"}
+    limit = {"tenant_name": "default", "text": "900 wait.", "command": "relay endpoints update"}
+    backlogs = [
+        limit | {"endpoint_id": "ep_1", "consumer": "ledger"},
+        limit | {"endpoint_id": "ep_2", "consumer": "crm"},
+    ]
+    shown = lines(EXAMPLE | {"problems": [problem], "limited_backlogs": backlogs})
+    assert [line for line in shown if line.startswith("!")] == ["! ledger is behind", "! default / crm: 900 wait."]
+    assert shown.count("relay endpoints update") == 2
+
+
 def test_first_unrouted_event_is_critical() -> None:
     payload = with_inflow({"consumer": None, "letters": 1200, "normal": None, "verdict": "page"})
     assert lines(payload)[-1] == f"{NO_ROUTE} {VERDICTS['page']} 1,200 {NOT_KNOWN_YET} - 1"

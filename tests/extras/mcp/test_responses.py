@@ -121,6 +121,27 @@ async def test_command_ends_the_wait_for_a_retry(operator):
         await operator.wait_for(tenant, receipt_id, "delivered")
 
 
+async def test_one_failed_request_makes_no_endpoint_unhealthy(operator):
+    tenant = operator.post("tenants", name="Standard")["id"]
+    key = operator.post("keys", tenant, name="assistant", scopes=["read"])["secret"]
+
+    def respond(peer):
+        while peer.read_request() is not None:
+            peer.respond(503)
+
+    async def has_failed():
+        shown = operator.http.get(f"/v1/endpoints/{endpoint}", headers={"relay-tenant": tenant}).json()
+        return shown["health"] == "failing"
+
+    with ScriptedServer(respond) as receiver:
+        endpoint = operator.post("endpoints", tenant, url=receiver.url())["id"]
+        async with operator.assistant(key=key) as assistant:
+            operator.post("events", tenant, type="order.paid")
+            await eventually(has_failed, 60, "a request has failed")
+            found = await assistant.ask("list_problems")
+    assert (found["problems"], found["unhealthy_endpoints"]) == ([], [])
+
+
 async def disable_by_410(operator, tenant, endpoint):
     async def is_disabled():
         return (
