@@ -98,17 +98,37 @@ async def test_one_failed_request_at_a_customer_is_no_problem(harness, organizat
     assert [headings(findings) for findings in await both_ways(harness, organization.secret)] == [[], []]
 
 
-async def test_dead_letters_are_an_entry_while_they_are_a_problem_and_then_a_note(harness, key):
+async def dead_letter_at_a_working_endpoint(harness):
     endpoint = await harness.create()
     for outcome in (exhaust, succeed):
         await harness.post_event()
         await outcome(harness)
+    return endpoint
+
+
+async def test_dead_letters_are_an_entry_while_they_are_a_problem_and_then_a_note(harness, key):
+    endpoint = await dead_letter_at_a_working_endpoint(harness)
     assert [headings(findings) for findings in await both_ways(harness, key)] == [["dead letters"]] * 2
     await pass_time(harness, timedelta(days=8))
     assert headings(await diagnose_traffic(harness.database)) == ["dead letters"]
     await harness.send("POST", f"/v1/endpoints/{endpoint['id']}/pause")
     findings = await diagnose_traffic(harness.database)
     assert (headings(findings), [note.check for note in arrange(findings).notes]) == ([], ["dead letters"])
+
+
+async def test_customers_dead_letters_are_a_note(harness, organization):
+    organization.act_in("ada")
+    await dead_letter_at_a_working_endpoint(harness)
+    _, remote = await both_ways(harness, organization.secret)
+    assert (headings(remote), [note.check for note in arrange(remote).notes]) == ([], ["dead letters"])
+
+
+async def test_one_failed_request_is_no_finding(harness, key):
+    await harness.create()
+    await harness.post_event()
+    await fail(harness)
+    for findings in await both_ways(harness, key):
+        assert (headings(findings), "failing endpoints" in levels(findings)) == ([], False)
 
 
 async def test_list_that_is_cut_short_hides_no_failing_endpoint(harness, key):

@@ -7,6 +7,7 @@ from types import SimpleNamespace
 import httpx
 import pytest
 
+from relay.admin.doctor.entries import arrange
 from relay.admin.doctor.traffic import diagnose_traffic
 from relay.cli.output.signals import follow_signals
 from relay.store.db.errors import StoreUnavailable
@@ -58,6 +59,8 @@ async def agreed(relay, browser):
         assert problem["title"] in finding.text
         assert problem["title"] in top
     shown = set(await alerts(browser)) - {"dispatcher", "dead"}
+    if signals["customers"] and signals["customers"]["failing"]:
+        shown.remove("failing")  # Only the customer's own list has its failure.
     assert shown == {"blocked" if each["blocks_events"] else each["kind"] for each in problems}
     return [each["kind"] for each in problems]
 
@@ -176,6 +179,22 @@ async def test_a_disabled_endpoint_is_shown_without_a_backlog(relay, browser):
     await relay.sql("update deliveries set status = 'delivered', acked_at = now(), dead_at = null, dead_reason = null")
     await relay.sql("delete from dead_letters_noted")
     assert await alerts(browser) == ["failing"]
+
+
+async def test_a_mistyped_subscription_is_one_entry_that_leads_to_its_source(relay, browser):
+    source = await create_source(relay, **source_fields("github"))
+    handler = await relay.create(source=source["name"])
+    await send(relay, source)
+    await relay.activity.finish(60)
+    await relay.send("PATCH", f"/v1/endpoints/{handler['id']}", {"event_types": ["push"]})
+    for number in range(3):
+        await send(relay, source, b"[%d]" % (number + 2))
+    await relay.activity.finish(60)
+    await pass_time(relay, timedelta(minutes=5))
+    assert await agreed(relay, browser) == ["unrouted_events"]
+    assert f"/console/settings/sources/{source['id']}" in (await browser.get("/console/")).values("href")
+    (entry,) = [entry for entry in arrange(await remote_doctor(relay)).entries if entry[0].subjects]
+    assert [found.check for found in entry] == ["problems", "sources", "sources"]
 
 
 async def test_a_failed_check_is_not_shown_as_healthy(relay, browser, monkeypatch):

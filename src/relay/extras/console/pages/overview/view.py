@@ -330,7 +330,7 @@ def _failure_alerts(
 
 
 def _dead_letter_notes(signals: SignalsShown, rows: Sequence[Row], *, has_vendor_letters: bool) -> Iterator[Alert]:
-    """Mention dead letters that are no open problem, such as old ones or a customer's."""
+    """Mention dead letters that are no open problem, such as a customer's or a paused endpoint's."""
     dead = signals.depth.dead
     has_problem = any(problem.blocks_events or _is_unrouted(problem) for problem in signals.problems)
     if dead and not has_problem and not any(row.dead for row in rows):
