@@ -172,7 +172,9 @@ async def test_move_changes_the_declared_tables(source, target, database_dsn, ta
     copied = populated & await declared(source, "move", "merge", "replace")
     async with changed_tables(target) as changed:
         await move(database_dsn, target_dsn)
-    assert changed == copied | await declared(source, "move", "restart", "advance")
+    # The fence advances only if the tenant uses a gated feature, and this version gates none.
+    advanced = await declared(source, "move", "restart", "advance") - {"upgrade_fence"}
+    assert changed == copied | advanced
 
 
 async def test_failure_period_continues_after_a_move(source, target, database_dsn, target_dsn):
