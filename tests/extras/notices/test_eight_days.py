@@ -87,7 +87,7 @@ async def nightly_invalid_event(sim):
 
 
 async def short_outage(sim, *, chat=None, **options):
-    await app(sim, 503, **options)
+    await app(sim, 503, retry={"max_attempts": 2}, **options)  # Each step makes only one attempt.
     sim.chat.outage = chat
     for _ in range(2):
         await sim.post()
@@ -224,7 +224,11 @@ SCENARIOS = {
     "lost notice": (partial(short_outage, chat=404), None, [FAILING]),
     "lost recovery": (unheard_recovery, traffic, [FAILING, RECOVERED]),
     "disabled": (partial(app, outage=410), traffic, Daily("endpoint_disabled")),
-    "two bad events": (partial(bad_vendor_events, number=2), traffic, ["event_failing", DEAD]),
+    "two bad events": (
+        partial(bad_vendor_events, number=2, retry={"max_attempts": 20}),
+        traffic,
+        ["event_failing", DEAD],
+    ),
     "ever more bad events": (vendor, more_bad_events, Daily("event_failing")),
     "flapping day": (partial(flapping, causes=[503] * 24, pause=50), traffic, [FAILING, RECOVERED] * 3),
     "new cause": (

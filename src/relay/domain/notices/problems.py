@@ -188,10 +188,9 @@ class Observer:
         if self.is_customer or not endpoint.fails_one_new_event:
             return endpoint.fails_only_retries
         letters, event = endpoint.dead_letters, endpoint.failing_event
-        if letters and letters.last_at > self.now - MEMORY_TIME:
-            was_rejected = letters.failure is not None and letters.failure.is_permanent
-            if was_rejected or letters.first_at < failing_since:
-                return True
+        was_rejected = letters is not None and letters.failure is not None and letters.failure.is_permanent
+        if was_rejected or (letters and letters.first_at < failing_since):
+            return True
         has_failed_before = event is not None and event.since + FAILING_EVENT_TIME < failing_since
         return has_failed_before or endpoint.last_error == THROTTLED
 
