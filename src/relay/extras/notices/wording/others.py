@@ -64,8 +64,8 @@ def write_unrouted(reader: Reader, item: Item, types: Sequence[str], events: int
     if item.kind is Kind.EVENTS_LOST:
         return reader.notice(item.kind, "Events without a subscriber were lost", describe_expiry(item), url=url)
     if (problem := item.finding.problem) is None:
-        text = "They were resent or discarded."
-        return reader.notice(item.kind, "The events without a subscriber are cleared", text, url=url)
+        text = "They were resent or discarded. This does not cover vendors' events, which never enter that queue."
+        return reader.notice(item.kind, "The dead-letter queue has no more events without a subscriber", text, url=url)
     advice = "Subscribe an endpoint to those types, then resend them:\n"
     if without_customer:
         which = "Each" if without_customer == events else f"At least {without_customer} of them"
