@@ -233,17 +233,20 @@ def test_unrouted_events_are_reported_and_cleared():
 
 
 @pytest.mark.parametrize(
-    ("dead_letters", "last"), [(None, "event_failing_ended"), (letters(4 * HOUR), "dead_letters")], ids=["sent", "dead"]
+    ("dead_letters", "ending"),
+    [(None, [["event_failing_ended"], [], []]), (letters(4 * HOUR), [[], [], ["dead_letters"]])],
+    ids=["sent", "dead"],
 )
-def test_event_that_fails_among_good_ones_is_not_the_endpoints_failure(dead_letters, last):
+def test_event_that_fails_among_good_ones_is_not_the_endpoints_failure(dead_letters, ending):
     listener = Listener()
 
     def retried(minute):
         return failing(minute - 10, fails_only_retries=True, failing_event=FailingEvent(ID, at(0), at(minute - 10)))
 
     kinds = [listener.hear(minute, retried(minute)) for minute in (HOUR, 2 * HOUR, 3 * HOUR)]
-    kinds.append(listener.hear(5 * HOUR, replace(HEALTHY, dead_letters=dead_letters)))
-    assert kinds == [[], ["event_failing"], [], [last]]
+    for hour in (5, 6, 26):
+        kinds.append(listener.hear(hour * HOUR, replace(HEALTHY, dead_letters=dead_letters)))
+    assert kinds == [[], ["event_failing"], [], *ending]
 
 
 def test_shrinking_backlog_is_reported_after_an_hour():

@@ -229,7 +229,7 @@ class Observer:
             problem = self._dead_letter_problem(Kind.DEAD_LETTERS, dead)
             yield replace(letters, problem=replace(problem, grew_at=self.now, is_blocking=True, is_on_hold=is_on_hold))
         else:
-            is_on_hold = is_on_hold or (keeps_failing and self._was_reported_today(retried))
+            is_on_hold = is_on_hold or self._was_reported_today(retried)
             yield from self._check_dead_letters(
                 letters, Kind.DEAD_LETTERS, dead, explained_until, is_on_hold=is_on_hold
             )
@@ -240,6 +240,8 @@ class Observer:
             yield replace(retried, problem=problem) if event.last_tried_at > explained_until else retried
         elif not (report and dead and dead.last_at > report.sent_at):  # An event that died is no good news.
             yield replace(retried, is_over=True)
+        elif self._was_reported_today(retried):
+            yield retried  # Its report is remembered for the day.
 
     def _was_reported_today(self, finding: Finding) -> bool:
         report = self.memory.open_report(finding.key)
