@@ -209,6 +209,12 @@ chaos: $(DEV)  ## Check random combinations of features against a model; SEEDS=N
 	@RELAY_CHAOS_SEEDS=$(SEEDS) RELAY_CHAOS_SEED=$(SEED) $(PYTEST) $(if $(SEED),-n 0) -v --tb short \
 		tests/system/chaos/test_combinations.py
 
+.PHONY: fortnight
+fortnight: SEEDS = 20
+fortnight: $(DEV)  ## Simulate 14 days of faults, and compare the notices with what arrived; takes SEEDS=N or SEED=N
+	@RELAY_FORTNIGHT_SEEDS=$(SEEDS) RELAY_FORTNIGHT_SEED=$(SEED) $(PYTEST) $(if $(SEED),-n 0) -v --tb short \
+		tests/extras/notices/fortnight
+
 .PHONY: chaos-mutants
 chaos-mutants: $(DEV)  ## Plant each known bug in a copy, and require `make chaos` to find it; ONLY=name selects one
 	@$(BIN)/python -m scripts.chaos_mutants $(ONLY)

@@ -43,6 +43,12 @@ async def advance_clock(harness, seconds):
     await harness.sql(_ADVANCE_CLOCK, timedelta(seconds=seconds))
 
 
+def _as_result(response):
+    if isinstance(response, SendResult):
+        return response
+    return SendResult(status_code=response) if isinstance(response, int) else SendResult(error_class=response)
+
+
 class SimulatedEndpoint:
     """The receiver fails `bad` events with `bad_status`, and during an `outage` fails all events with that error."""
 
@@ -94,8 +100,7 @@ class SimulatedEndpoint:
 
     def attempt(self, claimed):
         self.requests[claimed.id] += 1
-        response = self.respond(claimed)
-        result = SendResult(status_code=response) if isinstance(response, int) else SendResult(error_class=response)
+        result = _as_result(self.respond(claimed))
         retry = event_policy(self._retry, claimed.forwarded)
         self._has_vendor_retries = retry is not self._retry
         retry_on = vendor_retry_on(self._retry_on, is_webhook=True) if self._has_vendor_retries else self._retry_on

@@ -1,0 +1,57 @@
+"""Run 14 days of traffic and faults, and compare what Relay reported with what arrived."""
+
+import os
+from functools import partial
+
+import pytest
+
+from relay.domain.auth.secret import Secret
+from relay.extras.notices.smtp import Mailer, SmtpServer
+from tests.extras.notices.fortnight.oracle import find_violations
+from tests.extras.notices.fortnight.plan import plan_flows
+from tests.extras.notices.fortnight.views import Views
+from tests.extras.notices.fortnight.world import World, advancing_runtime
+from tests.extras.notices.simulation import advancing_server
+from tests.gateway.api import harness as harness_module
+from tests.gateway.api.harness import Harness, Resources, open_sandboxes
+from tests.support.asgi import served
+from tests.support.servers.mail import SENDER, Inbox
+
+SEED, COUNT = os.environ.get("RELAY_FORTNIGHT_SEED"), int(os.environ.get("RELAY_FORTNIGHT_SEEDS", "1"))
+SEEDS = [int(SEED)] if SEED else list(range(1, COUNT + 1))
+assert SEEDS, "The number of seeds must be at least 1."
+
+
+@pytest.fixture(scope="module")
+def advancing():
+    with advancing_server() as started:
+        yield started
+
+
+@pytest.fixture
+async def harness(advancing, monkeypatch):
+    server, clock = advancing
+    clock.offset[0] = 0
+    monkeypatch.setattr(harness_module, "real_runtime", partial(advancing_runtime, clock))
+    async with (
+        server.migrated_database() as pools,
+        open_sandboxes() as sandboxes,
+        Resources.borrow(pools, sandboxes) as resources,
+        Harness.using(resources) as harness,
+    ):
+        yield harness
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+async def test_reports_match_what_arrived(advancing, harness, seed):
+    _, clock = advancing
+    flows, inbox = plan_flows(seed), Inbox()
+    mailer = Mailer(SmtpServer.from_url(Secret(inbox.url())), SENDER, "")
+    with inbox.serving():
+        async with served(harness.app) as address:
+            world = World(harness, clock, mailer, Views(harness, advancing_runtime(clock), address))
+            await world.run(flows)
+    world.history.emails.update(message["To"].partition("@")[0] for message in inbox.messages)
+
+    if violations := find_violations(flows, world.history):
+        pytest.fail("\n".join([f"Repeat this with `make fortnight SEED={seed}`.", *violations]), pytrace=False)

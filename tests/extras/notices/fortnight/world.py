@@ -1,0 +1,175 @@
+"""Run the flows for 14 days. The gateway, the queue, the retry rules, the jobs, retention and the notifier are real.
+
+A receiver is a function, so no request leaves the process.
+"""
+
+import asyncio
+import json
+import time
+from collections import Counter
+from dataclasses import replace
+
+from relay.dispatcher.maintenance.jobs import job_steps
+from relay.dispatcher.maintenance.partitions import PartitionMaintainer
+from relay.dispatcher.maintenance.pruner import Pruner
+from relay.dispatcher.maintenance.stats_rollup import StatsRollup
+from relay.domain import ids
+from relay.domain.auth.tenants import TenantKind
+from relay.store.disk.reclaim import SpaceReclaimer
+from relay.store.history.signal_rollup import SignalRollup
+from relay.store.maintenance.retention import DEFAULT_RETENTION, Retention
+from relay.store.stats.attempts import AttemptStatsStore
+from tests.extras.notices.fortnight.actors import Actor, add_chat
+from tests.extras.notices.fortnight.history import History, Sample
+from tests.extras.notices.fortnight.plan import DAY, HOURS, ORGANIZATION, TEAMS, UNTIDY
+from tests.gateway.api.harness import JSON, new_id
+from tests.support.asgi import call
+from tests.support.claiming import claim_due
+from tests.support.credentials import bearer
+from tests.support.failing import sweep
+from tests.support.notices import Disk, create_notifier
+
+MINUTE, HOUR = 60, 3600
+
+CHECK_HOURS = 2
+"""The notifier and the pruner are expensive, so they run this often, and the notifier also during a blip."""
+
+SAMPLE_HOURS = 8
+SAMPLE_TURNS = (*TEAMS, UNTIDY, *TEAMS, ORGANIZATION)
+"""The views are expensive, so the teams take turns."""
+
+CLAIM_SECONDS, MAX_CLAIMS, MIN_RETRY_SECONDS = 2, 10, 30
+"""The clock advances after each claim, and a retry waits for the next step, so the machine's speed decides nothing."""
+
+
+def advancing_runtime(clock):
+    """Return a runtime whose caches also expire by the advanced clock."""
+    return replace(clock.runtime(), monotonic=lambda: time.monotonic() + clock.offset[0])
+
+
+class World:
+    """One installation. `receivers` has the receiver of each endpoint ID, and `blips` the teams with a blip now."""
+
+    def __init__(self, harness, clock, mailer, views):
+        self.harness, self.clock, self._views = harness, clock, views
+        self.history, self.keys, self.receivers = History(), {}, {}
+        self.blips, self._has_new_failure = [], False
+        self.now = clock.runtime().now
+        self._notifier = create_notifier(harness, mailer, disk=Disk())
+
+        # Maintenance takes no rests, and does its hourly work daily.
+        runtime = replace(clock.runtime(), monotonic=lambda: self.seconds / DAY, sleep=lambda _: asyncio.sleep(0))
+        database, emit = harness.database, harness.recorder
+        retention = Retention(database)
+        self._pruner = Pruner(retention, SpaceReclaimer(database, runtime), DEFAULT_RETENTION, runtime, emit)
+        self._partitions = PartitionMaintainer(harness.health, retention, DEFAULT_RETENTION, runtime, emit)
+        self._rollup = StatsRollup(SignalRollup(database), HOUR, runtime.monotonic)
+        self._jobs = job_steps(database, runtime.entropy)
+
+    @property
+    def seconds(self):
+        return self.clock.offset[0]
+
+    @property
+    def hour(self):
+        return self.seconds / HOUR
+
+    def headers(self, team, customer=None):
+        selected = [("Relay-Tenant", customer)] if customer else []
+        return [bearer(self.keys[team]), *selected]
+
+    async def call(self, headers, method, path, value=None):
+        body = b"" if value is None else json.dumps(value).encode()
+        reply = await call(self.harness.app, method, path, headers=[*headers, JSON], body=body)
+        assert reply.status < 300, (method, path, reply.body)
+        return reply.json() if reply.body else None
+
+    async def run(self, flows):
+        await self._add_teams(dict.fromkeys(flow.team for flow in flows))
+        actors = [Actor(self, flow) for flow in flows]
+        for actor in actors:
+            await actor.set_up()
+        for hour in range(HOURS):
+            self.clock.offset[0] = hour * HOUR
+            if hour % CHECK_HOURS == 0:
+                await self._maintain(hour)
+            for actor in actors:
+                await actor.act(hour)
+            await self._finish_hour(hour)
+            team = SAMPLE_TURNS[hour // SAMPLE_HOURS % len(SAMPLE_TURNS)]
+            if hour % SAMPLE_HOURS == 0 and team in self.keys:
+                await self._sample(team)
+
+    async def run_jobs(self):
+        while True:
+            results = [await kind.take_step() for kind in self._jobs]
+            if not any(results):
+                return
+
+    async def _add_teams(self, teams):
+        credentials = self.harness.credentials
+        for team in teams:
+            kind = TenantKind.ORGANIZATION if team == ORGANIZATION else TenantKind.STANDARD
+            await credentials.tenant(team, kind=kind)
+            self.keys[team] = (await credentials.key("admin", "ingest", tenant=team)).secret
+            await add_chat(self, team)
+
+    async def _maintain(self, hour):
+        await self._pruner.step()
+        if hour % DAY == 0:
+            await self._partitions.step()
+            await self._rollup.step()
+            await self.run_jobs()
+
+    async def _finish_hour(self, hour):
+        """Dispatch, and check for notices. A new failure gets short steps, because notices have delays of minutes."""
+        self._has_new_failure = False
+        await sweep(self.harness)
+        await self._dispatch()
+        if self.blips:
+            await self._observe_blip()
+            self.clock.offset[0] = hour * HOUR + MINUTE
+            await self._dispatch()
+        if hour % CHECK_HOURS:
+            return
+        if self._has_new_failure:
+            self.clock.offset[0] = hour * HOUR + 4 * MINUTE
+            await self._dispatch()
+        await self._notify()
+
+    async def _observe_blip(self):
+        await self._notify()
+        if UNTIDY in self.blips and self.hour < 2 * DAY:
+            await self._sample(UNTIDY)
+        self.blips.clear()
+
+    async def _sample(self, team):
+        self.history.samples[team].append(Sample(self.hour, await self._views.read(self.keys[team])))
+
+    async def _notify(self):
+        while (await self._notifier.step()).has_more:
+            await self._dispatch()
+
+    async def _dispatch(self):
+        for _ in range(MAX_CLAIMS):
+            claim = await claim_due(self.harness.queue, batch=200, token=new_id(), lease_seconds=60.0)
+            if not claim.deliveries:
+                return
+            records, counts = [], Counter()
+            for claimed in sorted(claim.deliveries, key=lambda claimed: claimed.id):
+                receiver = self.receivers[ids.write(ids.ENDPOINT, claimed.endpoint_id)]
+                record = self._attempt(receiver, claimed)
+                is_ok = record.status_code == 200
+                counts[receiver.team, claimed.endpoint_id, 1, not is_ok, is_ok] += 1
+                records.append(record)
+            await self.harness.queue.record(records)
+            await AttemptStatsStore(self.harness.database).add(counts)
+            self.clock.offset[0] += CLAIM_SECONDS
+
+    def _attempt(self, receiver, claimed):
+        record = receiver.attempt(claimed)
+        if record.status_code == 200:
+            return record
+        self._has_new_failure |= claimed.attempt == 1
+        delay = record.delay_seconds and max(record.delay_seconds, MIN_RETRY_SECONDS)
+        return record._replace(reason="failed", delay_seconds=delay)
