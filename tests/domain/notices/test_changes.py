@@ -244,8 +244,8 @@ def test_event_that_fails_among_good_ones_is_not_the_endpoints_failure(dead_lett
         return failing(minute - 10, fails_only_retries=True, failing_event=FailingEvent(ID, at(0), at(minute - 10)))
 
     kinds = [listener.hear(minute, retried(minute)) for minute in (HOUR, 2 * HOUR, 3 * HOUR)]
-    for hour in (5, 6, 26):
-        kinds.append(listener.hear(hour * HOUR, replace(HEALTHY, dead_letters=dead_letters)))
+    working = replace(HEALTHY, dead_letters=dead_letters)
+    kinds += [listener.hear(hour * HOUR, working) for hour in (5, 6, 26)]
     assert kinds == [[], ["event_failing"], [], *ending]
 
 
