@@ -463,10 +463,9 @@ def test_rejections_end_well_only_by_a_success_or_a_discard(day, state, kinds):
 
 def test_lost_handler_is_reported_to_a_team_and_apart_from_its_own_unrouted_events():
     lost = source(0, routing=Routing("stripe", "stripe", {"stripe.a": SeenType(at(0), at(0), was_routed=True)}, ()))
-    fixed, forgotten = Listener(), Listener()
+    fixed = Listener()
     assert fixed.hear(2, lost, letters(0)) == ["unrouted_events"] * 2
     assert fixed.hear(3, source(0), letters(0)) == ["unrouted_events_cleared"]
-    assert forgotten.hear(2, lost) + forgotten.hear(8 * DAY, lost) == ["unrouted_events"]
     assert Listener(is_customer=True).hear(DAY, lost) == []
 
 

@@ -30,9 +30,15 @@ def lost(handlers, types):
         ([handler("github.issues.reopened")], False),
         ([handler("github.issues.closed")], False),
         ([handler(OPENED, filter={"data": {"draft": [False]}})], False),
-        ([handler("issues.*", source=None)], False),
-        ([handler("*", removed_at=NOW)], False),
-        ([handler(OPENED, removed_at=NOW), handler(PUSH, created_at=NOW)], False),
+        ([handler("github.issued")], False),
+        ([handler("*", source=None, removed_at=NOW)], False),
+        ([handler("github.*", removed_at=NOW), handler(PUSH, created_at=NOW)], False),
+        ([handler("github.issues.*", removed_at=NOW), handler("github.issues.closed", created_at=NOW)], False),
+        ([handler(OPENED, removed_at=NOW), handler("github.release.*", created_at=NOW)], True),
+        ([handler("github.*", source=None, removed_at=NOW)], True),
+        ([handler("*", removed_at=NOW)], True),
+        ([handler("issues.*", source=None)], True),
+        ([handler(f"{OPENED}.*")], True),
         ([handler(OPENED, removed_at=NOW)], True),
         ([handler(OPENED, channels=["eu"])], True),
         ([handler("issues.*")], True),
@@ -56,11 +62,17 @@ def test_some_types_are_lost_only_by_mistake(others, is_lost):
         ([handler("github.release.*")], True, True),
         ([], True, True),
         ([handler("*", removed_at=NOW)], False, True),
+        ([handler("github.*", source=None, removed_at=NOW)], False, True),
         ([handler("push", source=None)], False, True),
     ],
 )
 def test_all_types_are_lost_if_the_source_had_a_handler(handlers, was_routed, is_lost):
     assert lost(handlers, {PUSH: SeenType(NOW, NOW, was_routed)}) == [PUSH] * is_lost
+
+
+def test_type_that_was_never_routed_is_not_lost_with_a_handler_for_every_type():
+    types = {PUSH: SeenType(NOW, was_routed=True), OPENED: SeenType(NOW, NOW)}
+    assert lost([handler(PUSH), handler("*", removed_at=NOW), handler("issues.*", source=None)], types) == []
 
 
 def test_gateway_remembers_the_latest_types():

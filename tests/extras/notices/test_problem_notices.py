@@ -349,6 +349,22 @@ async def test_vendors_events_that_lose_their_handler(harness, team, types):
     assert await team.hear() == ["chat unrouted_events_cleared"]
 
 
+async def test_events_without_a_handler_end_as_lost_when_they_expire(harness, team):
+    await team.subscribe()
+    send = await create_stripe(harness)
+    (handler,) = (found for found in (await harness.get("/v1/endpoints")).json()["data"] if found["name"] == "handler")
+    await harness.send("DELETE", f"/v1/endpoints/{handler['id']}")
+    await send()
+    await harness.sql(
+        "update sources set seen_types = "
+        "jsonb_set(seen_types, '{stripe.invoice.paid,missed_since}', to_jsonb(now() - interval '31 days'))"
+    )
+    assert await team.hear() == ["chat unrouted_events"]
+    await harness.sql("delete from receipts where expected = 0")
+    assert await team.hear() == ["chat events_lost"]
+    assert not (await ProblemReader(harness.database).read(None)).problems
+
+
 async def test_newer_kinds_are_stored_where_the_previous_release_does_not_read(harness, team):
     await team.subscribe()
     await harness.sql("select record_producer_errors('acct_default', 'billing', 'schema', 'invoice.paid', 50)")

@@ -40,4 +40,6 @@ def create_notifier(settings: Settings, stores: NoticeStores, runtime: Runtime, 
     mailer = None
     if settings.smtp_url is not None and settings.email_from is not None:
         mailer = smtp.Mailer(smtp.SmtpServer.from_url(settings.smtp_url), settings.email_from, private_cas(settings))
-    return Notifier(stores, mailer, runtime, emit, settings.retry, settings.retain_dead_days)
+    return Notifier(
+        stores, mailer, runtime, emit, settings.retry, settings.retain_dead_days, settings.retain_delivered_days
+    )

@@ -7,7 +7,7 @@ to: the source has no working handler left, the type's handler was deleted, or a
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from functools import lru_cache
@@ -19,7 +19,7 @@ from relay.domain.filters.warnings import MAX_STEPS
 
 MAX_TYPOS = 2
 REPLACEMENT_TIME = timedelta(hours=1)
-"""A handler that was created up to this long before another was deleted, or later, replaces it."""
+"""A handler that was created up to this long before another was deleted, or later, can replace it."""
 
 # `opened` and `reopened` are different types, however alike they look.
 _OPPOSITE = re.compile(r"(?<![a-z])(?:un|re|de)")
@@ -27,11 +27,15 @@ _OPPOSITE = re.compile(r"(?<![a-z])(?:un|re|de)")
 
 @dataclass(frozen=True, slots=True)
 class SeenType:
-    """The time of a type's latest event. None has reached an endpoint since `missed_since`, if that is set."""
+    """The time of a type's latest event. None has reached an endpoint since `missed_since`, if that is set.
+
+    It `is_expired` if Relay no longer stores that event.
+    """
 
     at: datetime
     missed_since: datetime | None = None
     was_routed: bool = False
+    is_expired: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,31 +66,48 @@ def lost_types(routing: Routing | None) -> dict[str, SeenType]:
     working = [handler for handler in present if handler.settings.receives(producer, solver)]
     subscribed = {pattern for handler in working for pattern in handler.settings.event_types}
     matching = {pattern for name in routing.types for pattern in matching_patterns(name)}
-    wanted = set(_former_patterns(routing, working))
+    former = set(_former_patterns(routing, working))
+    for_every_type = {ALL, f"{routing.type_prefix}.{ALL}"}
+    wanted = former - for_every_type  # Such a handler shows no need for a type that it never got.
+    unmatched = {pattern for handler in present for pattern in handler.settings.event_types} - matching
+    prefixed = {f"{routing.type_prefix}.{pattern}" for pattern in unmatched}
     guesses = set(_intended_patterns(routing, present, matching, has_handler=bool(working)))
 
-    had_handler = any(seen.was_routed for seen in routing.types.values())
+    had_handler = bool(former & for_every_type) or any(seen.was_routed for seen in routing.types.values())
     had_handler = had_handler or any(handler.settings.source for handler in routing.handlers)
     lost = {}
     for name, seen in sorted(routing.types.items(), key=lambda pair: pair[1].at, reverse=True):
         patterns = set(matching_patterns(name))
-        if seen.missed_since is None or patterns & subscribed:
+        if seen.missed_since is None or seen.is_expired or patterns & subscribed:
             continue
         is_cut_off = seen.was_routed and subscribed.isdisjoint(matching) if working else had_handler
-        if is_cut_off or patterns & wanted or any(_misspells(guess, name) for guess in guesses):
+        is_wanted = bool(patterns & (former | prefixed if seen.was_routed else wanted))
+        if is_cut_off or is_wanted or any(_misspells(guess, name) for guess in guesses):
             lost[name] = seen
     return lost
 
 
 def _former_patterns(routing: Routing, working: Sequence[Handler]) -> Iterator[str]:
-    """Yield the patterns of the handlers that no longer work. One that took everything shows no need for a type."""
+    """Yield the patterns of the handlers that no longer work, unless they were replaced."""
     for handler in routing.handlers:
-        if handler.removed_at is None:
-            is_former = handler.settings.source is not None and handler not in working
-        else:
-            is_former = all(other.created_at < handler.removed_at - REPLACEMENT_TIME for other in working)
-        if is_former:
-            yield from set(handler.settings.event_types) - {ALL, f"{routing.type_prefix}.{ALL}"}
+        patterns = set(handler.settings.event_types)
+        if handler.settings.source is None:
+            patterns.discard(ALL)  # This endpoint was not set up for the source.
+        if handler.removed_at is not None:
+            newer = [other for other in working if other.created_at >= handler.removed_at - REPLACEMENT_TIME]
+            if not any(_overlap(patterns, other.settings.event_types) for other in newer):
+                yield from patterns
+        elif handler.settings.source is not None and handler not in working:
+            yield from patterns
+
+
+def _overlap(first: Collection[str], second: Collection[str]) -> bool:
+    """Return whether a pattern of either collection covers one of the other."""
+    for narrow, wide in ((first, second), (second, first)):
+        for pattern in narrow:
+            if not set(matching_patterns(pattern)).isdisjoint(wide):
+                return True
+    return False
 
 
 def _intended_patterns(
@@ -99,16 +120,18 @@ def _intended_patterns(
         # Any other endpoint's `invoice.*` is for the tenant's own events.
         is_for_source = handler.settings.source or any(pattern.startswith(start) for pattern in patterns)
         for pattern in set(patterns) - matching:
-            spellings = [pattern, start + pattern] if is_for_source or not has_handler else [pattern]
-            for spelling in spellings:
-                stem = spelling.removesuffix(f".{ALL}")
-                yield from (stem, f"{stem}.{ALL}")
+            yield pattern
+            if is_for_source or not has_handler:
+                yield start + pattern
 
 
 @lru_cache(maxsize=16_384)
 def _misspells(guess: str, event_type: str) -> bool:
-    guess = guess.lower()
-    for pattern in matching_patterns(event_type.lower()):
+    """Return whether a pattern would match the type without a typo, or with its wildcard added or removed."""
+    guess, event_type = guess.lower(), event_type.lower()
+    if guess == f"{event_type}.{ALL}" or event_type.startswith(f"{guess}."):
+        return True
+    for pattern in matching_patterns(event_type):
         is_opposite = guess != pattern and _OPPOSITE.sub("", guess) == _OPPOSITE.sub("", pattern)
         if (ALL in guess) == (ALL in pattern) and not is_opposite and _is_near(guess, pattern, MAX_TYPOS):
             return True

@@ -103,6 +103,7 @@ class Observer:
     is_customer: bool = False
     own_endpoint: UUID | None = None
     dead_letter_lifetime: timedelta | None = None
+    event_lifetime: timedelta | None = None
 
     def check_tenant(self, tenant: WatchedTenant) -> Iterator[Finding]:
         for finding in self._check_subjects(tenant):
@@ -323,12 +324,8 @@ class Observer:
         is_over = rejecting is None and has_stopped_rejecting(source, self.memory.open_report(key))
         yield Finding(key, source, Kind.SOURCE_ACCEPTING, rejecting, is_over)
 
-        lost = None if self.is_customer else find_lost_handler(source, self.delay)
-        # The vendor may have stopped sending these types, so old events are forgotten, without good news.
-        if lost is None or (lost.latest and lost.latest > self.now - MEMORY_TIME):
-            yield Finding(
-                Topic.UNROUTED.key(source.id), source, Kind.UNROUTED_EVENTS_CLEARED, lost, is_over=lost is None
-            )
+        lost = None if self.is_customer else find_lost_handler(source, self.delay, self.event_lifetime)
+        yield Finding(Topic.UNROUTED.key(source.id), source, Kind.UNROUTED_EVENTS_CLEARED, lost, is_over=lost is None)
 
         if source.expect_every_seconds is not None:
             silent, since = Finding(Topic.SILENT.key(source.id), source, Kind.SOURCE_RESUMED), quiet_since(source)

@@ -53,10 +53,11 @@ def has_stopped_rejecting(source: WatchedSource, report: Report | None) -> bool:
     return quiet_since(source) > report.since or source.rejected.since > report.sent_at
 
 
-def find_lost_handler(source: WatchedSource, delay: timedelta) -> Problem | None:
+def find_lost_handler(source: WatchedSource, delay: timedelta, event_lifetime: timedelta | None) -> Problem | None:
     lost = lost_types(source.routing).values()
     if not lost:
         return None
     since = min(seen.missed_since or seen.at for seen in lost)
     latest = max(seen.at for seen in lost)
-    return Problem(Kind.UNROUTED_EVENTS, since, delay, latest=latest, grew_at=latest)
+    expires_at = None if event_lifetime is None else since + event_lifetime
+    return Problem(Kind.UNROUTED_EVENTS, since, delay, latest=latest, grew_at=latest, expires_at=expires_at)

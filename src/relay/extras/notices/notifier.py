@@ -73,6 +73,7 @@ class Notifier:
     emit: Listener
     retry: RetryPolicy = DEFAULT
     dead_days: int = DEFAULT_RETENTION.dead_days
+    delivered_days: int = DEFAULT_RETENTION.delivered_days
 
     def loop(self) -> MaintenanceLoop:
         return MaintenanceLoop(Loop.NOTIFIER, self.step, INTERVAL_SECONDS, MAX_INTERVAL_SECONDS)
@@ -165,6 +166,7 @@ class _Check:
             recipient.is_customer,
             recipient.endpoint_id,
             timedelta(days=self.notifier.dead_days),
+            timedelta(days=self.notifier.delivered_days),
         )
         findings = list(observer.check_tenant(tenant))
         if tenant.id in self.operators or has_operator_problem(memory):

@@ -269,7 +269,7 @@ def _endpoint_facts(reader: Reader, item: Item, endpoint: WatchedEndpoint) -> It
 def _describe_failure(reader: Reader, kind: Kind, endpoint: WatchedEndpoint) -> Iterator[str]:
     failure = failure_of(kind, endpoint)
     if failure.event_type is not None:
-        yield f"Event type: {reader.name(failure.event_type, by_customer=False)}."
+        yield f"Event type: {reader.name(failure.event_type, by_customer=endpoint.customer is not None)}."
     if failure.error is not None:
         yield f"Last error: {error_label(failure.error)}." if reader.is_customer else describe_error(failure.error)
 
@@ -311,7 +311,10 @@ def _source_entry(reader: Reader, item: Item, source: WatchedSource) -> _Entry:
     problem, reference = item.finding.problem, ids.write(ids.SOURCE, source.id)
     facts = [] if problem else list(_describe_past(item))
     command, advice = None, ""
-    if item.kind in (Kind.SOURCE_REJECTING, Kind.SOURCE_ACCEPTING, Kind.EVENTS_LOST):
+    if item.kind is Kind.EVENTS_LOST and item.finding.end is Kind.UNROUTED_EVENTS_CLEARED:
+        facts.append("Events that reached no handler expired before anyone resent them.")
+        advice = "Relay no longer has those events. Resend them from the vendor, if it still has them."
+    elif item.kind in (Kind.SOURCE_REJECTING, Kind.SOURCE_ACCEPTING, Kind.EVENTS_LOST):
         facts += _rejection_facts(item, source)
         advice = _rejection_advice(reader, item, source)
         if source.has_kept_requests or source.mismatches:
@@ -348,7 +351,7 @@ def _rejection_facts(item: Item, source: WatchedSource) -> Iterator[str]:
         if source.rejection and not (is_scanners and run is source.signed):
             yield source.rejection
     if report.lost:
-        yield f"At least {count(report.lost, 'rejected request')} can no longer be retried."
+        yield f"At least {count(report.lost, 'rejected request')} cannot be retried."
 
 
 def _rejection_advice(reader: Reader, item: Item, source: WatchedSource) -> str:

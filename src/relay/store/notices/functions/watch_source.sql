@@ -31,7 +31,11 @@ begin
     end if;
     return jsonb_build_object(
         'source', source_name(s.name), 'type_prefix', coalesce(s.options ->> 'type_prefix', s.provider),
-        'types', s.seen_types,
+        'types', (
+            select jsonb_object_agg(t.key, t.value || jsonb_build_object('is_expired', case
+                when t.value ? 'missed_since'
+                then (select true from receipts r where r.id = (t.value ->> 'receipt_id')::uuid) is null else false end))
+            from jsonb_each(s.seen_types) t),
         'handlers', array(
             select jsonb_build_object('created_at', e.created_at, 'removed_at', e.removed_at, 'settings', jsonb_build_object(
                 'name', e.name, 'source', e.source, 'event_types', e.event_types, 'filter', e.filter, 'channels', e.channels))

@@ -38,14 +38,14 @@ declare
     known jsonb;
 begin
     for latest in
-        select t.type, time_in_id(t.id::uuid) as at,
+        select t.type, t.id, time_in_id(t.id::uuid) as at,
                (select r.expected > 0 from receipts r where r.id = t.id::uuid) as is_routed
         from jsonb_each_text(p_receipts) as t (type, id)
     loop
         known := seen -> latest.type;
         continue when latest.is_routed is null or (known ->> 'at')::timestamptz > latest.at;
         seen := seen || jsonb_build_object(latest.type, jsonb_strip_nulls(jsonb_build_object(
-            'at', latest.at,
+            'at', latest.at, 'receipt_id', latest.id,
             'was_routed', latest.is_routed or (known -> 'was_routed')::boolean,
             'missed_since', case when not latest.is_routed
                                  then coalesce((known ->> 'missed_since')::timestamptz, latest.at) end)));
