@@ -22,12 +22,12 @@ class Description(NamedTuple):
     command: str
 
 
-_SECOND_SECRET = "If other requests pass, keep the secret, and add a source for the second one."  # noqa: S105 - advice
+_SECOND_SECRET = "If other requests pass, the vendor uses two secrets. Add a source for the other."  # noqa: S105 - advice
 _STRIPE_CONNECT = "For Stripe Connect, save both secrets in one source, joined by a comma."
 
 LOST_HANDLER = (
-    "A handler was deleted, or its event types are mistyped. Subscribe an endpoint, then resend the missed events. "
-    "If nothing needs them, stop them at the vendor."
+    "A handler was deleted, or its event types are mistyped. Subscribe an endpoint to the full type, including the "
+    "vendor's prefix. Then resend the missed events to it. If nothing needs them, stop them at the vendor."
 )
 
 _ENDPOINT, _SOURCE = "relay endpoints show {id}", "relay sources show {id}"

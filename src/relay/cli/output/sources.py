@@ -11,6 +11,7 @@ from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import key_values, show, table
 from relay.domain.endpoints.error_labels import error_label
+from relay.domain.endpoints.flow import HEARTBEAT_PREFIX
 from relay.domain.vendors.outcomes import Rejection
 from relay.domain.vendors.setup import ENDPOINTS_CHECKED, Document, Setup
 
@@ -153,8 +154,9 @@ def _next_steps(source: Document, setup: Setup, has_rejections: bool) -> Iterato
         yield f"To see the rejected requests that you can retry, run `{command}`."
     elif source["last_rejection"] and not source.get("keep_rejected"):
         yield "This source does not keep rejected requests. Resend them from the vendor if it does not retry."
-    if not setup.subscribers and not setup.is_partial:
-        yield f"To deliver its events, run `{suggest('sources', 'update', source['name'], '--forward-to', 'URL')}`."
+    if not setup.subscribers and not setup.is_partial and source.get("type_prefix") != HEARTBEAT_PREFIX:
+        command = suggest("sources", "update", source["name"], "--forward-to", "URL")
+        yield f"To deliver its events, run `{command}`, or subscribe an existing handler to `{setup.pattern}`."
         if source["last_event"]:
             command = suggest(
                 "events", "resend", "--status", "missing", "--endpoint", "NAME", "--since", source["created_at"]

@@ -8,7 +8,7 @@ from datetime import datetime
 from enum import StrEnum
 from typing import Any
 
-from relay.domain.endpoints.flow import Producer, Subscriber
+from relay.domain.endpoints.flow import HEARTBEAT_PREFIX, Producer, Subscriber
 from relay.domain.events.routing import ALL
 from relay.domain.filters.satisfiability import Solver
 from relay.domain.filters.warnings import MAX_STEPS
@@ -62,7 +62,7 @@ def source_status(source: Document, now: datetime | None = None, *, is_unreceive
         return Status.REJECTING
     if now is not None and _is_silent(source, now):
         return Status.SILENT
-    if is_unreceived:
+    if is_unreceived and source.get("type_prefix") != HEARTBEAT_PREFIX:
         return Status.UNSUBSCRIBED
     return Status.RECEIVING if source["last_event"] else Status.WAITING
 

@@ -44,6 +44,7 @@ class _Wording(NamedTuple):
 
 
 _CHECK_VENDOR = "Check at the vendor for events that it did not send in the meantime."
+_NAME_HANDLER = "In the command, replace HANDLER with the endpoint's name."
 _RECOVER = "choose Recover in your webhook settings"
 _WORDING = {
     Kind.ENDPOINT_FAILING: _Wording(
@@ -92,12 +93,15 @@ _WORDING = {
     ),
     Kind.EVENTS_LOST: _Wording("has lost events", "have lost events", page=""),
     Kind.UNROUTED_EVENTS: _Wording(
-        "has events that reach no handler", "have events that reach no handler", LOST_HANDLER, page="settings/sources"
+        "has events that reach no handler",
+        "have events that reach no handler",
+        f"{LOST_HANDLER} {_NAME_HANDLER}",
+        page="settings/sources",
     ),
     Kind.UNROUTED_EVENTS_CLEARED: _Wording(
         "has a handler again",
         "have handlers again",
-        "The events that it missed are not sent until you resend them. Put the handler's name in the command.",
+        f"The events that it missed are not sent until you resend them. {_NAME_HANDLER}",
         page="settings/sources",
     ),
     Kind.SOURCE_SILENT: _Wording(

@@ -311,7 +311,7 @@ def _failure_alerts(
 ) -> Iterator[Alert]:
     """Yield the alert that heads the table. A few failing customers are their own problem, so they are a warning."""
     own = [each for each in rows if each.customer is None]
-    advice = "Fix the cause, then recover to send what was missed."
+    advice = "Fix the cause. Waiting events follow by themselves. If any became dead letters, recover them."
     if has_vendor_letters:
         advice += f" {_VENDORS_DO_NOT_RESEND}"
     began = min((each.since for each in rows if each.since), default=None)
