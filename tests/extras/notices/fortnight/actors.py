@@ -53,6 +53,7 @@ class Actor:
         self.secret = flow.vendor and vendor_secret(flow.vendor)
         self.is_broken = False
         self.source = self.endpoint_path = None
+        self._unaccepted = set()
         self._started_at = world.now()
         self._blip_until = self._accepted_at = 0
 
@@ -137,11 +138,15 @@ class Actor:
         is_wrong = fault in _SECRET_FAULTS and event.is_struck
         secret = vendor_secret(self.flow.vendor, "other") if is_wrong else self.secret
         await self._post_to_source(number, self.flow.name, secret, 401 if is_wrong else 200)
-        event.rejected_at = self.world.hour if is_wrong else None
+        if is_wrong:
+            event.rejected_at = self.world.hour
+            self._unaccepted.add(number)
+        else:
+            self._unaccepted.discard(number)
 
     async def _retry_like_stripe(self, hour):
-        for number, event in enumerate(self.events):
-            if event.rejected_at is not None and hour - event.sent_at in STRIPE_RETRY_HOURS:
+        for number in sorted(self._unaccepted):
+            if hour - self.events[number].sent_at in STRIPE_RETRY_HOURS:
                 await self._deliver(number)
 
     async def _post_to_source(self, number, event_type, secret, status):
@@ -194,9 +199,8 @@ class Actor:
         elif self.flow.cleanup is Cleanup.DISCARD:
             await self._discard()
         else:
-            for number, event in enumerate(self.events):
-                if event.rejected_at is not None:
-                    await self._deliver(number)
+            for number in sorted(self._unaccepted):
+                await self._deliver(number)
 
     async def _resend(self):
         since = self._started_at.isoformat()
