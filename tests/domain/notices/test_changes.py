@@ -203,6 +203,14 @@ def test_old_dead_letters_are_listed_but_start_no_notice():
     assert len(open_problems(WatchedTenant("acct_a", (state,)), at(8 * DAY))) == 1
 
 
+def test_backlog_covers_the_retries_that_wait_in_it():
+    state = replace(
+        HEALTHY, backlog=Backlog(at(0), is_growing=True), failing_event=FailingEvent(ID, at(0), at(3 * HOUR))
+    )
+    (finding,) = open_problems(WatchedTenant("acct_a", (state,)), at(3 * HOUR))
+    assert finding.problem.kind == "backlog_growing"
+
+
 def test_retries_behind_an_open_breaker_are_no_backlog():
     state = replace(HEALTHY, backlog=Backlog(at(0), is_growing=True, has_only_retries=True))
     assert open_problems(WatchedTenant("acct_a", (state,)), at(HOUR)) == []

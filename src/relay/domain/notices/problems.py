@@ -203,8 +203,6 @@ class Observer:
         """Find the problems of an endpoint that works for most events."""
         is_down, is_blocked = self._is_down(endpoint), endpoint.blocked_since is not None
         explained_until = self.now + MEMORY_TIME if is_down else self._explained_until(endpoint)
-        yield from self._check_bad_events(endpoint, explained_until, is_blocking=is_blocked and not is_down)
-
         backlog = endpoint.backlog
         waiting = Finding(Topic.BACKLOG.key(endpoint.id), endpoint, Kind.BACKLOG_CLEARED, is_over=backlog is None)
         is_explained = is_blocked or self.now <= explained_until
@@ -214,10 +212,13 @@ class Observer:
             delay = max(BACKLOG_TIME if backlog.is_growing else LONG_BACKLOG_TIME, self.delay - BACKLOG_AGE)
             problem = Problem(Kind.BACKLOG_GROWING, backlog.since, delay, needs_confirmation=True, grew_at=self.now)
             waiting = replace(waiting, problem=problem)
+        yield from self._check_bad_events(
+            endpoint, explained_until, is_blocking=is_blocked and not is_down, has_backlog=waiting.problem is not None
+        )
         yield waiting
 
     def _check_bad_events(
-        self, endpoint: WatchedEndpoint, explained_until: datetime, *, is_blocking: bool
+        self, endpoint: WatchedEndpoint, explained_until: datetime, *, is_blocking: bool, has_backlog: bool
     ) -> Iterator[Finding]:
         """Find the events that keep failing, and the dead letters that they become. They share one notice a day."""
         letters = Finding(Topic.DEAD_LETTERS.key(endpoint.id), endpoint, Kind.DEAD_LETTERS_CLEARED)
@@ -238,7 +239,9 @@ class Observer:
         if event and keeps_failing:
             is_on_hold = self._may_be_outage(endpoint, event.last_tried_at) or self._was_reported_today(letters)
             problem = Problem(Kind.EVENT_FAILING, event.since, self.delay, grew_at=event.grew_at, is_on_hold=is_on_hold)
-            yield replace(retried, problem=problem) if event.last_tried_at > explained_until else retried
+            # A backlog covers the retries that wait in it.
+            is_explained = has_backlog or event.last_tried_at <= explained_until
+            yield retried if is_explained else replace(retried, problem=problem)
         elif not (report and dead and dead.last_at > report.sent_at):  # An event that died is no good news.
             yield replace(retried, is_over=True)
         elif self._was_reported_today(retried):
