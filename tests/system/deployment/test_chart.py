@@ -7,6 +7,7 @@ import pytest
 import yaml
 
 from relay.admin.ops import write_ops_files
+from relay.app.wiring.routers import ROUTERS
 from relay.domain.auth.vendor_sources import INGEST_PATH
 from relay.extras.console import app as console
 from relay.extras.portal import app as portal
@@ -79,7 +80,7 @@ def test_newer_fields_are_set_only_where_kubernetes_knows_them(version, count):
 
 def gateway_paths():
     """Return the path of every route. The Svix-compatible API and vendors' URLs are mounted by prefix."""
-    routes = [*built_routes(_with_routes("").routes), *console.ROUTES, *portal.ROUTES]
+    routes = [*built_routes(_with_routes(ROUTERS, "").routes), *console.ROUTES, *portal.ROUTES]
     mounted = {f"{each}/app" for each in (svix.PREFIX, svix.INGEST_PREFIX)} | {f"{INGEST_PATH}token"}
     return {each.path for each in routes} | mounted
 
