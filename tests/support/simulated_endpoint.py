@@ -31,11 +31,10 @@ set due_at = due_at - $1, claimed_at = claimed_at - $1, generation_started_at = 
 where due_at < parked_at()
 """
 _NEXT_CLAIM = """
-select date_part('epoch', claimable_at(e, s, d.due_at, true) - now()), d.due_at <= now()
+select date_part('epoch', claimable_at(e, s, d.due_at, true) - now())
 from endpoints e join endpoint_state s on s.endpoint_id = e.id,
      (select min(due_at) as due_at from deliveries where status = 'pending') d
 """
-MAX_STEP_SECONDS = 5 * 3600
 
 
 async def advance_clock(harness, seconds):
@@ -61,11 +60,10 @@ class SimulatedEndpoint:
         self.requests = Counter()
         overrides = {name: value for name, value in (endpoint["retry"] or {}).items() if value is not None}
         self._retry = with_vendor_policy(DEFAULT, overrides)
-        self._has_vendor_retries = False
         self._retry_on = RetryOn(endpoint["retry_on"])
 
     async def run(self, seconds=0, *, until_first_request=False):
-        """Dispatch for this long. A vendor's hourly retries are made late, which keeps a week cheap."""
+        """Dispatch for this long."""
         elapsed = 0
         while True:
             while await self._send(1 if until_first_request else 5):
@@ -74,9 +72,8 @@ class SimulatedEndpoint:
             await sweep(self.harness)
             if elapsed >= seconds:
                 return
-            ((idle, has_backlog),) = await self.harness.sql(_NEXT_CLAIM)
-            shortest = min(elapsed / 2, MAX_STEP_SECONDS) if self._has_vendor_retries and not has_backlog else 0
-            step = min(seconds - elapsed, max(seconds if idle is None else idle, shortest, 1))
+            ((idle,),) = await self.harness.sql(_NEXT_CLAIM)
+            step = min(seconds - elapsed, max(seconds if idle is None else idle, 1))
             await advance_clock(self.harness, step)
             elapsed += step
 
@@ -102,8 +99,8 @@ class SimulatedEndpoint:
         self.requests[claimed.id] += 1
         result = _as_result(self.respond(claimed))
         retry = event_policy(self._retry, claimed.forwarded)
-        self._has_vendor_retries = retry is not self._retry
-        retry_on = vendor_retry_on(self._retry_on, is_webhook=True) if self._has_vendor_retries else self._retry_on
+        has_vendor_retries = retry is not self._retry
+        retry_on = vendor_retry_on(self._retry_on, is_webhook=True) if has_vendor_retries else self._retry_on
         decision = decide(
             result,
             ack=AckMode.RESPONSE,

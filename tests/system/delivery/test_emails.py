@@ -25,7 +25,7 @@ async def test_two_dispatchers_send_each_email_once(installation, receiver, tmp_
         (tenant,) = client.get("/v1/tenants").json()["data"]
         fields = {"name": "Acme", "notification_emails": ["ops@example.org"], "notify_after_seconds": 1}
         client.patch(f"/v1/tenants/{tenant['id']}", json=fields).raise_for_status()
-        for count, path in enumerate(("/status/404", "/status/410", "/ok"), 1):
+        for count, path in enumerate(("/status/503", "/status/410", "/ok"), 1):
             client.patch(endpoint, json={"url": receiver.url(f"{path}?token=hunter2")}).raise_for_status()
             client.post(f"{endpoint}/resume").raise_for_status()
             post(gateway, b'{"type": "invoice.paid", "card": "hunter2"}').raise_for_status()

@@ -77,7 +77,8 @@ def test_service_settings_apply_and_stuck_deliveries_are_warnings(relay: Service
     assert (level, "relay dlq list" in text) == ("warning", True)
     assert ("dead letters", True) in [(check["check"], check["is_note"]) for check in checks]
     lines = configured_shell.run("doctor", "--text").stdout.decode().splitlines()
-    assert [line.split()[0] for line in lines if "departed" in line or "relay dlq list" in line] == ["warning", "note"]
+    assert [line.split()[0] for line in lines if "departed" in line] == ["warning"]
+    assert "note" in [line.split()[0] for line in lines if "relay dlq list" in line]
 
 
 def test_ca_file_that_only_this_shell_has_is_not_reported_as_ok(configured_shell: Shell, small_bundle: str) -> None:

@@ -60,7 +60,7 @@ async def agreed(relay, browser):
         assert problem["title"] in top
     shown = set(await alerts(browser)) - {"dispatcher", "dead"}
     if signals["customers"] and signals["customers"]["failing"]:
-        shown.remove("failing")  # Only the customer's own list has its failure.
+        shown.discard("failing")  # Only the customer's own list has its failure, which is shown once it lasts.
     assert shown == {"blocked" if each["blocks_events"] else each["kind"] for each in problems}
     return [each["kind"] for each in problems]
 

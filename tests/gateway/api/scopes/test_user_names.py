@@ -48,8 +48,7 @@ async def audit(site, tenant, query):
 
 async def test_test_event_names_the_user_except_to_the_customer(site):
     await site.send("user:support", "POST /console/endpoints/{id}/test")
-    # Released gateways must know the stored action.
-    assert await names(site, "user:") == {("endpoint.change", "support@example.com")}
+    assert await names(site, "user:") == {("endpoint.test", "support@example.com")}
     for tenant in ("*", "ada"):
         (entry,) = await audit(site, site.organization.id, f"tenant={tenant}&actor=Support@example.com")
         assert entry["action"] == "endpoint.test"
