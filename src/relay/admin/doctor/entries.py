@@ -1,4 +1,4 @@
-"""Arrange the findings for a person, who should read one entry for one cause."""
+"""Arrange the findings for the text output, with one entry for one cause."""
 
 from __future__ import annotations
 

@@ -38,7 +38,7 @@ class ProblemList:
     def select_failing(self, endpoints: Sequence[FailingEndpoint]) -> list[FailingEndpoint]:
         """Of the endpoints whose last request failed, return those that are a problem.
 
-        The list decides. It lacks customers' failures, and may be cut short, so those are judged by their duration.
+        The list decides. It lacks customers' failures, and may be cut short, so their duration decides for those.
         """
         listed = {_subject(problem) for problem in self.problems if problem["kind"] == Kind.ENDPOINT_FAILING}
         selected = []

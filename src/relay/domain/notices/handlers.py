@@ -1,4 +1,4 @@
-"""Tell a vendor's events that lost their handler from those that nobody asked for.
+"""Distinguish a vendor's events that lost their handler from those that are deliberately filtered out.
 
 Both reach no endpoint, and leave no dead letter. A type is lost if no endpoint subscribes to it, although one was meant
 to: the source has no working handler left, the type's handler was deleted, or a subscription misspells it.

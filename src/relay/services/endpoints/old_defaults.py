@@ -65,8 +65,8 @@ async def _count_endpoints(
         return ["Existing endpoints keep the old defaults. Relay could not count them: the database is unavailable."]
     warnings: list[str] = []
     for change in changes:
-        is_doubtful = has_retry_warning and not change.new.keys().isdisjoint(RETRY_FIELDS)
-        lead = _DESPITE_WARNING if is_doubtful else "To apply the new default, run"
+        is_warned = has_retry_warning and not change.new.keys().isdisjoint(RETRY_FIELDS)
+        lead = _DESPITE_WARNING if is_warned else "To apply the new default, run"
         warnings += _describe(tenant.id, change, groups, lead, is_complete=is_complete)
     return warnings
 

@@ -223,7 +223,7 @@ def _status(tenant: str, endpoint: EndpointSummary, signals: SignalsShown) -> St
 
 
 def _unlisted_kinds(endpoint: EndpointSummary, signals: SignalsShown) -> list[str]:
-    """Judge an endpoint that the list cannot speak for, because it is a customer's or the list is cut short."""
+    """Classify an endpoint that the list does not cover, because it is a customer's or the list is cut short."""
     if endpoint.state == DISABLED:
         return [Kind.ENDPOINT_DISABLED]
     if endpoint.failing_since is None or endpoint.state == PAUSED:
