@@ -8,6 +8,7 @@ from uuid import UUID
 
 from relay.domain.endpoints import portal
 from relay.domain.endpoints.config import Endpoint, EndpointConfig, EndpointState, WhenDisabled
+from relay.domain.events.exclusion import ExclusionReason, exclusion_before_filter
 from relay.domain.events.operational import is_notice
 from relay.domain.events.routing import Rule, subscribes
 from relay.domain.filters.event import MAX_STEPS, FilterInput
@@ -24,6 +25,7 @@ from relay.services.preview.trial import Trial
 from relay.store.journal.matching import StoredEvents
 from relay.store.journal.samples import SampledEvent
 from relay.transports.transformed import message_redactor, script_input
+from relay.wording.exclusions import describe_missing_field
 from relay.wording.impact import count_events
 
 _NO_ID = UUID(int=0)
@@ -181,27 +183,22 @@ def _route(version: _Version | None, event: SampledEvent, content: FilterInput |
     rule = version.rule
     if event.source in version.proposal.removed_sources:
         return _NO_SOURCE
-    if not version.subscribes_to(event):
+    empty = FilterInput(event.event_id, event.type, event.source, event.received_at, b"", channels=event.channels)
+    given = version.sees(content or empty)
+    exclusion = exclusion_before_filter(rule, given)
+    if exclusion is ExclusionReason.EVENT_TYPES:
         return _TYPE
-    if not rule.admits(event.source):
+    if exclusion is ExclusionReason.SOURCE:
         return _SOURCE
     if (rule.channels and event.is_erased) or (rule.filter and content is None):
         return None
-    empty = FilterInput(event.event_id, event.type, event.source, event.received_at, b"", channels=event.channels)
-    given = version.sees(content or empty)
+    if exclusion is ExclusionReason.CHANNELS:
+        return _CHANNELS if event.channels else _UNLABELED
     given.steps_left = MAX_STEPS
-    if rule.accepts(given):
+    if rule.filter is None or rule.accepts(given):
         return _SENT
-    if rule.filter and replace(rule, filter=None).accepts(given):
-        path = missing_field(rule.filter, given)
-        return _FILTER._replace(reason=_describe_missing(path)) if path else _FILTER
-    return _CHANNELS if event.channels else _UNLABELED
-
-
-def _describe_missing(path: tuple[str, ...]) -> str:
-    if "." in path[-1]:
-        return f"Its payload has no key named {path[-1]!r}. To filter on a nested field, nest objects instead."
-    return f"Its payload lacks the filter's field {'.'.join(path)!r}."
+    path = missing_field(rule.filter, given)
+    return _FILTER._replace(reason=describe_missing_field(path)) if path else _FILTER
 
 
 def _runs_alike(old: _Version, new: _Version, content: FilterInput) -> bool:
