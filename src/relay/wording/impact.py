@@ -6,6 +6,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from relay.wording.customers import uid_or
+
 HARMFUL = ("rejected", "removed", "failed")
 
 _MAX_TYPES = 5
@@ -46,7 +48,7 @@ def findings(impact: Mapping[str, Any]) -> list[Finding]:
 
 def describe_example(example: Mapping[str, Any]) -> str:
     """Give the time, because a producer may since have been fixed. A rejection can be any customer's."""
-    tenant = "" if example["endpoint"] else f" in {example['tenant']}"
+    tenant = "" if example["endpoint"] else f" in {uid_or(example['tenant'], example.get('tenant_uid'))}"
     return f"{example['event_id']} ({example['type']}{tenant}, {example['received_at'][:19]}Z): {example['reason']}"
 
 

@@ -11,6 +11,7 @@ from relay.domain.notices.notice import Kind
 from relay.domain.notices.rejections import ProducerError
 from relay.domain.notices.subjects import Backlog
 from relay.domain.notices.summary import OpenProblem
+from relay.wording.customers import uid_or
 from relay.wording.limits import describe_bottleneck, describe_limit
 
 
@@ -81,7 +82,9 @@ _BY_PRODUCER_ERROR = {
 
 
 def describe_problem(problem: OpenProblem) -> Description:
-    name = problem.name if problem.customer is None else f"{problem.customer} / {problem.name}"
+    name = problem.name
+    if problem.customer is not None:
+        name = f"{uid_or(problem.customer, problem.customer_uid)} / {name}"
     title, advice, command = (
         each.format(
             name=name,

@@ -56,7 +56,7 @@ def test_each_signal_shows_verdict_normal_range_and_thresholds() -> None:
 
 def test_limit_is_part_of_its_endpoints_problem() -> None:
     problem = {"title": "ledger is behind", "subject_id": "ep_1"}
-    limit = {"tenant_name": "default", "text": "900 wait.", "command": "relay endpoints update"}
+    limit = {"tenant": "acct_a", "tenant_name": "default", "text": "900 wait.", "command": "relay endpoints update"}
     backlogs = [
         limit | {"endpoint_id": "ep_1", "consumer": "ledger"},
         limit | {"endpoint_id": "ep_2", "consumer": "crm"},

@@ -469,7 +469,7 @@ async def test_customers_text_cannot_mention_or_link(harness, team):
     assert await team.hear(2) == ["chat endpoint_failing"]
     assert not [each for each in ("<", " @here", "://", ".example", "](", " /start") if each in team.notice["text"]]
     (command,) = (line for line in team.notice["text"].splitlines() if line.startswith("  relay"))
-    assert command.endswith(f"--tenant {organization.customers['ada']}")
+    assert command.endswith("--tenant ada")
 
 
 async def test_widespread_failure_gives_the_organization_two_notices(harness, team):

@@ -43,9 +43,10 @@ def test_notice_has_the_name_time_counts_command_and_link():
 
 
 @pytest.mark.parametrize("number", [1, 2, 500])
-def test_longest_notices_fit_in_a_chat_message(number):
+@pytest.mark.parametrize("uid", [None, "'" * 80, "c.@" * 85], ids=["no uid", "quotes", "links"])
+def test_longest_notices_fit_in_a_chat_message(number, uid):
     reader = Reader("acct_" + "o" * 64, "o" * 100, "o" * 100, "https://relay.example.com/webhooks")
-    names = {"tenant": "acct_" + "c" * 32, "customer": "c.@" * 700}
+    names = {"tenant": "acct_" + "c" * 32, "customer": "c.@" * 700, "customer_uid": uid}
     endpoints = [
         WatchedEndpoint(uuid4(), "n." * 31, description="d.@" * 700, last_error=error, blocked_since=START, **names)
         for error in ("transformation_failed", "signing_failed", "refused_url", "tls_certificate") * 150
@@ -126,3 +127,23 @@ def test_widespread_failure_has_the_cause_the_counts_and_the_next_step(stage):
 def test_only_a_teams_own_blocked_endpoint_names_the_setting(reader, customer):
     endpoint = WatchedEndpoint(uuid4(), "shop", reader.tenant, customer, last_error="refused_address")
     assert ("RELAY_EGRESS_ALLOW_HOSTS" in write(reader, Kind.ENDPOINT_FAILING, endpoint).text) == (customer is None)
+
+
+@pytest.mark.parametrize("uid", ["<!channel>", "@everyone", "evil.example", "*a*", "_a_", "a`b", "a\\b", "acct_other"])
+def test_uid_that_a_chat_would_change_stays_out_of_commands(uid):
+    notice = write(TEAM, Kind.DEAD_LETTERS, WatchedEndpoint(uuid4(), "shop", "acct_ada", "Ada", customer_uid=uid))
+    (command,) = (line for line in notice.text.splitlines() if line.startswith("  relay"))
+    assert command.endswith(" --tenant acct_ada")
+    assert not [active for active in ("<!", "@every", "l.example", "acct_other") if active in notice.text]
+
+
+def test_only_the_team_sees_a_customers_uid():
+    endpoint = WatchedEndpoint(uuid4(), "shop", "acct_ada", "Ada", customer_uid="cus_42")
+    assert '"cus_42"' in write(TEAM, Kind.DEAD_LETTERS, endpoint).text.splitlines()[0]
+    assert "cus_42" not in write(CUSTOMER, Kind.DEAD_LETTERS, endpoint).text
+
+
+@pytest.mark.parametrize("kind", [Kind.UNROUTED_EVENTS, Kind.UNROUTED_EVENTS_CLEARED])
+def test_placeholder_in_a_command_is_explained(kind):
+    lines = write(TEAM, kind, WatchedSource(uuid4(), "stripe", START, "acct_default")).text.splitlines()
+    assert [line.startswith("  relay") for line in lines if "HANDLER" in line] == [True, False]

@@ -48,6 +48,11 @@ async def test_customers_backlog_is_explained_and_the_command_drains_it(installa
         assert not await notices(authorization=f"Bearer {rival}")
 
         command = notice["command"].partition(" --rate ")[0]
+        assert command.endswith(f"--tenant {endpoint['tenant']}")
+        assert notice["tenant_uid"] == "bakery"
+        (for_operator,) = await notices(authorization=f"Bearer {operator}", **{"relay-tenant": "acct_acme"})
+        assert for_operator["tenant_uid"] is None
+        command = command.replace(endpoint["tenant"], "bakery")
         submit(client, client.get("/console/sign-in"), "sign-in", key=key)
         for page in ("/console/", f"/console/endpoints/{endpoint['id']}?tenant={notice['tenant']}"):
             assert command in client.get(page).raise_for_status().text

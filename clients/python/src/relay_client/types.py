@@ -491,6 +491,7 @@ class ImpactExample(TypedDict):
     type: str
     received_at: str
     tenant: str
+    tenant_uid: NotRequired[str | None]
     endpoint: str | None
     reason: str
 

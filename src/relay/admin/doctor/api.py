@@ -19,6 +19,7 @@ from relay.domain import ids
 from relay.domain.auth.references import ALL_TENANTS
 from relay.domain.auth.tenants import TenantKind
 from relay.settings import Settings
+from relay.wording.customers import uid_or
 
 Json = Mapping[str, Any]
 
@@ -67,7 +68,7 @@ class ApiReader:
 
     async def tenant_name(self, tenant: str) -> str:
         found = await self._get_if_allowed(f"/v1/tenants/{tenant}", {})
-        return tenant if found is None else str(found["uid"] or found["name"])
+        return tenant if found is None else uid_or(found["name"], found["uid"])
 
     async def endpoint(self, endpoint_id: str, tenant: str | None = None) -> Json | None:
         try:

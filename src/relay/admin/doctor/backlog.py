@@ -59,7 +59,7 @@ def disabled_findings(disabled: Sequence[tuple[str, str, str | None]]) -> Findin
         warning(
             f"endpoint {name}",
             f"Disabled ({reason or 'no reason was recorded'}). Fix the cause, then run "
-            f"`relay endpoints resume {shlex.quote(name)}` in the tenant {tenant}.",
+            f"`relay endpoints resume {shlex.quote(name)} --tenant {tenant}`.",
             Subject(tenant, name),
         )
         for name, tenant, reason in disabled[:MAX_LISTED]

@@ -10,6 +10,7 @@ from relay.app.installation import one_line
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
 from relay.store.endpoints.health import EndpointHealthReader
+from relay.wording.customers import uid_or
 from relay.wording.limits import describe_bottleneck
 
 CHECK = "backlog"
@@ -23,8 +24,8 @@ async def diagnose_limits(database: Database, endpoint: str | None) -> Findings:
         return (failure(CHECK, one_line(error)),)
     return limit_findings(
         [
-            (Subject(notice.tenant, notice.consumer), tenant_name, describe_bottleneck(notice), notice.command)
-            for notice, tenant_name in limited
+            (Subject(notice.tenant, notice.consumer), uid_or(name, uid), describe_bottleneck(notice), notice.command)
+            for notice, name, uid in limited
             if endpoint in (None, notice.endpoint_id, notice.consumer)
         ]
     )

@@ -20,6 +20,7 @@ from relay.domain import ids
 from relay.domain.telemetry.customers import CustomerActivity
 from relay.store.db.inspection import FailingEndpoint
 from relay.wording import signals as wording
+from relay.wording.customers import uid_or
 
 CHECKS = ("customers", "endpoints", "backlog", "dead letters", notices.CHECK)
 """The checks to list as skipped if the API cannot be read."""
@@ -113,9 +114,11 @@ async def _diagnose_breakers(api: ApiReader, signals: Sequence[Json]) -> Finding
 
 def _backlog_findings(signals: Sequence[Json]) -> Iterator[Finding]:
     limited = [one for each in signals for one in each["limited_backlogs"]]
-    yield from limit_findings(
-        [(Subject(one["tenant"], one["consumer"]), one["tenant_name"], one["text"], one["command"]) for one in limited]
-    )
+    described = []
+    for shown in limited:
+        tenant_name = uid_or(shown["tenant_name"], shown.get("tenant_uid"))
+        described.append((Subject(shown["tenant"], shown["consumer"]), tenant_name, shown["text"], shown["command"]))
+    yield from limit_findings(described)
     if any(each["depth"]["dead"] for each in signals):
         spans_tenants = len(signals) > 1 or any(map(_is_organization, signals))
         yield backlog.dead_letter_finding(_count(signals, "dead"), " --tenant '*'" if spans_tenants else "")
@@ -230,7 +233,7 @@ def _endpoint_finding(shown: Json) -> Finding:
     if shown["state"] == "disabled":
         return backlog.disabled_findings([(shown["name"], shown["tenant"], shown["state_reason"])])[0]
     if shown["state"] == "paused":
-        return warning(check, f"Paused {tenant}. Run `relay endpoints resume {shown['id']}` in that tenant.")
+        return warning(check, f"Paused. Run `relay endpoints resume {shown['id']} --tenant {shown['tenant']}`.")
     if shown["health"] == "ok":
         return ok(check, f"The latest attempt succeeded {tenant}")
     return skipped(check, f"It has had no delivery yet {tenant}. Send it a test event.")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from http import HTTPStatus
 from typing import Any
@@ -34,8 +34,11 @@ class BulkPreview:
     def coverage(self) -> str:
         return f"The preview covered {len(self.impacts):,} of {self.total:,} endpoints."
 
-    def impact(self) -> dict[str, Any]:
-        """Return one `impact`, with the most harmed endpoints first. Their names include their customers."""
+    def impact(self, name_customer: Callable[[str], str] = str) -> dict[str, Any]:
+        """Return one `impact`, with the most harmed endpoints first. Their names include their customers.
+
+        `name_customer` turns a customer's ID into its name in text. JSON has the ID.
+        """
         impacts = self.impacts.values()
         is_whole = len(impacts) == self.total
         tenants = [target.tenant for target, each in self.impacts.items() if each["checked"]]
@@ -48,8 +51,8 @@ class BulkPreview:
             assumptions.append("An event counts once for each endpoint that it was tried on.")
         return {
             **{name: sum(each[name] for each in impacts) for name in ("checked", "added", *HARMFUL)},
-            "examples": self._labeled("examples"),
-            "breakdown": sorted(self._labeled("breakdown"), key=_severity, reverse=True),
+            "examples": self._labeled("examples", name_customer),
+            "breakdown": sorted(self._labeled("breakdown", name_customer), key=_severity, reverse=True),
             "unlabeled": [part for each in impacts for part in each["unlabeled"]],
             "coverage": {
                 "tenants": len(set(tenants)),
@@ -62,9 +65,9 @@ class BulkPreview:
             "assumptions": list(dict.fromkeys(assumptions)),
         }
 
-    def _labeled(self, key: str) -> list[dict[str, Any]]:
+    def _labeled(self, key: str, name_customer: Callable[[str], str]) -> list[dict[str, Any]]:
         return [
-            each | {"endpoint": f"{target.name} in {target.tenant}"}
+            each | {"endpoint": f"{target.name} in {name_customer(target.tenant)}"}
             for target, impact in self.impacts.items()
             for each in impact[key]
         ]

@@ -18,6 +18,7 @@ from urllib.parse import quote, urlencode
 from relay.api_client import PAGE_SIZE, ApiClient, ApiError, NoResponse
 from relay.cli.api.lookup import ENDPOINTS
 from relay.cli.input.endpoint_edit import EndpointEdit
+from relay.cli.output.uids import customer_label
 from relay.command_errors import WRONG_USAGE, CommandFailed
 from relay.domain.auth.references import ALL_TENANTS
 from relay.domain.endpoints.flow import Producer, Subscriber
@@ -49,7 +50,7 @@ class Target(NamedTuple):
         return f"{ENDPOINTS}/{self.id}"
 
     def __str__(self) -> str:
-        return f"{self.name} ({self.id} in {self.tenant})"
+        return f"{self.name} ({self.id} in {customer_label(self.tenant)})"
 
 
 def find_organization(relay: ApiClient) -> str:

@@ -6,11 +6,11 @@ An ID takes precedence over a name. A name that several resources share is an er
 from __future__ import annotations
 
 import re
-from itertools import islice
 from typing import Any
 
 from relay.api_client import ApiClient
 from relay.cli.api.customers import narrow_to
+from relay.cli.output.uids import customer_reference
 from relay.command_errors import CommandFailed
 
 ENDPOINTS = "/v1/endpoints"
@@ -78,8 +78,11 @@ def find_resource(relay: ApiClient, kind: str, id_or_name: str) -> dict[str, Any
         if each["name"] == id_or_name:
             matches.append(each)
     if len(matches) > 1:
-        listed = (each["id"] + (f" in {each['tenant']}" if relay.spans_tenants else "") for each in matches)
-        match_ids = ", ".join(islice(listed, _MAX_LISTED)) + (", ..." if len(matches) > _MAX_LISTED else "")
+        listed = []
+        for match in matches[:_MAX_LISTED]:
+            owner = f" in {customer_reference(match['tenant'])}" if relay.spans_tenants else ""
+            listed.append(match["id"] + owner)
+        match_ids = ", ".join(listed) + (", ..." if len(matches) > _MAX_LISTED else "")
         advice = "Add --customer, or use" if relay.spans_tenants else "Use"
         raise CommandFailed(f"{len(matches)} {kind}s are named {id_or_name!r}. {advice} one of their IDs: {match_ids}")
     if not matches and kind in ("source", "key") and _SOURCE_OR_KEY_ID.fullmatch(id_or_name):

@@ -16,6 +16,7 @@ from relay.api_client import ApiClient, ApiError
 from relay.cli.output.tables import ShellCommand, escaped_text, table
 from relay.command_errors import CommandFailed
 from relay.wording import signals as wording
+from relay.wording.customers import uid_or, with_uid
 from relay.wording.signals import Json
 
 MAX_CONSUMERS = 5
@@ -87,6 +88,10 @@ def _parse_signals(response: object) -> SignalsView:
     return SignalsView({name: response[name] for name in names if response.get(name)})
 
 
+def _command(backlog: Json) -> ShellCommand:
+    return ShellCommand(with_uid(backlog["command"], backlog["tenant"], backlog.get("tenant_uid")))
+
+
 def _problems(signals: Json) -> Iterator[RenderableType]:
     """List the problems and the limited backlogs. A limit follows its endpoint's problem, as part of that entry."""
     problems, backlogs = signals.get("problems", []), signals.get("limited_backlogs", [])
@@ -95,12 +100,13 @@ def _problems(signals: Json) -> Iterator[RenderableType]:
         yield escaped_text(f"! {problem['title']}", "bold yellow")
         if backlog := limits.pop(problem["subject_id"], None):
             yield escaped_text(f"  {backlog['text']}")
-            yield ShellCommand(backlog["command"])
+            yield _command(backlog)
     if problems[MAX_PROBLEMS:] or "problems_incomplete" in signals:
         yield escaped_text("  Check for more problems: relay doctor")
     for backlog in limits.values():
-        yield escaped_text(f"! {backlog['tenant_name']} / {backlog['consumer']}: {backlog['text']}", "bold yellow")
-        yield ShellCommand(backlog["command"])
+        tenant = uid_or(backlog["tenant_name"], backlog.get("tenant_uid"))
+        yield escaped_text(f"! {tenant} / {backlog['consumer']}: {backlog['text']}", "bold yellow")
+        yield _command(backlog)
     if len(backlogs) > MAX_BACKLOGS:
         yield escaped_text(f"  and {len(backlogs) - MAX_BACKLOGS} more: relay top --json")
 

@@ -8,6 +8,8 @@ import click
 
 from relay.cli.input.options import TYPED_ARGUMENTS
 from relay.cli.input.tenant import selected_tenant
+from relay.cli.output.uids import customer_reference
+from relay.wording.customers import tenant_option, with_uids
 
 
 def suggest(*arguments: str) -> str:
@@ -16,7 +18,8 @@ def suggest(*arguments: str) -> str:
     It repeats `--tenant`. Otherwise it would act in the key's own tenant, where an endpoint may have the same name.
     """
     tenant = selected_tenant()
-    return shlex.join(["relay", *arguments, *(() if tenant is None else ("--tenant", tenant))])
+    command = shlex.join(["relay", *arguments])
+    return command if tenant is None else f"{command} {with_uids(tenant_option(tenant), customer_reference)}"
 
 
 def repeat_in(tenant: str) -> str:

@@ -9,6 +9,8 @@ from relay.domain.auth.source_names import InvalidName, check_tenant_id
 
 ID_PREFIX = "acct_"
 
+DEFAULT_TENANT = "acct_default"
+
 ALL_TENANTS = "*"
 
 MAX_UID_LENGTH = 256

@@ -97,6 +97,7 @@ class WatchedEndpoint:
     customer: str | None = None
     url: str = ""
     description: str | None = None
+    customer_uid: str | None = None
     can_fix: bool = True
     is_active: bool = True
     is_ok: bool = False
@@ -126,6 +127,7 @@ class WatchedSource:
     created_at: datetime
     tenant: str = ""
     customer: str | None = None
+    customer_uid: str | None = None
     accepted_at: datetime | None = None
     expect_every_seconds: int | None = None
     rejected: Rejected | None = None

@@ -29,6 +29,7 @@ class OpenProblem:
     name: str | None = None
     subject_id: str | None = None
     customer: str | None = None
+    customer_uid: str | None = None
     blocks_events: bool = False
     has_mismatches: bool = False
     producer: FailingProducer | None = None
@@ -91,6 +92,7 @@ def _problems_of(tenant: WatchedTenant, now: datetime) -> Iterator[OpenProblem]:
                 name=subject.name,
                 subject_id=ids.write(ids.SOURCE if isinstance(subject, WatchedSource) else ids.ENDPOINT, subject.id),
                 customer=subject.customer,
+                customer_uid=subject.customer_uid,
                 has_mismatches=isinstance(subject, WatchedSource) and subject.mismatches is not None,
             )
         elif problem.kind is Kind.PRODUCER_FAILING:

@@ -22,6 +22,7 @@ from relay.services.search import label_tenants
 from relay.store.db.errors import StoreUnavailable
 from relay.web.outages import outage_problem
 from relay.web.problems import INTERNAL_ERROR, Problem, ProblemError
+from relay.wording.customers import uid_or
 from relay.wording.impact import is_harmful
 
 logger = logging.getLogger(__name__)
@@ -42,7 +43,7 @@ class ImpactView:
 
     impact: Mapping[str, Any] | None = None
     customers: Mapping[str, str] = field(default_factory=dict)
-    """The names, by id, of the examples' tenants other than the page's own."""
+    """The uids or names, by id, of the examples' tenants other than the page's own."""
     problem: str = ""
 
 
@@ -62,7 +63,7 @@ async def load_impact(visit: PageVisit, preview: Preview, *, seconds: float = MA
     except Exception:
         logger.exception("request_met_bug")
         return ImpactView(problem=INTERNAL_ERROR.detail)
-    return ImpactView(as_json(impact), {tenant: label.name for tenant, label in labels.items()})
+    return ImpactView(as_json(impact), {tenant: uid_or(label.name, label.uid) for tenant, label in labels.items()})
 
 
 async def unseen_harm(visit: PageVisit, preview: Preview) -> ImpactView | None:

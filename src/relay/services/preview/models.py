@@ -18,6 +18,7 @@ class ImpactExample(ResponseModel):
     type: str = Field(examples=["invoice.paid"])
     received_at: Timestamp
     tenant: str = Field(description="The customer or other tenant that has the event.", examples=["acct_default"])
+    tenant_uid: str | None = Field(None, description="The customer's uid, if it has one.", examples=["cus_42"])
     endpoint: str | None = Field(description="The endpoint's name. Null for a rejection.", examples=["ledger"])
     reason: str = Field(examples=["It does not match the filter."])
 

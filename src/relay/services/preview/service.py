@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from functools import partial
 from uuid import UUID
 
@@ -13,7 +14,7 @@ from relay.services.endpoints.models import EndpointChange
 from relay.services.endpoints.retry_warnings import warn_of_change
 from relay.services.endpoints.service import load_endpoint, plan_change
 from relay.services.preview.endpoints import active_script, is_risky, try_endpoint
-from relay.services.preview.models import Impact, Previewed
+from relay.services.preview.models import Impact, ImpactExample, Previewed
 from relay.services.preview.proposal import Proposal, ProposedEndpoint
 from relay.services.preview.sampling import MISSING_TYPES
 from relay.services.preview.schemas import SchemaTrial
@@ -21,6 +22,7 @@ from relay.services.preview.trial import DEFAULT_LIMITS, PreviewLimits, Trial
 from relay.services.receipts.service import get_payload
 from relay.services.schemas import check_schema, read_name, require_same
 from relay.store.catalog.schemas import SchemaStore
+from relay.store.history.listing import History
 from relay.transports.registry import CREDENTIALS
 from relay.web.auth.caller import require_permission
 
@@ -81,4 +83,15 @@ async def _preview(ctx: Context, proposal: Proposal, limits: PreviewLimits = DEF
             await part()
     if trial.sampler.may_miss_types:
         trial.tally.gaps.append(MISSING_TYPES)
-    return trial.tally.impact()
+    impact = trial.tally.impact()
+    if ctx.customer_access is None:
+        await _add_uids(ctx, impact.examples)
+    return impact
+
+
+async def _add_uids(ctx: Context, examples: Sequence[ImpactExample]) -> None:
+    if not examples:
+        return
+    labels = await ctx.deps.store(History).lookup.labels(ctx.tenant, {example.tenant for example in examples})
+    for example in examples:
+        example.tenant_uid = labels[example.tenant].uid

@@ -11,6 +11,7 @@ from relay.domain.notices.summary import OpenProblem
 from relay.services.fields import EXAMPLE_ENDPOINT, Timestamp
 from relay.services.response_model import ResponseModel
 from relay.web import timestamps
+from relay.wording.customers import with_uid
 from relay.wording.problems import describe_problem
 
 
@@ -37,7 +38,8 @@ class OpenProblemShown(ResponseModel):
     command: str = Field(description="A shell command that shows more.", examples=["relay dlq list"])
 
     @classmethod
-    def of(cls, problem: OpenProblem) -> OpenProblemShown:
+    def of(cls, problem: OpenProblem, *, can_use_uids: bool = False) -> OpenProblemShown:
+        title, advice, command = describe_problem(problem)
         return cls(
             kind=problem.kind,
             since=timestamps.write(problem.since),
@@ -49,5 +51,7 @@ class OpenProblemShown(ResponseModel):
             last_error=problem.last_error,
             event_type=problem.event_type,
             limit=problem.backlog.limit if problem.backlog else None,
-            **describe_problem(problem)._asdict(),
+            title=title,
+            advice=with_uid(advice, problem.tenant, problem.customer_uid if can_use_uids else None),
+            command=command,
         )

@@ -24,6 +24,7 @@ from relay.store.history.signals import DeadLetterInflow, SignalsSnapshot
 from relay.store.history.workload import MAX_COUNTED, BlockedEndpoints, EndpointRef
 from relay.store.queue.limited_backlogs import LimitedBacklog
 from relay.web import timestamps
+from relay.wording.customers import with_uid
 from relay.wording.limits import DISABLED, describe_bottleneck
 
 PROBLEMS_SECONDS = 3.0
@@ -187,6 +188,9 @@ class ClosedLanesShown(ResponseModel):
 class LimitedBacklogShown(LaneShown):
     """An endpoint whose backlog is caused by one of Relay's own limits."""
 
+    tenant_uid: str | None = Field(
+        None, description="The customer's uid, if your key can select the customer by it.", examples=["cus_42"]
+    )
     limit: BacklogLimit
     value: float = Field(description="The limit's current value.", examples=[10.0])
     backlog: int = Field(description="The number of due deliveries.", examples=[900])
@@ -197,10 +201,23 @@ class LimitedBacklogShown(LaneShown):
         examples=[f"relay endpoints update {EXAMPLE_ENDPOINT} --tenant acct_default --rate 200 --burst 200"],
     )
 
+    @property
+    def command_with_uid(self) -> str:
+        return with_uid(self.command, self.tenant, self.tenant_uid)
 
-def _limited_backlog(found: LimitedBacklog) -> LimitedBacklogShown:
-    notice = found.notice
-    return LimitedBacklogShown(**asdict(notice), tenant_name=found.tenant_name, text=describe_bottleneck(notice))
+
+def _limited_backlog(found: LimitedBacklog, *, can_use_uids: bool) -> LimitedBacklogShown:
+    return LimitedBacklogShown(
+        **asdict(found.notice),
+        tenant_name=found.tenant_name,
+        tenant_uid=found.tenant_uid if can_use_uids else None,
+        text=describe_bottleneck(found.notice),
+    )
+
+
+def _can_use_uids(ctx: Context) -> bool:
+    """Return whether the caller's credential belongs to the organization whose customers it is reading."""
+    return ctx.caller.actors_tenant == ctx.caller.organization
 
 
 class ProcessesShown(ResponseModel):
@@ -296,7 +313,7 @@ class SignalsShown(ResponseModel):
     )
 
     @classmethod
-    def of(cls, read: SignalsSnapshot, summary: ProblemSummary) -> SignalsShown:
+    def of(cls, read: SignalsSnapshot, summary: ProblemSummary, *, can_use_uids: bool = False) -> SignalsShown:
         commit, oldest, receipt = read.commit, read.oldest_open, read.oldest_receipt
         return cls(
             at=timestamps.write(read.at),
@@ -338,16 +355,18 @@ class SignalsShown(ResponseModel):
             open_breakers=[LaneShown.of(each) for each in read.queues.with_open_breaker],
             open_breaker_count=read.queues.open_breakers,
             processes=ProcessesShown(gateways=read.gateways, dispatchers=read.dispatchers),
-            limited_backlogs=[_limited_backlog(each) for each in read.limited_backlogs],
-            problems=[OpenProblemShown.of(each) for each in summary.problems],
+            limited_backlogs=[_limited_backlog(found, can_use_uids=can_use_uids) for found in read.limited_backlogs],
+            problems=[OpenProblemShown.of(problem, can_use_uids=can_use_uids) for problem in summary.problems],
             problems_incomplete=not summary.is_complete,
         )
 
 
 @query()
 async def find_limited_backlog(ctx: Context, endpoint_id: str) -> LimitedBacklogShown | None:
-    found = await ctx.deps.store(EndpointHealthReader).limited_backlogs(ctx.tenant)
-    return next((_limited_backlog(each) for each in found if each.notice.endpoint_id == endpoint_id), None)
+    for found in await ctx.deps.store(EndpointHealthReader).limited_backlogs(ctx.tenant):
+        if found.notice.endpoint_id == endpoint_id:
+            return _limited_backlog(found, can_use_uids=_can_use_uids(ctx))
+    return None
 
 
 @query()
@@ -379,7 +398,9 @@ async def find_troubled_endpoints(
 @query()
 async def read_signals(ctx: Context, params: SignalsQuery) -> SignalsShown:
     read = await ctx.deps.signals_cache.get(ctx.tenant)
-    return SignalsShown.of(read.including_customers() if params.include_customers else read, await _read_problems(ctx))
+    if params.include_customers:
+        read = read.including_customers()
+    return SignalsShown.of(read, await _read_problems(ctx), can_use_uids=_can_use_uids(ctx))
 
 
 async def _read_problems(ctx: Context) -> ProblemSummary:

@@ -80,7 +80,8 @@ order by e.tenant, e.id;
 -- name: endpoints_with_failures
 -- parameters: max
 -- index: endpoint_state_unhealthy, endpoints_pkey, tenants_pkey
-select s.endpoint_id as id, e.name, e.tenant, coalesce(t.uid, t.name) as tenant_name, s.last_error, s.failing_since,
+select s.endpoint_id as id, e.name, e.tenant, s.last_error, s.failing_since,
+       case when not starts_with(t.uid, 'acct_') then t.uid else t.name end as tenant_name,
        t.parent is not null as is_outside_list
 from (
     select s0.endpoint_id, s0.last_error, least(s0.first_failed_at, s0.failing_since) as failing_since

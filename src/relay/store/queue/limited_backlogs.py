@@ -25,6 +25,7 @@ class LimitedBacklog(NamedTuple):
 
     notice: BacklogLimited
     tenant_name: str
+    tenant_uid: str | None
 
 
 async def refresh_limited_backlogs(
@@ -53,4 +54,4 @@ async def refresh_limited_backlogs(
 async def read_limited_backlogs(connection: Queryable, tenant: str | None) -> list[LimitedBacklog]:
     """Return the notices of a tenant and its customers, or of all tenants, with the largest backlog first."""
     rows = await on(connection).fetch("read_limited_backlogs", tenant)
-    return [LimitedBacklog(msgspec.json.decode(notice, type=BacklogLimited), name) for notice, name in rows]
+    return [LimitedBacklog(msgspec.json.decode(notice, type=BacklogLimited), name, uid) for notice, name, uid in rows]

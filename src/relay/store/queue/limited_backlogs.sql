@@ -111,10 +111,10 @@ set revision = excluded.revision, notice = excluded.notice, measured_at = defaul
 -- parameters: tenant or null
 -- index: endpoints_pkey, endpoint_state_pkey
 -- A notice ends as soon as its endpoint changes or fails, or the dispatcher that measured it disconnects.
-select b.notice::text, t.name as tenant_name
+select b.notice::text, t.name as tenant_name, t.uid as tenant_uid
 from limited_backlogs b
 cross join lateral (select * from endpoints e0 where e0.id = b.endpoint_id offset 0) e
-cross join lateral (select t0.id, t0.parent, t0.name from tenants t0 where t0.id = e.tenant offset 0) t
+cross join lateral (select t0.id, t0.parent, t0.name, t0.uid from tenants t0 where t0.id = e.tenant offset 0) t
 cross join lateral state_of(e.id) s
 where ($1::text is null or $1 in (t.id, t.parent)) and e.revision = b.revision and is_accepting(e, s)
   and b.measured_at > now() - interval '1 minute' and exists (select from pg_stat_get_activity(b.reporter_pid))

@@ -110,6 +110,10 @@ async def test_an_organizations_schemas_are_tried_on_its_customers_events(harnes
     assert "/remove" not in (await browser.get(f"{lenient}?tenant=ada")).markup
     assert (await browser.get(f"{lenient}/remove?tenant=ada")).status == 404
     for page in (previewed, saved, await browser.get(f"{lenient}/remove")):
-        assert (page.values("data-finding"), examples(page), "Ada" in page.text) == (["rejected"], [link], True)
+        assert (page.values("data-finding"), examples(page), "<bdi>ada</bdi>" in page.markup) == (
+            ["rejected"],
+            [link],
+            True,
+        )
     await browser.post(f"{lenient}/remove")
     assert (await browser.get(lenient)).status == 404

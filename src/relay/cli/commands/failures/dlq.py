@@ -27,6 +27,7 @@ from relay.cli.output.progress import ProgressBar
 from relay.cli.output.receipts import mark_test
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import escaped_text, show_list
+from relay.cli.output.uids import customer_reference
 from relay.command_errors import CommandFailed
 from relay.wording import no_customer
 
@@ -179,7 +180,9 @@ def change(
     held_back = {"maybe_outdated": maybe_outdated} if maybe_outdated else {}
     counts = {tenant: each for tenant, each in counts.items() if each.known}
     counted = CappedCount(sum(each.known for each in counts.values()), any(each.more for each in counts.values()))
-    where = f" in {len(counts)} tenants" if len(counts) > 1 else "".join(f" in {each}" for each in counts if each)
+    where = f" in {len(counts)} tenants"
+    if len(counts) <= 1:
+        where = "".join(f" in {customer_reference(tenant)}" for tenant in counts if tenant)
     if dry_run:
         document = {"dry_run": True, "count": counted.known, "more": counted.more}
         by_tenant = {"tenants": {tenant: each.known for tenant, each in counts.items()}} if is_spanning else {}
@@ -198,7 +201,8 @@ def change(
             changed += _change_in_batches(relay, action, body, count.capped(remaining), remaining, streams)
         except CommandFailed:
             if changed:
-                streams.note(f"Stopped at {tenant}. In other tenants, {changed} of {counted} were {done}.")
+                stopped_at = tenant and customer_reference(tenant)
+                streams.note(f"Stopped at {stopped_at}. In other tenants, {changed} of {counted} were {done}.")
             raise
         if changed:
             streams.mark_done(f"{changed} dead letters were {done}")

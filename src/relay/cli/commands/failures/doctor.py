@@ -5,17 +5,20 @@ from __future__ import annotations
 import asyncio
 import os
 from collections import Counter, defaultdict
+from dataclasses import replace
 
 import click
 
-from relay.admin.doctor import Findings, Level, failure, run_checks
+from relay.admin.doctor import Finding, Findings, Level, failure, run_checks
 from relay.admin.doctor.entries import Report, arrange
 from relay.api_client import is_loopback_url, tls_verification
 from relay.cli.input.options import example, json_option, text_option
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import escaped_text, show
+from relay.cli.output.uids import customer_reference
 from relay.command_errors import DONE, FAILED, CommandFailed
 from relay.settings import SettingsError, read
+from relay.wording.customers import with_uids
 
 _STYLES = {Level.FAULT: "bold red", Level.WARNING: "yellow", Level.OK: "green", Level.SKIPPED: "dim"}
 
@@ -34,7 +37,7 @@ def command(streams: Streams, endpoint: str | None) -> int:
 
     Changes nothing and sends no requests to endpoints. Exits with 1 if a check fails.
     """
-    findings = _findings(endpoint)
+    findings = tuple(map(_with_uids, _findings(endpoint)))
     has_errors = any(finding.level is Level.FAULT for finding in findings)
     if streams.json:
         checks = [
@@ -45,6 +48,10 @@ def command(streams: Streams, endpoint: str | None) -> int:
     else:
         _show(streams, arrange(findings))
     return FAILED if has_errors else DONE
+
+
+def _with_uids(finding: Finding) -> Finding:
+    return replace(finding, text=with_uids(finding.text, customer_reference))
 
 
 def _show(streams: Streams, report: Report) -> None:

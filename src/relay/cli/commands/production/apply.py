@@ -20,6 +20,7 @@ from relay.cli.output.escaping import printable
 from relay.cli.output.impact import TOO_OLD, impact_lines, note_no_preview, warn_of_impact
 from relay.cli.output.progress import ProgressBar
 from relay.cli.output.streams import Streams
+from relay.cli.output.uids import customer_label
 from relay.command_errors import CommandFailed
 from relay.domain.egress.masking import MASK
 from relay.domain.files.text import InvalidFile
@@ -72,7 +73,7 @@ def command(streams: Streams, file: str, dry_run: bool, prune: bool, reset_omitt
     omitted = result.get("omitted", [])
     streams.warn(*result["warnings"], *_omitted_lines(omitted))
     if exit_code and (result["changes"] or omitted):
-        raise CommandFailed(f"The configuration of {result['tenant']} differs from the file.")
+        raise CommandFailed(f"The configuration of {customer_label(result['tenant'])} differs from the file.")
 
 
 def _show_result(streams: Streams, result: dict[str, Any]) -> None:
@@ -132,4 +133,4 @@ def _diff_lines(result: dict[str, Any]) -> Iterator[str]:
     count = len(result["changes"])
     verb = "Would make" if result["dry_run"] else "Made"
     summary = f"{verb} {count:,} {'change' if count == 1 else 'changes'}" if count else "No changes"
-    yield f"{summary} in {result['tenant']}."
+    yield f"{summary} in {customer_label(result['tenant'])}."

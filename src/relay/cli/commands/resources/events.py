@@ -29,6 +29,7 @@ from relay.cli.output.receipts import deliveries_status, event_status, mark_test
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import Columns, show_list
+from relay.cli.output.uids import customer_reference
 from relay.command_errors import CommandFailed
 
 _STATUSES = ("pending", "delivered", "failed", "open", "closed")
@@ -385,7 +386,7 @@ def _resend_period(
         streams.note(_NOT_AS_LISTED)
     types = f" of the types {', '.join(given['types'])}" if given["types"] else ""
     period = f"from {given['since']} to {given['until'] or 'now'}"
-    question = f"For {endpoint['name']} in {endpoint['tenant']}, send {events},{types} {period}?"
+    question = f"For {endpoint['name']} in {customer_reference(endpoint['tenant'])}, send {events},{types} {period}?"
     confirm_unless(yes or given["dry_run"], printable(question), "Canceled. Nothing was resent.")
     path = f"{ENDPOINTS}/{endpoint['id']}"
     replays.run_replay(relay, streams, path, body | {"mode": mode}, no_wait=given["no_wait"])

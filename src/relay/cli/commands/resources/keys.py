@@ -25,11 +25,11 @@ from relay.cli.output.tables import show_fields, show_list
 from relay.command_errors import WRONG_USAGE, CommandFailed
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
+from relay.domain.auth.references import DEFAULT_TENANT
 from relay.domain.auth.source_names import InvalidName, check_name, check_tenant_id
 from relay.web import timestamps
 
 PATH = "/v1/keys"
-DEFAULT_TENANT = "acct_default"
 
 _NAME_SUFFIX_LENGTH = 8
 

@@ -19,6 +19,7 @@ from relay.cli.output.escaping import printable
 from relay.cli.output.impact import impact_lines, note_no_preview, warn_of_impact
 from relay.cli.output.progress import StatusLine
 from relay.cli.output.streams import Streams
+from relay.cli.output.uids import customer_label
 from relay.command_errors import CommandFailed
 from relay.domain.endpoints import retry_changes
 from relay.domain.endpoints.operational import wants_only_notices
@@ -151,7 +152,7 @@ def _warn_of_retries(bulk: BulkUpdate, run: _Run, streams: Streams) -> None:
 
 
 def _warn_of_preview(preview: BulkPreview, streams: Streams) -> None:
-    impact = preview.impact()
+    impact = preview.impact(customer_label)
     _warn_of_totals(preview, streams)
     if preview.error and not preview.impacts:
         note_no_preview(streams, preview.error)
@@ -186,10 +187,10 @@ def _show_dry_run(run: _Run, preview: BulkPreview, streams: Streams) -> None:
     if preview.error and not preview.impacts:
         raise CommandFailed(preview.error)
     _warn_of_totals(preview, streams)
-    impact, run.failures = preview.impact(), preview.invalid
+    impact, run.failures = preview.impact(customer_label), preview.invalid
     describe = _describe_limitations if predates_channels(impact) else impact_lines
     lines = [*(describe(_shortened(impact)) if run.targets else ()), "Nothing was changed."]
-    document = {"dry_run": True, **run.document(), "impact": impact, "warnings": run.retry_warnings}
+    document = {"dry_run": True, **run.document(), "impact": preview.impact(), "warnings": run.retry_warnings}
     streams.result(document, "\n".join(map(printable, lines)))
     if streams.json and predates_channels(impact):
         streams.warn(*caveats(_shortened(impact)))

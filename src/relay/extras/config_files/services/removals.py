@@ -24,6 +24,7 @@ from relay.services.preview.proposal import ProposedEndpoint
 from relay.store.endpoints.config import NEWEST
 from relay.store.history.listing import History
 from relay.web import timestamps
+from relay.wording.customers import with_uid
 
 _POLL_SECONDS = 0.2
 _DRAIN_SECONDS = 15.0
@@ -58,11 +59,13 @@ async def _require_drained(client: Client, endpoint: Endpoint, before: UUID, dea
 async def _report_late_events(client: Client, plan: Plan, endpoint: Endpoint) -> None:
     if oldest := await _oldest_undelivered(client, endpoint):
         since = timestamps.write(ids.EPOCH + timedelta(milliseconds=ids.unix_ms(oldest)))
-        plan.warnings.append(
+        warning = (
             f"{endpoint.config.name} got events during its removal, which can become dead letters. If another "
             "endpoint replaces it, send them there with `relay events resend --endpoint NAME --status missing "
             f"--since {since} --tenant {endpoint.tenant}`."
         )
+        customer = client.caller.customer
+        plan.warnings.append(with_uid(warning, endpoint.tenant, None if customer is None else customer.uid))
 
 
 async def _has_open_deliveries(client: Client, endpoint: Endpoint, before: UUID) -> bool:

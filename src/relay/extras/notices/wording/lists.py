@@ -21,6 +21,7 @@ from relay.domain.notices.summary import failure_of
 from relay.domain.vendors.rejections import SCANNER_CAUSES
 from relay.extras.notices.wording.others import describe_expiry
 from relay.extras.notices.wording.reader import Reader, count, minute, since_option
+from relay.wording.customers import uid_or, with_uid
 from relay.wording.endpoints import endpoint_label, is_generated_name
 from relay.wording.problems import LOST_HANDLER, describe_backlog_limit, describe_error, second_secret_advice
 from relay.wording.signals import format_seconds
@@ -44,7 +45,7 @@ class _Wording(NamedTuple):
 
 
 _CHECK_VENDOR = "Check at the vendor for events that it did not send in the meantime."
-_NAME_HANDLER = "In the command, replace HANDLER with the endpoint's name."
+_NAME_HANDLER = "In the command, replace HANDLER with the name of the endpoint that should get the events."
 _RECOVER = "choose Recover in your webhook settings"
 _WORDING = {
     Kind.ENDPOINT_FAILING: _Wording(
@@ -140,13 +141,14 @@ _FAILURES = (Kind.ENDPOINT_FAILING, Kind.ENDPOINT_DISABLED)
 
 
 class _Entry(NamedTuple):
-    """One endpoint or source in a notice."""
+    """One endpoint or source in a notice. `uid` selects its customer in commands."""
 
     name: str
     facts: Sequence[str]
     command: str | None
     url: str | None
     advice: str = ""
+    uid: str | None = None
 
 
 def write_list(reader: Reader, items: Sequence[Item], affected: Mapping[UUID, Affected]) -> Notice:
@@ -157,6 +159,8 @@ def write_list(reader: Reader, items: Sequence[Item], affected: Mapping[UUID, Af
     blocks = _fit([_block(reader, item, entry) for item, entry in zip(items, entries, strict=False)])
     usual = wording.for_customer if reader.is_customer else wording.advice
     advice = list(dict.fromkeys(each.advice or usual for each in entries[: len(blocks)]))
+    if any(entry.uid and entry.command for entry in entries[: len(blocks)]):
+        advice.append("Run commands with the organization's key.")
     if len(items) == 1:
         subject = f"A {noun}" if reader.is_customer else f"{noun.capitalize()} {entries[0].name}"
         return reader.notice(kind, f"{subject} {wording.one}", *blocks, *advice, url=entries[0].url)
@@ -187,7 +191,8 @@ def _block(reader: Reader, item: Item, entry: _Entry) -> str:
         wait = format_seconds(item.report.settle_time.total_seconds())
         facts.append(f"This has happened before, so its end is reported after {wait} without it.")
     command = reader.command(entry.command, _tenant_of(item)) if entry.command and not reader.is_customer else None
-    return "\n".join(filter(None, (f"{entry.name}: {' '.join(facts)}", command)))
+    block = "\n".join(filter(None, (f"{entry.name}: {' '.join(facts)}", command)))
+    return with_uid(block, _tenant_of(item), entry.uid)
 
 
 def _entry(reader: Reader, item: Item, affected: Mapping[UUID, Affected]) -> _Entry:
@@ -199,7 +204,8 @@ def _entry(reader: Reader, item: Item, affected: Mapping[UUID, Affected]) -> _En
         entry = _endpoint_entry(reader, item, subject, affected[subject.id])
     if subject.customer is None or reader.is_customer:
         return entry
-    return entry._replace(name=f"{entry.name} of {reader.name(subject.customer, by_customer=True)}")
+    customer = reader.name(uid_or(subject.customer, subject.customer_uid), by_customer=True)
+    return entry._replace(name=f"{entry.name} of {customer}", uid=reader.uid_for_commands(subject.customer_uid))
 
 
 def _endpoint_name(reader: Reader, endpoint: WatchedEndpoint) -> str:

@@ -3,21 +3,22 @@
 from __future__ import annotations
 
 import re
+import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from urllib.parse import urlencode
 
+from relay.domain.auth.references import DEFAULT_TENANT
 from relay.domain.notices.notice import Email, Kind, Notice
 from relay.domain.notices.subjects import MAX_COUNTED
-
-DEFAULT_TENANT = "acct_default"
 
 _MAX_NAME_LENGTH = 80
 _MAX_NAMES = 5
 
 # Chats and mail programs find mentions, commands and links in plain text.
 _ACTIVE = re.compile(r"@|:(?=/|\S+:)|[.\u3002\uff0e\uff61](?=\w)|(?<!\S)/(?=\w)")
+_MARKUP = re.compile(r"[*~|`\\&#]|(?<![^\W_])_|_(?![^\W_])")
 _DELIMITERS = str.maketrans('<>[]"', "()()'")
 
 
@@ -63,6 +64,12 @@ class Reader:
         """Return a command line that acts in a tenant, by default the reader's."""
         tenant = tenant or self.tenant
         return f"  relay {arguments}" + ("" if tenant == DEFAULT_TENANT else f" --tenant {tenant}")
+
+    def uid_for_commands(self, uid: str | None) -> str | None:
+        """Return the uid if chats and mail programs show it unchanged. An escaped one would select no customer."""
+        if uid is None or self.is_customer or _MARKUP.search(uid) or len(shlex.quote(uid)) > _MAX_NAME_LENGTH:
+            return None
+        return uid if self.name(uid, by_customer=True) == f'"{uid}"' else None
 
     def notice(self, kind: Kind, headline: str, *paragraphs: str, url: str | None) -> Notice:
         if self.is_customer:

@@ -22,6 +22,7 @@ begin
     return jsonb_build_object(
         'id', e.id, 'name', e.name, 'tenant', e.tenant, 'url', e.url, 'description', e.description,
         'customer', (select t.name from tenants t where t.id = e.tenant and t.kind = 'customer'),
+        'customer_uid', (select t.uid from tenants t where t.id = e.tenant),
         'can_fix', responsible_tenant(e.id, e.tenant, s.last_error) = p_viewer.id,
         'is_active', e.status = 'active', 'is_ok', health(e) ->> 'status' = 'ok',
         'failing_since', unhealthy_since(s), 'last_error', s.last_error,

@@ -7,6 +7,7 @@ begin
     return jsonb_build_object(
         'id', s.id, 'name', source_name(s.name), 'created_at', s.created_at, 'tenant', s.tenant, 'provider', s.provider,
         'customer', (select c.name from tenants c where c.id = s.tenant and c.kind = 'customer'),
+        'customer_uid', (select c.uid from tenants c where c.id = s.tenant),
         'accepted_at', accepted_at, 'expect_every_seconds', s.expect_every_seconds,
         'rejected', s.rejected, 'signed', s.rejected -> 'signed', 'rejection_cause', s.last_rejection ->> 'cause',
         'rejection', case when s.last_rejection ->> 'cause' <> 'secret_missing' or s.secret_id is null

@@ -34,6 +34,7 @@ from relay.services.signals.service import CustomersShown, LimitedBacklogShown, 
 from relay.store.endpoints.health import EndpointSummary
 from relay.wording import snapshots
 from relay.wording.backups import backup_title, describe_backups
+from relay.wording.customers import uid_or
 from relay.wording.disk import REMEDY, TITLES, format_days_left, format_space
 from relay.wording.limits import DISABLED, PAUSED
 from relay.wording.signals import describe_customers, format_count, format_seconds, suggest_remedy
@@ -411,7 +412,7 @@ def _limited_link(tenant: str, backlog: LimitedBacklogShown, troubled: Sequence[
     url = f"{ENDPOINTS}/{backlog.endpoint_id}"
     if backlog.tenant == tenant:
         return Link(name, url)
-    return Link(f"{backlog.tenant_name} / {name}", tenant_url(url, backlog.tenant))
+    return Link(f"{uid_or(backlog.tenant_name, backlog.tenant_uid)} / {name}", tenant_url(url, backlog.tenant))
 
 
 def _count(number: int, noun: str) -> str:
