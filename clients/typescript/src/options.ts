@@ -23,7 +23,7 @@ export interface SendOptions extends CallOptions {
   /** Up to 5 labels, such as a payload version. An endpoint with channels needs one of them. */
   channels?: readonly string[];
   contentType?: string;
-  /** The schema to validate against, such as `invoice.paid/v1`. The default is the type's newest one. */
+  /** The schema version to validate against, as `v1` or `invoice.paid/v1`. The default is the type's newest one. */
   schema?: string;
   /** Send `{type, timestamp, data}`, so that the signature covers the event's type. */
   envelope?: boolean;

@@ -4,7 +4,14 @@ from __future__ import annotations
 
 import pytest
 
-from relay.domain.schemas.name import InvalidSchemaName, SchemaName, parse_schema_name, parse_version
+from relay.domain.schemas.name import (
+    InvalidSchemaName,
+    SchemaName,
+    parse_schema_name,
+    parse_schema_pin,
+    parse_version,
+    pinned_schema,
+)
 
 
 @pytest.mark.parametrize(
@@ -28,3 +35,15 @@ def test_invalid_name_is_rejected(text: str) -> None:
 def test_invalid_version_is_rejected(text: str) -> None:
     with pytest.raises(InvalidSchemaName):
         parse_version(text)
+
+
+def test_only_a_short_pin_takes_the_events_type() -> None:
+    assert pinned_schema(parse_schema_pin("v2"), "a/b") == SchemaName("a/b", 2)
+    assert pinned_schema(parse_schema_pin("other/v2"), "a/b") == SchemaName("other", 2)
+    assert pinned_schema(None, "a/b") is None
+
+
+@pytest.mark.parametrize("text", ["", "2", "V2", "v0", "v02", "/v2", "invoice.paid"])
+def test_invalid_pin_is_rejected(text: str) -> None:
+    with pytest.raises(InvalidSchemaName):
+        parse_schema_pin(text)

@@ -132,7 +132,7 @@ async def test_unknown_schema_version_is_rejected(harness: Harness) -> None:
 
 
 async def test_invalid_schema_name_is_malformed(harness: Harness) -> None:
-    for name in ["invoice.paid", "v1", "invoice.paid/1", "invoice.paid/v1, invoice.paid/v1", ""]:
+    for name in ["invoice.paid", "1", "invoice.paid/1", "invoice.paid/v1, invoice.paid/v1", ""]:
         reply = await harness.post(VALID_EVENT, schema_header(name))
         assert (reply.status, reply.code) == (400, "malformed"), name
 

@@ -20,7 +20,8 @@ TEXTS = [
     *(" a", ".a", "..", "...", "a..b", "😀" * 255, "relayx", 1, True),
     *("acct_" + rest for rest in ("", "a", "a.b", "x" * 64, "x" * 65)),
 ]
-SCHEMAS = ["", "s", "v1", "/v1", "t/v1", *(f"s/{v}" for v in ("v1", "v0", "v01", "V1", "v1\n", "v٣", "v1000000000"))]
+SCHEMAS = ["", "s", "v1", "v0", "v1\n", "/v1", "t/v1", "s.v1"]
+SCHEMAS += [f"s/{v}" for v in ("v1", "v0", "v01", "V1", "v1\n", "v٣", "v1000000000")]
 PAYLOADS = [
     *(b"", b" ", b"null", b" 1\n", b"NaN", b"01", b"1e999", b"9" * 5000, b"[1,]", b'{"a":1,"a":2}', b"\xef\xbb\xbf1"),
     *(b'"\\ud800"', b'"\\u0000"', b'"\n"', b'"\xff"', b'"\xed\xa0\x80"', b'"\\x"', "1".encode("utf-16")),

@@ -83,7 +83,7 @@ class Relay:
         """Publish an event. The payload is serialized as JSON, unless it is bytes, or text of another `content_type`.
 
         `envelope` sends `{"type", "timestamp", "data"}`, so that the signature covers the type. With your own
-        `idempotency_key`, it needs `timestamp`. `schema` selects a version, such as `invoice.paid/v1`.
+        `idempotency_key`, it needs `timestamp`. `schema` selects a version, such as `v1` or `invoice.paid/v1`.
         `deliver_at` holds the event until that time. It needs a time zone, and can be up to 7 days ahead.
         `channels` are up to 5 labels, such as a payload version. An endpoint with channels needs one of them.
 

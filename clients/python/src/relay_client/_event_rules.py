@@ -17,7 +17,7 @@ MAX_CHANNELS = 5
 INVALID_CHANNELS = (
     f"`channels` must be up to {MAX_CHANNELS} names of 1 to 256 characters from A-Z a-z 0-9 _ - : and dots."
 )
-OTHER_SCHEMA = "`schema` must be a version of the event's own type, such as {type}/v1."
+OTHER_SCHEMA = "`schema` must be a version of the event's own type, such as v1 or {type}/v1."
 RESERVED_TYPE = "A customer's event types cannot start with 'relay.', which is reserved. Use another type."
 TOO_LARGE = "The payload is larger than 64 MiB, which Relay never accepts. Send a link to the data."
 
@@ -33,7 +33,7 @@ FORMATS = {
     "idempotency_key": (r"[!-~]{1,255}", "1 to 255 visible ASCII characters without spaces"),
     "ordering_key": (r"(?! )[ -~]{1,255}(?<! )", "1 to 255 printable ASCII characters without outer spaces"),
     "subject": (r"(?! ).{1,255}(?<! )", "1 to 255 printable characters without outer spaces"),
-    "schema": (r".+/v[1-9][0-9]{0,8}", "the event's type and a version, such as invoice.paid/v1"),
+    "schema": (r"(.+/)?v[1-9][0-9]{0,8}", "a version of the event's type, such as v1 or invoice.paid/v1"),
 }
 
 
@@ -50,7 +50,7 @@ def check_event(event: Event, payload: bytes) -> None:
     channels = event.channels or ()
     if len(channels) > MAX_CHANNELS or not all(re.fullmatch(r"[A-Za-z0-9_.:-]{1,256}", name) for name in channels):
         raise ValueError(INVALID_CHANNELS)
-    if event.schema is not None and event.schema.rpartition("/")[0] != event.type:
+    if event.schema is not None and event.schema.rpartition("/")[0] not in ("", event.type):
         raise ValueError(OTHER_SCHEMA.format(type=event.type))
     if event.type.startswith("relay.") and event.tenant is not None and not event.tenant.startswith("acct_"):
         raise ValueError(RESERVED_TYPE)

@@ -58,7 +58,7 @@ _RANGE_LINES = ",\n            ".join(", ".join(_RANGES[start : start + 4]) for 
 
 _FROM_BYTES = f"""
 declare
-    version text = substr(schema, length(type) + 2);
+    version text = case when strpos(schema, '/') = 0 then schema else substr(schema, length(type) + 2) end;
     subject_bytes bytea = convert_to(subject, 'UTF8');
     backslash text = chr(92);
     document text;
@@ -77,7 +77,8 @@ begin
         {_reject_format("ordering_key")}
     elsif length(subject_bytes, 'UTF8') not between 1 and 255 or subject collate "C" ~ '^ | $' then
         {_reject_format("subject")}
-    elsif version collate "C" !~ '^v[1-9][0-9]{{0,8}}$' or schema collate "C" <> type || '/' || version then
+    elsif version collate "C" !~ '^v[1-9][0-9]{{0,8}}$'
+        or schema collate "C" not in (version, type || '/' || version) then
         {_reject(OTHER_SCHEMA.format(type="invoice.paid"))}
     elsif type collate "C" ~ '^relay[.]' and tenant collate "C" !~ '^acct_' then
         {_reject(RESERVED_TYPE)}

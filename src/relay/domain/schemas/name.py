@@ -1,4 +1,4 @@
-"""Names of versioned JSON Schemas, such as `invoice.paid/v3`. Each name has exactly one valid spelling."""
+"""Names of versioned JSON Schemas, such as `invoice.paid/v3`. A producer can shorten one to `v3`."""
 
 from __future__ import annotations
 
@@ -50,3 +50,17 @@ def parse_schema_name(text: str) -> SchemaName:
     except InvalidEventType as error:
         raise InvalidSchemaName(str(error)) from None
     raise InvalidSchemaName("a schema name must be an event type and a version, such as invoice.paid/v3")
+
+
+def parse_schema_pin(text: str) -> SchemaName | int:
+    """Parse a producer's choice: a full name, or only a version such as `v3`. Raise `InvalidSchemaName` otherwise."""
+    if "/" in text:
+        return parse_schema_name(text)
+    if _NUMBER.fullmatch(text) is None:
+        raise InvalidSchemaName("a schema must be a version such as v3, or a full name such as invoice.paid/v3")
+    return parse_version(text)
+
+
+def pinned_schema(pin: SchemaName | int | None, event_type: str) -> SchemaName | None:
+    """Return the schema that a pin names. A version alone belongs to the event's own type."""
+    return SchemaName(event_type, pin) if isinstance(pin, int) else pin

@@ -138,7 +138,7 @@ test("schema selects a version", async () => {
   }
   await assert.rejects(relay.send("b", 1), { code: "schema_violation" });
   await relay.send("b", 1, { schema: "b/v1" });
-  assert.equal(await stored((await relay.sendBatch([{ type: "b", payload: 1, schema: "b/v1" }]))[0]), "1");
+  assert.equal(await stored((await relay.sendBatch([{ type: "b", payload: 1, schema: "v1" }]))[0]), "1");
 });
 
 test("a corrupted body is sent again, as it was at the call", async (t) => {

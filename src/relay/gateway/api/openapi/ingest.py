@@ -41,7 +41,7 @@ _SINGLE_EVENT_HEADERS: Mapping[str, Header] = {
     "Relay-Event-Type": ("The event type. If you set it, the body can have any content type.", "invoice.paid"),
     "Idempotency-Key": (IDEMPOTENCY_KEY, "invoice-4711-paid"),
     "Relay-Schema": (
-        "The schema to validate the payload against. Defaults to the newest one for the event type.",
+        "The schema version to validate against, as `v3` or `invoice.paid/v3`. Defaults to the type's newest.",
         "invoice.paid/v3",
     ),
     "ce-specversion": ("The CloudEvents version in binary mode: `1.0`.", "1.0"),

@@ -21,7 +21,7 @@ from relay.domain.events.ordering_key import InvalidOrderingKey, check_ordering_
 from relay.domain.events.routing import InvalidEventType, check_event_type
 from relay.domain.events.subject import InvalidSubject, subject_digest
 from relay.domain.events.unicode import allow_lone_surrogates
-from relay.domain.schemas.name import InvalidSchemaName, SchemaName, parse_schema_name
+from relay.domain.schemas.name import InvalidSchemaName, SchemaName, parse_schema_pin, pinned_schema
 from relay.gateway.ingest.parsing.cloudevents import read_structured_event
 from relay.web.json_bodies import decode_json, decode_string
 from relay.web.problems import ErrorCode, Problem, ProblemError, reject
@@ -207,7 +207,7 @@ def _parse_event(raw: msgspec.Raw, max_payload_bytes: int, now: datetime) -> Bat
             check_key(event_id)
         subject = None if members.subject == _NULL else subject_digest(decode_string(members.subject) or "")
         key = None if members.ordering_key == _NULL else check_ordering_key(decode_string(members.ordering_key) or "")
-        schema = None if members.schema == _NULL else parse_schema_name(decode_string(members.schema) or "")
+        pin = None if members.schema == _NULL else parse_schema_pin(decode_string(members.schema) or "")
         deliver_at = parse_deliver_at(decode_string(members.deliver_at), now) if has_time else None
         channels = None if members.channels == _NULL else _parse_channels(members.channels)
     except (InvalidSubject, InvalidOrderingKey, InvalidDeliverAt, InvalidChannels) as error:
@@ -222,6 +222,7 @@ def _parse_event(raw: msgspec.Raw, max_payload_bytes: int, now: datetime) -> Bat
     if len(payload) > max_payload_bytes:
         return _too_large(max_payload_bytes)
     tenant = None if members.tenant is msgspec.UNSET else members.tenant
+    schema = pinned_schema(pin, members.type)
     return BatchEvent(members.type, event_id, payload, tenant, subject, key, schema, deliver_at, has_time, channels)
 
 

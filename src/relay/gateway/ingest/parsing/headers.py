@@ -19,7 +19,7 @@ from relay.domain.events.idempotency import InvalidIdempotencyKey, parse_key
 from relay.domain.events.ordering_key import InvalidOrderingKey, check_ordering_key
 from relay.domain.events.subject import InvalidSubject, subject_digest
 from relay.domain.events.type_from import TypeFrom, TypeHeader
-from relay.domain.schemas.name import InvalidSchemaName, SchemaName, parse_schema_name
+from relay.domain.schemas.name import InvalidSchemaName, SchemaName, parse_schema_pin
 from relay.web.auth import authenticator
 from relay.web.json_bodies import MAX_CONTENT_TYPE_LENGTH, json_content_type_error
 from relay.web.problems import ErrorCode, reject
@@ -92,7 +92,7 @@ class EventOptions(Struct, frozen=True):
     """The values of the headers that most events do not have."""
 
     hops: int = 0
-    schema: SchemaName | None = None
+    schema: SchemaName | int | None = None
     subject_digest: bytes | None = None
     ordering_key: str | None = None
     trace_context: Forwarded = ()
@@ -187,12 +187,12 @@ def read_idempotency_key(headers: Headers) -> str | None:
         raise reject(ErrorCode.MALFORMED, f"Invalid header: {error}.") from None
 
 
-def read_schema(headers: Headers) -> SchemaName | None:
+def read_schema(headers: Headers) -> SchemaName | int | None:
     value = headers.get(SCHEMA)
     if value is None:
         return None
     try:
-        return parse_schema_name(value.decode("latin-1").strip())
+        return parse_schema_pin(value.decode("latin-1").strip())
     except InvalidSchemaName as error:
         raise reject(ErrorCode.MALFORMED, f"Invalid Relay-Schema header: {error}.") from None
 

@@ -10,6 +10,7 @@ from starlette.types import Scope
 
 from relay.domain import ids
 from relay.domain.events.ordering_key import with_ordering_key
+from relay.domain.schemas.name import pinned_schema
 from relay.domain.telemetry.events import IdempotentReplay
 from relay.gateway.ingest.append.submission import Replayed, Stored, SubmissionOutcome
 from relay.gateway.ingest.parsing.cloudevents import (
@@ -124,7 +125,7 @@ class EventHandler(IngestHandler):
             content_type,
             payload,
             forwarded,
-            options.schema,
+            pinned_schema(options.schema, event_type),
             options.subject_digest,
             options.deliver_at,
             options.channels,
