@@ -14,7 +14,7 @@ from benchmarks.seed.row_versions import age_endpoint_states, age_journal_heads
 from benchmarks.traffic import Traffic
 
 EVENTS, RATE = 90_000, 10
-STATEMENTS = {"recorder": r"record_(successes|attempts)\(", "append": r"update journal_heads|append_batch\("}
+STATEMENTS = {"recorder": r"record_(successes|attempts)\(", "append": r"update journal_heads|append_(event_)?batch\("}
 
 _BUFFERS = "select sum(shared_blks_hit + shared_blks_read)::bigint from bench.pg_stat_statements where query ~ $1"
 

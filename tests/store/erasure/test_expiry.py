@@ -22,7 +22,7 @@ async def test_message_with_a_retention_takes_the_fast_path(harness, is_honored)
     expiry = PayloadExpiry(harness.database, 10)
     while await expiry.take_step():
         pass
-    await harness.sql("drop function append_batch")
+    await harness.sql("drop function append_event_batch")
     new = event(to=endpoints)
     await harness.append(replace(new, envelope=new.envelope._replace(payload_retention_seconds=3600)))
     await expiry.take_step()

@@ -119,6 +119,7 @@ class Case(random.Random):
             "event_id": self.randbytes(4).hex(),
             "type": "order.shipped",
             "schema": "invoice.paid/v3",
+            "is_schema_pinned": True,
             "content_type": "text/plain",
             "forwarded": (("ce-é", '"'), ("x-request-id", "7"), ("relay-ordering-key", "k")),
             "hops": self.randint(1, 5),

@@ -57,6 +57,22 @@ async def test_envelope_round_trips(harness: Harness) -> None:
     assert (receipt.event_id, receipt.type, receipt.source) == (envelope.event_id, envelope.type, SOURCE)
 
 
+@pytest.mark.parametrize("size", [2, 5 * 1024 * 1024], ids=["small", "large"])
+@pytest.mark.parametrize("is_batch", [False, True])
+async def test_schema_pins_stay_with_their_events(harness, size, is_batch):
+    endpoint, events = await harness.add_endpoint(), []
+    await harness.append(repeated := event(key=idempotency_key("K")))
+    for schema, is_pinned, payload_size in (("a/v1", False, 2), ("a/v1", True, size), (None, False, 2)):
+        added = event(to=[endpoint], payload=bytes(payload_size))
+        events.append(replace(added, envelope=added.envelope._replace(schema=schema, is_schema_pinned=is_pinned)))
+
+    for group in [[event(key=repeated.key), *events]] if is_batch else [[added] for added in events]:
+        await harness.append(*group)
+
+    stored = dict(await harness.sql("select receipt_id, is_schema_pinned from journal"))
+    assert [stored[added.envelope.receipt_id] for added in events] == [False, True, None]
+
+
 @pytest.mark.parametrize(
     "payload",
     [b"", b"\x00", b"a\x00b\\000\\x00", bytes(range(256)) * 17, b'{"n":1e400,"n":1,"\\u0000":"\xf0\x9f\x92\xa9"}'],

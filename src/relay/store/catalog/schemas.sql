@@ -37,7 +37,7 @@ returning s.version;
 -- name: restore_schema
 -- parameters: tenant, type, version
 -- index: schemas_pkey
--- A preview relies on the version having been active ever since `created_at`.
+-- To guess an older event's pin, a preview relies on the version having been active ever since `created_at`.
 update schemas s set withdrawn_at = null, created_at = now()
 where s.tenant = $1 and s.type = $2 and s.version = $3 and s.withdrawn_at is not null
 returning s.schema as text, s.created_at, s.withdrawn_at;

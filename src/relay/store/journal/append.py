@@ -381,12 +381,17 @@ def _event_fields(event: NewEvent, day: date) -> dict[str, object]:
     }
 
 
+def _schema_pin(envelope: Envelope) -> bool | None:
+    return None if envelope.schema is None else envelope.is_schema_pinned
+
+
 def _one_event_arguments(event: NewEvent, customers: Sequence[Customer]) -> dict[str, object]:
     key, customer = event.key, customers[0] if customers else None
     deliveries, endpoints = zip(*event.fan_out, strict=True)
     return {
         **_event_fields(event, ids.day_of(event.envelope.receipt_id)),
         "payload": event.envelope.payload,
+        "is_schema_pinned": _schema_pin(event.envelope),
         "retention": event.envelope.payload_retention_seconds,
         "deliveries": deliveries,
         "endpoints": endpoints,
@@ -417,6 +422,7 @@ def _batch_arguments(group: Sequence[NewEvent], customers: Sequence[Customer]) -
         "endpoints": list(endpoints),
         "events": events,
         "payloads": [event.envelope.payload for event in group],
+        "schema_pins": [_schema_pin(event.envelope) for event in group],
         "deliveries": deliveries,
         "keys": keys or None,
     }

@@ -4,20 +4,20 @@
 -- parameters: rules_version, rules_mark or null, credentials_version, schemas_version, customers or null,
 --             customer_uids or null, tenants, endpoints, events new_event[], payloads,
 --             options event_options[] or null, deliveries new_delivery[], keys new_key[] or null, key_seconds,
---             lock_timeout or null, quorum
+--             schema_pins, lock_timeout or null, quorum
 -- index: versions_pkey, idempotency_keys_pkey, deliveries_pkey, receipts_pkey, journal_heads_pkey, journal_pkey
--- The general append: see functions/append/append_batch.sql. `lsn_before` is a WAL position after the writes and before
--- the commit. A quorum confirmation covers this append only if it has the same `timeline`.
+-- The general append: see functions/append/append_event_batch.sql. `lsn_before` is a WAL position after the writes and
+-- before the commit. A quorum confirmation covers this append only if it has the same `timeline`.
 /* append_events */
 select a.is_stale, a.changed_customers, a.has_newer_rules, a.results,
        case when $quorum then wal_position() end as lsn_before,
        case when $quorum then wal_timeline() else synchronous_epoch() end as timeline
-from append_batch(
+from append_event_batch(
     p_rules => $rules_version, p_rules_mark => $rules_mark, p_credentials => $credentials_version,
     p_schemas => $schemas_version, p_customers => $customers, p_customer_uids => $customer_uids,
     p_tenants => $tenants, p_endpoints => $endpoints, p_events => $events, p_payloads => $payloads,
     p_options => $options, p_deliveries => $deliveries, p_keys => $keys, p_key_seconds => $key_seconds,
-    p_lock_timeout => $lock_timeout
+    p_schema_pins => $schema_pins, p_lock_timeout => $lock_timeout
 ) a;
 
 -- name: append_one_event
@@ -25,7 +25,7 @@ from append_batch(
 --             payload_sha256, forwarded, hops, checked_us, assigned_us, channels, fan_out, payload, deliveries,
 --             endpoints, rules_version, credentials_version, schemas_version, customer or null, customer_uid,
 --             key or null, fingerprint, response_head, response_tail, key_seconds, quorum, retention or null,
---             lock_timeout or null
+--             is_schema_pinned, lock_timeout or null
 -- index: versions_pkey, idempotency_keys_pkey, deliveries_pkey, receipts_pkey, journal_heads_pkey, journal_pkey
 -- A cheaper form of append_events for the usual batch at light load: one new event that has deliveries. If anything
 -- else needs handling (outdated caches, a rate limit, an ordered or delayed endpoint, a used key), write nothing and
@@ -45,7 +45,7 @@ returning number, case when $quorum then wal_position() end as lsn_before,
 --             payload_sha256, forwarded, hops, checked_us, assigned_us, channels, fan_out, payload, deliveries,
 --             endpoints, rules_version, credentials_version, schemas_version, customer or null, customer_uid,
 --             key or null, fingerprint, response_head, response_tail, key_seconds, quorum, retention or null,
---             lock_timeout or null, busy, windows, shares, token, lease_seconds
+--             is_schema_pinned, lock_timeout or null, busy, windows, shares, token, lease_seconds
 -- index: endpoints_pkey, endpoint_state_pkey, deliveries_pending
 -- Like append_one_event, but insert a delivery with a lease if claim_unblocked would take it next. An event that has to
 -- wait for standbys gets no leases. Return a row for each lease, or one row with a null `id`.

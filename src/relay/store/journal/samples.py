@@ -12,7 +12,10 @@ from relay.store.db.database import Database
 
 @dataclass(frozen=True, slots=True)
 class SampledEvent:
-    """A stored event without its payload of `size` bytes. `schema` names the version that validated it."""
+    """A stored event without its payload of `size` bytes. `schema` names the version that validated it.
+
+    `is_schema_pinned` is None if the event has no schema, or if a release before 0.7.0 stored it.
+    """
 
     receipt: UUID
     tenant: str
@@ -21,6 +24,7 @@ class SampledEvent:
     source: str
     received_at: datetime
     schema: str | None
+    is_schema_pinned: bool | None
     size: int
     channels: list[str]
     is_erased: bool

@@ -89,14 +89,14 @@ where (select t.parent = $1 and t.removed_at is null from tenants t where t.id =
 -- parameters: tenants text[], receipts uuid[]
 -- index: receipts_pkey, journal_pkey
 -- Keep the given order. Tests bypass the usual rules, and void events were never accepted, so both are left out.
-select w.id as receipt, j.tenant, j.event_id, j.type, j.source, j.received_at, j.schema, j.size,
+select w.id as receipt, j.tenant, j.event_id, j.type, j.source, j.received_at, j.schema, j.is_schema_pinned, j.size,
        coalesce(j.channels, '{}') as channels, j.erased_at is not null as is_erased,
        has_vendor_mark(j.forwarded) as is_from_vendor
 from unnest($2::uuid[]) with ordinality as w (id, n)
 cross join lateral (select r0.journal_day, r0.void_at from receipts r0 where r0.id = w.id offset 0) r
 cross join lateral (
     select j0.tenant, j0.event_id, j0.type, j0.source, j0.received_at, j0.schema, octet_length(j0.payload) as size,
-           j0.channels, j0.erased_at, j0.forwarded
+           j0.is_schema_pinned, j0.channels, j0.erased_at, j0.forwarded
     from journal j0 where j0.day = r.journal_day and j0.receipt_id = w.id offset 0
 ) j
 where j.tenant = any ($1::text[]) and r.void_at is null and not (is_test_event(j.source) or is_source_test(j.forwarded))

@@ -38,6 +38,9 @@ create table journal (
     -- event, lock its deliveries and receipt, and then check this column.
     erased_at timestamptz,
     channels text[],
+    -- Whether the producer named `schema`, instead of getting the newest version. Null if the event has no schema, or
+    -- if a release before 0.7.0 stored it.
+    is_schema_pinned boolean,
     unique (partition, number, day)
 ) partition by range (day);
 
@@ -146,7 +149,7 @@ create table last_verification (
     faults bigint not null
 );
 
--- The remaining types are the arguments and results of functions, mainly `append_batch`. No table stores them.
+-- The remaining types are the arguments and results of functions, mainly `append_event_batch`. No table stores them.
 -- `ordinal` is the event's 1-based position in its batch.
 
 create type new_event as (

@@ -80,6 +80,7 @@ def build_submission(
         posted.has_unique_id,
         posted.payload_retention_seconds,
         posted.deliver_at,
+        posted.requested_schema is not None,
     )
     key = posted.key
     return Submission(

@@ -5,8 +5,8 @@
 --
 -- The rows get negative numbers that no concurrent transaction uses. The caller must call renumber_events before it
 -- commits.
-create or replace function insert_large_payloads(p_events new_event[], p_payloads bytea[]) returns integer[]
-language plpgsql as $$
+create or replace function insert_large_payloads(p_events new_event[], p_payloads bytea[], p_schema_pins boolean[])
+returns integer[] language plpgsql as $$
 declare
     large_bytes constant integer := 4 * 1024 * 1024;  -- LARGE_PAYLOAD_BYTES in journal/append.py.
     event new_event;
@@ -20,7 +20,7 @@ begin
         if octet_length(p_payloads[event.ordinal]) > large_bytes then
             ordinals := ordinals || event.ordinal;
             numbers[event.ordinal] := -((pg_backend_pid()::bigint << 32) + event.ordinal);
-            perform insert_events(array[event], p_payloads, numbers);
+            perform insert_events(array[event], p_payloads, p_schema_pins, numbers);
         end if;
     end loop;
     return ordinals;

@@ -3,8 +3,8 @@
 -- Step 3 locks the partition heads until commit, which blocks every other append to those partitions. Put new work
 -- before it, unless that work needs the journal numbers.
 create or replace function store_events(
-    p_events new_event[], p_payloads bytea[], p_options event_options[], p_deliveries new_delivery[], p_rules bigint,
-    p_ordered_endpoints uuid[], p_has_delays boolean
+    p_events new_event[], p_payloads bytea[], p_options event_options[], p_schema_pins boolean[],
+    p_deliveries new_delivery[], p_rules bigint, p_ordered_endpoints uuid[], p_has_delays boolean
 ) returns append_result[] language plpgsql as $$
 declare
     has_ordered constant boolean := cardinality(p_ordered_endpoints) > 0;
@@ -29,7 +29,7 @@ begin
     end if;
 
     -- 2. Do the slow writes of a large append now, with provisional numbers.
-    inserted_early := insert_large_payloads(p_events, p_payloads);
+    inserted_early := insert_large_payloads(p_events, p_payloads, p_schema_pins);
     if is_large then
         perform wait_for_large_appends(p_events);
         if has_ordered then
@@ -43,9 +43,9 @@ begin
 
     -- 4. Write the rows that need those numbers.
     if cardinality(inserted_early) = 0 then
-        perform insert_events(p_events, p_payloads, numbers);
+        perform insert_events(p_events, p_payloads, p_schema_pins, numbers);
     else
-        perform insert_events(events_except(p_events, inserted_early), p_payloads, numbers);
+        perform insert_events(events_except(p_events, inserted_early), p_payloads, p_schema_pins, numbers);
         perform renumber_events(p_events, inserted_early, numbers);
     end if;
     if has_ordered and not is_large then

@@ -1,19 +1,20 @@
 -- Append a batch of events: check the gateway's caches, decide which events are new, and store those.
 --
 -- An event's `ordinal` is its 1-based position in the batch. Its key, deliveries and result carry that ordinal, which
--- also indexes `p_payloads` and `p_options`. Payloads are not part of the rows, because reading a row would copy them.
+-- also indexes `p_payloads`, `p_options` and `p_schema_pins`. Payloads are not part of the rows, because reading a row
+-- would copy them.
 --
 -- If `is_stale` is true or `changed_customers` lists positions in `p_customers`, nothing was written. Otherwise
 -- `results` has one row per event, in no particular order.
 --
 -- The statements append_one_event and append_and_lease do the same for one ordinary event. Keep them in step.
-create or replace function append_batch(
+create or replace function append_event_batch(
     -- The gateway's cached configuration. The customers are null if there are none.
     p_rules bigint, p_rules_mark uuid, p_credentials bigint, p_schemas bigint,
     p_customers text[], p_customer_uids text[],
     -- The batch. `p_options` and `p_keys` are null if no event has any. No two keys may be equal.
     p_tenants text[], p_endpoints uuid[], p_events new_event[], p_payloads bytea[], p_options event_options[],
-    p_deliveries new_delivery[], p_keys new_key[], p_key_seconds double precision,
+    p_schema_pins boolean[], p_deliveries new_delivery[], p_keys new_key[], p_key_seconds double precision,
     -- The limit on each wait for a token bucket or an idempotency key, or null for the session's default.
     p_lock_timeout text,
     out is_stale boolean, out has_newer_rules boolean, out changed_customers bigint[], out results append_result[]
@@ -61,6 +62,6 @@ begin
         p_events := events_except(p_events, ordinals_of(skipped));
         p_deliveries := deliveries_except(p_deliveries, ordinals_of(skipped));
     end if;
-    results := skipped || store_events(p_events, p_payloads, p_options, p_deliveries, config.rules,
+    results := skipped || store_events(p_events, p_payloads, p_options, p_schema_pins, p_deliveries, config.rules,
                                        config.ordered_endpoints, config.has_delays);
 end $$;
