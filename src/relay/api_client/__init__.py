@@ -94,6 +94,16 @@ class ApiClient:
         self.http.headers["relay-tenant"] = tenant
         self.spans_tenants = False
 
+    @contextmanager
+    def acting_in(self, tenant: str) -> Iterator[None]:
+        """Send the requests of the `with` block to this one tenant."""
+        headers, spans_tenants = self.http.headers.copy(), self.spans_tenants
+        self.act_in(tenant)
+        try:
+            yield
+        finally:
+            self.http.headers, self.spans_tenants = headers, spans_tenants
+
     def read_bytes(self, path: str) -> bytes:
         """Return a payload, which can have any content type."""
         with self._network_errors():

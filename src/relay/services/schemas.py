@@ -18,7 +18,7 @@ from relay.services.response_model import ResponseModel
 from relay.store.catalog.schemas import ListedSchema, SchemaStore, StoredSchema
 from relay.store.db.errors import SchemaLimitReached
 from relay.web import paging, timestamps
-from relay.web.problems import ErrorCode, ProblemError, invalid, reject
+from relay.web.problems import ErrorCode, Problem, ProblemError, invalid, reject
 
 VersionText = Annotated[str, Field(json_schema_extra={"pattern": "^v[1-9][0-9]{0,8}$", "examples": ["v3"]})]
 ExampleWarnings = Annotated[
@@ -30,6 +30,8 @@ ExampleWarnings = Annotated[
         examples=[[]],
     ),
 ]
+
+NO_OWN_SCHEMA = Problem(ErrorCode.NOT_FOUND, "The tenant has no schema of its own with that type and version.")
 
 
 class SchemaShown(ResponseModel):
@@ -117,7 +119,7 @@ async def withdraw_schema(ctx: Context, event_type: str, version: str) -> None:
     except InvalidSchemaName:
         name = None
     if name is None or not await ctx.schemas.withdraw(ctx.tenant, name):
-        raise reject(ErrorCode.NOT_FOUND, "The tenant has no schema of its own with that type and version.")
+        raise ProblemError(NO_OWN_SCHEMA)
 
 
 def read_name(text: str) -> SchemaName:

@@ -241,6 +241,7 @@ NOT_AUDITED = {
     ("POST", "/v1/listen"): "changes nothing",
     ("POST", "/v1/receipts/{id}/acks"): "recorded in the receipt's timeline",
     ("POST", "/v1/endpoints/{id}/preview"): "changes nothing",
+    ("POST", "/v1/schemas/preview"): "changes nothing",
     ("POST", "/v1/schemas/{type:path}/{version}/preview"): "changes nothing",
     ("POST", "/v1/endpoints/{id}/filter/test"): "changes nothing",
     ("POST", "/v1/endpoints/{id}/transformation/test"): "changes nothing",

@@ -117,6 +117,7 @@ OWN_TENANT_ONLY = {
     "list_tenants",
     "get_tenant",
     "preview_schema",
+    "preview_schema_changes",
     "read_signals",
     "listen",
     "sign_listened_event",

@@ -155,3 +155,38 @@ async def test_own_endpoint_with_sources_and_applied_files(organization, receive
         await experiment.verify(previewed)
 
     assert set(experiment.seen) == set(EFFECTS)
+
+
+async def test_pinned_and_unpinned_producers(organization, rng):
+    def publish(event_id, event):
+        pin = {"relay-schema": event["pin"]} if event["pin"] else {}
+        return senders[event["side"]].post("/events", json=event, headers={"idempotency-key": event_id, **pin})
+
+    client, senders = organization.native, []
+    for side in CHANNELS:
+        source = client.post("/sources", json={"name": f"{side}-{organization.id}", "auth": ["bearer"]})
+        senders.append(organization.server.client(source.raise_for_status().json()["secret"], "/v1"))
+    experiment, event_type = Experiment(organization, rng, publish), rng.choice(TYPES)
+    pins = [None, "v1", "v2", f"{event_type}/v2"] * (EVENTS // 4)
+    rng.shuffle(pins)
+    for event, pin in zip(experiment.events, pins, strict=True):
+        event.update(type=event_type, pin=pin)
+    for version in ("v1", "v2"):
+        client.put(f"/schemas/{event_type}/{version}", json={}).raise_for_status()
+    for _ in range(2):  # Otherwise, a source that sends both kinds could seem to have begun to pin.
+        await experiment.post()
+
+    changes = [("withdraw", "v1"), ("withdraw", "v2"), ("add", "v3"), ("add", "v4")]
+    rng.shuffle(changes)
+    for action, version in changes:
+        path = f"/schemas/{event_type}/{version}"
+        if action == "add":
+            schema = random_schema(rng)
+            previewed = client.post(f"{path}/preview", json=schema)
+            client.put(path, json=schema).raise_for_status()
+        else:
+            previewed = client.post("/schemas/preview", json={"withdraw": f"{event_type}/{version}"})
+            client.delete(path).raise_for_status()
+        await experiment.verify(previewed)
+
+    assert set(experiment.seen) == {"rejected"}

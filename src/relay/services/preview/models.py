@@ -1,12 +1,22 @@
-"""The result of a preview."""
+"""The requests and results of previews."""
 
 from __future__ import annotations
 
 from pydantic import Field
 
 from relay.domain.preview import EffectKind
-from relay.services.fields import Timestamp
+from relay.services.fields import Text, Timestamp, request_config
+from relay.services.request_model import RequestModel
 from relay.services.response_model import ResponseModel
+
+
+class SchemaChanges(RequestModel):
+    """The changes to try together."""
+
+    model_config = request_config({"strict_schemas": True})
+
+    withdraw: Text | None = Field(None, description="A schema to withdraw, such as `invoice.paid/v1`.")
+    strict_schemas: bool | None = Field(None, description="The tenant's new `strict_schemas`.")
 
 
 class ImpactExample(ResponseModel):

@@ -1,13 +1,15 @@
 """Validate recent events against the present and the proposed schemas.
 
-A stored event names the version that validated it, but not whether its producer pinned that version. It counts as
-pinned only if a newer version has been active ever since it arrived.
+A stored event names the version that validated it, and says whether its producer pinned that version. An event that a
+release before 0.7.0 stored does not say. It counts as pinned only if a newer version has been active ever since.
 """
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace
+from operator import attrgetter
 
 from relay.domain.events.operational import OPERATIONAL_SOURCE, RESERVED_PREFIX
 from relay.domain.preview import interleave
@@ -31,7 +33,7 @@ from relay.store.journal.samples import SampledEvent
 from relay.web.problems import Problem
 from relay.wording.impact import count_events
 
-_NOT_PINNED = "Assumes that producers who use the newest version have not pinned it with Relay-Schema."
+_NOT_PINNED = "Releases before 0.7.0 did not record pins. Assumes that their events did not pin the newest version."
 _MAX_NEWER_VERSIONS = 5
 _FULL_SHARES = 5
 """More tenants than this share the candidates of this many."""
@@ -66,18 +68,31 @@ class SchemaTrial:
         tally = self._trial.tally
         tally.start(event_type=event_type)
         still_rejected = 0
-        async for event, content in self._trial.read(await self._sample(event_type), with_payloads=True):
+        events = await self._sample(event_type)
+        now_pinning = _sources_that_began_to_pin(events)
+        before_pinning: Counter[str] = Counter()
+        async for event, content in self._trial.read(events, with_payloads=True):
             if content is None:
                 tally.skip(event, Skipped.without_payload(event))
                 continue
             request = await self._request(event, content.payload)
             is_current = await self._violation(self._before, request) is None
             reason = await self._violation(self._after, request)
+            is_unpinned = request.requested_schema is None
+            if reason and is_current and is_unpinned and event.source in now_pinning:
+                before_pinning[event.source] += 1
+                reason = None
             tally.record(event, {"rejected": reason} if reason and is_current else {}, is_current=is_current)
-            tally.assumptions.append(_NOT_PINNED)
             still_rejected += bool(reason) and not is_current
-            if request.requested_schema is None and self._withdraws(event, request):
-                tally.gaps.append(f"Recent events used {event.schema}. If their producer pins it, it will get 422.")
+            if is_unpinned and event.schema and event.is_schema_pinned is None:
+                tally.assumptions.append(_NOT_PINNED)
+                if self._withdraws(event, request):
+                    tally.gaps.append(f"Recent events used {event.schema}. If their producer pins it, it will get 422.")
+        for source, count in before_pinning.items():
+            tally.gaps.append(
+                f"Left out {count_events(count, f'{event_type} ')} from before {source} began to pin its schema. "
+                "If a program still sends such events without a pin, it will get 422."
+            )
         if still_rejected:
             older = count_events(still_rejected, f"older {event_type} ")
             tally.gaps.append(f"Neither the present nor the proposed schemas accept {older}.")
@@ -118,7 +133,9 @@ class SchemaTrial:
         ctx, pinned = self._ctx, None
         organization = ctx.caller.organization if event.tenant == ctx.tenant else ctx.tenant
         request = ValidationRequest(event.tenant, event.source, None, event.type, None, payload, organization)
-        if event.schema:
+        if event.schema and event.is_schema_pinned:
+            pinned = parse_schema_name(event.schema)
+        elif event.schema and event.is_schema_pinned is None:
             used, owner = parse_schema_name(event.schema), schema_owner(self._before, request)
             newer = [each for each in self._before.numbers.get((owner, event.type)) or () if each > used.number]
             for number in newer[:_MAX_NEWER_VERSIONS]:
@@ -146,6 +163,22 @@ class SchemaTrial:
                 raise StoreUnavailable(f"schema {name} is in the catalog but was not found in the database")
             self._stored[owner, name] = stored
         return self._stored[owner, name]
+
+
+def _sources_that_began_to_pin(events: Sequence[SampledEvent]) -> set[str]:
+    """Return the sources that sent most of their pinned events after their last unpinned one.
+
+    Requiring all of them would miss a rolling deployment, during which a source sends both kinds.
+    """
+    pinned: Counter[str] = Counter()
+    since_unpinned: Counter[str] = Counter()
+    for event in sorted(events, key=attrgetter("received_at")):
+        if event.is_schema_pinned:
+            pinned[event.source] += 1
+            since_unpinned[event.source] += 1
+        else:
+            since_unpinned[event.source] = 0
+    return {source for source, count in pinned.items() if since_unpinned[source] > count / 2}
 
 
 def _with_proposal(catalog: SchemaCatalog, tenant: str, proposal: Proposal) -> SchemaCatalog:

@@ -14,17 +14,18 @@ from relay.services.endpoints.models import EndpointChange
 from relay.services.endpoints.retry_warnings import warn_of_change
 from relay.services.endpoints.service import load_endpoint, plan_change
 from relay.services.preview.endpoints import active_script, is_risky, try_endpoint
-from relay.services.preview.models import Impact, ImpactExample, Previewed
+from relay.services.preview.models import Impact, ImpactExample, Previewed, SchemaChanges
 from relay.services.preview.proposal import Proposal, ProposedEndpoint
 from relay.services.preview.sampling import MISSING_TYPES
 from relay.services.preview.schemas import SchemaTrial
 from relay.services.preview.trial import DEFAULT_LIMITS, PreviewLimits, Trial
 from relay.services.receipts.service import get_payload
-from relay.services.schemas import check_schema, read_name, require_same
+from relay.services.schemas import NO_OWN_SCHEMA, check_schema, is_own_schema, read_name, require_same
 from relay.store.catalog.schemas import SchemaStore
 from relay.store.history.listing import History
 from relay.transports.registry import CREDENTIALS
 from relay.web.auth.caller import require_permission
+from relay.web.problems import ProblemError
 
 _HIDDEN_FIELDS = {"url", "headers", "tls", "oauth2", *CREDENTIALS}
 """These count as changed whenever a request sets them. Otherwise, a preview would confirm a guess of a hidden value."""
@@ -63,6 +64,16 @@ async def preview_schema(ctx: Context, event_type: str, version: str, text: byte
     if stored := await ctx.deps.store(SchemaStore).read_own(ctx.tenant, name):
         require_same(name, stored, text)
     return await _preview(ctx, Proposal(schemas={name: text}))
+
+
+@query(Scope.ADMIN)
+async def preview_schema_changes(ctx: Context, changes: SchemaChanges) -> Impact:
+    proposal = Proposal(strict_schemas=changes.strict_schemas)
+    if changes.withdraw is not None:
+        if not await is_own_schema(ctx.client, changes.withdraw):
+            raise ProblemError(NO_OWN_SCHEMA)
+        proposal.schemas[read_name(changes.withdraw)] = None
+    return await _preview(ctx, proposal)
 
 
 async def _preview(ctx: Context, proposal: Proposal, limits: PreviewLimits = DEFAULT_LIMITS) -> Impact:

@@ -1,4 +1,4 @@
-"""Tests for the previews of `relay apply` and `relay schemas create`."""
+"""Tests for the previews of `relay apply`, `relay schemas` and `--strict-schemas`."""
 
 import json
 
@@ -99,3 +99,22 @@ def test_apply_works_with_an_older_server():
     with scripted(lambda _: (200, {"tenant": "a", "dry_run": False, "changes": changes, "warnings": []})) as api:
         assert only_line(apply(Shell(RELAY_URL=api.url), {"schemas": {"a/v1": {}}}).stderr)
     assert [set(each.body) for each in api.calls] == [{"config", "dry_run", "prune"}]
+
+
+@pytest.mark.parametrize(("version", "is_pinned"), [("v1", False), ("v2", True)])
+def test_deleting_a_schema_warns_if_it_is_pinned(shop, version, is_pinned):
+    apply(shop, {"schemas": {"order.paid/v1": {}, "order.paid/v2": {}}})
+    shop.run_json("send", "order.paid", "--key", "ord_7", "--schema", "v2", stdin=b"{}")
+    done = shop.run("schemas", "delete", f"order.paid/{version}", "--yes")
+    assert (done.returncode, json.loads(done.stdout)["withdrawn"]) == (0, True)
+    assert b"ord_7" in done.stderr if is_pinned else done.stderr == b""
+
+
+@pytest.mark.parametrize("is_customer", [False, True])
+def test_strict_schemas_warns_of_the_named_tenants_events(shop, is_customer):
+    shop.run_json("send", "order.paid", "--key", "ord_7", stdin=b"{}")
+    tenant = "ada" if is_customer else shop.run_json("customers", "show", "ada")["parent"]
+    done = shop.run("admin", "tenants", "update", tenant, "--strict-schemas")
+    assert json.loads(done.stdout)["strict_schemas"] is True
+    assert (b"inv_1042" in done.stderr, b"ord_7" in done.stderr) == (True, not is_customer)
+    assert shop.run("admin", "tenants", "update", tenant, "--strict-schemas").stderr == b""

@@ -15,7 +15,7 @@ from relay.cli.groups import Group
 from relay.cli.input.files import display_name, read_bytes
 from relay.cli.input.listing import fetch_list, limit_options
 from relay.cli.input.options import example, yes_option
-from relay.cli.input.stdin import confirm_unless
+from relay.cli.input.stdin import confirm_unless, require_terminal_unless
 from relay.cli.output.blocked import best_effort
 from relay.cli.output.escaping import printable
 from relay.cli.output.impact import previewing, show_dry_run
@@ -115,10 +115,15 @@ def show_one(relay: ApiClient, streams: Streams, name: str) -> None:
 @click.argument("name", metavar="TYPE/vN")
 @yes_option
 def delete(relay: ApiClient, streams: Streams, name: str, yes: bool) -> None:
-    """Stop using a schema version. To restore it, create it again with the same content."""
+    """Stop using a schema version. To restore it, create it again with the same content.
+
+    Relay first warns if it would then reject recent events, such as those that pin this version.
+    """
     path = _path(name)
-    confirm_unless(yes, f"Withdraw {name}?", "Canceled. The schema was not withdrawn.")
-    remove(relay, streams, path, "the schema was withdrawn", name=name)
+    require_terminal_unless(yes)
+    with previewing(relay, streams, PATH, {"withdraw": name}):
+        confirm_unless(yes, f"Withdraw {name}?", "Canceled. The schema was not withdrawn.")
+        remove(relay, streams, path, "the schema was withdrawn", name=name)
 
 
 def _path(name: str) -> str:

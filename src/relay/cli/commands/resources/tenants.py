@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from typing import Any
 from urllib.parse import quote
 
@@ -18,6 +18,7 @@ from relay.cli.input.options import example, yes_option
 from relay.cli.input.settings import read_settings
 from relay.cli.input.stdin import confirm_unless, require_terminal_unless
 from relay.cli.input.tenant_settings import FIELD_OPTIONS, KINDS, settings_body, settings_options
+from relay.cli.output.impact import previewing
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import repeat_in
 from relay.cli.output.tables import Columns, key_values, show, show_list
@@ -205,7 +206,8 @@ def _update(relay: ApiClient, streams: Streams, tenant: str, options: Mapping[st
     if not body:
         raise click.UsageError("Nothing to change. Add an option such as --name or --metadata.")
     path = tenant_path(tenant)
-    with _explain_unknown(tenant):
+    preview = previewing(relay, streams, "/v1/schemas", {"strict_schemas": True}, path)
+    with preview if body.get("strict_schemas") else nullcontext(), _explain_unknown(tenant):
         changed = relay.call("PATCH", path, body=body)
     streams.mark_done("the tenant was changed")
     _print_tenant(streams, changed)

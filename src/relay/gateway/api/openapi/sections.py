@@ -137,7 +137,7 @@ SECTIONS = (
     Section(
         "Schemas",
         "Validate payloads with JSON Schema.",
-        ("put_schema", "list_schemas", "get_schema", "withdraw_schema", "preview_schema"),
+        ("put_schema", "list_schemas", "get_schema", "withdraw_schema", "preview_schema", "preview_schema_changes"),
     ),
     Section(
         "Recoveries",

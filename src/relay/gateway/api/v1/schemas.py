@@ -14,7 +14,7 @@ from relay.services import event_types, schemas
 from relay.services.event_types import EventTypeChange, EventTypeGiven, EventTypePage, EventTypeShown, EventTypeStored
 from relay.services.fields import JsonDict
 from relay.services.preview import service as preview
-from relay.services.preview.models import Previewed
+from relay.services.preview.models import Previewed, SchemaChanges
 from relay.services.schemas import SchemaPage, SchemaQuery, SchemaStored
 from relay.web.problems import ErrorCode
 
@@ -89,6 +89,20 @@ async def preview_schema(
     """Try a schema version on recent events. An organization's is also tried on its customers'. Nothing is saved."""
     impact = await preview.preview_schema(client, event_type, version, await request.body())
     return Previewed(impact=impact, warnings=[])
+
+
+@router.operation(
+    "preview_schema_changes",
+    "POST /schemas/preview",
+    preview.preview_schema_changes.permission,
+    *BODY_ERRORS,
+    ErrorCode.NOT_FOUND,
+    ErrorCode.INVALID,
+    ErrorCode.RATE_LIMITED,
+)
+async def preview_schema_changes(client: ApiClient, body: SchemaChanges) -> Previewed:
+    """Try a withdrawal or strict schemas on recent events. Nothing is saved."""
+    return Previewed(impact=await preview.preview_schema_changes(client, body), warnings=[])
 
 
 @router.operation(
