@@ -197,6 +197,17 @@ def test_further_dead_letters_are_reported_daily_and_their_expiry_is_a_loss(is_c
     assert listener.hear(day * DAY, HEALTHY) == last
 
 
+@pytest.mark.parametrize(("days", "warning_hour"), [(30, 28 * 24), (1, 12)])
+@pytest.mark.parametrize("is_active", [True, False])
+def test_dead_letters_of_an_outage_get_a_notice_before_they_expire(days, warning_hour, is_active):
+    listener = Listener(dead_letter_lifetime=timedelta(days=days))
+    assert listener.hear(5, failing(0, dead_letters=letters(0))) == ["endpoint_failing"]
+    later = replace(HEALTHY, dead_letters=letters(0), is_active=is_active)
+    heard = [(hour, kind) for hour in range(1, days * 24) for kind in listener.hear(hour * HOUR, later)]
+    assert heard == [(1, "endpoint_recovered"), (warning_hour, "dead_letters")]
+    assert listener.hear(days * DAY, HEALTHY) == ["events_lost"]
+
+
 def test_old_dead_letters_are_listed_but_start_no_notice():
     state = replace(HEALTHY, dead_letters=letters(0))
     assert Listener().hear(8 * DAY, state) == []
@@ -292,6 +303,11 @@ def kept(count, first, last):
         (source(None, (3, 1, 2), rejection=None), None),
         (source(3, (3, 1, 2), mismatches=kept(3, 1, 2)), 2),
         (source(-2 * DAY, (9, -DAY, 0), rejection_cause="signature_missing"), None),
+        (source(-2 * DAY, (3, -DAY, 0), rejection_cause="signature_missing", provider="github", unsigned_events=3), 1),
+        (
+            source(-2 * DAY, (3, -DAY, 0), rejection_cause="signature_missing", provider="stripe", unsigned_events=3),
+            None,
+        ),
     ],
     ids=[
         "series",
@@ -303,6 +319,8 @@ def kept(count, first, last):
         "fixed",
         "kept",
         "junk at a quiet source",
+        "unsigned with the vendor's header",
+        "unsigned with an ID in the body",
     ],
 )
 def test_source_is_reported_for_lasting_rejections(state, first_minute):

@@ -151,6 +151,19 @@ async def test_dead_letters_that_expire_end_as_a_loss(harness, team, is_routed):
     assert await team.hear() == ["chat events_lost"]
 
 
+async def test_dead_letters_of_an_outage_end_as_a_loss(harness, team):
+    await team.subscribe()
+    await harness.create(event_types=["invoice.*"])
+    for _ in range(3):
+        await team.attempt(exhaust)
+    assert await team.hear(5) == ["chat endpoint_failing"]
+    await team.attempt(succeed)
+    assert await team.hear() == ["chat endpoint_recovered"]
+    assert [await team.hear(days * 24 * 60) for days in (87, 1, 2)] == [[], ["chat dead_letters"], []]
+    await Retention(harness.database).expire_dead_letters(90, batch=10)
+    assert await team.hear() == ["chat events_lost"]
+
+
 async def test_only_an_organizations_events_lack_a_customer(harness, team):
     async def marked():
         letters = (await harness.send("GET", "/v1/dead-letters")).json()["data"]
@@ -313,6 +326,33 @@ async def test_three_mismatches_in_a_row_at_a_quiet_source_end_as_a_loss(harness
     assert "9 days" in team.notice["text"].splitlines()[0]
     assert [await team.hear(2 * 24 * 60), await team.hear(4 * 24 * 60)] == [[], ["chat events_lost"]]
     assert "3 rejected requests" in team.notice["text"]
+
+
+async def test_quiet_vendor_that_stops_signing(harness, team):
+    await team.subscribe()
+    harness.default_headers[:] = [bearer((await harness.credentials.key("admin")).secret)]
+    new = {"name": "code", "provider": "github", "secret": vendor_secret("github")}
+    url = (await harness.send("POST", "/v1/sources", new)).json()["ingest_url"]
+    await harness.create(name="handler", event_types=["github.*"])
+
+    async def send(event_id, *, is_signed):
+        signed = signed_request("github", url, b"{}").headers if is_signed else {}
+        headers = {name.lower(): value for name, value in (JSON, *signed.items())}
+        headers |= {"x-github-event": "push", "x-github-delivery": event_id}
+        reply = await call(harness.app, "POST", urlsplit(url).path, headers=headers.items(), body=b"{}")
+        await harness.activity.finish(DEADLINE)
+        return reply.status
+
+    assert await send("a", is_signed=True) == 200
+    await succeed(harness)
+    for event_id in "bc":
+        assert await send(event_id, is_signed=False) == 401
+        assert await team.hear(24 * 60) == []
+    await send("d", is_signed=False)
+    assert await team.hear(2) == ["chat source_rejecting"]
+    assert "--retry" not in team.notice["text"]
+    await send("b", is_signed=True)
+    assert await team.hear() == ["chat source_accepting"]
 
 
 async def test_kept_requests_count_until_their_events_arrive_another_way(harness, team):

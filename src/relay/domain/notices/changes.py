@@ -39,7 +39,7 @@ MEMORY_TIME = timedelta(days=7)
 """How long an ended problem is remembered. Older evidence starts no problem."""
 
 EXPIRY_WARNING_TIME = 2 * REMINDER_TIME
-"""Kept requests get reminders for this long before they expire."""
+"""Kept requests get reminders for this long before they expire, and unreported dead letters get a notice."""
 
 _READ_TIME = timedelta(minutes=1)
 """A check reads its subjects up to this long after its own time."""

@@ -14,7 +14,15 @@ from uuid import UUID
 
 from relay.domain.backups import BackupState
 from relay.domain.disk import DiskState, DiskStatus
-from relay.domain.notices.changes import MEMORY_TIME, REMINDER_TIME, TEAM_NOTIFY_AFTER_SECONDS, Finding, Memory, Problem
+from relay.domain.notices.changes import (
+    EXPIRY_WARNING_TIME,
+    MEMORY_TIME,
+    REMINDER_TIME,
+    TEAM_NOTIFY_AFTER_SECONDS,
+    Finding,
+    Memory,
+    Problem,
+)
 from relay.domain.notices.notice import Kind
 from relay.domain.notices.sources import find_lost_handler, find_rejections, has_stopped_rejecting, quiet_since
 from relay.domain.notices.subjects import DeadLetters, Installation, WatchedEndpoint, WatchedSource, WatchedTenant
@@ -296,11 +304,21 @@ class Observer:
             yield replace(finding, is_over=True)
         elif self.is_customer and letters.last_at <= self.now - MEMORY_TIME:
             return  # They are forgotten, so that their end causes no email.
+        elif self._expire_soon(letters) and self.memory.open_report(finding.key) is None:
+            # Only a reported problem ends with a notice of its loss, so no other notice covers these any longer.
+            yield replace(finding, problem=self._dead_letter_problem(kind, letters))
         elif explained_until > self.now and self.memory.open_report(finding.key) is None:
             yield finding
         else:
             is_on_hold = is_on_hold or letters.last_at <= explained_until
             yield replace(finding, problem=replace(self._dead_letter_problem(kind, letters), is_on_hold=is_on_hold))
+
+    def _expire_soon(self, letters: DeadLetters) -> bool:
+        lifetime = self.dead_letter_lifetime
+        if lifetime is None or self.is_customer:
+            return False
+        warning_time = min(EXPIRY_WARNING_TIME, lifetime / 2)
+        return self.now >= letters.first_at + lifetime - warning_time
 
     def _dead_letter_problem(self, kind: Kind, letters: DeadLetters) -> Problem:
         lifetime = self.dead_letter_lifetime

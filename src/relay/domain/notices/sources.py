@@ -10,21 +10,31 @@ from relay.domain.notices.changes import MEMORY_TIME, Problem, Report
 from relay.domain.notices.handlers import lost_types
 from relay.domain.notices.notice import Kind
 from relay.domain.notices.subjects import WatchedSource
+from relay.domain.vendors.providers import PROVIDERS
 
 MIN_REJECTED = 3
 """Fewer rejections in a row may be strays."""
 UNSIGNED_TIME = timedelta(days=1)
-"""Requests that a scanner could have sent count only after this long, and only if the source's events are overdue."""
+"""Requests that a scanner could have sent count only after this long, and only if the source misses events."""
 
 
 def quiet_since(source: WatchedSource) -> datetime:
     return source.accepted_at or source.created_at
 
 
+def sends_unsigned(source: WatchedSource) -> bool:
+    """Return whether the vendor sends events without a signature. A scanner does not send the vendor's ID header."""
+    provider = PROVIDERS.get(source.provider or "")
+    if provider is None or source.unsigned_events < MIN_REJECTED:
+        return False
+    return any(place.startswith("header:") for place in provider.ids)
+
+
 def rejected_in_a_row(source: WatchedSource, now: datetime) -> RequestCount | None:
     """Return the requests that a source has rejected since it last accepted one, if they are a problem."""
     candidates: list[RequestCount | None] = [source.signed]
-    if source.is_overdue and source.rejected and source.rejected.until >= source.rejected.since + UNSIGNED_TIME:
+    misses_events = source.is_overdue or sends_unsigned(source)
+    if misses_events and source.rejected and source.rejected.until >= source.rejected.since + UNSIGNED_TIME:
         candidates.append(source.rejected)
     for run in candidates:
         is_current = run is not None and run.since > quiet_since(source) and run.until > now - MEMORY_TIME

@@ -119,7 +119,8 @@ class WatchedSource:
     """A vendor source. `accepted_at` is the time of its last event or duplicate.
 
     `rejection` explains the last of the `rejected` requests, and is None if its cause is known to be fixed. It
-    `is_overdue` if it has never had an event, or none for as long as its last ten took.
+    `is_overdue` if it has never had an event, or none for as long as its last ten took. Since its last event, it has
+    kept `unsigned_events`, which are unsigned requests with an event ID.
     """
 
     id: UUID
@@ -139,6 +140,7 @@ class WatchedSource:
     is_overdue: bool = False
     provider: str | None = None
     routing: Routing | None = None
+    unsigned_events: int = 0
 
 
 @dataclass(frozen=True, slots=True)

@@ -12,10 +12,10 @@ from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.request import ErrorClass
 from relay.domain.egress.masking import mask_endpoint_url
 from relay.domain.endpoints.error_labels import SIGNING_FAILED, error_label
-from relay.domain.notices.changes import MEMORY_TIME, Item
+from relay.domain.notices.changes import EXPIRY_WARNING_TIME, MEMORY_TIME, Item
 from relay.domain.notices.handlers import lost_types
 from relay.domain.notices.notice import Kind, Notice
-from relay.domain.notices.sources import quiet_since, rejected_in_a_row
+from relay.domain.notices.sources import quiet_since, rejected_in_a_row, sends_unsigned
 from relay.domain.notices.subjects import Affected, WatchedEndpoint, WatchedSource
 from relay.domain.notices.summary import failure_of
 from relay.domain.vendors.rejections import SCANNER_CAUSES
@@ -264,6 +264,8 @@ def _endpoint_facts(reader: Reader, item: Item, endpoint: WatchedEndpoint) -> It
         yield f"The first failed at {minute(problem.since)}."
         if problem.latest is not None and minute(problem.latest) != minute(problem.since):
             yield f"The latest failed at {minute(problem.latest)}."
+        if problem.expires_at is not None and problem.expires_at <= item.report.sent_at + EXPIRY_WARNING_TIME:
+            yield f"The first expires at {minute(problem.expires_at)}."
         yield from _describe_failure(reader, item.kind, endpoint)
     elif endpoint.failing_event is not None and item.kind is Kind.EVENT_FAILING:
         receipt = ids.write(ids.RECEIPT, endpoint.failing_event.receipt_id)
@@ -327,7 +329,7 @@ def _source_entry(reader: Reader, item: Item, source: WatchedSource) -> _Entry:
     elif item.kind in (Kind.SOURCE_REJECTING, Kind.SOURCE_ACCEPTING, Kind.EVENTS_LOST):
         facts += _rejection_facts(item, source)
         advice = _rejection_advice(reader, item, source)
-        if source.has_kept_requests or source.mismatches:
+        if _can_retry(source):
             command = f"sources rejections {reference} --retry"
     elif item.kind in (Kind.UNROUTED_EVENTS, Kind.UNROUTED_EVENTS_CLEARED):
         since = item.report.since or item.report.sent_at
@@ -364,13 +366,19 @@ def _rejection_facts(item: Item, source: WatchedSource) -> Iterator[str]:
         yield f"At least {count(report.lost, 'rejected request')} cannot be retried."
 
 
+def _can_retry(source: WatchedSource) -> bool:
+    return source.mismatches is not None or (source.has_kept_requests and not sends_unsigned(source))
+
+
 def _rejection_advice(reader: Reader, item: Item, source: WatchedSource) -> str:
     is_open = item.finding.problem is not None
     if item.kind is Kind.EVENTS_LOST:
-        return "Relay no longer has those requests. Resend their events from the vendor, if it still has them."
-    if source.has_kept_requests or source.mismatches:
+        return "Relay no longer has those requests. Unless the vendor has redelivered their events, resend them there."
+    if _can_retry(source):
         when = "Once the cause is fixed, retry them" if is_open else "Retry them"
         advice = f"Relay keeps rejected requests for up to a week. {when} to recover their events."
+    elif sends_unsigned(source):
+        advice = "Set the secret at the vendor, and then redeliver the events from there."
     else:
         advice = "Relay has no rejected requests to retry. If events are missing, resend them from the vendor."
     if is_open and not reader.is_customer:

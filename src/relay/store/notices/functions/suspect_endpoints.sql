@@ -28,7 +28,8 @@ returns table (tenant text, endpoint_id uuid) language sql stable as $$
         union all
         select p.endpoint_id, 'disabled' from disabled_periods p where p.enabled_at is null and p.cause <> 'manual'
         union all
-        select d.endpoint_id, 'new_dead_letter' from newest_dead_letters d where d.dead_at > p_dead_since
+        select d.endpoint_id, case when d.dead_at > p_dead_since then 'new_dead_letter' else 'old_dead_letter' end
+        from newest_dead_letters d where d.dead_at is not null
         union all
         select b.endpoint_id, 'old_backlog' from backlogs b
         cross join lateral (select from backlog_before(b.endpoint_id, p_pending_before) limit 1) old_delivery
@@ -48,4 +49,5 @@ returns table (tenant text, endpoint_id uuid) language sql stable as $$
                or is_unsent_error(s.last_error))
     ) recipient
     where e.removed_at is null
+      and (x.symptom <> 'old_dead_letter' or not is_customer(e.tenant))  -- Only a team is warned of their expiry.
 $$;

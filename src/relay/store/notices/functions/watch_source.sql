@@ -14,6 +14,8 @@ begin
                           then s.last_rejection ->> 'detail' end,
         'mismatches', kept_mismatches(s),
         'has_kept_requests', exists (select from unrecovered_requests(s) u where u.retried_at is null),
+        'unsigned_events', (select count(*) from unrecovered_requests(s) u
+                            where u.cause = 'signature_missing' and u.has_event_id and u.received_at > accepted_at),
         'is_overdue', case when (s.rejected ->> 'until')::timestamptz > accepted_at then has_accepted_events(
             s.tenant, source_name(s.name), null, accepted_at - (now() - accepted_at), accepted_at, overdue_events)
             else accepted_at is null end,

@@ -1,13 +1,14 @@
 -- Return the requests that a source keeps, unless they have expired or their events have arrived another way.
 create or replace function unrecovered_requests(s sources)
-returns table (cause text, received_at timestamptz, last_at timestamptz, retried_at timestamptz, expires_at timestamptz)
+returns table (cause text, received_at timestamptz, last_at timestamptz, retried_at timestamptz, expires_at timestamptz,
+               has_event_id boolean)
 language plpgsql stable as $$
 declare
     max_days constant integer := 7;  -- relay.domain.vendors.rejections.MAX_DAYS
     cutoff timestamptz := rejection_cutoff(s.tenant, max_days);
 begin
     return query
-    select r.cause, r.received_at, l.at, r.retried_at, now() + (l.at - cutoff)
+    select r.cause, r.received_at, l.at, r.retried_at, now() + (l.at - cutoff), r.event_key is not null
     from rejections r cross join lateral (select coalesce(r.repeated_at, r.received_at) as at) l
     where r.source_id = s.id and l.at > cutoff
       and (select true from idempotency_keys k
