@@ -12,6 +12,7 @@ from relay.domain.endpoints.retry_changes import FIELDS as RETRY_FIELDS
 from relay.domain.endpoints.selection import is_same, matches
 from relay.services.context import Context
 from relay.services.deps import ServiceDeps
+from relay.services.endpoints.default_channels import missing_channel_warnings
 from relay.services.endpoints.defaults import CUSTOMER_FIELDS, FIELDS, defaults_of
 from relay.services.endpoints.models import config_fields
 from relay.services.endpoints.retry_warnings import warn_of_defaults
@@ -44,10 +45,12 @@ class _Change(NamedTuple):
 async def old_default_warnings(ctx: Context, tenant: TenantRow, changed: TenantConfig) -> list[str]:
     """Describe the endpoints that have a default which `changed` replaces. Call this outside any transaction.
 
-    A warning about the new retries comes first, so that the user reads it before the command that spreads them.
+    Warnings about the new values come first, so that the user reads them before the command that spreads them.
     """
     retry_warnings = warn_of_defaults(ctx, tenant.config, changed)
-    return retry_warnings + await _count_endpoints(ctx, tenant, changed, has_retry_warning=bool(retry_warnings))
+    channel_warnings = await missing_channel_warnings(ctx, tenant, changed)
+    counts = await _count_endpoints(ctx, tenant, changed, has_retry_warning=bool(retry_warnings))
+    return retry_warnings + channel_warnings + counts
 
 
 async def _count_endpoints(

@@ -61,6 +61,11 @@ class Samples:
         (row,) = await self._database.fetch("stored_types", tenant, with_customers, limit)
         return row["types"], row["is_complete"]
 
+    async def tenants_and_types(self, organization: str, limit: int) -> tuple[list[tuple[str, str]], bool]:
+        """Return the pairs of a tenant and a type, most recently active first, and whether the search was complete."""
+        (row,) = await self._database.fetch("tenants_and_types", organization, limit)
+        return list(zip(row["tenants"], row["types"], strict=True)), row["is_complete"]
+
     async def customers_with(self, organization: str, event_type: str, limit: int) -> tuple[list[str], bool]:
         """Return the customers that have events of a type, and whether the search was complete."""
         (row,) = await self._database.fetch("customers_with_type", organization, event_type, limit)
