@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Iterator
+from datetime import UTC, timedelta
 from typing import NamedTuple
 
 from relay.domain.endpoints.error_labels import error_label
 from relay.domain.notices.notice import Kind
-from relay.domain.notices.rejections import ProducerError
+from relay.domain.notices.rejections import FailingProducer, ProducerError
 from relay.domain.notices.subjects import Backlog
 from relay.domain.notices.summary import OpenProblem
 from relay.wording.customers import uid_or
@@ -29,6 +30,11 @@ _STRIPE_CONNECT = "For Stripe Connect, save both secrets in one source, joined b
 LOST_HANDLER = (
     "A handler was deleted, or its event types are mistyped. Subscribe an endpoint to the full type, including the "
     "vendor's prefix. Then resend the missed events to it. If nothing needs them, stop them at the vendor."
+)
+
+FORGOTTEN_CHANNELS = (
+    "Fix the producer, then publish the events again with channels and new idempotency keys. With its old key, an "
+    'event is dropped as a duplicate. The guide "Change a payload" shows how to list them all.'
 )
 
 _ENDPOINT, _SOURCE = "relay endpoints show {id}", "relay sources show {id}"
@@ -75,8 +81,8 @@ _BY_PRODUCER_ERROR = {
     ),
     ProducerError.NO_CHANNELS: Description(
         'Events from "{name}" have no channels',
-        "{producer.count:,} reached no endpoint, most recently {producer.event_type}. Send them again with channels.",
-        "relay endpoints list",
+        "{producer.count:,} reached no endpoint, most recently {producer.event_type}. " + FORGOTTEN_CHANNELS,
+        "relay events list {producer_filter}",
     ),
 }
 
@@ -91,12 +97,19 @@ def describe_problem(problem: OpenProblem) -> Description:
             argument=shlex.quote(problem.name or ""),
             id=problem.subject_id,
             producer=problem.producer,
+            producer_filter=producer_filter(problem.producer) if problem.producer else "",
             second_secret=second_secret_advice(problem.provider),
         )
         for each in _template(problem)
     )
     advice = " ".join(filter(None, (*_evidence(problem), advice)))
     return Description(title, advice, f"{command} --tenant {problem.tenant}")
+
+
+def producer_filter(producer: FailingProducer) -> str:
+    """Return the options of `relay events list` that start the list at a producer's latest failed event."""
+    until = producer.last_at.astimezone(UTC) + timedelta(seconds=1)
+    return shlex.join(["--source", producer.name, "--type", producer.event_type, "--until", f"{until:%FT%TZ}"])
 
 
 def second_secret_advice(provider: str | None) -> str:

@@ -49,7 +49,7 @@ class OpenProblemShown(ResponseModel):
             blocks_events=problem.blocks_events,
             cause=problem.producer.cause if problem.producer else None,
             last_error=problem.last_error,
-            event_type=problem.event_type,
+            event_type=problem.producer.event_type if problem.producer else problem.event_type,
             limit=problem.backlog.limit if problem.backlog else None,
             title=title,
             advice=with_uid(advice, problem.tenant, problem.customer_uid if can_use_uids else None),

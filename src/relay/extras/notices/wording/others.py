@@ -14,6 +14,7 @@ from relay.domain.notices.widespread import Stage, WidespreadFailure
 from relay.domain.telemetry.customers import CustomerActivity
 from relay.extras.notices.wording.reader import Reader, count, minute, one_line, since_option
 from relay.wording import backups, disk, no_customer, snapshots
+from relay.wording.problems import FORGOTTEN_CHANNELS
 from relay.wording.signals import format_seconds, suggest_remedy
 
 _MAX_FACTS_LENGTH = 900
@@ -24,7 +25,7 @@ _PRODUCER_ADVICE = {
         "the producer send them again."
     ),
     ProducerError.NO_CHANNELS: (
-        "Every matching endpoint has channels, so these events reached no endpoint. Send them with channels."
+        f"Every matching endpoint has channels, so these events reached no endpoint. {FORGOTTEN_CHANNELS}"
     ),
 }
 
@@ -93,14 +94,18 @@ def write_producers(reader: Reader, item: Item, producers: Sequence[FailingProdu
     if omitted := len(producers) - len(listed):
         facts.append(f"And {omitted:,} more.")
     advice = dict.fromkeys(_PRODUCER_ADVICE[each.cause] for each in listed)
-    return reader.notice(item.kind, "A producer's events keep failing", *facts, *advice, url=reader.link(""))
+    url = reader.link("")
+    if len(producers) == 1 and listed[0].cause is ProducerError.NO_CHANNELS:
+        url = reader.link("events", source=listed[0].name, type=listed[0].event_type)
+    return reader.notice(item.kind, "A producer's events keep failing", *facts, *advice, url=url)
 
 
 def _describe_producer(reader: Reader, producer: FailingProducer) -> str:
     name, since = reader.name(producer.name, by_customer=True), minute(producer.first_at)
-    if producer.cause is ProducerError.NO_CHANNELS:
-        return f"{name}: {count(producer.count, 'event')} had no channels since {since}."
     latest = reader.name(producer.event_type, by_customer=False)
+    if producer.cause is ProducerError.NO_CHANNELS:
+        events = count(producer.count, "event")
+        return f"{name}: {events} had no channels since {since}. The latest has the type {latest}."
     violations = count(producer.count, "schema violation")
     return f"{name}: {violations} since {since}, including retries. The latest has the type {latest}."
 

@@ -373,6 +373,8 @@ def _problem_link(problem: OpenProblemShown) -> Link:
         return Link("View the endpoint", f"{ENDPOINTS}/{problem.subject_id}")
     if problem.cause == ProducerError.SCHEMA:
         return Link("View schemas", "/console/settings/schemas")
+    if problem.cause == ProducerError.NO_CHANNELS:
+        return Link("View events", f"/console/events?{urlencode({'source': problem.name, 'type': problem.event_type})}")
     return Link("View events", "/console/events")
 
 
