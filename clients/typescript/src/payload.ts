@@ -105,7 +105,7 @@ export function deliveryTime({ deliverAt }: Nullable<SendOptions>): string | und
 export function channelsOf({ channels }: Nullable<SendOptions>): readonly string[] | undefined {
   if (channels == null) return undefined;
   if (!Array.isArray(channels) || channels.some((name) => typeof name !== "string" || name.includes(","))) {
-    throw new TypeError('`channels` must be an array of names without commas, such as ["v1", "v2"].');
+    throw new TypeError('`channels` must be an array of names without commas, such as ["2026-03-01"].');
   }
   return channels.length ? channels : undefined;
 }

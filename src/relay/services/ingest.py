@@ -13,7 +13,7 @@ from relay.domain.auth.credentials import Scope
 from relay.domain.auth.portal import PortalQuota
 from relay.domain.endpoints.config import Endpoint
 from relay.domain.events.routing import TEST_EVENT_TYPE
-from relay.services.context import Context, command
+from relay.services.context import Context, command, query
 from relay.services.endpoints.service import load_endpoint
 from relay.services.endpoints.source_links.rules import require_control
 from relay.services.event_types import find_event_type
@@ -23,6 +23,7 @@ from relay.services.publisher import EventAccepted, NewEvent
 from relay.services.request_model import RequestModel
 from relay.store.auth.audit import AuditLog
 from relay.store.db.errors import StoreUnavailable
+from relay.wording.examples import OTHER_VERSION
 
 logger = logging.getLogger(__name__)
 
@@ -59,6 +60,13 @@ async def send_test_event(ctx: Context, endpoint_id: UUID, event_type: str | Non
     }
     event = NewEvent(TEST_EVENT_TYPE, msgspec.json.encode(payload))
     return await publish_test(ctx, event, endpoint)
+
+
+@query(Scope.ADMIN, Scope.SUPPORT, portal=True)
+async def version_warnings(ctx: Context, endpoint_id: UUID) -> list[str]:
+    """Return the warnings about sending a catalog example to an endpoint."""
+    endpoint = await load_endpoint(ctx, endpoint_id)
+    return [OTHER_VERSION] if endpoint.config.channels else []
 
 
 async def publish_test(ctx: Context, event: NewEvent, endpoint: Endpoint) -> Idempotent[EventAccepted]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -19,6 +19,11 @@ _SENTENCES = {
     "added": "{endpoint} would also get {count:,} of the last {checked}",
 }
 
+_UNREACHED = {
+    "filter": "The filter of {endpoint} excludes every checked event of type {types} in the channel {channels}",
+    "channels": "{endpoint} would get no events of type {types}, because no checked one has the channel {channels}",
+}
+
 
 @dataclass(frozen=True, slots=True)
 class Finding:
@@ -30,7 +35,7 @@ class Finding:
 
     @property
     def is_harmful(self) -> bool:
-        return self.kind in HARMFUL
+        return self.kind != "added"
 
     @property
     def sentence(self) -> str:
@@ -38,12 +43,22 @@ class Finding:
 
 
 def is_harmful(impact: Mapping[str, Any]) -> bool:
-    return any(impact[kind] for kind in HARMFUL)
+    return any(impact[kind] for kind in HARMFUL) or bool(impact.get("unreached"))
 
 
 def findings(impact: Mapping[str, Any]) -> list[Finding]:
     """Return the effects, with the harmful ones first."""
-    return [_finding(impact, part, kind) for kind in _SENTENCES for part in impact["breakdown"] if part[kind]]
+    counted = [_finding(impact, part, kind) for kind in _SENTENCES for part in impact["breakdown"] if part[kind]]
+    return unreached_findings(impact) + counted
+
+
+def unreached_findings(impact: Mapping[str, Any]) -> list[Finding]:
+    found = []
+    for part in impact.get("unreached", ()):  # A server up to 0.6.0 does not report them.
+        types, channels = list_names(part["types"]), " or ".join(part["channels"])
+        text = _UNREACHED[part["cause"]].format(endpoint=part["endpoint"], types=types, channels=channels)
+        found.append(Finding("unreached", text, []))
+    return found
 
 
 def describe_example(example: Mapping[str, Any]) -> str:
@@ -73,7 +88,7 @@ def _describe_sample(impact: Mapping[str, Any]) -> str:
     tenants = impact["coverage"]["tenants"]
     checked = f"Checked {count_events(impact['checked'], 'recent ')}"
     checked += f" of {tenants:,} tenants." if tenants > 1 else "."
-    if any(impact[kind] for kind in _SENTENCES):
+    if findings(impact):
         return checked
     subjects = {"routing or scripts" if part["endpoint"] else "schemas" for part in impact["breakdown"]}
     found = f"Found no new problem with {', or with '.join(sorted(subjects))}"
@@ -86,6 +101,8 @@ def caveats(impact: Mapping[str, Any]) -> list[str]:
 
 def predates_channels(impact: Mapping[str, Any]) -> bool:
     """Return whether the only harm is to events without channels, and newer events of each type have them."""
+    if impact.get("unreached"):
+        return False
     count = sum(each["removed"] for each in impact["unlabeled"])
     return 0 < count == sum(impact[kind] for kind in HARMFUL) and not _still_unlabeled(impact)
 
@@ -103,10 +120,13 @@ def _describe_unlabeled(impact: Mapping[str, Any]) -> list[str]:
     found = f"The sample has {count} without channels, the newest from {last}."
     found += " An endpoint with channels would no longer get such events."
     if types := _still_unlabeled(impact):
-        more = f" and {len(types) - _MAX_TYPES} more" if len(types) > _MAX_TYPES else ""
-        named = ", ".join(types[:_MAX_TYPES]) + more
-        return [f"{found} First label the events of type {named}."]
+        return [f"{found} First label the events of type {list_names(types)}."]
     return [f"{found} Each type has newer events with channels, so this is safe if every producer now sets them."]
+
+
+def list_names(names: Sequence[str], limit: int = _MAX_TYPES) -> str:
+    more = f" and {len(names) - limit} more" if len(names) > limit else ""
+    return ", ".join(names[:limit]) + more
 
 
 def count_events(count: int, adjective: str = "") -> str:

@@ -1,7 +1,13 @@
 """A customer sees its events' channels, and edits its endpoint's."""
 
+from html import unescape
+
+from relay.wording.examples import OTHER_VERSION
 from tests.extras.portal.test_pages import BASE, customer
 from tests.services.endpoints.test_own_format import set_defaults
+from tests.services.endpoints.test_payload_slips import NEW as NEW_CHANNEL
+from tests.services.endpoints.test_payload_slips import OLD, publish_both_versions
+from tests.services.preview.support import LARGE
 
 EDIT, NEW = f"{BASE}/endpoints/{{id}}/edit", f"{BASE}/endpoints/new"
 FACT = 'data-fact="channels"'
@@ -42,3 +48,24 @@ async def test_forms_keep_a_pin_that_is_newer_than_they_are(harness, organizatio
         (NEW, None, {"channels": ""}, []),
     ):
         assert (await submit(ada, path, form, url="https://example.com/new", **fields)).texts(FACT) == shown
+
+
+async def test_customer_is_warned_before_saving_channels_that_its_filter_excludes(harness, organization):
+    ada = await customer(organization, "ada")
+    path = f"/v1/endpoints/{ada.ids['endpoints']}"
+    await harness.send("PATCH", path, {"channels": [OLD], "filter": LARGE, "event_types": ["*"]})
+    await publish_both_versions(harness)
+    form = (await ada.open("GET", EDIT)).form("channels") | {"channels": NEW_CHANNEL}
+    (warning,) = (await ada.open("POST", EDIT, **form)).texts('id="unreached"')
+    assert "invoice.paid" in warning
+    assert (await harness.get(path)).json()["channels"] == [OLD]
+    assert (await submit(ada, EDIT, form, anyway="1")).texts(FACT) == [NEW_CHANNEL]
+
+
+async def test_pinned_endpoints_test_form_says_that_the_example_may_differ(harness, organization):
+    await harness.send("PUT", "/v1/event-types/invoice.paid", {"example": {"total": 1}})
+    ada = await customer(organization, "ada")
+    for channels in ([], [OLD]):
+        await harness.send("PATCH", f"/v1/endpoints/{ada.ids['endpoints']}", {"channels": channels})
+        page = await ada.open("GET", f"{BASE}/endpoints/{{id}}")
+        assert (OTHER_VERSION in unescape(page.text)) == bool(channels)

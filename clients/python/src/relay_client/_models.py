@@ -26,9 +26,9 @@ def to_channels(given: Iterable[str] | None) -> tuple[str, ...]:
     """Return the distinct channels. Reject a value that would turn into other names when it is joined with commas."""
     names = () if given is None else tuple(given)
     if isinstance(given, str) or not all(isinstance(name, str) for name in names):
-        raise TypeError('`channels` must be a list of strings, such as ["v1"].')
+        raise TypeError('`channels` must be a list of strings, such as ["2026-03-01"].')
     if not all(name and "," not in name for name in names):
-        raise ValueError('`channels` must be a list of names without commas, such as ["v1", "v2"].')
+        raise ValueError('`channels` must be a list of names without commas, such as ["2026-03-01"].')
     return tuple(dict.fromkeys(names))
 
 

@@ -514,6 +514,13 @@ class ImpactUnlabeled(TypedDict):
     last_labeled_at: str | None
 
 
+class ImpactUnreached(TypedDict):
+    endpoint: str
+    cause: Literal["filter", "channels"]
+    channels: list[str]
+    types: list[str]
+
+
 class ImpactCoverage(TypedDict):
     tenants: int
     since: str | None
@@ -531,6 +538,7 @@ class Impact(TypedDict):
     examples: list[ImpactExample]
     breakdown: list[ImpactPart]
     unlabeled: list[ImpactUnlabeled]
+    unreached: list[ImpactUnreached]
     coverage: ImpactCoverage
     assumptions: list[str]
 

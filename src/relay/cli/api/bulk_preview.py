@@ -54,6 +54,7 @@ class BulkPreview:
             "examples": self._labeled("examples", name_customer),
             "breakdown": sorted(self._labeled("breakdown", name_customer), key=_severity, reverse=True),
             "unlabeled": [part for each in impacts for part in each["unlabeled"]],
+            "unreached": self._labeled("unreached", name_customer),
             "coverage": {
                 "tenants": len(set(tenants)),
                 "endpoints": len(impacts),
@@ -69,7 +70,7 @@ class BulkPreview:
         return [
             each | {"endpoint": f"{target.name} in {name_customer(target.tenant)}"}
             for target, impact in self.impacts.items()
-            for each in impact[key]
+            for each in impact.get(key, ())
         ]
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from relay.domain.auth.tenants import TenantConfig, TenantKind
-from relay.domain.events.operational import OPERATIONAL_SOURCE, RESERVED_PREFIX
+from relay.domain.events.operational import RESERVED_PREFIX
 from relay.services.context import Context
 from relay.store.auth.tenants import TenantRow
 from relay.store.db.errors import StoreUnavailable
@@ -58,7 +58,7 @@ async def _sample(
     for group in (await samples.of_types(chosen, EVENTS_OF_EACH_TENANT)).values():
         receipts += group
     events = await samples.describe(list({tenant for tenant, _ in chosen}), receipts)
-    published = [event for event in events if not event.is_from_vendor and event.source != OPERATIONAL_SOURCE]
+    published = [event for event in events if not event.is_from_vendor]
     return published, is_complete and len(tenants_by_type) <= max_types
 
 

@@ -18,6 +18,7 @@ from relay.domain.transformations.script import PLACEHOLDER_CODE, Canceled, Scri
 from relay.services.context import Context
 from relay.services.endpoints.source_links.rules import has_control
 from relay.services.endpoints.transformations.preview import first_attempt, run_script
+from relay.services.preview.channels import Routed, find_unreached
 from relay.services.preview.proposal import Proposal, ProposedEndpoint
 from relay.services.preview.sampling import rule_of
 from relay.services.preview.tally import Skipped
@@ -76,6 +77,11 @@ class _Version:
     def subscribes_to(self, event: SampledEvent) -> bool:
         return subscribes(self.rule.patterns, self.type_of(event), event.source)
 
+    def is_offered(self, event: SampledEvent) -> bool:
+        """Return whether only the channels and the filter can keep the event from the endpoint."""
+        has_source = self.rule.admits(event.source) and event.source not in self.proposal.removed_sources
+        return has_source and self.subscribes_to(event) and not self.is_skipping
+
 
 def active_script(config: EndpointConfig) -> Script | None:
     stored = config.transformation
@@ -103,6 +109,7 @@ async def try_endpoint(trial: Trial, proposal: Proposal, change: ProposedEndpoin
     events = await _sample(trial, proposal, versions)
     with_payloads = any(each.rule.filter or each.script for each in versions)
     still_failing = 0
+    routed: list[Routed] = []
     async for event, content in trial.read(events, with_payloads=with_payloads):
         results = await _compare(ctx, old, new, event, content)
         if results is None:
@@ -115,6 +122,10 @@ async def try_endpoint(trial: Trial, proposal: Proposal, change: ProposedEndpoin
             tally.unlabeled[event.receipt] = event
         tally.record(event, reasons, is_current=before.treatment.is_wanted)
         still_failing += before.treatment is after.treatment is Treatment.FAILED
+        if new and new.is_offered(event):
+            routed.append(Routed(event, before.treatment.is_wanted, after.treatment is not Treatment.NOT_ROUTED))
+    if new:
+        tally.unreached += find_unreached(name, old.config.channels if old else None, new.config.channels, routed)
     if still_failing:
         tally.gaps.append(f"The script of {name} already fails on {count_events(still_failing)}, and still would.")
 

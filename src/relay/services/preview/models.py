@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import Literal
+
 from pydantic import Field
 
 from relay.domain.preview import EffectKind
@@ -74,12 +76,24 @@ class ImpactUnlabeled(ResponseModel):
     last_labeled_at: Timestamp | None = Field(description="When the type's newest checked event with channels arrived.")
 
 
+class ImpactUnreached(ResponseModel):
+    """Event types of which an endpoint would get no checked event on its new channels."""
+
+    endpoint: str = Field(examples=["ledger"])
+    cause: Literal["filter", "channels"] = Field(
+        description="`filter` if the filter excludes all such events, or `channels` if no event has the channels."
+    )
+    channels: list[str] = Field(examples=[["2027-01-15"]])
+    types: list[str] = Field(examples=[["invoice.paid"]])
+
+
 class Impact(ImpactCounts):
     """How a change would treat a sample of recent events, compared with the present configuration."""
 
     examples: list[ImpactExample] = Field(description="A few events of each kind, for each part of `breakdown`.")
     breakdown: list[ImpactPart]
     unlabeled: list[ImpactUnlabeled]
+    unreached: list[ImpactUnreached]
     coverage: ImpactCoverage
     assumptions: list[str] = Field(description="What Relay assumed where stored events do not show it.", examples=[[]])
 

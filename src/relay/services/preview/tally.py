@@ -16,6 +16,7 @@ from relay.services.preview.models import (
     ImpactExample,
     ImpactPart,
     ImpactUnlabeled,
+    ImpactUnreached,
 )
 from relay.store.journal.payload_memory import LARGE_BYTES
 from relay.store.journal.samples import SampledEvent
@@ -45,6 +46,7 @@ class Tally:
         self.gaps: list[str] = []
         self.assumptions: list[str] = []
         self.unlabeled: dict[UUID, SampledEvent] = {}
+        self.unreached: list[ImpactUnreached] = []
         self._parts: list[ImpactPart] = []
         self._examples: list[ImpactExample] = []
         self._events: dict[str, dict[UUID, SampledEvent]] = {name: {} for name in ImpactCounts.model_fields}
@@ -104,6 +106,7 @@ class Tally:
             examples=self._examples,
             breakdown=self._parts,
             unlabeled=self._unlabeled_types(),
+            unreached=self.unreached,
             coverage=ImpactCoverage(
                 tenants=len({each.tenant for each in checked}),
                 since=timestamps.write(min(each.received_at for each in checked)) if checked else None,

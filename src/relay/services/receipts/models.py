@@ -161,7 +161,7 @@ class ReceiptShown(ResponseModel):
     test: bool = Field(description=TEST_HELP, examples=[False])
     received_at: Timestamp
     channels: list[str] = Field(
-        [], description="The event's channels. They expire or are erased with the payload.", examples=[["v1"]]
+        [], description="The event's channels. They expire or are erased with the payload.", examples=[["2026-03-01"]]
     )
     deliver_at: Timestamp | None = Field(
         None, description="The time before which the event is not delivered. Null if it had none, or a past one."

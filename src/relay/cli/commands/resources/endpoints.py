@@ -47,6 +47,7 @@ from relay.cli.output.tables import show, show_fields, show_list, table
 from relay.command_errors import CommandFailed
 from relay.domain.endpoints.format_secrets import keeps_oldest_secret
 from relay.domain.files.json_text import decode_json
+from relay.wording.examples import OTHER_VERSION
 
 endpoint_argument = click.argument("endpoint", metavar="ID|NAME")
 
@@ -283,6 +284,8 @@ def test(relay: ApiClient, streams: Streams, endpoint: str, event_type: str | No
     streams.mark_done(f"the test event was accepted as {accepted['receipt_id']}")
     with best_effort(streams):
         shown = relay.call("GET", path)
+        if event_type is not None and shown.get("channels"):
+            streams.warn(OTHER_VERSION)
         if shown.get("sign_as_vendor"):
             instead = suggest("sources", "test", shown["source"])
             streams.warn(f"This is not a vendor's event, so your handler may reject it. To send one, run `{instead}`.")

@@ -180,7 +180,8 @@ def _describe_limitations(impact: Mapping[str, Any]) -> list[str]:
 
 def _shortened(impact: dict[str, Any]) -> dict[str, Any]:
     coverage = impact["coverage"] | {"gaps": impact["coverage"]["gaps"][:_DESCRIBED_ENDPOINTS]}
-    return impact | {"breakdown": impact["breakdown"][:_DESCRIBED_ENDPOINTS], "coverage": coverage}
+    parts = {name: impact[name][:_DESCRIBED_ENDPOINTS] for name in ("breakdown", "unreached")}
+    return impact | parts | {"coverage": coverage}
 
 
 def _show_dry_run(run: _Run, preview: BulkPreview, streams: Streams) -> None:

@@ -225,7 +225,16 @@ async def resume_endpoint(client: ApiClient, endpoint_id: EndpointId, response: 
     status=202,
     raw=True,
     responses={
-        202: {"description": "The test event is durably stored.", "content": {"application/json": {"schema": ACCEPTED}}}
+        202: {
+            "description": "The test event is durably stored.",
+            "content": {"application/json": {"schema": ACCEPTED}},
+            "headers": {
+                "Relay-Warning": {
+                    "description": "Says that the example may have the shape of another channel's payload version.",
+                    "schema": {"type": "string"},
+                }
+            },
+        }
     },
 )
 async def send_test_event(
@@ -236,8 +245,12 @@ async def send_test_event(
 
     Send `type` to use that type and its example from the event catalog instead.
     """
+    warnings = [] if body.type is None else await ingest.version_warnings(client, endpoint_id)
     accepted = await ingest.send_test_event(client, endpoint_id, body.type)
-    return Response(accepted.body, 202, media_type="application/json")
+    response = Response(accepted.body, 202, media_type="application/json")
+    for warning in warnings:
+        response.headers.append("Relay-Warning", warning)
+    return response
 
 
 @router.operation(

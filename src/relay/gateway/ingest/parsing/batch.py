@@ -232,7 +232,7 @@ def _parse_channels(raw: msgspec.Raw) -> tuple[str, ...]:
     except msgspec.ValidationError:
         names = None
     if names is None:
-        raise InvalidChannels(f'Give an array of up to {MAX_EVENT_CHANNELS} names, such as ["v1"]')
+        raise InvalidChannels(f'Give an array of up to {MAX_EVENT_CHANNELS} names, such as ["2026-03-01"]')
     return check_channels(names)
 
 

@@ -47,6 +47,7 @@ from relay.services.receipts.service import get_receipt
 from relay.transports.registry import DRIVERS
 from relay.web.auth.caller import require_scope
 from relay.web.problems import ErrorCode, ProblemError, reject
+from relay.wording.examples import OTHER_VERSION
 
 _HANDLER_TEST = "It is retried like an ordinary event, not for three days, unless you changed the retry window."
 _NO_VENDOR_SIGNATURE = (
@@ -227,6 +228,8 @@ def show_secret(
 async def show_test(visit: PageVisit) -> Response:
     endpoint = (await current_endpoint(visit, Scope.SUPPORT)).value
     receipt_id = visit.query("receipt")
+    types = await current_types(visit)
+    examples = [(each.type, each.type) for each in types if each.example is not None]
     confirmation = Confirmation(
         "Send test event",
         (
@@ -234,11 +237,10 @@ async def show_test(visit: PageVisit) -> Response:
             _HANDLER_TEST if endpoint.sign_as_vendor else "The event is signed, retried and listed like any other.",
             "It is sent even if the circuit breaker is open, but not while the endpoint is paused or disabled.",
             *([_NO_VENDOR_SIGNATURE] if endpoint.sign_as_vendor else []),
+            *([OTHER_VERSION] if examples and endpoint.channels else []),
         ),
     )
     test_result = None if receipt_id is None else await _test_result(visit, receipt_id, endpoint.id)
-    types = await current_types(visit)
-    examples = [(each.type, each.type) for each in types if each.example is not None]
     return _confirm(visit, endpoint, "test", confirmation, test_result=test_result, examples=examples)
 
 

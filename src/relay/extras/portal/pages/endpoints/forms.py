@@ -7,7 +7,7 @@ private networks.
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 import msgspec
@@ -31,8 +31,10 @@ from relay.services.endpoints.service import (
     list_transports,
 )
 from relay.services.parsing import invalid_field, parse_body
+from relay.services.preview.service import preview_endpoint
 from relay.transports.registry import DRIVERS, transport_for_url
 from relay.web.problems import ErrorCode, ProblemError
+from relay.wording.impact import unreached_findings
 
 _EMPTY = dict.fromkeys(("url", "description", "event_types", "channels", "filter", "headers"), "")
 
@@ -76,10 +78,25 @@ async def save(visit: Visit) -> Response:
             given = parse_body(FilterToTest, {"filter": _parse_filter(visit.form.get("filter", ""))})
             return await _form(visit, endpoint, preview=await try_filter(visit.client, endpoint_id, given))
         change = parse_body(EndpointChange, _changes(visit.form, _as_shown(visit, _values(endpoint))))
+        if warnings := await _channel_warnings(visit, change):
+            return await _form(visit, endpoint, warnings=warnings)
         await change_endpoint(visit.client, endpoint_id, change)
     except ProblemError as rejection:
         return await _form(visit, endpoint, _errors(visit, rejection))
     return visit.redirect(f"/endpoints/{endpoint.id}", "saved" if change.channels is None else "channels_saved")
+
+
+async def _channel_warnings(visit: Visit, change: EndpointChange) -> list[str]:
+    """Name the types that would not arrive on the new channels, unless the customer has chosen to save anyway."""
+    if not change.channels or "anyway" in visit.form:
+        return []
+    try:
+        previewed = await preview_endpoint(visit.client, visit.path_id(ids.ENDPOINT), change)
+    except ProblemError as rejection:
+        if rejection.problem.code is not ErrorCode.RATE_LIMITED:
+            raise
+        return ["We could not check these channels against your recent events."]
+    return [finding.sentence for finding in unreached_findings(previewed.impact.model_dump())]
 
 
 async def _form(
@@ -87,6 +104,7 @@ async def _form(
     endpoint: EndpointShown | None,
     errors: Mapping[str, str] | None = None,
     preview: FilterTested | None = None,
+    warnings: Sequence[str] = (),
 ) -> Response:
     transports = [
         each for each in await list_transports(visit.client) if endpoint is None or each == endpoint.transport
@@ -105,6 +123,7 @@ async def _form(
         catalog=(await summarize(await current_event_types(visit))).items(),
         channels=await recent_channels(visit.client),
         preview=preview,
+        warnings=warnings,
     )
 
 

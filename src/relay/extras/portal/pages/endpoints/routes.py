@@ -31,6 +31,7 @@ from relay.services.receipts.service import ReceiptQuery, list_receipts
 from relay.services.recoveries.service import get_manual_disabling, recent_recoveries
 from relay.services.replays.service import list_replays
 from relay.transports.registry import DRIVERS
+from relay.wording.examples import OTHER_VERSION
 
 _RECENT = 10
 _AFTER_NEW_CHANNELS = ("added", "added_with_key", "destination_added", "channels_saved")
@@ -74,6 +75,7 @@ async def show(visit: Visit, *, reveal: bool = False) -> Response:
         recoveries=await recent_recoveries(visit.client),
         running=[each for each in replays.data if each.status == "running"],
         examples=[(each.type, each.type) for each in await current_event_types(visit) if each.example is not None],
+        other_version=OTHER_VERSION,
         filter_text=filter_text(endpoint),
         channels=await _known_channels(visit) if visit.query("notice") in _AFTER_NEW_CHANNELS else None,
         secret=secret,
