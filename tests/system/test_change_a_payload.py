@@ -11,6 +11,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 import httpx
 import pytest
 
+from relay_client import Relay
 from tests.cli.conftest import Shell
 from tests.support.doc_blocks import all_blocks
 from tests.support.installation import START_SECONDS
@@ -21,12 +22,22 @@ __all__ = ["environment"]
 pytestmark = pytest.mark.requires_tool("jq")
 
 GUIDE = "docs/guides/change-a-payload.md"
-STEPS = ("compatible", "label", "pin", "schema", "both", "unchanged", "default", "join", "leave", "list", "forgotten")
+STEPS = (
+    *("compatible", "label", "label_program", "pin", "schema", "both", "both_program", "unchanged"),
+    *("default", "join", "leave", "list", "forgotten"),
+)
+OLD_CHANNEL, NEW_CHANNEL = "2026-03-01", "2027-01-15"
 FILES = {"old.json": "amount", "new.json": "total", "sent.json": "email"}
 OLD, NEW = {"amount", "email"}, {"total", "email"}
 PAID = 'relay send invoice.paid old.json --customer "$CUSTOMER" --key "$ID"'
 SENT = 'relay send invoice.sent sent.json --customer "$CUSTOMER" --key "$ID"'
 MOVER, BROKEN, NEWCOMER = "cus_0", "cus_1", "cus_new"
+EXPECTED_WARNINGS = {
+    "pin": "To apply the new default, run|this is safe if every producer now sets them",
+    "default": "Keep publishing to those channels",
+    "leave": "main would no longer get",
+}
+"""The first two give instructions that the guide follows. The reader ignores only the last."""
 
 
 class StrictReceiver(BaseHTTPRequestHandler):
@@ -59,7 +70,7 @@ class Acme(ThreadingHTTPServer):
         self.producer, self.optional, self.rounds, self.traffic = (PAID, SENT), {}, 0, None
         self.shapes, self.endpoints, self.outages = {}, {}, {}
         self.sent, self.accepted, self.rejected = [], [], []
-        self.stopped = threading.Event()
+        self.stopped, self.warnings = threading.Event(), {}
 
     def call(self, method, path, tenant="acct_acme", /, **body):
         response = self.http.request(method, path, json=body or None, headers={"relay-tenant": tenant})
@@ -78,7 +89,20 @@ class Acme(ThreadingHTTPServer):
     def run(self, step):
         variables = self.environment | {"CUSTOMER": MOVER, "ID": step}
         command = ["bash", "-euo", "pipefail", "-c", self.steps[step]]
-        return subprocess.check_output(command, env=variables, cwd=self.directory, timeout=3 * START_SECONDS)
+        done = subprocess.run(
+            command, env=variables, cwd=self.directory, timeout=3 * START_SECONDS, capture_output=True, check=False
+        )
+        assert done.returncode == 0, done.stderr
+        if warnings := re.findall(r"Warning: (.*)", done.stderr.decode()):
+            self.warnings[step] = warnings
+        return done.stdout
+
+    def run_program(self, step):
+        names = {}
+        exec(self.steps[step], names)  # noqa: S102 - the guide's own code
+        with Relay(self.environment["RELAY_URL"], self.environment["RELAY_API_KEY"]) as relay:
+            names["publish_paid"](relay, MOVER, step, 1)
+        self.sent.append((MOVER, step))
 
     def run_send(self, step):
         for name, shape in FILES.items():
@@ -93,9 +117,9 @@ class Acme(ThreadingHTTPServer):
         flags = dict(zip(words[::2], words[1::2], strict=True))
         headers = {"relay-tenant": customer, "relay-event-type": event_type, "idempotency-key": flags["--key"]}
         if "--schema" in flags:
-            headers["relay-schema"] = f"{event_type}/{flags['--schema']}"
+            headers["relay-schema"] = flags["--schema"]
         if "--channel" in flags:
-            headers["relay-channels"] = ",".join(re.findall(r"--channel (\w+)", command))
+            headers["relay-channels"] = ",".join(re.findall(r"--channel (\S+)", command))
         payload = {"id": business_id, FILES[file]: 1, **self.optional}
         self.http.post("events", json=payload, headers=headers).raise_for_status()
 
@@ -123,26 +147,28 @@ class Acme(ThreadingHTTPServer):
     async def has_no_old_deliveries(self, customer):
         def is_drained():
             found = self.call("GET", "receipts?state=open&limit=100", customer)
-            return not found["next_cursor"] and all(each["channels"] != ["v1"] for each in found["data"])
+            return not found["next_cursor"] and all(each["channels"] != [OLD_CHANNEL] for each in found["data"])
 
         await self.whole_round()
-        await until(is_drained, "the last delivery of v1")
+        await until(is_drained, "the last delivery of the old version")
 
-    def still_on_v1(self):
+    def still_on_old(self):
         return {json.loads(line)["customer"] for line in self.run("list").splitlines()}
 
 
-async def introduce_v2(acme):
+async def introduce_new(acme):
     await acme.whole_round()
     acme.run("compatible")
     acme.optional = {"note": "Thanks"}
-    assert acme.still_on_v1() == set(acme.shapes)
-    acme.producer = acme.run_send("label"), f"{SENT} --channel v1"
+    assert acme.still_on_old() == set(acme.shapes)
+    acme.producer = acme.run_send("label"), f"{SENT} --channel {OLD_CHANNEL}"
+    acme.run_program("label_program")
     await acme.whole_round()
     acme.run("pin")
     acme.outages[BROKEN] = 503
     acme.run("schema")
     acme.producer = acme.run_send("both"), acme.run_send("unchanged")
+    acme.run_program("both_program")
     await acme.whole_round()
     acme.outages[BROKEN] = 410
     acme.run("default")
@@ -152,7 +178,7 @@ async def introduce_v2(acme):
 async def move_and_recover(acme):
     acme.shapes[MOVER] = OLD | NEW
     acme.run("join")
-    assert acme.still_on_v1() == set(acme.shapes) - {NEWCOMER}
+    assert acme.still_on_old() == set(acme.shapes) - {NEWCOMER}
     await acme.whole_round()
     acme.run("leave")
     await acme.has_no_old_deliveries(MOVER)
@@ -164,24 +190,24 @@ async def move_and_recover(acme):
     await acme.caught_up()
 
 
-async def retire_v1(acme):
-    remaining = acme.still_on_v1()
+async def retire_old(acme):
+    remaining = acme.still_on_old()
     assert remaining == set(acme.shapes) - {NEWCOMER, MOVER}
     assert {customer for customer, _, shape in acme.accepted if shape == "total"} == {NEWCOMER, MOVER}
     acme.shapes |= dict.fromkeys(remaining, OLD | NEW)
-    for channels in (["v1", "v2"], ["v2"]):
+    for channels in ([OLD_CHANNEL, NEW_CHANNEL], [NEW_CHANNEL]):
         for customer in remaining:
             acme.endpoint(customer, "PATCH", channels=channels)
         await acme.whole_round()
-    assert not acme.still_on_v1()
-    acme.producer = acme.steps["both"].splitlines()[1], f"{SENT} --channel v2"
+    assert not acme.still_on_old()
+    acme.producer = acme.steps["both"].splitlines()[1], f"{SENT} --channel {NEW_CHANNEL}"
     await acme.whole_round()
 
 
 def repair_forgotten_label(acme):
     acme.publish(SENT, MOVER, "forgotten")
     assert json.loads(acme.run("forgotten"))["event_id"] == "forgotten"
-    acme.publish(SENT.replace("$ID", "$ID-again") + " --channel v2", MOVER, "forgotten")
+    acme.publish(SENT.replace("$ID", "$ID-again") + f" --channel {NEW_CHANNEL}", MOVER, "forgotten")
     acme.sent.append((MOVER, "forgotten"))
 
 
@@ -199,9 +225,9 @@ async def test_nobody_misses_an_event_or_gets_another_version(count, tmp_path, e
         threads.submit(acme.serve_forever, 0.05)
         acme.traffic = threads.submit(acme.send_events)
         try:
-            await introduce_v2(acme)
+            await introduce_new(acme)
             await move_and_recover(acme)
-            await retire_v1(acme)
+            await retire_old(acme)
             acme.stopped.set()
             acme.traffic.result()
             repair_forgotten_label(acme)
@@ -211,3 +237,7 @@ async def test_nobody_misses_an_event_or_gets_another_version(count, tmp_path, e
             acme.shutdown()
     assert acme.rejected == []
     assert acme.received() == set(acme.sent)
+    assert acme.warnings.keys() == EXPECTED_WARNINGS.keys(), acme.warnings
+    for step, warnings in acme.warnings.items():
+        for warning in warnings:
+            assert re.search(EXPECTED_WARNINGS[step], warning), step
