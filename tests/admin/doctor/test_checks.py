@@ -704,7 +704,7 @@ async def test_disabled_endpoints_and_open_breakers_are_reported(database: Datab
         )
     disabled, breakers = await diagnose_standing(database)
     assert (disabled.check, disabled.level) == ("endpoint gone", Level.WARNING)
-    assert re.search("it said 410.*`relay endpoints resume gone`", disabled.text)
+    assert re.search("it said 410.*`relay endpoints resume gone --tenant acct_default`", disabled.text)
     assert (breakers.check, "mute" in breakers.text) == ("breakers", True)
 
 
