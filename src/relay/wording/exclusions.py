@@ -2,8 +2,56 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection, Mapping
+from typing import Any
+
+from relay.domain.events.exclusion import ExclusionReason
+from relay.domain.events.operational import OPERATIONAL_SOURCE, RESERVED_PREFIX, SVIX_PREFIX
+
+_MAX_NAMES = 5
+_RECORDED = (ExclusionReason.TEST_EVENT, ExclusionReason.NOTICE, ExclusionReason.CREATED_AFTER_EVENT)
+
+
+def heading(total: int) -> str:
+    return f"Not sent to {total:,} endpoint{'' if total == 1 else 's'}"
+
+
+def describe_row(endpoint: Mapping[str, Any]) -> str:
+    """Return the reason of an endpoint in the API's list, with a caveat if it may not be the original reason."""
+    if endpoint["changed_after_event"] and endpoint["reason"] not in _RECORDED:
+        return f"{endpoint['text']} The endpoint has changed since the event."
+    return str(endpoint["text"])
+
+
+def footnote(listed: int, total: int) -> str:
+    """Return the note below the list. An empty list needs one only if the event has no deliveries."""
+    if total == 0:
+        return "The event's customer or tenant has no endpoints. Other tenants' endpoints never get its events."
+    note = "The reasons reflect today's settings."
+    if listed < total:
+        return f"{note} Only {listed} of {total:,} endpoints are listed, with the closest matches first."
+    return note
+
+
+def describe_types(patterns: Collection[str], event_type: str, source: str) -> str:
+    text = f"Its event types ({_names(patterns)}) do not include {event_type}."
+    if source != OPERATIONAL_SOURCE:
+        return text
+    prefix = SVIX_PREFIX if event_type.startswith(SVIX_PREFIX) else RESERVED_PREFIX
+    return f"{text} This operational event needs a pattern that starts with {prefix!r}."
+
+
+def describe_channels(wanted: Collection[str], given: Collection[str]) -> str:
+    actual = f"is in {_names(given)}" if given else "has none"
+    return f"It gets only its channels ({_names(wanted)}), and the event {actual}."
+
 
 def describe_missing_field(path: tuple[str, ...]) -> str:
     if "." in path[-1]:
         return f"The payload has no key named {path[-1]!r}. To filter on a nested field, nest objects instead."
     return f"The payload lacks the filter's field {'.'.join(path)!r}."
+
+
+def _names(names: Collection[str]) -> str:
+    listed = ", ".join(sorted(names)[:_MAX_NAMES]) or "none"
+    return f"{listed} and {len(names) - _MAX_NAMES} more" if len(names) > _MAX_NAMES else listed

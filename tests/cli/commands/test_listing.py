@@ -152,6 +152,8 @@ def test_closed_outcome_does_not_repeat_closed(offline: Shell) -> None:
     }  # fmt: skip
 
     def respond(call: Call) -> ScriptedResponse:
+        if call.path.endswith("/excluded-endpoints"):  # Servers before 0.7.0 lack this route.
+            return 404, {"code": "not_found", "title": "Not found"}
         return 200, {"data": [receipt], "next_cursor": None} if "?" in call.path else receipt
 
     with scripted(respond) as api:

@@ -232,6 +232,10 @@ RESPONSES = {
     "DELETE /v1/schemas/invoice.paid/v3": None,
     "POST /v1/config/apply": {"tenant": "acct_default", "dry_run": False, "changes": [], "warnings": []},
     f"GET /v1/receipts/{RECEIPT_ID}": RECEIPT,
+    f"GET /v1/receipts/{RECEIPT_ID}/excluded-endpoints": {
+        "data": [{"name": UNUSUAL_TEXT, "reason": "filter", "text": UNUSUAL_TEXT, "changed_after_event": True}],
+        "total": 2,
+    },
     "GET /v1/receipts": {"data": [RECEIPT], "next_cursor": None},
     f"POST /v1/receipts/{RECEIPT_ID}/redrive": {"receipt_id": RECEIPT_ID, "redriven": [REDRIVEN]},
     "GET /v1/endpoints": {"data": [ENDPOINT], "next_cursor": None},

@@ -91,6 +91,8 @@ async def test_order_that_has_no_delivery_is_explained(operator):
         assert causes == {each: each for each in (*conditions, "created_after_event")}
         assert len(assistant.transcript.encode()) <= 8000
         assert (await assistant.call("explain_event", receipt_id=receipt_id, endpoint="typo")).is_error
+        (only,) = (await assistant.ask("explain_event", receipt_id=receipt_id, endpoint="filter"))["not_sent_to"]
+        assert only["likely_cause"] == "filter"
         (waiting,) = (await assistant.ask("list_problems", customer="cus_1"))["healthy_endpoints_with_backlog"]
         assert waiting["pending"] == 2
         for name in ("Müller GmbH", "gmbh"):

@@ -48,6 +48,7 @@ BY_ID: dict[str, tuple[str, object]] = {
     "cancel_recovery": ("recovery", None),
     "get_receipt": ("receipt", None),
     "wait_for_receipt": ("receipt", None),
+    "list_excluded_endpoints": ("receipt", None),
     "get_payload": ("receipt", None),
     "erase_payload": ("receipt", None),
     "get_erasure": ("erasure", None),

@@ -83,7 +83,8 @@ async def test_small_batches_skip_and_repeat_nothing(harness, organization):
 async def paths_in_ada(harness):
     (receipt,) = await harness.pages("/v1/receipts?tenant=ada&type=invoice.paid&state=closed")
     path = f"/v1/receipts/{receipt['receipt_id']}"
-    return [f"/v1/deliveries/{receipt['deliveries'][0]['id']}", path, f"{path}/wait", f"{path}/payload"]
+    below = [f"{path}/{name}" for name in ("wait", "payload", "excluded-endpoints")]
+    return [f"/v1/deliveries/{receipt['deliveries'][0]['id']}", path, *below]
 
 
 async def test_get_by_id_looks_in_the_requested_customers(harness, organization):

@@ -61,7 +61,8 @@ async def test_version_that_no_endpoint_wants_is_no_dead_letter(harness):
     for accepted in (await harness.post_event(Relay_Channels="v2"), *await batch(harness, ["v2"], None)):
         shown = await receipt(harness, accepted)
         assert shown["outcome"] == shown["diagnosis"]["code"] == "no_subscribers"
-        assert ("v2" in shown["diagnosis"]["text"]) == bool(shown["channels"])
+        (excluded,) = (await harness.get(f"/v1/receipts/{shown['receipt_id']}/excluded-endpoints")).json()["data"]
+        assert (excluded["reason"], "v2" in excluded["text"]) == ("channels", bool(shown["channels"]))
     assert await harness.count("dead_letters_noted") == 0
 
 

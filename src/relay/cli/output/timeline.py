@@ -20,6 +20,7 @@ from relay.cli.output.blocked import next_commands
 from relay.cli.output.receipts import headline, status
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import escaped_text
+from relay.wording import exclusions
 from relay.wording.disk import HISTORY_OMITTED
 from relay.wording.durations import TICKS, format_duration, milliseconds_between, parse_timestamp, with_countdowns
 from relay.wording.limits import wait_reason
@@ -75,11 +76,12 @@ _Cell = Interval | Milestone
 
 @dataclass(frozen=True)
 class ReceiptView:
-    """A printable view of a receipt. `attempts` is keyed by delivery ID."""
+    """A printable view of a receipt. `attempts` is keyed by delivery ID. An older server gives no `excluded`."""
 
     receipt: Json
     now: datetime
     attempts: Mapping[str, Sequence[Json]] = field(default_factory=dict)
+    excluded: Json | None = None
 
     def __rich_console__(self, _: Console, options: ConsoleOptions) -> RenderResult:
         """Yield lines that fit the terminal, and prevent the console from wrapping them."""
@@ -103,6 +105,9 @@ def render_receipt(view: ReceiptView, width: int) -> Iterator[Text]:
     if diagnosis := diagnosis_text(view.receipt, view.now):
         yield from _wrap(escaped_text(diagnosis).split(" "), width, gap=" ")
         yield Text("")
+    if view.excluded and not view.receipt["deliveries"]:
+        yield from _render_excluded(view.excluded, width)
+        yield Text("")
     yield from _wrap(headline(view.receipt).split("  "), width, gap="  ")
     if query := view.receipt.get("query"):
         text = f"query  {query}"
@@ -124,6 +129,21 @@ def render_receipt(view: ReceiptView, width: int) -> Iterator[Text]:
             yield Text("")
             yield from _render_delivery(delivery, steps_by_delivery[delivery["id"]], scale, view, width)
     yield from _summarize_rest(view.receipt, deliveries, width)
+    if view.excluded and view.excluded["total"] and view.receipt["deliveries"]:
+        yield Text("")
+        yield from _render_excluded(view.excluded, width)
+
+
+def _render_excluded(excluded: Json, width: int) -> Iterator[Text]:
+    """Render the endpoints that did not get the event, each with its reason."""
+    endpoints, total = excluded["data"], excluded["total"]
+    if total:
+        yield from _wrap(Text(exclusions.heading(total), "bold").split(" "), width, gap=" ")
+    for endpoint in endpoints:
+        name = escaped_text(f"{endpoint['name']}:", "bold")
+        words = escaped_text(exclusions.describe_row(endpoint)).split(" ")
+        yield from _wrap([name, *words], width, gap=" ", indent=_INDENT)
+    yield from _wrap(Text(exclusions.footnote(len(endpoints), total), "dim").split(" "), width, gap=" ")
 
 
 @dataclass(frozen=True)

@@ -8,10 +8,8 @@ from typing import Annotated, Literal
 
 from pydantic import Field
 
-from relay.api_client import PAGE_SIZE
 from relay.command_errors import CommandFailed
 from relay.domain.delivery.diagnosis_codes import DiagnosisCode
-from relay.domain.events.routing import subscribes
 from relay.extras.mcp.disclosure import TRUNCATED, error_code
 from relay.extras.mcp.reader import Json, Reader
 from relay.extras.mcp.responses import (
@@ -105,53 +103,38 @@ def explain_event(
         event["untrusted"]["diagnosis"] = reader.show.diagnosis(diagnosis["text"])
         event["commands"] = commands(reader, [*repairs(receipt), *_recoveries(reader, receipt), *_retries(receipt)])
     selected = [each for each in receipt["deliveries"] if endpoint in ("", each["consumer"], each["endpoint_id"])]
-    endpoints, routed = reader.enter(), {each["endpoint_id"] for each in receipt["deliveries"]}
-    others = [each for each in endpoints if each["id"] not in routed and endpoint in ("", each["name"], each["id"])]
-    has_more_endpoints = len(endpoints) == PAGE_SIZE
-    if endpoint and not (selected or others or has_more_endpoints):
+    excluded = reader.excluded_endpoints(receipt["receipt_id"], endpoint)
+    others, total = (excluded["data"], excluded["total"]) if excluded else ([], 0)
+    if endpoint and excluded and not (selected or others):
         raise CommandFailed("The event's customer has no such endpoint. Omit endpoint, or call list_endpoints.")
-    others.sort(key=lambda each: _mismatch(receipt, each) in ("source", "event_types"))  # Near misses come first.
     return {
         **event,
         "deliveries": [_delivery(reader, dict(each)) for each in outstanding_first(selected)[:MAX_DELIVERIES]],
-        "not_sent_to": [_not_sent(reader, receipt, each) for each in others[:MAX_DELIVERIES]] or None,
+        "not_sent_to": [_not_sent(reader, other) for other in others[:MAX_DELIVERIES]] or None,
         "withheld": None if reader.show.payloads else _WITHHELD,
         **completeness(
             omitted_rows(len(selected), "deliveries", MAX_DELIVERIES),
-            omitted_rows(len(others), "endpoints without a delivery", MAX_DELIVERIES),
-            f"Only {PAGE_SIZE} endpoints were checked." if has_more_endpoints else None,
+            omitted_rows(total, "endpoints without a delivery", MAX_DELIVERIES),
             None if diagnosis else "This server is too old to give a diagnosis.",
+            None if excluded else "This server is too old to say why other endpoints did not get the event.",
         ),
     }
 
 
-def _not_sent(reader: Reader, receipt: Json, endpoint: Json) -> Json:
-    cause = _mismatch(receipt, endpoint)
+def _not_sent(reader: Reader, excluded: Json) -> Json:
+    """Give the API's reason with the setting behind it. Its text is left out, because it can describe the payload."""
+    cause = excluded["reason"]
+    endpoint = reader.endpoint(excluded["endpoint_id"])
     wanted = {cause: ", ".join(endpoint[cause])} if cause in ("event_types", "channels") else {}
     untrusted = names(reader, endpoint, endpoint="name") | names(reader, wanted, *wanted)
     return {
         "endpoint_id": endpoint["id"],
         "endpoint_state": endpoint["state"],
         "likely_cause": cause,
-        "changed_after_event": endpoint["updated_at"] > receipt["received_at"] or None,
+        "changed_after_event": excluded["changed_after_event"] or None,
         "untrusted": untrusted | {"filter": reader.show.filter(cause == "filter" and endpoint["filter"])},
         "commands": commands(reader, [("endpoints", "show", endpoint["id"])]) if cause == "filter" else None,
     }
-
-
-def _mismatch(receipt: Json, endpoint: Json) -> str:
-    """Infer why an endpoint has no delivery. Relay does not record that, so this uses its current settings."""
-    channels = set(endpoint.get("channels") or ())
-    causes = {
-        "test_event": receipt.get("test"),
-        "source": endpoint.get("source") not in (None, receipt["source"]),
-        "event_types": not subscribes(endpoint["event_types"], receipt["type"], receipt["source"]),
-        "created_after_event": endpoint["created_at"] > receipt["received_at"],
-        "channels": channels and channels.isdisjoint(receipt.get("channels", channels)),
-        "disabled": f"Not sent to {endpoint['name']}: " in (receipt.get("diagnosis") or {}).get("text", ""),
-        "filter": endpoint.get("filter"),
-    }
-    return next((cause for cause, applies in causes.items() if applies), "unknown")
 
 
 def _recoveries(reader: Reader, receipt: Json) -> Iterator[tuple[str, ...]]:

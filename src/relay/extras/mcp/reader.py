@@ -72,6 +72,24 @@ class Reader:
                 self.show.learn_source(source)
         return self._endpoints[self.tenant]
 
+    def endpoint(self, endpoint_id: str) -> Json:
+        """Return an endpoint of the current tenant, and learn its secret URL."""
+        for endpoint in self.enter():
+            if endpoint["id"] == endpoint_id:
+                return endpoint
+        endpoint = self.get(f"endpoints/{endpoint_id}")
+        self.show.learn_url(endpoint["url"])
+        return endpoint
+
+    def excluded_endpoints(self, receipt_id: str, endpoint: str) -> Json | None:
+        """Return the endpoints that did not get an event, or None if the server is older than 0.7.0."""
+        try:
+            return self.get(f"receipts/{receipt_id}/excluded-endpoints", endpoint=endpoint)
+        except ApiError as error:
+            if not error.is_not_found:
+                raise
+            return None
+
     def describe_tenant(self, tenant: str) -> Json:
         if tenant not in self._tenants:
             self._tenants[tenant] = self.get_if_allowed(f"tenants/{tenant}")

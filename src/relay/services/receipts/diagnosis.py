@@ -170,10 +170,7 @@ def _unrouted(receipt: ReceiptView, skipped: str) -> Diagnosis:
         return _diagnosis(Code.NO_ROUTE, unsubscribed, advice or "Once an endpoint subscribes, resend the event.")
     return _diagnosis(
         Code.NO_SUBSCRIBERS,
-        "Not sent: no enabled endpoint's source, types, filter and channels matched.",
-        f"The event's channels: {', '.join(map(_shorten, receipt.channels))}."
-        if receipt.channels
-        else "The event has no channels, which matters only to endpoints that have them.",
+        "Not sent: no endpoint matched the event.",
         no_customer.CAUSE if receipt.names_no_customer else "",
         advice,
     )

@@ -38,6 +38,20 @@ def send(relay, organization):
     return run
 
 
+def test_show_names_the_endpoints_that_did_not_get_the_event(organization):
+    customer = ("--customer", organization.run_json("customers", "show", "ada")["id"])
+    pull = ("endpoints", "create", "--pull", *customer)
+    organization.run_json(*pull, "--name", "large-orders", "--filter", '{"data": {"amount": 100}}')
+    unwanted = organization.run_json("send", "invoice.paid", *customer, stdin=PAYLOAD)["receipt_id"]
+    organization.run_json(*pull, "--name", "everything")
+    wanted = organization.run_json("send", "invoice.paid", *customer, stdin=PAYLOAD)["receipt_id"]
+
+    for receipt, others in ((unwanted, [("everything", "created_after_event")]), (wanted, [])):
+        rows = organization.run_json("events", "show", receipt)["excluded_endpoints"]["data"]
+        assert [(row["name"], row["reason"]) for row in rows] == [("large-orders", "filter"), *others]
+        assert rows[0]["text"] in run_on_terminal(organization, "events", "show", receipt)
+
+
 def test_a_canceled_delivery_is_resent_only_by_name_and_still_waits(relay, organization):
     url = f"{relay.started['receiver']}/ok"
     organization.run_json("endpoints", "create", url, "--name", "prompt")

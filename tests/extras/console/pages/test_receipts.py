@@ -122,6 +122,20 @@ async def test_delivered_receipt_is_shown_without_live_updates(harness: ConsoleH
     assert "sse-connect" not in page.markup  # A closed receipt needs no live updates.
 
 
+@pytest.mark.parametrize("suffix", ["", "/panel"])
+async def test_endpoints_that_did_not_get_the_event_are_named(harness, browser, suffix):
+    await harness.relay.create(name="orders", description=HOSTILE, filter={"data": {HOSTILE: 1}})
+    unwanted = await harness.relay.post_event()
+    await harness.relay.create(name="ledger")
+    wanted = await harness.relay.post_event()
+
+    for accepted, reasons in ((unwanted, ["filter", "created_after_event"]), (wanted, ["filter"])):
+        page = await browser.get(path(accepted) + suffix)
+        assert page.values("data-reason") == reasons
+        assert ('data-key="excluded" open' in page.markup) is (accepted is unwanted)
+        assert HOSTILE not in page.markup
+
+
 async def test_retrying_receipt_shows_next_attempt_time(harness: ConsoleHarness, browser: Browser) -> None:
     accepted = await retrying_event(harness.relay)
     page = await browser.get(path(accepted))

@@ -228,7 +228,7 @@ def _note_unknown_source(relay: ApiClient, streams: Streams, name: str | None) -
 def show_one(
     relay: ApiClient, streams: Streams, reference: str, *, only_payload: bool, watch: bool, timeout: float
 ) -> None:
-    """Show an event's delivery status, attempts and payload.
+    """Show an event's delivery status, attempts and payload, and why other endpoints did not get it.
 
     ID is a receipt ID, an event ID or a delivery ID. If several events have that event ID, the newest is shown. In
     JSON, `payload` is the payload's value or text. `payload_base64` replaces it for other bytes.
@@ -252,7 +252,8 @@ def show_one(
         streams.line(_payload_text(relay.read_bytes(path), event))
     elif streams.json:
         payload = {"payload": None} if event.get("erased_at") else _payload_fields(relay.read_bytes(path))
-        streams.line(exact_json.dumps(event | payload, indent=2))
+        excluded = {"excluded_endpoints": receipt.find_excluded_endpoints(relay, event)}
+        streams.line(exact_json.dumps(event | excluded | payload, indent=2))
     else:
         receipt.print_receipt(relay, event, streams)
         text = "It expired or was erased." if event.get("erased_at") else _payload_text(relay.read_bytes(path), event)

@@ -153,10 +153,15 @@ def print_receipt(relay: ApiClient, receipt: dict[str, Any], streams: Streams) -
 
 
 def _load_story(relay: ApiClient, receipt: dict[str, Any]) -> ReceiptView:
-    """Fetch the attempts that are needed to display a receipt."""
+    """Fetch the attempts and endpoints that are needed to display a receipt."""
     deliveries = timeline_deliveries(receipt)
     attempts = {each["id"]: _attempts(relay, each["id"]) for each in deliveries}
-    return ReceiptView(receipt, datetime.now(UTC), attempts)
+    return ReceiptView(receipt, datetime.now(UTC), attempts, find_excluded_endpoints(relay, receipt))
+
+
+def find_excluded_endpoints(relay: ApiClient, receipt: dict[str, Any]) -> dict[str, Any] | None:
+    """Return the endpoints that did not get the event, or None if the server is older than 0.7.0."""
+    return relay.find(f"{PATH}/{receipt['receipt_id']}/excluded-endpoints")
 
 
 def _attempts(relay: ApiClient, delivery_id: str) -> list[dict[str, Any]]:

@@ -45,6 +45,7 @@ SECTIONS = (
             "list_receipts",
             "get_receipt",
             "get_payload",
+            "list_excluded_endpoints",
             "wait_for_receipt",
             "redrive_receipt",
         ),

@@ -31,8 +31,9 @@ from relay.services.dead_letters.models import (
     DeadLettersCounted,
     DeadLettersWanted,
 )
-from relay.services.fields import Idempotent, M
-from relay.services.receipts import service
+from relay.services.fields import FilterText, Idempotent, M
+from relay.services.receipts import excluded, service
+from relay.services.receipts.excluded import ExcludedEndpointList
 from relay.services.receipts.models import (
     AckGiven,
     AckShown,
@@ -138,6 +139,27 @@ async def get_payload(client: ApiClient, receipt_id: ReceiptId, tenant: Owner = 
     return Response(
         payload.body, headers={"content-type": payload.content_type, "content-disposition": file, **_SANDBOX}
     )
+
+
+@router.operation(
+    "list_excluded_endpoints",
+    "GET /receipts/{id}/excluded-endpoints",
+    excluded.list_excluded_endpoints.permission,
+    ErrorCode.NOT_FOUND,
+    ErrorCode.BAD_FILTER,
+)
+async def list_excluded_endpoints(
+    client: ApiClient,
+    receipt_id: ReceiptId,
+    endpoint: Annotated[FilterText | None, Query(description="Only the endpoint with this name or id.")] = None,
+    tenant: Owner = None,
+) -> ExcludedEndpointList:
+    """List the endpoints that did not get an event, each with its reason.
+
+    The reasons reflect today's settings. Only endpoints of the event's own tenant are listed, and no deleted ones.
+    """
+    client = await client_for(client, receipt_id, tenant)
+    return await excluded.list_excluded_endpoints(client, receipt_id, endpoint)
 
 
 @router.operation("get_delivery", "GET /deliveries/{id}", service.get_delivery.permission, ErrorCode.NOT_FOUND)

@@ -21,6 +21,7 @@ from relay.services.context import Client
 from relay.services.endpoints.models import EndpointShown
 from relay.services.endpoints.service import get_endpoints
 from relay.services.receipts.diagnosis import Explanation
+from relay.services.receipts.excluded import ExcludedEndpointList, ExcludedEndpointShown, list_excluded_endpoints
 from relay.services.receipts.models import AttemptShown, DeliveryShown, ReceiptDetail, ReceiptShown
 from relay.services.receipts.service import ExplainedReceipt, explain_receipt, get_delivery, get_payload_starts
 from relay.web.problems import ErrorCode, ProblemError, reject
@@ -119,6 +120,11 @@ class ReceiptSnapshot:
     body: bytes | None
     withheld_headers: Mapping[str, list[str]]
     """The names of the vendor's headers that a handler does not get, by delivery id."""
+    excluded: ExcludedEndpointList
+
+    def excluded_label(self, excluded: ExcludedEndpointShown) -> str:
+        endpoint = self.endpoints.get(excluded.endpoint_id)
+        return excluded.name if endpoint is None else wording.endpoint_label(endpoint)
 
     def label(self, delivery: DeliveryShown) -> str:
         return endpoint_label(delivery, self.endpoints)
@@ -163,15 +169,16 @@ async def _load_details(
     selected = [listing.selected] if listing.selected else []
     drawn = {each.id for each in (*selected, *listing.rows[: MAX_TIMELINES if selection.has_swimlanes else 0])}
     urgent = [each for each in receipt.deliveries if each.id == next(iter(explained.explanations), None)]
+    excluded = await list_excluded_endpoints(client, ids.parse(ids.RECEIPT, receipt.receipt_id))
     endpoints, body, details = await asyncio.gather(
-        load_endpoints(client, (*selected, *urgent, *listing.rows)),
+        load_endpoints(client, (*selected, *urgent, *listing.rows, *excluded.data)),
         _load_body(client, receipt, is_wanted=with_body or receipt.payload_bytes <= MAX_INLINE_BYTES),
         # A delivery may have been pruned since the receipt was read.
         asyncio.gather(*(if_found(get_delivery(client, UUID(each))) for each in drawn)),
     )
     attempts = {each.id: each.attempts for each in details if each is not None}
     withheld = {each.id: each.withheld_headers for each in details if each is not None}
-    return ReceiptSnapshot(receipt, explained.explanations, listing, attempts, endpoints, body, withheld)
+    return ReceiptSnapshot(receipt, explained.explanations, listing, attempts, endpoints, body, withheld, excluded)
 
 
 async def _load_body(client: Client, receipt: ReceiptShown, *, is_wanted: bool) -> bytes | None:
@@ -181,9 +188,11 @@ async def _load_body(client: Client, receipt: ReceiptShown, *, is_wanted: bool) 
     return (await get_payload_starts(client, [receipt_id], MAX_TEXT_BYTES)).get(receipt_id)
 
 
-async def load_endpoints(client: Client, deliveries: Iterable[DeliveryShown]) -> dict[str, EndpointShown]:
-    """Load the deliveries' endpoints by id, skipping removed ones."""
-    wanted = list({ids.parse(ids.ENDPOINT, each.endpoint_id) for each in deliveries})
+async def load_endpoints(
+    client: Client, rows: Iterable[DeliveryShown | ExcludedEndpointShown]
+) -> dict[str, EndpointShown]:
+    """Load the rows' endpoints by id, skipping removed ones."""
+    wanted = list({ids.parse(ids.ENDPOINT, row.endpoint_id) for row in rows})
     return {each.id: each for each in await get_endpoints(client, wanted)} if wanted else {}
 
 

@@ -29,8 +29,10 @@ from relay.extras.ui.rendering import as_json
 from relay.extras.ui.timeline.diagram import Station, Swimlane, scale_for, stations, swimlane
 from relay.extras.ui.timeline.time_scale import TimeScale
 from relay.extras.ui.wording import Status
+from relay.services.receipts.excluded import ExcludedEndpointShown
 from relay.services.receipts.models import DeliveryShown, ReceiptDetail, ReceiptShown
 from relay.web import timestamps
+from relay.wording import exclusions
 from relay.wording.durations import format_duration, milliseconds_between, parse_timestamp
 from relay.wording.stages import entry_labels
 from relay.wording.timeline import steps
@@ -50,6 +52,22 @@ class DeliveryRow(NamedTuple):
     status: Status
     error: str | None
     swimlane: Swimlane
+
+
+class ExcludedRow(NamedTuple):
+    """An endpoint that did not get the event."""
+
+    endpoint: ExcludedEndpointShown
+    label: str
+    text: str
+
+
+class ExcludedSection(NamedTuple):
+    """The endpoints that did not get the event. Without `rows`, `note` says that the tenant has none."""
+
+    heading: str
+    rows: list[ExcludedRow]
+    note: str
 
 
 class StepRow(NamedTuple):
@@ -137,6 +155,14 @@ class Story:
         previous = [(max(listing.start - ROWS, 0), "Previous")] if listing.start else []
         following = [(listing.start + ROWS, "Next")] if listing.start + ROWS < listing.total else []
         return [(self.url(show=self.selection.show, start=start), name) for start, name in previous + following]
+
+    @property
+    def excluded(self) -> ExcludedSection:
+        excluded, rows = self.snapshot.excluded, []
+        for endpoint in excluded.data:
+            text = exclusions.describe_row(as_json(endpoint))
+            rows.append(ExcludedRow(endpoint, self.snapshot.excluded_label(endpoint), payloads.escape_controls(text)))
+        return ExcludedSection(exclusions.heading(excluded.total), rows, exclusions.footnote(len(rows), excluded.total))
 
     @property
     def steps(self) -> list[StepRow]:

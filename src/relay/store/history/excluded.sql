@@ -1,0 +1,15 @@
+-- The endpoints that have no delivery of an event.
+
+-- name: excluded_endpoints
+-- parameters: tenant, endpoints to omit uuid[], committed at, patterns text[], source, name, id, limit
+-- index: endpoints_page or endpoints_pkey
+-- The nearest misses come first, so that the limit cuts the endpoints that plainly do not want the event.
+-- A name or an id selects one endpoint.
+select e.id, e.name, e.event_types, e.filter::text, e.channels, e.source,
+       e.status = 'disabled' and e.when_disabled = 'skip' as is_skipping,
+       e.created_at > $3 as is_newer, e.updated_at > $3 as is_changed, count(*) over () as total
+from endpoints e
+where e.tenant = $1 and e.removed_at is null and e.id <> all ($2::uuid[])
+  and ($6::text is null or e.name = $6 or e.id = $7::uuid)
+order by not (e.event_types && $4::text[] and coalesce(e.source, $5) = $5), e.created_at > $3, e.name
+limit $8;
