@@ -229,6 +229,9 @@ RESPONSES = {
     "POST /v1/schemas/invoice.paid/v3/preview": {
         "impact": {"checked": 1, "rejected": 0, "removed": 0, "added": 0, "failed": 0, "breakdown": []}
     },
+    "POST /v1/schemas/preview": {
+        "impact": {"checked": 1, "rejected": 0, "removed": 0, "added": 0, "failed": 0, "breakdown": []}
+    },
     "DELETE /v1/schemas/invoice.paid/v3": None,
     "POST /v1/config/apply": {"tenant": "acct_default", "dry_run": False, "changes": [], "warnings": []},
     f"GET /v1/receipts/{RECEIPT_ID}": RECEIPT,
