@@ -28,6 +28,14 @@ RESERVED = frozenset({
 
 RESERVED_PREFIXES = ("proxy-", "relay-")
 
+OWN_HEADERS = frozenset({
+    "relay-attempt", "relay-content-encoding", "relay-delivery-id", "relay-event-id", "relay-event-type",
+    "relay-generation", "relay-headers-omitted", "relay-hops", "relay-journal-position", "relay-ordering-key",
+    "relay-query", "relay-query-omitted", "relay-receipt-id", "relay-received-at", "relay-signature", "relay-test",
+    "relay-timestamp",
+})  # fmt: skip
+"""Every `Relay-` header that a delivery can have."""
+
 QUERY_HEADER = "relay-query"
 """The stored header that holds the query of a vendor's request. It is erased with the payload."""
 

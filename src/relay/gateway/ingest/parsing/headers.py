@@ -20,6 +20,7 @@ from relay.domain.events.ordering_key import InvalidOrderingKey, check_ordering_
 from relay.domain.events.subject import InvalidSubject, subject_digest
 from relay.domain.events.type_from import TypeFrom, TypeHeader
 from relay.domain.schemas.name import InvalidSchemaName, SchemaName, parse_schema_pin
+from relay.web import ignored_headers
 from relay.web.auth import authenticator
 from relay.web.json_bodies import MAX_CONTENT_TYPE_LENGTH, json_content_type_error
 from relay.web.problems import ErrorCode, reject
@@ -49,7 +50,13 @@ CLOUDEVENT = b"(cloudevent)"
 Its value is empty, unless a `ce-` header appears twice. In that case, the value is the name of that header.
 """
 
-_INGEST_HEADERS = frozenset(
+UNKNOWN = b"(unknown)"
+"""A pseudo-header that `read_headers` adds to its result if the request has an unknown `Relay-` header."""
+
+_SHORT_PREFIXES = frozenset({CLOUDEVENT_PREFIX, b"rel"})
+"""The first three bytes of `ce-` and `Relay-` headers. One lookup rules out both for an unrelated header."""
+
+INGEST_HEADERS = frozenset(
     {
         CHANNELS,
         CONTENT_TYPE,
@@ -108,14 +115,17 @@ def read_headers(raw: RawHeaders) -> Headers:
     """Return the ingest and CloudEvents headers, keyed by lowercase name."""
     found: dict[bytes, bytes] = {}
     for name, value in raw:
-        if name in _INGEST_HEADERS:
+        if name in INGEST_HEADERS:
             # Subjects and ordering keys may contain commas, so repeated ones are joined with an invalid character.
             found[name] = (
                 found[name] + (b"\n" if name in (SUBJECT, ORDERING_KEY) else b", ") + value if name in found else value
             )
-        elif name[:3] == CLOUDEVENT_PREFIX:
-            found[CLOUDEVENT] = name if name in found else found.get(CLOUDEVENT, b"")
-            found[name] = value
+        elif name[:3] in _SHORT_PREFIXES:
+            if name.startswith(CLOUDEVENT_PREFIX):
+                found[CLOUDEVENT] = name if name in found else found.get(CLOUDEVENT, b"")
+                found[name] = value
+            elif name.startswith(ignored_headers.PREFIXES):
+                found[UNKNOWN] = b""
     return found
 
 

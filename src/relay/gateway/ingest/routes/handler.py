@@ -17,7 +17,9 @@ from relay.domain.telemetry.events import Listener, RejectReason, RequestFailed,
 from relay.gateway.ingest.append.appender import Appender
 from relay.gateway.ingest.parsing.headers import (
     CONTENT_LENGTH,
+    INGEST_HEADERS,
     TRANSFER_ENCODING,
+    UNKNOWN,
     WEBHOOK_REQUEST_ORIGIN,
     Headers,
     read_headers,
@@ -27,6 +29,7 @@ from relay.gateway.ingest.routes.tracing import ENTROPY_BYTES, RequestTracer
 from relay.gateway.ingest.validation import PayloadValidator
 from relay.web.anonymous import ACCOUNT
 from relay.web.bodies import ARRIVED_BODY, BodyReader, Disconnected, RequestBody, send_response
+from relay.web.ignored_headers import warn_of_ignored
 from relay.web.problems import INTERNAL_ERROR, ErrorCode, Problem, ProblemError
 from relay.web.responses import HttpResponse
 from relay.web.route_hints import with_route_hint
@@ -55,6 +58,8 @@ class IngestHandler(ABC):
     accepts_any_method = False
     masked_path: str | None = None
     """The path to report in traces, if the real one holds a credential."""
+    ignores: frozenset[bytes] = frozenset()
+    """The ingest headers that have no effect on this route."""
 
     def __init__(self, deps: IngestDeps, max_body_bytes: int) -> None:
         self._appender = deps.appender
@@ -94,6 +99,9 @@ class IngestHandler(ABC):
             logger.exception("event_met_bug")
             self._count_problem(INTERNAL_ERROR)
             response = INTERNAL_ERROR.to_response()
+        if UNKNOWN in headers or (self.ignores and not self.ignores.isdisjoint(headers)):
+            names = [name for name, _ in scope["headers"]]
+            response = warn_of_ignored(response, names, INGEST_HEADERS - self.ignores)
         await send_response(response, request_body, send)
         path = self.masked_path or scope["path"]
         served = None if trace is None else trace.finish(scope["scheme"], path, response.status)

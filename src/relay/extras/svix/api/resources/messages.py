@@ -35,7 +35,9 @@ from relay.services.erasure import erase_payload
 from relay.services.parsing import not_found
 from relay.services.publisher import NewMessage, Published
 from relay.store.svix.messages import Message, MessageStore
+from relay.web.auth.authenticator import TENANT
 from relay.web.auth.caller import CUSTOMER_CHANGED
+from relay.web.ignored_headers import warn_of_ignored
 from relay.web.problems import ErrorCode, ProblemError
 from relay.web.responses import HttpResponse
 
@@ -43,6 +45,8 @@ router = Router()
 
 _USUAL_QUERIES = {b"": True, b"with_content=true": True, b"with_content=false": False}
 """The value of `with_content` for the query strings that SDKs send, which saves parsing them."""
+
+_USED_HEADERS = frozenset({b"relay-deliver-at", b"relay-hops", b"relay-ordering-key", b"relay-subject", TENANT})
 
 
 def _check_payload(raw: msgspec.Raw) -> bytes:
@@ -59,7 +63,10 @@ def _check_channels(channels: list[str]) -> list[str]:
 
 
 class _TransformationsParams(Body):
-    model_config = ConfigDict(extra="allow")
+    """Any values for the endpoints' scripts. A `rawPayload` string replaces the payload."""
+
+    # Listing `rawPayload` in the OpenAPI document would make some generated clients drop the other values.
+    model_config = ConfigDict(extra="allow", json_schema_extra=lambda schema: schema.pop("properties"))
 
     raw_payload: str | None = None
 
@@ -128,6 +135,10 @@ def _decode_message(body: bytes) -> dict[str, Any]:
 @router.operation("POST /app/{app}/msg", Scope.INGEST, ingests=True)
 @router.describe(responses.MessageOut, 202, body=MessageIn, query=ContentQuery)
 async def create_message(request: Request) -> HttpResponse:
+    return warn_of_ignored(await _create_message(request), request.headers, _USED_HEADERS)
+
+
+async def _create_message(request: Request) -> HttpResponse:
     deps = request.client.deps
     arrived = deps.runtime.monotonic()
     with_content = _USUAL_QUERIES.get(request.scope["query_string"])
