@@ -16,6 +16,7 @@ from relay import __version__
 from relay.api_client import ApiError, connect
 from relay.command_errors import CommandFailed
 from relay.domain.auth.references import ALL_TENANTS, is_reference
+from relay.extras.mcp.arguments import InvalidArgument, normalize_arguments
 from relay.extras.mcp.disclosure import DIAGNOSIS_LENGTH, Disclosure
 from relay.extras.mcp.events import explain_event, get_attempts, get_payload, search_events
 from relay.extras.mcp.overview import list_endpoints, list_problems, list_sources
@@ -45,11 +46,12 @@ class _StrictServer(MCPServer[Any]):
 
     async def call_tool(self, name: str, arguments: Json, *rest: Any, **options: Any) -> Any:  # noqa: ANN401 - the SDK's
         for tool in await self.list_tools():
-            allowed = tool.input_schema["properties"]
-            if tool.name == name and (unknown := arguments.keys() - allowed):
-                raise ToolError(f"Unknown parameter {min(unknown)!r}. Allowed: {', '.join(allowed)}.")
-        given = {key: value for key, value in arguments.items() if value is not None}
-        return await super().call_tool(name, given, *rest, **options)
+            if tool.name == name:
+                try:
+                    arguments = normalize_arguments(arguments, tool.input_schema["properties"])
+                except InvalidArgument as error:
+                    raise ToolError(str(error)) from None
+        return await super().call_tool(name, arguments, *rest, **options)
 
 
 def serve(settings: Settings, *, payloads: bool) -> None:
