@@ -111,6 +111,23 @@ async def test_filter_test_skips_events_outside_the_endpoints_channels(harness):
     assert (tested["examined"], [each["receipt_id"] for each in tested["samples"]]) == (1, [in_channel["receipt_id"]])
 
 
+async def test_quoted_number_gets_a_warning_when_the_filter_is_set_or_tried(harness):
+    quoted, other = ({"data": {"total": {"$gte": limit}}} for limit in ("100.5", "200"))
+    created = await harness.create(filter=quoted)
+    path = f"{ENDPOINTS}/{created['id']}"
+    assert created["filter"] == quoted
+    responses = [
+        await harness.send("PATCH", path, {"description": "unrelated"}),
+        await harness.send("PATCH", path, {"filter": other}),
+        await harness.send("POST", f"{path}/filter/test", {"filter": quoted}),
+    ]
+    for pattern in (other, quoted):
+        config = {"endpoints": {created["name"]: {"url": created["url"], "filter": pattern}}}
+        responses.append(await harness.send("POST", "/v1/config/apply", {"config": config, "dry_run": True}))
+    results = [created, *(response.json() for response in responses)]
+    assert ["data.total" in str(result["warnings"]) for result in results] == [True, False, True, True, False, True]
+
+
 async def test_filter_that_can_never_match_is_saved_with_a_warning(harness):
     created = await harness.create(filter={"type": "order.*"})
     path = f"{ENDPOINTS}/{created['id']}"

@@ -36,6 +36,7 @@ from relay.domain.endpoints.retry_changes import check_retries
 from relay.domain.endpoints.source_link import follows_secret
 from relay.domain.events.operational import RESERVED_PREFIX, SVIX_PREFIX
 from relay.domain.events.routing import matching_patterns
+from relay.domain.filters.quoted_numbers import quoted_number_warnings
 from relay.extras.config_files.services import handlers, links
 from relay.extras.config_files.services.models import MAX_ENTRIES, FieldDiff, Fields
 from relay.extras.config_files.services.plan import Plan, diff, differing, with_floats, without_defaults
@@ -158,6 +159,8 @@ async def plan_endpoints(
             plan.warnings += (
                 f"{name}: {each}" for each in endpoint_warnings(config) + operational_warnings(config, events)
             )
+            if name not in existing or existing[name].config.filter != config.filter:
+                plan.warnings += (f"{name}: {warning}" for warning in quoted_number_warnings(config.filter))
             _warn_of_retries(ctx, plan, tenant, existing.get(name), config, fields)
             plan.warnings += (
                 f"{name}: {each} matches no event type in the catalog. Check its spelling."

@@ -10,6 +10,7 @@ from relay.domain.auth.credentials import Scope
 from relay.domain.endpoints.flow import Subscriber, link_warnings
 from relay.domain.filters.event import MAX_STEPS
 from relay.domain.filters.pattern import check_filter
+from relay.domain.filters.quoted_numbers import quoted_number_warnings
 from relay.domain.filters.warnings import filter_warnings
 from relay.services.context import Context, query
 from relay.services.endpoints.filters.models import FilterSample, FilterTested, FilterToTest
@@ -48,7 +49,7 @@ async def try_filter(ctx: Context, endpoint_id: UUID, given: FilterToTest) -> Fi
                 )
             examined += unfiltered.accepts(event)
             work += len(event.payload) + MAX_STEPS - event.steps_left
-    warnings = filter_warnings(given.filter, config.event_types)
+    warnings = filter_warnings(given.filter, config.event_types) + quoted_number_warnings(given.filter)
     if config.source is not None:
         link = (ctx.tenant, config.source)
         sources = await ctx.deps.endpoints.flows.find_sources({link})
