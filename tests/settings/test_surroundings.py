@@ -10,7 +10,8 @@ from relay.cli.input.settings import CLIENT, DATABASE, read_settings
 from relay.cli.main import main
 from relay.command_errors import CommandFailed
 from relay.settings import SettingsError, read
-from relay.settings.loader import unknown_variable_warnings, without_unused
+from relay.settings.definitions import setting_definitions
+from relay.settings.loader import variable_warnings, without_unused
 
 LINK = {
     "SERVICE_HOST": "10.0.0.1",
@@ -30,13 +31,13 @@ LINK = {
 def test_service_links_are_ignored(service):
     environ = {f"{service}_{name}": value for name, value in LINK.items()}
     assert read(environ) == read({})
-    assert unknown_variable_warnings(environ) == []
+    assert variable_warnings(environ) == []
 
 
 @pytest.mark.parametrize("name", ["RELAY_PORTAL_URL", "RELAY_PORTS", "RELAY_PORTAL_ORIGN", "RELAY_PORTAL_ORIGIN_FILE"])
 def test_variable_that_older_releases_ignored_only_warns(name):
     assert read({name: "x"}) == read({})
-    (text,) = unknown_variable_warnings({name: "x", "RELAY_PORTAL_ORIGIN": "https://relay.test"})
+    (text,) = variable_warnings({name: "x", "RELAY_PORTAL_ORIGIN": "https://relay.test"})
     assert text.startswith(name)
 
 
@@ -70,3 +71,23 @@ def test_invalid_value_stops_only_the_commands_that_use_it(monkeypatch, name, va
     assert read_settings().tenant == "acme"
     with pytest.raises(CommandFailed, match=name):
         read_settings(DATABASE)
+
+
+@pytest.mark.parametrize("quotes", ['""', "''", "\u201c\u201d"])
+def test_every_quoted_setting_is_rejected_or_warned_of(quotes):
+    names = [row.name for row in setting_definitions()]
+    for name in (*names, "RELAY_API_KEY_FILE"):
+        environ = {name: "private".join(quotes)}
+        messages = variable_warnings(environ)
+        try:
+            read(environ)
+        except SettingsError as error:
+            messages += map(str, error.problems)
+        (message,) = [message for message in messages if "quotes" in message]
+        assert message.startswith(name)
+        assert "private" not in message
+
+
+def test_quoted_secret_keeps_its_quotes():
+    assert read({"RELAY_API_KEY": '"a"'}).api_key.expose() == '"a"'
+    assert variable_warnings({"RELAY_EMAIL_FROM": '"Acme" <ops@example.com>'}) == []

@@ -21,7 +21,7 @@ from relay.process.prefork import ForkedWorkers, forked_workers
 from relay.process.roles import Role
 from relay.process.signals import until_interrupted
 from relay.settings import LogLevel, Settings
-from relay.settings.loader import unknown_variable_warnings, without_unused
+from relay.settings.loader import variable_warnings, without_unused
 
 
 def run(
@@ -45,7 +45,7 @@ def configure_logging(settings: Settings) -> None:
     install_exception_hooks()
     if settings.log_level is not LogLevel.DEBUG:
         logging.getLogger("httpx").setLevel(logging.WARNING)
-    for warning in unknown_variable_warnings(os.environ):
+    for warning in variable_warnings(os.environ):
         log_notice(warning)
 
 

@@ -112,10 +112,10 @@ class Group(click.Group):
                 formatter.write_dl([(name.ljust(width), self._summary(name, 200)) for name in names])
 
 
-def warn_of_unknown_variables(ctx: click.Context) -> None:
+def warn_of_variables(ctx: click.Context) -> None:
     if ctx.invoked_subcommand not in _WARN_THEMSELVES:
         # Import this lazily, so that `relay --help` loads no other package.
-        ctx.obj.warn(*import_module("relay.settings.loader").unknown_variable_warnings(os.environ))
+        ctx.obj.warn(*import_module("relay.settings.loader").variable_warnings(os.environ))
 
 
 def _load(location: str) -> click.Command:

@@ -14,7 +14,7 @@ from pathlib import Path
 import click
 
 from relay import __version__
-from relay.cli.groups import ROOT, Group, warn_of_unknown_variables
+from relay.cli.groups import ROOT, Group, warn_of_variables
 from relay.cli.input.tenant import tenant_option
 from relay.cli.output.streams import Streams, open_streams
 from relay.cli.spellings import SECTIONS
@@ -32,7 +32,7 @@ from relay.command_errors import DONE, FAILED, INTERRUPTED, WRONG_USAGE, Command
 @click.pass_context
 def relay(ctx: click.Context) -> None:
     """Send and receive webhooks, with receipts. To try it, run `relay up --dev`."""
-    warn_of_unknown_variables(ctx)
+    warn_of_variables(ctx)
 
 
 def main(arguments: Sequence[str] | None = None) -> int:

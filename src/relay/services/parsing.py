@@ -115,6 +115,8 @@ def filter_error(errors: Sequence[ErrorDetails]) -> ProblemError:
 
 
 def _message(error: ErrorDetails) -> str:
+    if error["type"] == "too_short" and error["input"] == "":
+        return "The value is empty"  # Pydantic's message counts a secret's characters as items.
     return _MESSAGES.get(error["type"], error["msg"]).removeprefix("Value error, ")
 
 

@@ -46,6 +46,9 @@ _ALLOW_PRIVATE = "RELAY_ALLOW_PRIVATE_ENDPOINTS"
 _BOOLEAN_SUFFIX = re.compile(r"_(?:ENABLED?|DISABLED?|ON|OFF|ACTIVE)$")
 _MAX_SUGGESTIONS = 4
 
+_QUOTED = re.compile("[\"'\u2018\u201c].*[\"'\u2019\u201d]", re.DOTALL)
+_IN_QUOTES = "is in quotes, which count as part of its value: remove them (`docker run --env-file` keeps quotes)"
+
 _LINK_BY_NAME = re.compile(
     r"RELAY_(SERVICE_.*|PORT(_.*)?)|.+_SERVICE_(HOST|PORT(_.+)?)|.+_PORT_\d+_(TCP|UDP|SCTP)(_.+)?"
 )
@@ -273,9 +276,21 @@ def check_database(settings: Settings) -> None:
         raise SettingsError((SettingProblem("RELAY_SECRET_KEYS", detail),))
 
 
-def unknown_variable_warnings(environ: Mapping[str, str]) -> list[str]:
-    """Return a warning for each unknown variable that `read` ignores, apart from service links."""
-    return [str(_unknown(name)) for name in _unknown_names(environ) if name.startswith(_TOLERATED)]
+def variable_warnings(environ: Mapping[str, str]) -> list[str]:
+    """Return a warning for each unknown variable that `read` ignores, and each quoted value that it accepts."""
+    warnings = [str(_unknown(name)) for name in _unknown_names(environ) if name.startswith(_TOLERATED)]
+    for name, text in _non_blank(environ).items():
+        if name in _BY_NAME and _QUOTED.fullmatch(text) and _is_valid(_BY_NAME[name], text):
+            warnings.append(f"{name} {_IN_QUOTES}")
+    return warnings
+
+
+def _is_valid(row: SettingDefinition, text: str) -> bool:
+    try:
+        row.kind.parse(text)
+    except ValueError:
+        return False
+    return True
 
 
 def security_warnings(settings: Settings) -> tuple[str, ...]:
@@ -321,9 +336,8 @@ def _read_secret_files(
         try:
             found |= _non_blank({row.name: read_text(Path(environ[name]))})
         except OSError as error:
-            problems.append(
-                SettingProblem(name, f"names a file that cannot be read: {environ[name]}: {error.strerror}")
-            )
+            unreadable = f"names a file that cannot be read: {environ[name]}: {error.strerror}"
+            problems.append(SettingProblem(name, _IN_QUOTES if _QUOTED.fullmatch(environ[name]) else unreadable))
         except InvalidFile as error:
             problems.append(SettingProblem(name, f"names a file that is not text: {error.describe(environ[name])}"))
         else:
@@ -371,6 +385,8 @@ def _nearest(text: str, known: Mapping[str, str]) -> list[str]:
 
 
 def _malformed(row: SettingDefinition, text: str, error: ValueError) -> SettingProblem:
+    if _QUOTED.fullmatch(text):
+        return SettingProblem(row.name, _IN_QUOTES)
     if isinstance(error, InvalidConninfo):
         return SettingProblem(row.name, str(error))
     if row.kind.secret or not row.kind.quotable or "@" in text:

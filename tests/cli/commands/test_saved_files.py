@@ -102,8 +102,9 @@ def test_draft_07_schema_is_enforced(shell, save):
     assert "schema_violation" in only_line(shell.run("send", "saved.draft", stdin=b"[{}]").stderr)
 
 
-def test_empty_secret_file_is_reported(offline, save):
-    done = offline.run("endpoints", "add", "https://example.com", "--secret-file", save(b"\r\n", "secret.txt"))
+@pytest.mark.parametrize("flag", ["--secret-file", "--gcp-service-account-key-file"])
+def test_empty_secret_file_is_reported(offline, save, flag):
+    done = offline.run("endpoints", "add", "https://example.com", flag, save(b"\r\n", "secret.txt"))
     assert b"secret.txt" in done.stderr
 
 

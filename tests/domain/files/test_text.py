@@ -91,3 +91,8 @@ def test_broken_pem_is_located(data, line):
 
 def test_script_has_the_same_text_with_any_line_ending():
     assert decode_script(b"a\r\nb\rc\n") == "a\nb\nc\n"
+
+
+@pytest.mark.parametrize("data", [b"", b" \r\n", "".encode("utf-16")])
+def test_empty_pem_file_is_called_empty(data):
+    assert "empty" in rejection(decode_pem, data).detail

@@ -46,6 +46,13 @@ async def test_invalid_credentials_are_rejected(harness):
         assert rejected(await harness.send("POST", ENDPOINTS, {"url": URL, "gcp": gcp})) == "/gcp"
 
 
+@pytest.mark.parametrize("key", ["", "\r\n", "\ufeff"])
+async def test_empty_key_is_called_empty(harness, key):
+    response = await harness.send("POST", ENDPOINTS, {"url": URL, "gcp": {"service_account_key": key}})
+    assert rejected(response) == "/gcp/service_account_key"
+    assert "empty" in response.json()["detail"]
+
+
 async def test_order_needs_a_region(harness):
     created = await harness.create(**topic(), ordering="key")
     assert len(created["warnings"]) == 1

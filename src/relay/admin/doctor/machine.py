@@ -21,7 +21,7 @@ from relay.net.ca_bundle import find
 from relay.process.errors import CannotRun
 from relay.process.sockets import listen, local_url
 from relay.settings import BindAddress, Settings, SettingsError, memory_warnings, security_warnings
-from relay.settings.loader import unknown_variable_warnings
+from relay.settings.loader import variable_warnings
 from relay.store.disk.volume import Volume
 from relay.web.server.tls import tls_from_settings
 from relay.wording.disk import REMEDY, TITLES, format_space
@@ -45,7 +45,7 @@ def diagnose_settings(settings: Settings) -> Findings:
         return tuple(failure("settings", line) for line in str(error).splitlines())
     warnings = [
         warning("settings", each)
-        for each in (*security_warnings(settings), *memory_warnings(settings), *unknown_variable_warnings(os.environ))
+        for each in (*security_warnings(settings), *memory_warnings(settings), *variable_warnings(os.environ))
     ]
     return tuple(warnings) or (ok("settings", "All valid. See `relay admin config`."),)
 

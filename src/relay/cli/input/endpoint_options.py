@@ -13,7 +13,7 @@ from typing import Any, TypeVar
 import click
 
 from relay.cli.input.durations import SECONDS, WholeSeconds
-from relay.cli.input.files import read_file, read_pem, read_secret
+from relay.cli.input.files import read_key_file, read_pem, read_secret
 from relay.cli.input.filters import filter_options, read_filter
 from relay.cli.input.options import options, parse_pairs
 from relay.cli.input.transformations import read_transformation, transformation_options
@@ -22,7 +22,6 @@ from relay.cli.output.streams import Streams
 from relay.domain.delivery.backoff import PRESETS
 from relay.domain.endpoints.config import OPTIONS
 from relay.domain.endpoints.options import Option
-from relay.domain.files.text import decode_text
 from relay.transports.credentials import CredentialField
 from relay.transports.registry import CREDENTIALS, describe_default
 
@@ -288,7 +287,7 @@ def _declared_credentials(given: Mapping[str, Any], streams: Streams) -> dict[st
     for flag, (name, field) in _DECLARED.items():
         if value := given[flag.removeprefix("--").replace("-", "_")]:
             if field.is_secret:
-                value = read_file(value, decode_text, streams) if field.normalize_file else read_secret(value, streams)
+                value = read_key_file(value, streams) if field.normalize_file else read_secret(value, streams)
             found.setdefault(name, {})[field.name] = value
     return found
 

@@ -10,7 +10,7 @@ import click
 
 from relay.cli.input.stdin import read_stdin
 from relay.cli.output.streams import Streams
-from relay.domain.files.text import InvalidFile, decode_pem, decode_secret
+from relay.domain.files.text import InvalidFile, decode_pem, decode_secret, decode_text
 
 T = TypeVar("T")
 
@@ -47,3 +47,11 @@ def read_secret(file: str, streams: Streams) -> str:
 
 def read_pem(file: str, streams: Streams) -> str:
     return read_file(file, decode_pem, streams)
+
+
+def read_key_file(file: str, streams: Streams) -> str:
+    """Read a secret that is a whole file."""
+    text = read_file(file, decode_text, streams)
+    if not text.strip():
+        streams.warn(f"{display_name(file)} is empty.")
+    return text

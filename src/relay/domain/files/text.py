@@ -104,7 +104,7 @@ def decode_pem(data: bytes) -> str:
     """Return the file's PEM blocks in ASCII with line feeds. Text outside the blocks is ignored (RFC 7468)."""
     kept: list[str] = []
     end_line, started_at = None, 0
-    for number, line in _non_blank_lines(decode_lossy(data)):
+    for number, line in _pem_lines(data):
         if end_line is None:
             if begin := _PEM_BEGIN.fullmatch(line):
                 end_line, started_at = f"-----END {begin[1]}-----", number
@@ -127,6 +127,13 @@ def decode_pem(data: bytes) -> str:
             "the file is not in PEM format: it has no -----BEGIN line. Convert a DER or PKCS #12 file with openssl."
         )
     return "\n".join(kept) + "\n"
+
+
+def _pem_lines(data: bytes) -> list[tuple[int, str]]:
+    lines = _non_blank_lines(decode_lossy(data))
+    if not lines:
+        raise InvalidFile("the file is empty. Save the PEM key or certificate in it.")
+    return lines
 
 
 def _without_marks(text: str) -> str:

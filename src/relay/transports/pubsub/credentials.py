@@ -22,6 +22,8 @@ class ServiceAccountKey(NamedTuple):
 
 def parse_key_file(text: str) -> ServiceAccountKey:
     """Read a key file without checking its private key. Raise `ValueError` with a message that quotes no value."""
+    if not text.removeprefix("\ufeff").strip():
+        raise ValueError("The key file is empty. Download the service account's key again")
     try:
         # Terraform and Google's API return the file in Base64. A shell's `echo` can expand the key's line breaks.
         document = json.loads(text.removeprefix("\ufeff") if "{" in text else b64decode(text), strict=False)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import click
 from click.shell_completion import BashComplete, FishComplete, ShellComplete, ZshComplete
 
-from relay.cli.groups import ROOT, Group, warn_of_unknown_variables
+from relay.cli.groups import ROOT, Group, warn_of_variables
 from relay.cli.input.options import example
 from relay.cli.spellings import ADMIN_SECTIONS
 
@@ -16,7 +16,7 @@ _SHELLS: dict[str, type[ShellComplete]] = {"bash": BashComplete, "zsh": ZshCompl
 @click.pass_context
 def command(ctx: click.Context) -> None:
     """Operate a Relay installation."""
-    warn_of_unknown_variables(ctx)
+    warn_of_variables(ctx)
 
 
 @click.command("completion", epilog=example("relay admin completion bash > relay-completion.bash"))
