@@ -121,6 +121,19 @@ _REQUEST_DEFAULTS = (
     *(f"/v1/config GET response 200 application/json $.{each}" for each in _CONFIG_SECTIONS),
 )
 
+# Generated clients dropped the fields that these schemas did not list.
+_MAP = {"type": "object", "additionalProperties": True}
+_EVENT = "/v1/events POST request application/json $"
+_CLOUDEVENTS = (
+    "/v1/events POST request application/cloudevents+json $",
+    "/v1/events/batch POST request application/cloudevents-batch+json $[]",
+)
+_FREE_FORM_EVENTS = {
+    **dict.fromkeys((_EVENT, *_CLOUDEVENTS), _MAP),
+    f"{_EVENT}.type": REMOVED,
+    **{f"{body}.{name}": REMOVED for body in _CLOUDEVENTS for name in ("id", "source", "specversion", "type")},
+}
+
 CORRECTIONS = {
     "0.2.0": Corrections(
         facts={
@@ -196,6 +209,7 @@ CORRECTIONS = {
         },
         unpublished_defaults=_REQUEST_DEFAULTS,
     ),
+    "0.7.0": Corrections(facts={"openapi": _FREE_FORM_EVENTS}),
 }
 
 

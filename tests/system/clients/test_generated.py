@@ -18,9 +18,10 @@ from tests.system.conftest import SHARED_SETTINGS, shared_installation
 pytestmark = [pytest.mark.slow, pytest.mark.requires_tool("curl", "go", "java", "javac")]
 
 GUIDE = "docs/guides/any-language.md"
-GENERATED = ("oapi_codegen", "openapi_generator_go", "openapi_generator_java")
+GENERATED = ("oapi_codegen", "openapi_generator_go", "openapi_generator_java", "openapi_generator_python")
 URL = "http://127.0.0.1:1/hooks"
 METADATA = {"plan": "pro"}
+DATA = {"id": 2**53 + 1, "price": 0.1, "note": None, "text": 'é😀<"', "lines": [{}, [], None, False, ""]}
 DEFAULTS = {"rate_per_second": 50, "burst": 70, "timeout_seconds": 20, "retry": {"max_attempts": 4}}
 ENDPOINT = {
     **DEFAULTS,
@@ -211,10 +212,17 @@ def test_edit_an_event_type(relay, assert_changes):
 
 
 def test_payload_arrives_intact(relay, call, receiver):
-    data = {"id": 2**53 + 1, "price": 0.1, "note": None, "text": 'é😀<"', "lines": [{}, [], None, False, ""]}
     ok(relay.post("/v1/endpoints", json={"url": receiver.url(), "event_types": ["invoice.paid"]}))
-    call("publish", json.dumps(data))
-    assert json.loads(receiver.wait_for(1, 60)[0].body) == {"type": "invoice.paid", "note": None, "data": data}
+    call("publish", json.dumps(DATA))
+    assert json.loads(receiver.wait_for(1, 60)[0].body) == {"type": "invoice.paid", "note": None, "data": DATA}
+    call("publish-batch", json.dumps(DATA))
+    assert json.loads(receiver.wait_for(2, 60)[1].body) == DATA
+
+
+def test_example_is_stored_intact(relay, call):
+    ok(relay.put("/v1/event-types/invoice.paid", json={}))
+    call("example", json.dumps(DATA))
+    assert ok(relay.get("/v1/event-types/invoice.paid"))["example"] == {"note": None, "data": DATA}
 
 
 def test_batch_reports_the_event_that_violates_a_schema(call):

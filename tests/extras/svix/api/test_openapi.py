@@ -23,6 +23,13 @@ def test_only_the_importers_operations_are_left_out(document):
     assert len(operations) == len(DESCRIBED)
 
 
+def test_free_form_objects_list_no_fields(document):
+    schemas = document["components"]["schemas"]
+    assert schemas["MessageIn"]["properties"]["payload"]["additionalProperties"] is True
+    for name, schema in schemas.items():
+        assert not (schema.get("additionalProperties") and "properties" in schema), name
+
+
 def test_requests_and_responses_match_their_schemas(document, owner):
     def check(part, value):
         schema = part["content"]["application/json"]["schema"]

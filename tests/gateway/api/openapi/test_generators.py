@@ -1,4 +1,4 @@
-"""The OpenAPI document lets a generated client send only what its program set.
+"""The OpenAPI document lets a generated client send exactly what its program set.
 
 tests/system/clients/test_generated.py runs the generators themselves.
 """
@@ -30,6 +30,22 @@ REQUESTS = {
     for name, operation in operations().items()
     for path, each in objects([operation.get("parameters"), operation.get("requestBody")], name)
 }
+
+
+def test_every_object_is_either_a_model_or_a_map():
+    """A generated model drops the fields that it does not list, and a map without values can become an empty model."""
+    everything = dict(objects([DOCUMENT["paths"], list(SCHEMAS.values())], ""))
+    assert SCHEMAS["TenantShown"]["properties"]["metadata"] in everything.values()
+    for path, schema in everything.items():
+        if schema.get("type") == "object" or "properties" in schema:
+            assert ("properties" in schema) != bool(schema.get("additionalProperties")), path
+
+
+def test_every_model_in_a_request_rejects_other_fields():
+    """If Relay accepts other fields, the value is free-form, and must not be described as a model."""
+    for path, schema in REQUESTS.items():
+        if "properties" in schema:
+            assert schema.get("additionalProperties") is False, path
 
 
 def test_no_body_or_parameter_has_a_default():

@@ -1,4 +1,5 @@
 import com.fasterxml.jackson.annotation.JsonInclude;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.openapitools.client.ApiClient;
@@ -35,10 +36,18 @@ public class Calls {
             case "event-type" -> schemas.changeEventType(SchemasApi.APIChangeEventTypeRequest.newBuilder()
                 .type(argument).eventTypeChange(new EventTypeChange().description("edited")).build());
             case "publish" -> {
-                var event = new PostEventRequest().type("invoice.paid").putAdditionalProperty("note", null)
-                    .putAdditionalProperty("data", client.getObjectMapper().readValue(argument, Map.class));
-                new EventsApi(client).postEvent(EventsApi.APIPostEventRequest.newBuilder().postEventRequest(event).build());
+                var event = fields(client, argument);
+                event.put("type", "invoice.paid");
+                new EventsApi(client).postEvent(EventsApi.APIPostEventRequest.newBuilder().requestBody(event).build());
             }
+            case "publish-batch" -> {
+                var event = new PostBatchRequestInner().type("invoice.paid")
+                    .payload(client.getObjectMapper().readValue(argument, Map.class));
+                new EventsApi(client).postBatch(
+                    EventsApi.APIPostBatchRequest.newBuilder().postBatchRequestInner(List.of(event)).build());
+            }
+            case "example" -> schemas.changeEventType(SchemasApi.APIChangeEventTypeRequest.newBuilder()
+                .type("invoice.paid").eventTypeChange(new EventTypeChange().example(fields(client, argument))).build());
             case "schema" -> schemas.putSchema(SchemasApi.APIPutSchemaRequest.newBuilder()
                 .type(argument).version("v1").body(Map.of("type", "string")).build());
             case "batch" -> {
@@ -52,5 +61,12 @@ public class Calls {
                 endpoints.getEndpoint(EndpointsApi.APIGetEndpointRequest.newBuilder().id(argument).build()).getId());
             default -> throw new IllegalArgumentException(args[0]);
         }
+    }
+
+    static Map<String, Object> fields(ApiClient client, String data) throws Exception {
+        var fields = new HashMap<String, Object>();
+        fields.put("note", null);
+        fields.put("data", client.getObjectMapper().readValue(data, Map.class));
+        return fields;
     }
 }

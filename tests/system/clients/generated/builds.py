@@ -3,6 +3,7 @@
 import os
 import shutil
 import subprocess
+import sys
 from pathlib import Path
 
 from tests.support.doc_blocks import block
@@ -56,6 +57,12 @@ class Build:
         self._run("javac", "-encoding", "UTF-8", "-cp", path, "-d", "classes", *sources)
         java = ["java", "-XX:TieredStopAtLevel=1", "-cp", path]
         return {"shop": [*java, "Shop"], "calls": [*java, "Calls"]}
+
+    def openapi_generator_python(self):
+        """The development lock has the client's dependencies."""
+        self._run_block(f"{self._generate} -g python")
+        program = shutil.copy(PROGRAMS / "openapi_generator.py.txt", self._directory / "relay-python/calls.py")
+        return {"calls": [sys.executable, program]}
 
     def svix_go(self):
         for name in ("go.mod", "go.sum"):

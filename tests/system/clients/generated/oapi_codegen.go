@@ -53,9 +53,14 @@ func main() {
 	case "event-type":
 		must(client.ChangeEventTypeWithResponse(ctx, argument, nil, relay.EventTypeChange{Description: new("edited")}))
 	case "publish":
-		fields := map[string]any{"note": nil, "data": json.RawMessage(argument)}
-		event := relay.PostEventJSONRequestBody{Type: "invoice.paid", AdditionalProperties: fields}
+		event := map[string]any{"type": "invoice.paid", "note": nil, "data": json.RawMessage(argument)}
 		must(client.PostEventWithResponse(ctx, nil, event))
+	case "publish-batch":
+		batch := relay.PostBatchJSONRequestBody{{Type: "invoice.paid", Payload: json.RawMessage(argument)}}
+		must(client.PostBatchWithResponse(ctx, nil, batch))
+	case "example":
+		example := map[string]any{"note": nil, "data": json.RawMessage(argument)}
+		must(client.ChangeEventTypeWithResponse(ctx, "invoice.paid", nil, relay.EventTypeChange{Example: &example}))
 	case "schema":
 		must(client.PutSchemaWithResponse(ctx, argument, "v1", nil, map[string]any{"type": "string"}))
 	case "batch":

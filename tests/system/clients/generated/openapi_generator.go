@@ -56,9 +56,15 @@ func main() {
 		change.SetDescription("edited")
 		must(client.SchemasAPI.ChangeEventType(ctx, argument).EventTypeChange(*change).Execute())
 	case "publish":
-		event := relay.NewPostEventRequest("invoice.paid")
-		event.AdditionalProperties = map[string]any{"note": nil, "data": json.RawMessage(argument)}
-		must(client.EventsAPI.PostEvent(ctx).PostEventRequest(*event).Execute())
+		event := map[string]any{"type": "invoice.paid", "note": nil, "data": json.RawMessage(argument)}
+		must(client.EventsAPI.PostEvent(ctx).RequestBody(event).Execute())
+	case "publish-batch":
+		batch := []relay.PostBatchRequestInner{{Type: "invoice.paid", Payload: json.RawMessage(argument)}}
+		must(client.EventsAPI.PostBatch(ctx).PostBatchRequestInner(batch).Execute())
+	case "example":
+		change := relay.NewEventTypeChange()
+		change.SetExample(map[string]any{"note": nil, "data": json.RawMessage(argument)})
+		must(client.SchemasAPI.ChangeEventType(ctx, "invoice.paid").EventTypeChange(*change).Execute())
 	case "schema":
 		must(client.SchemasAPI.PutSchema(ctx, argument, "v1").Body(map[string]any{"type": "string"}).Execute())
 	case "batch":

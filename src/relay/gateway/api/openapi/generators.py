@@ -5,6 +5,8 @@ keeps its value. Two rules therefore apply to every schema that a request body o
 
 - It has no `default`, because generators send it. The description states the built-in default instead.
 - Each optional field has `x-omitempty`. Without it, oapi-codegen sends null for a nullable field and resets it.
+
+A map also states its values in `additionalProperties`, because most generators do not read `patternProperties`.
 """
 
 from __future__ import annotations
@@ -18,7 +20,7 @@ _Json = dict[str, Any]
 
 
 def for_generators(document: _Json) -> _Json:
-    """Return a copy of the document that follows both rules."""
+    """Return a copy of the document that follows these rules."""
     document = deepcopy(document)
     unvisited = dict(document["components"]["schemas"])
     for operations in document["paths"].values():
@@ -30,6 +32,7 @@ def for_generators(document: _Json) -> _Json:
                 for schema in _walk(part["schema"], unvisited):
                     _move_default(schema, schema)
                     _omit_unset_fields(schema)
+                    _declare_map_values(schema)
     return document
 
 
@@ -60,3 +63,8 @@ def _omit_unset_fields(schema: _Json) -> None:
     for name, field in schema.get("properties", {}).items():
         if name not in schema.get("required", ()):
             field["x-omitempty"] = True
+
+
+def _declare_map_values(schema: _Json) -> None:
+    for values in schema.get("patternProperties", {}).values():
+        schema.setdefault("additionalProperties", values)

@@ -18,18 +18,21 @@ _REJECTED: dict[str, Any] = {
     "properties": {"error": REFERENCE},
 }
 
+_FREE_FORM = {"type": "object", "additionalProperties": True}
+"""An object with any fields. If it listed one, some generated clients would drop all the others."""
+
 _CLOUDEVENT_EXAMPLE = {"specversion": "1.0", "id": "4711", "source": "/billing", "type": "invoice.paid"}
 _CLOUDEVENT: dict[str, Any] = {
-    "type": "object",
-    "required": ["specversion", "id", "source", "type"],
-    "properties": {
-        "specversion": {"type": "string", "const": "1.0"},
-        "id": {"type": "string", "minLength": 1, "maxLength": 255},
-        "source": {"type": "string", "format": "uri-reference", "minLength": 1},
-        "type": {"type": "string", "examples": ["invoice.paid"]},
-    },
-    "additionalProperties": True,
+    **_FREE_FORM,
+    "description": "A CloudEvent. It needs `specversion` (`1.0`), `id` (up to 255 characters), `source` and `type`.",
     "examples": [_CLOUDEVENT_EXAMPLE],
+}
+
+_WARNING = {
+    "Relay-Warning": {
+        "description": "Names the request's unknown `Relay-` headers. They do not prevent Relay from storing events.",
+        "schema": {"type": "string"},
+    }
 }
 
 ACCEPTED = {"$ref": "#/components/schemas/EventAccepted"}
@@ -152,12 +155,6 @@ def _optional_text(description: str, **keywords: object) -> dict[str, Any]:
 
 
 def _ingest() -> dict[str, Any]:
-    event = {
-        "type": "object",
-        "required": ["type"],
-        "properties": {"type": {"type": "string", "examples": ["invoice.paid"]}},
-        "additionalProperties": True,
-    }
     return {
         "tags": ["events"],
         "summary": "Publish an event",
@@ -173,7 +170,7 @@ def _ingest() -> dict[str, Any]:
             "required": True,
             "content": {
                 "application/json": {
-                    "schema": event,
+                    "schema": {**_FREE_FORM, "description": "The payload. Its `type` string is the event type."},
                     "example": {"type": "invoice.paid", "invoice": "4711", "amount": "129.00"},
                 },
                 "application/cloudevents+json": {
@@ -186,7 +183,7 @@ def _ingest() -> dict[str, Any]:
         "responses": {
             "202": {
                 "description": "The event is durably stored.",
-                "headers": REPLAY,
+                "headers": REPLAY | _WARNING,
                 "content": {"application/json": {"schema": ACCEPTED}},
             },
             **{str(status): response for status, response in problems(*_ERRORS).items()},
@@ -270,6 +267,7 @@ def _ingest_batch() -> dict[str, Any]:
         "responses": {
             "202": {
                 "description": "The result for each event.",
+                "headers": _WARNING,
                 "content": {"application/json": {"schema": results}},
             },
             **{str(status): response for status, response in problems(*_ERRORS).items()},
