@@ -129,7 +129,8 @@ _CLOUDEVENTS = (
     "/v1/events/batch POST request application/cloudevents-batch+json $[]",
 )
 _FREE_FORM_EVENTS = {
-    **dict.fromkeys((_EVENT, *_CLOUDEVENTS), _MAP),
+    _EVENT: {},
+    **dict.fromkeys(_CLOUDEVENTS, _MAP),
     f"{_EVENT}.type": REMOVED,
     **{f"{body}.{name}": REMOVED for body in _CLOUDEVENTS for name in ("id", "source", "specversion", "type")},
 }

@@ -154,7 +154,7 @@ class OAuth2Given(TypedDict):
     client_id: str
     client_secret: str
     scopes: NotRequired[list[str]]
-    params: NotRequired[dict[str, Any]]
+    params: NotRequired[dict[str, str]]
 
 
 class EndpointHmac(TypedDict):

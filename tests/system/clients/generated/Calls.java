@@ -38,7 +38,7 @@ public class Calls {
             case "publish" -> {
                 var event = fields(client, argument);
                 event.put("type", "invoice.paid");
-                new EventsApi(client).postEvent(EventsApi.APIPostEventRequest.newBuilder().requestBody(event).build());
+                new EventsApi(client).postEvent(EventsApi.APIPostEventRequest.newBuilder().body(event).build());
             }
             case "publish-batch" -> {
                 var event = new PostBatchRequestInner().type("invoice.paid")

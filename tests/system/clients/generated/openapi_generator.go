@@ -57,7 +57,7 @@ func main() {
 		must(client.SchemasAPI.ChangeEventType(ctx, argument).EventTypeChange(*change).Execute())
 	case "publish":
 		event := map[string]any{"type": "invoice.paid", "note": nil, "data": json.RawMessage(argument)}
-		must(client.EventsAPI.PostEvent(ctx).RequestBody(event).Execute())
+		must(client.EventsAPI.PostEvent(ctx).Body(event).Execute())
 	case "publish-batch":
 		batch := []relay.PostBatchRequestInner{{Type: "invoice.paid", Payload: json.RawMessage(argument)}}
 		must(client.EventsAPI.PostBatch(ctx).PostBatchRequestInner(batch).Execute())

@@ -18,12 +18,11 @@ _REJECTED: dict[str, Any] = {
     "properties": {"error": REFERENCE},
 }
 
-_FREE_FORM = {"type": "object", "additionalProperties": True}
-"""An object with any fields. If it listed one, some generated clients would drop all the others."""
-
 _CLOUDEVENT_EXAMPLE = {"specversion": "1.0", "id": "4711", "source": "/billing", "type": "invoice.paid"}
 _CLOUDEVENT: dict[str, Any] = {
-    **_FREE_FORM,
+    # If this listed the attributes, some generated clients would drop `data` and all extensions.
+    "type": "object",
+    "additionalProperties": True,
     "description": "A CloudEvent. It needs `specversion` (`1.0`), `id` (up to 255 characters), `source` and `type`.",
     "examples": [_CLOUDEVENT_EXAMPLE],
 }
@@ -170,7 +169,7 @@ def _ingest() -> dict[str, Any]:
             "required": True,
             "content": {
                 "application/json": {
-                    "schema": {**_FREE_FORM, "description": "The payload. Its `type` string is the event type."},
+                    "schema": {"description": "Any JSON value. Usually an object whose `type` is the event type."},
                     "example": {"type": "invoice.paid", "invoice": "4711", "amount": "129.00"},
                 },
                 "application/cloudevents+json": {
