@@ -60,7 +60,7 @@ class Build:
 
     def openapi_generator_python(self):
         """The development lock has the client's dependencies."""
-        self._run_block(f"{self._generate} -g python")
+        self._run_block("python3 - > without-enums.json")
         program = shutil.copy(PROGRAMS / "openapi_generator.py.txt", self._directory / "relay-python/calls.py")
         return {"calls": [sys.executable, program]}
 
