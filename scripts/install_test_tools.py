@@ -112,6 +112,14 @@ JAVA_CLIENT_JARS = (
 )
 MAVEN_DEPENDENCY_PLUGIN = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1"
 KUBERNETES_VALIDATE = "kubernetes-validate==1.37.0"
+SCHEMATHESIS_PACKAGES = (
+    "graphql-core==3.3.2",
+    "harfile==0.6.0",
+    "hypothesis-graphql==0.13.5",
+    "jsonschema-rs==0.60.3",
+    "pyrate-limiter==4.5.1",
+    "schemathesis==4.32.5",
+)
 SQLALCHEMY_2_0 = "sqlalchemy==2.0.59"
 SVIX_SDK_1 = "svix==1.99.1"
 OLDEST_SVIX_SDK = "svix==1.40.0"
@@ -220,6 +228,11 @@ def install_kubernetes(target: Path) -> None:
     run(sys.executable, "-m", "pip", "install", "--no-compile", "--target", target / "python", KUBERNETES_VALIDATE)
 
 
+def install_schemathesis(target: Path) -> None:
+    """Install schemathesis, which needs an older jsonschema-rs than Relay. The development lock has the rest."""
+    run(sys.executable, "-m", "pip", "install", "--no-deps", "--no-compile", "--target", target, *SCHEMATHESIS_PACKAGES)
+
+
 def install_sqlalchemy(target: Path) -> None:
     """Install SQLAlchemy 2.0, which flushes sessions at other times than the development lock's 2.1."""
     run(sys.executable, "-m", "pip", "install", "--no-deps", "--no-compile", "--target", target, SQLALCHEMY_2_0)
@@ -294,6 +307,7 @@ INSTALLERS: dict[str, Callable[[Path], None]] = {
     "npm": install_npm,
     "postgresql": partial(install_conda, ["postgresql=18"]),
     "rabbitmq": partial(install_conda, ["rabbitmq-server=4.2.5"]),
+    "schemathesis": install_schemathesis,
     "sqlalchemy": install_sqlalchemy,
     "ssh": install_ssh,
     "svix": install_svix,

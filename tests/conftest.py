@@ -71,7 +71,7 @@ def pytest_collection():
 
 @pytest.hookimpl(wrapper=True, tryfirst=True)
 def pytest_pycollect_makeitem(collector, obj):
-    """Do not generate the cases of a slow test that will be deselected. For the API fuzzer, that takes seconds."""
+    """Do not generate the cases of a slow test that will be deselected."""
     collected = yield
     is_slow = inspect.isfunction(obj) and any(mark.name == "slow" for mark in getattr(obj, "pytestmark", ()))
     return None if is_slow and collector.config.getoption("markexpr") == "not slow" else collected

@@ -3,25 +3,18 @@
 from __future__ import annotations
 
 import asyncio
+import json
+import os
+import subprocess
+import sys
 import threading
-import zlib
 from collections.abc import Iterator, Sequence
 from concurrent.futures import Future
-from dataclasses import dataclass, field
+from dataclasses import asdict, dataclass, field
+from pathlib import Path
 from typing import Any
 
 import pytest
-import schemathesis
-from hypothesis import HealthCheck, settings
-from schemathesis import Case
-from schemathesis.checks import not_a_server_error
-from schemathesis.specs.openapi.checks import (
-    content_type_conformance,
-    response_headers_conformance,
-    response_schema_conformance,
-    status_code_conformance,
-    unsupported_method,
-)
 
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
@@ -32,26 +25,11 @@ from tests.gateway.api.harness import DEADLINE, ENDPOINTS, Harness, new_id
 from tests.gateway.api.openapi_document import DOCUMENT
 from tests.support.asgi import served
 from tests.support.credentials import bearer
+from tests.support.tools import downloaded
 
-CHECKS = [
-    not_a_server_error,
-    status_code_conformance,
-    content_type_conformance,
-    response_headers_conformance,
-    response_schema_conformance,
-    unsupported_method,
-]
-"""The checks applied to each response."""
-
-READINESS_CHECKS = [check for check in CHECKS if check is not not_a_server_error]
-"""No dispatcher runs here, so after a minute the queue is late and `/readyz` correctly returns 503."""
-
-schema = schemathesis.openapi.from_dict(DOCUMENT)
-
-# The coverage phase sends every boundary value of every field, whatever `max_examples` is.
-schema_without_coverage = schemathesis.openapi.from_dict(
-    DOCUMENT, config=schemathesis.Config.from_dict({"phases": {"coverage": {"enabled": False}}})
-)
+FUZZER = Path(__file__).with_name("fuzzer.py")
+PATHS = list(DOCUMENT["paths"])
+SLOW_PARTS = 8
 
 
 @dataclass
@@ -65,7 +43,7 @@ class Target:
 
 @pytest.fixture(scope="module")
 def target(shared_dsn: str) -> Iterator[Target]:
-    """Serve the API on a real socket in its own thread, because schemathesis makes blocking calls."""
+    """Serve the API on a real socket in its own thread, because the test blocks while the fuzzer runs."""
     target: Future[Target] = Future()
     stop: Future[None] = Future()
     thread = threading.Thread(target=lambda: asyncio.run(_serve(shared_dsn, target, stop)))
@@ -133,54 +111,28 @@ async def _post_and_attempt(
     return accepted
 
 
-@schema_without_coverage.parametrize()
-@settings(max_examples=2, derandomize=True, suppress_health_check=list(HealthCheck))
-def test_random_requests_get_documented_responses(case: Case[Any], target: Target) -> None:
-    _check(case, target)
+def test_random_requests_get_documented_responses(target: Target, tmp_path: Path) -> None:
+    _fuzz(target, tmp_path, paths=PATHS, examples=2, boundary_values=False)
 
 
 @pytest.mark.slow
-@schema.parametrize()
-@settings(max_examples=20, derandomize=True, suppress_health_check=list(HealthCheck))
-def test_boundary_values_and_many_random_requests_get_documented_responses(case: Case[Any], target: Target) -> None:
-    _check(case, target)
+@pytest.mark.parametrize("part", range(SLOW_PARTS))
+def test_boundary_values_and_many_random_requests_get_documented_responses(
+    target: Target, tmp_path: Path, part: int
+) -> None:
+    _fuzz(target, tmp_path, paths=PATHS[part::SLOW_PARTS], examples=20, boundary_values=True)
 
 
-def _check(case: Case[Any], target: Target) -> None:
-    _use_real_id(case, target)
-    _shorten_wait(case)
-    checks = CHECKS if case.path != "/readyz" else READINESS_CHECKS
-    case.call_and_validate(base_url=target.base_url, checks=checks, headers=_credential(case, target), timeout=DEADLINE)
-
-
-def _credential(case: Case[Any], target: Target) -> dict[str, str]:
-    """Return a valid credential for about nine requests in ten."""
-    checksum = zlib.crc32(repr((case.query, case.body, case.path_parameters)).encode())
-    return target.headers if checksum % 10 else {"Authorization": "Bearer unknown-token"}
-
-
-_TO_REMOVE = 5
-
-
-def _use_real_id(case: Case[Any], target: Target) -> None:
-    """Replace two in three generated IDs with real ones. Otherwise every request would return 404."""
-    existing = next((ids for prefix, ids in target.ids.items() if case.path.startswith(prefix)), None)
-    if existing and case.path_parameters:
-        # Reserve the last IDs for DELETE, so that other requests keep finding their resources.
-        existing = existing[-_TO_REMOVE:] if case.method == "DELETE" else existing[:-_TO_REMOVE] or existing
-        checksum = zlib.crc32(repr(case.path_parameters).encode())
-        if checksum % 3:
-            case.path_parameters["id"] = existing[checksum % len(existing)]
-
-
-def _shorten_wait(case: Case[Any]) -> None:
-    """Shorten a valid wait timeout, and leave an invalid one unchanged."""
-    if not case.path.endswith("/wait"):
-        return
-    query = dict(case.query or {})
-    try:
-        seconds = float(query.get("timeout", MAX_WAIT_SECONDS))
-    except (TypeError, ValueError):
-        return
-    if 0 <= seconds <= MAX_WAIT_SECONDS:
-        case.query = {**query, "timeout": seconds / 10_000}
+def _fuzz(target: Target, directory: Path, **options: object) -> None:
+    """Run the fuzzer with its own packages. pytest also fails if the fuzzer finds no operation."""
+    job = directory / "job.json"
+    limits = {"timeout": DEADLINE, "max_wait_seconds": MAX_WAIT_SECONDS}
+    job.write_text(json.dumps({"document": DOCUMENT, **asdict(target), **limits, **options}))
+    command = [
+        *(sys.executable, "-m", "pytest", "-q", "--tb=short", "-W", "error", "--import-mode=importlib"),
+        *("--config-file", os.devnull, "--rootdir", FUZZER.parent, "--noconftest", "--disable-plugin-autoload"),
+        *("-p", "no:cacheprovider", "-p", "hypothesispytest", "-p", "schemathesis.pytest.plugin", FUZZER),
+    ]
+    environment = os.environ | {"PYTHONPATH": str(downloaded("schemathesis")), "FUZZER_JOB": str(job)}
+    result = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
+    assert result.returncode == 0, result.stdout + result.stderr
