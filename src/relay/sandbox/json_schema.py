@@ -6,23 +6,29 @@ exactly. A parsed payload is discarded after validation and never serialized aga
 
 Patterns normally run in linear time. A complex pattern has a lookaround or a backreference, or exceeds
 `MAX_PATTERN_BYTES`. Only the sandbox process may run one, because its CPU limit is the only bound.
+
+Patterns follow ECMA-262. Version 0.6.0 also stored patterns that work only in the native syntax of the Rust engines.
+A schema with such a pattern is compiled in that syntax.
 """
 
 from __future__ import annotations
 
+import copy
 import json
 import sys
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
+from contextlib import suppress
 from decimal import Decimal, InvalidOperation
 from itertools import islice
-from typing import TYPE_CHECKING, NoReturn, Protocol
+from typing import TYPE_CHECKING, Literal, NoReturn, Protocol
 
 import msgspec
 
 from relay.domain.events.unicode import allow_lone_surrogates, replace_lone_surrogates
 from relay.domain.schemas.dialects import DEFAULT_DIALECT, Dialect, dialect_of
-from relay.domain.schemas.limits import walk_schema
-from relay.domain.schemas.patterns import with_ascii_classes
+from relay.domain.schemas.limits import own_patterns, walk_schema
+from relay.domain.schemas.pattern_errors import explain_refusal, is_too_large
+from relay.domain.schemas.patterns import backtracks, for_backtracking_engine, for_native_syntax, needs_native_syntax
 from relay.portability.imports import LazyModule
 from relay.web.json_bodies import check_utf8
 from relay.web.problems import MAX_FIELD_ERRORS, FieldError, ProblemError, pointer
@@ -47,7 +53,7 @@ _MAX_INTEGER_DIGITS = 1_000
 
 MAX_EXPLAINED_SCHEMA_BYTES = 16 * 1024
 
-_UNSUPPORTED_PATTERN = "must be a valid regular expression that is not too large; use maxLength for long limits"
+_Syntax = Literal["ecma262", "engine"]
 
 
 class InvalidJson(ValueError):
@@ -60,6 +66,14 @@ class SchemaCompileError(Exception):
     def __init__(self, error: FieldError) -> None:
         super().__init__(f"{error.pointer}: {error.detail}")
         self.error = error
+
+
+class _PatternRefused(SchemaCompileError):
+    """The compiler refused a pattern. It never says why."""
+
+    def __init__(self, location: str, pattern: str) -> None:
+        super().__init__(FieldError(location, "the pattern cannot be compiled"))
+        self.pattern = pattern
 
 
 class CompiledSchema(Protocol):
@@ -90,20 +104,97 @@ def compile_schema(schema: object) -> CompiledSchema:
 
     Outside the sandbox process, the schema must already have passed the limit checks in `relay.domain`.
     """
-    return _compile(schema, jsonschema_rs.RegexOptions(size_limit=MAX_PATTERN_BYTES, dfa_size_limit=MAX_PATTERN_BYTES))
+    if _needs_native_syntax(schema):
+        return _compile(_rewritten(schema, for_native_syntax), _linear("engine"))
+    return _compile(schema, _linear("ecma262"))
 
 
 def compile_with_complex_patterns(schema: object) -> CompiledSchema:
-    """Compile a schema in the sandbox process, rewriting its patterns in place. Raises `SchemaCompileError`."""
-    for _, each in walk_schema("", schema) if isinstance(schema, dict) else ():
-        if isinstance(pattern := each.get("pattern"), str):
-            each["pattern"] = with_ascii_classes(pattern)
-        if isinstance(properties := each.get("patternProperties"), dict):
-            each["patternProperties"] = {with_ascii_classes(name): value for name, value in properties.items()}
-    options = jsonschema_rs.FancyRegexOptions(
-        backtrack_limit=sys.maxsize, size_limit=MAX_COMPLEX_PATTERN_BYTES, dfa_size_limit=MAX_PATTERN_BYTES
+    """Compile a schema in the sandbox process. Raises `SchemaCompileError`."""
+    try:
+        return _compile_in_either_syntax(schema)
+    except _PatternRefused as refused:
+        # Version 0.6.0 stored schemas with a broken pattern in such an `if`, because its compiler skipped them.
+        if (reduced := _without_unused_conditions(schema)) != schema:
+            with suppress(SchemaCompileError):
+                return _compile_in_either_syntax(reduced)
+        originals = {for_backtracking_engine(pattern): pattern for pattern in _patterns(schema)}
+        reason = explain_refusal(originals.get(refused.pattern, refused.pattern), _compiles)
+        raise SchemaCompileError(FieldError(refused.error.pointer, _truncate(reason))) from None
+
+
+def _compile_in_either_syntax(schema: object) -> CompiledSchema:
+    """Compile with the backtracking engine. If both syntaxes fail, raise the error for ECMA-262."""
+    is_native = _needs_native_syntax(schema)
+    if is_native:
+        with suppress(SchemaCompileError):
+            return _compile_natively(schema)
+    try:
+        return _compile(_rewritten(schema, for_backtracking_engine), _backtracking("ecma262"))
+    except _PatternRefused as refused:
+        # Version 0.6.0 gave backtracking patterns straight to the engine, and its compiled `.` was smaller.
+        if not is_native and (backtracks(refused.pattern) or is_too_large(refused.pattern, _compiles)):
+            with suppress(SchemaCompileError):
+                return _compile_natively(schema)
+        raise
+
+
+def _compile_natively(schema: object) -> CompiledSchema:
+    return _compile(_rewritten(schema, for_native_syntax), _backtracking("engine"))
+
+
+def _compiles(pattern: str) -> bool:
+    try:
+        _validator({"pattern": pattern}, _backtracking("ecma262"), mask=None)
+    except jsonschema_rs.ValidationError:
+        return False
+    return True
+
+
+def _linear(syntax: _Syntax) -> _PatternOptions:
+    return jsonschema_rs.RegexOptions(size_limit=MAX_PATTERN_BYTES, dfa_size_limit=MAX_PATTERN_BYTES, syntax=syntax)
+
+
+def _backtracking(syntax: _Syntax) -> _PatternOptions:
+    return jsonschema_rs.FancyRegexOptions(
+        backtrack_limit=sys.maxsize,
+        size_limit=MAX_COMPLEX_PATTERN_BYTES,
+        dfa_size_limit=MAX_PATTERN_BYTES,
+        syntax=syntax,
     )
-    return _compile(schema, options)
+
+
+def _subschemas(schema: object) -> list[dict[str, object]]:
+    return [subschema for _, subschema in walk_schema("", schema)] if isinstance(schema, dict) else []
+
+
+def _patterns(schema: object) -> Iterable[str]:
+    for subschema in _subschemas(schema):
+        yield from own_patterns(subschema)
+
+
+def _needs_native_syntax(schema: object) -> bool:
+    return any(map(needs_native_syntax, _patterns(schema)))
+
+
+def _rewritten(schema: object, rewrite: Callable[[str], str]) -> object:
+    """Return a copy of the schema with every pattern rewritten."""
+    schema = copy.deepcopy(schema)
+    for subschema in _subschemas(schema):
+        if isinstance(pattern := subschema.get("pattern"), str):
+            subschema["pattern"] = rewrite(pattern)
+        if isinstance(properties := subschema.get("patternProperties"), dict):
+            subschema["patternProperties"] = {rewrite(name): value for name, value in properties.items()}
+    return schema
+
+
+def _without_unused_conditions(schema: object) -> object:
+    """Return a copy of the schema without any `if` that has neither `then` nor `else`."""
+    schema = copy.deepcopy(schema)
+    for subschema in _subschemas(schema):
+        if "then" not in subschema and "else" not in subschema:
+            subschema.pop("if", None)
+    return schema
 
 
 def _compile(schema: object, patterns: _PatternOptions) -> CompiledSchema:
@@ -112,13 +203,18 @@ def _compile(schema: object, patterns: _PatternOptions) -> CompiledSchema:
     except jsonschema_rs.ValidationError as error:
         # A second try at a large pattern could use up the CPU limit, whose error has no location.
         if isinstance(error.kind, jsonschema_rs.ValidationErrorKind.Format) and error.kind.format == "regex":
-            raise SchemaCompileError(FieldError(pointer(*error.instance_path), _UNSUPPORTED_PATTERN)) from error
+            raise _PatternRefused(pointer(*error.instance_path), _refused_pattern(error)) from error
     try:
         # Compile again with values shown in the error message. Quoting a schema is safe, unlike quoting a payload.
         return _validator(schema, patterns, mask=None)
     except jsonschema_rs.ValidationError as error:
         location = pointer(*error.instance_path)
         raise SchemaCompileError(FieldError(location, _truncate(error.message))) from None
+
+
+def _refused_pattern(error: jsonschema_rs.ValidationError) -> str:
+    """For `patternProperties`, the error's instance can be the subschema, whose name is the pattern."""
+    return error.instance if isinstance(error.instance, str) else str(error.instance_path[-1])
 
 
 def check_draft_7(schema: dict[str, object]) -> None:

@@ -266,7 +266,7 @@ class _Analysis:
         self._open.add(id(schema))
         pointer = self._pointers[id(schema)]
         size, own_depth, is_bounded = _own_size(schema), 0, _UNEVALUATED.isdisjoint(schema)
-        weight = size + sum(map(pattern_weight, _patterns(schema)))
+        weight = size + sum(map(pattern_weight, own_patterns(schema)))
         for child in self._applied(pointer, schema):
             cost = self._weigh(child.pointer, child.schema, depth + 1)
             size += cost.size
@@ -371,7 +371,8 @@ def _own_size(schema: dict[str, object]) -> int:
     return size
 
 
-def _patterns(schema: dict[str, object]) -> Iterator[str]:
+def own_patterns(schema: dict[str, object]) -> Iterator[str]:
+    """Yield a schema's patterns, without those of its subschemas."""
     if isinstance(pattern := schema.get("pattern"), str):
         yield pattern
     if isinstance(properties := schema.get("patternProperties"), dict):
