@@ -6,7 +6,7 @@ Each route and response is checked against GitHub's OpenAPI description. That pr
 import json
 import re
 from datetime import UTC, datetime, timedelta
-from functools import cache
+from functools import cache, partial
 from itertools import count
 from uuid import uuid4
 
@@ -54,10 +54,15 @@ def _validators():
 
 
 class GitHubStub(ScriptedServer):
-    """`hooks` maps API paths to payload URLs. `failures` has each method's next errors, with None for a success."""
+    """`hooks` maps API paths to payload URLs. `failures` has each method's next errors, with None for a success.
+
+    An error is a status, a message and headers, or a function that takes the connection's `Peer` and ends it.
+    With `is_lagging`, accepted redeliveries wait in `queued` until the test calls them.
+    """
 
     def __init__(self):
         super().__init__(self._script)
+        self.is_lagging, self.queued = False, []
         self._error, self._successes = _validators()
         self._ids = count(3804004623172239367, 2)
         self._client = httpx.Client(trust_env=False, timeout=60, headers={"connection": "close"})
@@ -102,6 +107,9 @@ class GitHubStub(ScriptedServer):
             failure = self.failures[method].pop(0) if self.failures[method] else None
             if not self._is_authorized(url.path, request.values("authorization")[0].removeprefix("Bearer ")):
                 failure = (401, "Bad credentials")
+            if callable(failure):
+                failure(peer)
+                return
             if failure:
                 status, message, *headers = failure
                 self._error.validate(document := {"message": message, "documentation_url": self.api_url})
@@ -122,7 +130,12 @@ class GitHubStub(ScriptedServer):
         rows = [row for owner, row in self.rows if owner == hook]
         if method == "POST":
             (row,) = (each for each in rows if rest == f"/{each['id']}/attempts")
-            self.redelivered.append(self.send(hook, guid=row["guid"], event=row["event"], redelivery=True))
+            send = partial(self.send, hook, guid=row["guid"], event=row["event"], redelivery=True)
+            if self.is_lagging:
+                self.queued.append(send)
+            else:
+                send()
+            self.redelivered.append(row["guid"])
             return 202, {}
         if rest:
             (row,) = (each for each in rows if rest == f"/{each['id']}")

@@ -231,7 +231,7 @@ def test_invalid_options_send_nothing(github, run, tmp_path):
     assert github.requests == []
 
 
-@pytest.mark.parametrize("error", [404, 422, 500])
+@pytest.mark.parametrize("error", [404, 422])
 def test_oversized_and_rejected_events_are_reported(github, run, error):
     oversized, _, last = (github.record(status) for status in (413, 0, 0))
     github.failures["POST"] = [(error, "Too old")]

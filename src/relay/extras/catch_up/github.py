@@ -14,9 +14,10 @@ import httpx
 import msgspec
 
 from relay import __version__
-from relay.api_client import TIMEOUT, is_loopback_url, tls_verification
+from relay.api_client import TIMEOUT, certificate_error_message, is_loopback_url, tls_verification
 from relay.command_errors import WRONG_USAGE, CommandFailed
 from relay.domain.delivery import retry_after
+from relay.extras.catch_up.retries import MAX_WAIT_SECONDS, Retries, certificate_error, is_transient
 from relay.extras.catch_up.rules import Attempt, MissedEvent
 
 T = TypeVar("T")
@@ -26,8 +27,7 @@ APP_HOOK = "/app/hook"
 
 _POST_INTERVAL_SECONDS = 1.0
 _DEFAULT_WAIT_SECONDS = 60.0
-_MAX_WAIT_SECONDS = 300.0
-_MAX_TRIES = 4
+_MAX_RATE_LIMIT_WAITS = 3
 _MAX_PAGES = 5_000
 _ABOUT_ONE_EVENT = (400, 404, 422, 500)
 _ACCESS = "The token needs write access to webhooks, or admin:org_hook. A workflow's GITHUB_TOKEN is not enough."
@@ -91,6 +91,7 @@ class GitHub:
         sleep: Callable[[float], None] = time.sleep,
     ) -> None:
         self._token, self._note, self._sleep = token, note, sleep
+        self._retries = Retries(note, sleep)
         self._has_posted = False
         self._http = httpx.Client(
             base_url=url,
@@ -147,22 +148,52 @@ class GitHub:
         raise CommandFailed(f"GitHub's list did not end after {len(seen):,} pages. Use a shorter --since.")
 
     def _request(self, method: str, url: str) -> httpx.Response:
-        tries_left = _MAX_TRIES
+        """Send a request, and repeat it after a transient error. Relay drops an event that is redelivered twice."""
+        failures = 0
         while True:
-            tries_left -= 1
+            failures += 1
             try:
-                response = self._http.request(method, url, headers={"authorization": f"Bearer {self._token()}"})
+                response = self._request_within_rate_limit(method, url)
             except httpx.HTTPError as error:
-                cause = str(error) or type(error).__name__
-                raise CommandFailed(
-                    f"GitHub at {self._http.base_url} did not respond ({cause}). Check the network and --api-url."
-                ) from error
+                server = f"GitHub at {self._http.base_url}"
+                if untrusted := certificate_error(error):
+                    raise CommandFailed(certificate_error_message(server, untrusted, "--api-url")) from error
+                cause = f"{server} did not respond ({str(error) or type(error).__name__})"
+                if self._retries.wait(failures, cause):
+                    continue
+                raise CommandFailed(f"{cause}. Check the network and --api-url.") from error
+            if is_transient(response.status_code):
+                cause = f"GitHub returned {response.status_code}"
+            elif method == "GET" and _is_truncated(response):
+                cause = "GitHub's response was cut off"
+            else:
+                return response
+            requested = retry_after.parse(response.headers.get("retry-after", ""), datetime.now(UTC))
+            if not self._retries.wait(failures, cause, requested or 0):
+                return response
+
+    def _request_within_rate_limit(self, method: str, url: str) -> httpx.Response:
+        waits = 0
+        while True:
+            response = self._http.request(method, url, headers={"authorization": f"Bearer {self._token()}"})
             if (wait := _rate_limit_seconds(response)) is None:
                 return response
-            if wait > _MAX_WAIT_SECONDS or not tries_left:
+            if wait > MAX_WAIT_SECONDS or waits == _MAX_RATE_LIMIT_WAITS:
                 raise CommandFailed(f"GitHub's rate limit is used up. Run the command again in {wait:,.0f} s.")
+            waits += 1
             self._note(f"Waiting {wait:.0f} s for GitHub's rate limit.")
             self._sleep(wait)
+
+
+def _is_truncated(response: httpx.Response) -> bool:
+    """Return whether a 200 has incomplete JSON. HTTP cannot detect that in a body without a declared length."""
+    if response.status_code != httpx.codes.OK or response.content[:1] not in (b"", b"[", b"{"):
+        return False
+    try:
+        msgspec.json.decode(response.content, type=msgspec.Raw)
+    except (msgspec.DecodeError, UnicodeDecodeError):
+        return True
+    return False
 
 
 def _next_page(response: httpx.Response) -> str:
@@ -199,6 +230,8 @@ def _decode(response: httpx.Response, shape: type[T]) -> T:
 def _require_success(response: httpx.Response) -> None:
     if not response.is_success:
         advice = _ADVICE.get(response.status_code, "Check --api-url, or try again later.")
+        if is_transient(response.status_code):
+            advice = "Check GitHub's status, and run the command again later."
         raise CommandFailed(f"{_describe(response)} for {response.url.path}. {advice}")
 
 

@@ -16,10 +16,14 @@ from relay.api_client import PAGE_SIZE, ApiClient
 from relay.command_errors import CommandFailed
 from relay.domain.vendors.setup import Document
 from relay.extras.catch_up.github import GitHub
+from relay.extras.catch_up.retries import Retries
 from relay.extras.catch_up.rules import MissedEvent, Selection, select_missed, timed_out_before_move
 
 _FIRST_BATCH, _BATCH = 3, 50
 _FIRST_POLL_SECONDS, _MAX_POLL_SECONDS = 0.25, 5.0
+
+_GRACE_TIMEOUTS, _MAX_GRACE_SECONDS = 6, 180.0
+"""A run gives up after this many timeouts without an arrival, or this many seconds. GitHub can lag by minutes."""
 
 
 class Result(StrEnum):
@@ -45,9 +49,20 @@ class CatchUp:
     """One run for a source and the webhooks that point to it."""
 
     def __init__(
-        self, relay: ApiClient, github: GitHub, source: Document, hooks: Sequence[str], *, ignore_receipts: bool
+        self,
+        relay: ApiClient,
+        github: GitHub,
+        source: Document,
+        hooks: Sequence[str],
+        *,
+        retries: Retries,
+        ignore_receipts: bool,
+        clock: Callable[[], float] = time.monotonic,
+        sleep: Callable[[float], None] = time.sleep,
     ) -> None:
         self._relay, self._github, self._hooks = relay, github, hooks
+        self._retries, self._clock, self._sleep = retries, clock, sleep
+        self._tried: list[Redelivery] = []
         self._of_source = {"source": source["name"], "deliveries": "0"}
         self._newest_listed: dict[str, datetime] = {}
         has_own_ids = (source["id_from"] or "").lower() not in ("", "header:x-github-delivery")
@@ -72,52 +87,86 @@ class CatchUp:
 
     def redeliver(self, missed: Sequence[Redelivery], timeout: float, on_request: Callable[[], None]) -> None:
         """Update each event's result. Raise `CommandFailed` if the run stops early."""
+        grace = min(timeout * _GRACE_TIMEOUTS, _MAX_GRACE_SECONDS)
+        errors = []
+        is_arriving = True
+        try:
+            is_arriving = self._request_all(missed, timeout, grace, on_request)
+        except CommandFailed as error:
+            errors.append(str(error))
+        if not is_arriving:
+            errors.append(
+                "Stopped early, because the redeliveries are not arriving. If GitHub is slow, raise --timeout."
+            )
+        try:
+            while is_arriving:
+                is_arriving = self._wait_for_any(grace)
+            # GitHub may have carried out a request although its response was an error.
+            self._confirm([tried for tried in self._tried if tried.result is not Result.RECOVERED])
+        except CommandFailed as error:
+            errors += [str(error), "The last check failed, so more events may have arrived."]
+        if errors:
+            raise CommandFailed("\n".join(dict.fromkeys(errors)))
+
+    def _request_all(
+        self, missed: Sequence[Redelivery], timeout: float, grace: float, on_request: Callable[[], None]
+    ) -> bool:
+        """Request the events in batches. Return False if that stopped early, because none was arriving."""
         size = _FIRST_BATCH
         while batch := having(missed, Result.NOT_REQUESTED)[:size]:
-            if not self._send(batch, timeout, on_request):
-                self._probe(missed, timeout, on_request)
+            if not (
+                self._send(batch, timeout, on_request)
+                or self._probe(missed, timeout, on_request)
+                or self._wait_for_any(grace)
+            ):
+                return False
             size = _BATCH
-        self._confirm(missed)
+        return True
 
-    def _probe(self, missed: Sequence[Redelivery], timeout: float, on_request: Callable[[], None]) -> None:
-        """Stop the run unless the oldest or the newest of the least tried events arrives.
+    def _probe(self, missed: Sequence[Redelivery], timeout: float, on_request: Callable[[], None]) -> bool:
+        """Request the oldest and the newest of the least tried events. Return whether the run should continue.
 
         The oldest events may never arrive, as when a firewall blocks them. They must not stop every run.
         """
         for events in (missed, missed[::-1]):
             rest = having(events, Result.NOT_REQUESTED)
             if not rest or self._send([min(rest, key=lambda each: len(each.event.attempts))], timeout, on_request):
-                return
-        raise CommandFailed("Stopped early, because the redeliveries are not arriving.")
+                return True
+        return False
 
     def _send(self, batch: Sequence[Redelivery], timeout: float, on_request: Callable[[], None]) -> bool:
-        """Request a batch and wait for it. Return whether any event arrived."""
-        try:
-            for each in batch:
-                each.error = self._github.redeliver(each.event)
-                each.result = Result.REJECTED if each.error else Result.NOT_ARRIVED
-                on_request()
-        except CommandFailed:
-            if self._uses_receipts:
-                self._wait_for(batch, timeout)
-            raise
-        self._wait_for(batch, timeout)
-        return bool(having(batch, Result.RECOVERED))
+        """Request a batch and wait for it. Return whether any event arrived, including an earlier batch's."""
+        earlier = having(self._tried, Result.NOT_ARRIVED)
+        for redelivery in batch:
+            self._tried.append(redelivery)
+            redelivery.error = self._github.redeliver(redelivery.event)
+            redelivery.result = Result.REJECTED if redelivery.error else Result.NOT_ARRIVED
+            on_request()
+        self._poll(batch, timeout, until=lambda: not having(batch, Result.NOT_ARRIVED))
+        self._confirm(earlier)
+        return bool(having([*earlier, *batch], Result.RECOVERED))
 
-    def _wait_for(self, batch: Sequence[Redelivery], timeout: float) -> None:
-        deadline, pause = time.monotonic() + timeout, _FIRST_POLL_SECONDS
-        self._confirm(batch)
-        while having(batch, Result.NOT_ARRIVED) and (left := deadline - time.monotonic()) > 0:
-            time.sleep(min(pause, left))
+    def _wait_for_any(self, seconds: float) -> bool:
+        """Wait for one more of the requested events, and return whether it arrived."""
+        awaited = having(self._tried, Result.NOT_ARRIVED)
+        self._poll(awaited, seconds, until=lambda: not awaited or bool(having(awaited, Result.RECOVERED)))
+        return bool(having(awaited, Result.RECOVERED))
+
+    def _poll(self, events: Sequence[Redelivery], seconds: float, *, until: Callable[[], bool]) -> None:
+        deadline, pause = self._clock() + seconds, _FIRST_POLL_SECONDS
+        while True:
+            self._confirm(having(events, Result.NOT_ARRIVED))
+            left = deadline - self._clock()
+            if until() or left <= 0:
+                return
+            self._sleep(min(pause, left))
             pause = min(pause * 2, _MAX_POLL_SECONDS)
-            self._confirm(batch)
 
-    def _confirm(self, batch: Sequence[Redelivery]) -> None:
-        waiting = having(batch, Result.NOT_ARRIVED)
+    def _confirm(self, waiting: Sequence[Redelivery]) -> None:
         if self._uses_receipts:
             for each in waiting:
                 if self._has_receipt(each.event):
-                    each.result = Result.RECOVERED
+                    each.result, each.error = Result.RECOVERED, None
             return
         for hook in self._hooks:
             by_guid = {each.event.original.guid: each for each in waiting if each.event.hook == hook}
@@ -126,14 +175,17 @@ class CatchUp:
                 # Only an event's newest attempt can be this run's.
                 found = by_guid.pop(attempt.guid, None)
                 if found and attempt.succeeded and attempt not in found.event.attempts:
-                    found.result = Result.RECOVERED
+                    found.result, found.error = Result.RECOVERED, None
 
     def _has_receipt(self, event: MissedEvent) -> bool:
-        return any(self._relay.pages("/v1/receipts", {**self._of_source, "event_id": event.original.guid}, size=1))
+        query = {**self._of_source, "event_id": event.original.guid}
+        return self._retries.read_relay(lambda: any(self._relay.pages("/v1/receipts", query, size=1)))
 
     def _has_repeated_ids(self) -> bool:
         """Return whether the latest events reveal a second webhook, such as an organization's beside a repository's."""
-        receipts = next(self._relay.whole_pages("/v1/receipts", self._of_source, size=PAGE_SIZE))["data"]
+        receipts = self._retries.read_relay(
+            lambda: next(self._relay.whole_pages("/v1/receipts", self._of_source, size=PAGE_SIZE))["data"]
+        )
         ids = [each["event_id"] for each in receipts if not each.get("test")]
         return len(set(ids)) < len(ids)
 

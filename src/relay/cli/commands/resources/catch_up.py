@@ -28,6 +28,7 @@ from relay.domain.events.routing import InvalidPattern, check_pattern
 from relay.domain.files.text import decode_secret
 from relay.domain.vendors.setup import Document, review_setup
 from relay.extras.catch_up.github import API_URL, APP_HOOK, GitHub, app_tokens
+from relay.extras.catch_up.retries import Retries
 from relay.extras.catch_up.rules import GITHUB_HISTORY, Selection, deduplication_window, points_to
 from relay.extras.catch_up.run import CatchUp, Redelivery, Result, having
 from relay.wording.impact import count_events
@@ -71,7 +72,7 @@ _START_ALLOWANCE = timedelta(minutes=1)
     type=Seconds(min=0, max=3600),
     default=30,
     show_default=True,
-    help="How long to wait for each batch of redeliveries to arrive.",
+    help="How long to wait for each batch of redeliveries. Late ones get six times as long again, up to 3 minutes.",
 )
 def command(  # noqa: PLR0913 - one argument per option
     relay: ApiClient,
@@ -98,18 +99,20 @@ def command(  # noqa: PLR0913 - one argument per option
     path, start, names = _hooks_path(repo, org, app_id), _start(since, after_restore), _type_names(types)
     _check_api_url(api_url)
     token = _read_credential(secret_file, app_id, streams)
-    found = find_resource(relay, "source", source)
+    retries = Retries(streams.note)
+    found = retries.read_relay(lambda: find_resource(relay, "source", source))
     if found.get("provider") != "github":
         raise CommandFailed(f"{found['name']} is not a GitHub source. Resend its events from the sender.")
     prefix = found["type_prefix"] or "github"
     selection = Selection(start, prefix, with_prefixes(names, [prefix]), after_restore)
     with closing(GitHub(api_url, token, streams.note)) as github:
-        run = CatchUp(relay, github, found, _find_hooks(github, path, found, streams), ignore_receipts=ignore_receipts)
+        hooks = _find_hooks(github, path, found, streams)
+        run = CatchUp(relay, github, found, hooks, retries=retries, ignore_receipts=ignore_receipts)
         missed, skipped = run.find(selection)
         if since and start < datetime.now(UTC) - GITHUB_HISTORY - _START_ALLOWANCE:
             streams.warn("GitHub lists only the last three days, or seven on Enterprise Server.")
         if total := len(having(missed, Result.NOT_REQUESTED)):
-            streams.warn(*_warnings(relay, found, selection))
+            streams.warn(*retries.read_relay(lambda: list(_warnings(relay, found, selection))))
         status, numbers, errors = StatusLine(streams), count(1), []
         try:
             if not dry_run:
