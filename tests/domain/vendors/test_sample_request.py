@@ -5,6 +5,8 @@ from datetime import UTC, datetime
 from uuid import uuid4
 
 import pytest
+import stripe
+from stripe.events._event_classes import _V2_EVENT_NOTIFICATION_CLASS_LOOKUP as THIN_TYPES
 
 from relay.domain.auth.secret import Secret
 from relay.domain.vendors.capture import original_of_test
@@ -110,3 +112,35 @@ def test_impossible_test_is_rejected(provider, event_type, payload, field):
 def test_only_a_type_in_a_header_is_a_guess():
     guesses = [guesses_type(parse_options(name, {}), SampleParts(payload=b"{}")) for name in ("github", "stripe")]
     assert guesses == [True, False]
+
+
+def thin_event(event_type):
+    client = stripe.StripeClient("sk_test_unused")
+    return client.parse_event_notification_without_verification(build("stripe", event_type)[1].body)
+
+
+def test_stripes_library_parses_each_of_its_thin_types():
+    assert len(THIN_TYPES) > 300
+    for event_type, (_, class_name) in THIN_TYPES.items():
+        for spelling in {event_type, build("stripe", event_type)[2].type}:
+            event = thin_event(spelling)
+            assert (event.type, type(event).__name__) == (event_type, class_name)
+
+
+@pytest.mark.parametrize(
+    ("event_type", "object_type", "path"),
+    [
+        ("stripe.v1.invoice.paid", "invoice", "/v1/invoices"),
+        ("v1.customer.created", "customer", "/v1/customers"),
+        ("v1.customer.subscription.updated", "subscription", "/v1/subscriptions"),
+        ("v1.billing.meter.error_report_triggered", "billing.meter", "/v1/billing/meters"),
+        ("v2.core.account[configuration.merchant].updated", "v2.core.account", "/v2/core/accounts"),
+    ],
+)
+def test_thin_event_names_its_object(event_type, object_type, path):
+    related = thin_event(event_type).related_object
+    assert (related.type, related.url) == (object_type, f"{path}/{related.id}")
+
+
+def test_brackets_become_underscores_as_in_a_real_event():
+    assert build("stripe", "v2.core.account[identity].updated")[2].type == "stripe.v2.core.account_identity_.updated"

@@ -16,7 +16,7 @@ from relay.domain.vendors.outcomes import VendorEvent
 from relay.domain.vendors.providers import PROVIDERS
 from relay.domain.vendors.request import VendorRequest
 from relay.domain.vendors.signing import CannotSign, SigningSource, sign_as_vendor
-from relay.domain.vendors.spelling import usual_spelling
+from relay.domain.vendors.spelling import known_spellings, usual_spelling
 from relay.domain.vendors.timestamps import format_timestamp
 from tests.domain.vendors.sending import NOW, send, sign, with_headers
 from tests.support.every_vendor import EVENT_ID, PUBLIC_KEYS, secret_of, vendor_request
@@ -278,9 +278,17 @@ def test_a_forwarded_signature_is_only_for_handlers():
         parse_options("api_key", {"secret_header": "x-signature", "forward_headers": ["x-signature"]})
 
 
-@pytest.mark.parametrize("name", ["X-GitHub-Delivery", "Stripe-Signature", "svix-id"])
+@pytest.mark.parametrize("name", ["X-GitHub-Delivery", "Stripe-Signature", "svix-id", "shopify-topic"])
 def test_names_get_their_usual_case(name):
     assert usual_spelling(name.lower()) == name
+
+
+def test_shopifys_newer_headers_stay_lowercase():
+    spellings = known_spellings(PROVIDERS["shopify"], {})
+    newer = {name: spelled for name, spelled in spellings.items() if name.startswith("shopify-")}
+    assert "shopify-hmac-sha256" in newer
+    assert list(newer.values()) == list(newer)
+    assert spellings["x-shopify-hmac-sha256"] == "X-Shopify-Hmac-Sha256"
 
 
 def test_a_previous_secret_never_signs_alone():

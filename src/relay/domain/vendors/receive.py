@@ -149,13 +149,13 @@ def _read_query(request: VendorRequest) -> str:
 
 def _read_type(options: VendorOptions, request: VendorRequest) -> str:
     for entry in options.types:
-        parts = [part if isinstance(part, str) else _normalize(request.read(part)) for part in entry]
+        parts = [part if isinstance(part, str) else normalize_type(request.read(part)) for part in entry]
         if all(parts):
             return ".".join([options.type_prefix, *parts])[:MAX_EVENT_TYPE_LENGTH]
     return f"{options.type_prefix}.{UNKNOWN_TYPE}"
 
 
-def _normalize(text: str) -> str:
+def normalize_type(text: str) -> str:
     return _NOT_IN_A_TYPE.sub("_", text[:MAX_EVENT_TYPE_LENGTH].strip()).strip(SEPARATORS)
 
 

@@ -19,7 +19,7 @@ import msgspec
 from relay.domain.events.routing import InvalidEventType, check_event_type
 from relay.domain.events.type_from import TypeField, TypeFrom, TypeHeader
 from relay.domain.vendors.options import InvalidOption, VendorOptions, parse_options
-from relay.domain.vendors.receive import UNKNOWN_TYPE, read_event
+from relay.domain.vendors.receive import UNKNOWN_TYPE, normalize_type, read_event
 from relay.domain.vendors.request import VendorRequest
 from relay.domain.vendors.samples import GENERIC, SAMPLES, Sample
 from relay.domain.vendors.schemes import Hmac
@@ -96,15 +96,17 @@ def guesses_type(options: VendorOptions, given: SampleParts) -> bool:
 
 
 def _vendors_type(options: VendorOptions, sample: Sample, text: str) -> str:
+    name = sample.spell_type(text.removeprefix(f"{options.type_prefix}."))
     try:
-        name = check_event_type(text.removeprefix(f"{options.type_prefix}."))
+        # A vendor's type can have brackets, as in Stripe's `v2.core.account[identity].updated`.
+        check_event_type(name.replace("[", "_").replace("]", "_"))
     except InvalidEventType as error:
         raise InvalidOption("type", str(error)) from None
     return f"{sample.kinds[0]}.{name}" if sample.kinds and name.partition(".")[0] not in sample.kinds else name
 
 
 def _fill(sample: Sample, event_type: str, unique: UUID, now: datetime) -> bytes:
-    text = Template(sample.body).substitute(
+    text = Template(sample.other_body(event_type) or sample.body).substitute(
         id=unique,
         hex=unique.hex,
         seconds=int(now.timestamp()),
@@ -131,14 +133,15 @@ def _from_payload(payload: bytes, headers: Mapping[str, str]) -> _Draft:
 
 
 def _with_type(draft: _Draft, options: VendorOptions, wanted: str, *, is_sample: bool) -> _Draft:
-    if draft.type(options) == wanted:
+    stored = normalize_type(wanted) if "[" in wanted else wanted
+    if draft.type(options) == stored:
         return draft
     for placement in _placements(options, wanted):
         typed = draft
         for place, value in placement.items():
             typed = typed.with_value(place, value)
         # A payload can add to the type, as GitHub's `action` does.
-        if f"{typed.type(options)}.".startswith(f"{wanted}."):
+        if f"{typed.type(options)}.".startswith(f"{stored}."):
             return typed
     if not options.types:
         raise InvalidOption("type", "this source's events have no type: omit it, or set the source's type_from")

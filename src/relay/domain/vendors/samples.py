@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 
@@ -19,6 +20,10 @@ class Sample:
     is_form: bool = False
     # The words that a type can start with, if there are only a few. The first is the default.
     kinds: tuple[str, ...] = ()
+    # Returns the body of a type that has another envelope, or None.
+    other_body: Callable[[str], str | None] = lambda _: None
+    # Restores the vendor's spelling of a type that Relay shows with underscores.
+    spell_type: Callable[[str], str] = lambda name: name
 
 
 def _gitlab_headers(kind: str) -> Mapping[str, str]:
@@ -30,6 +35,22 @@ def _woocommerce_headers(topic: str) -> Mapping[str, str]:
     resource, _, event = topic.partition(".")
     fields = {"source": "https://example.com/", "resource": resource, "event": event, "id": "1"}
     return {f"x-wc-webhook-{name}": value for name, value in fields.items()}
+
+
+def _stripe_thin_body(event_type: str) -> str | None:
+    """Return a thin event for a type that starts with an API version. It names its object instead of containing it."""
+    version, _, name = event_type.partition(".")
+    if version not in ("v1", "v2"):
+        return None
+    resource = (name.rpartition(".")[0] or name).partition("[")[0]
+    if version == "v1":
+        resource = resource.removeprefix("customer.")
+    object_type = resource if version == "v1" else f"v2.{resource}"
+    url = f"/{version}/{resource.replace('.', '/')}s/test_$hex"
+    return (
+        '{"id":"evt_test_$hex","object":"v2.core.event","created":"$time","livemode":false,"context":null,'
+        f'"reason":null,"related_object":{{"id":"test_$hex","type":"{object_type}","url":"{url}"}}}}'
+    )
 
 
 GENERIC = Sample()
@@ -109,6 +130,8 @@ SAMPLES: Mapping[str, Sample] = {
         '{"id":"evt_test_$hex","object":"event","api_version":null,"created":$seconds,"livemode":false,'
         '"pending_webhooks":1,"request":{"id":null,"idempotency_key":null},'
         '"data":{"object":{"id":"test_$hex","object":"$resource","metadata":{}}}}',
+        other_body=_stripe_thin_body,
+        spell_type=lambda name: re.sub(r"^(v2\.[a-z_.]*?[a-z])_([a-z_.]+)_\.", r"\1[\2].", name),
     ),
     "tailscale": Sample(
         None, '[{"timestamp":"$time","version":1,"type":"test","tailnet":"example.com","message":"This is a test."}]'

@@ -46,7 +46,7 @@ _DOCUMENTED = by_lowercase((
 @lru_cache(maxsize=1_024)
 def usual_spelling(name: str) -> str:
     """Return the documented spelling of a lowercase name, or else the conventional one."""
-    if name in _DOCUMENTED or name.startswith(("ce-", "svix-", "webhook-", "x-zm-")):
+    if name in _DOCUMENTED or name.startswith(("ce-", "shopify-", "svix-", "webhook-", "x-zm-")):
         return _DOCUMENTED.get(name, name)
     return "-".join(map(str.capitalize, name.split("-"))).replace("Github", "GitHub").replace("Hubspot", "HubSpot")
 

@@ -36,6 +36,16 @@ def test_admin_gets_the_sources_signature_and_a_read_key_only_its_own(shell, han
         stripe_event(handler.requests[1], SECRET)
 
 
+def test_stripes_library_verifies_a_thin_test_event(shell, handler):
+    sources(shell, "create pay --provider stripe --secret-file -", SECRET.encode())
+    receipt = sources(shell, "test pay --type v1.invoice.paid --timeout 0")["receipt_id"]
+    assert shell.run("listen", str(handler.port), "pay", "--receipt", receipt).returncode == 0
+    (request,) = handler.requests
+    client = stripe.StripeClient("sk_test_unused")
+    event = client.parse_event_notification(request.body, *request.values("stripe-signature"), SECRET)
+    assert (event.type, event.related_object.type) == ("v1.invoice.paid", "invoice")
+
+
 def test_plain_listener_signs_as_the_vendor_with_a_short_secret(shell, handler):
     sources(shell, f"create code --provider github --forward-to {URL} --secret-file -", b"live")
     receipt = sources(shell, "test code - --type push --timeout 0", b'{"ref": "main"}')["receipt_id"]
