@@ -135,9 +135,9 @@ DIRECT_EVENTS: dict[str, tuple[str, str]] = {
     "exception_ignored": ("error", "An exception occurred where it cannot be raised, such as in a destructor."),
     "library_message": ("set by the library", "A `message` from a library, the event loop or Python."),
     "log_line_failed": ("error", "A log record could not be formatted. `detail` names its logger."),
-    "handlers_blocked": ("warning", "The egress settings block some handlers. `detail` has the entries to add."),
+    "handlers_blocked": ("warning", "The egress settings block a handler. `detail` has the entries to add."),
     "early_retry_failed": ("warning", "Deliveries that are no longer blocked wait for their next scheduled retry."),
-    "timeouts_cut": ("warning", "Some endpoints' timeouts were shortened to fit within the lease."),
+    "timeouts_cut": ("warning", "An endpoint's timeout was shortened to fit within the lease. Up to ten are logged."),
     "http_pool_lowered": ("info", "The open file limit allows only `connections`, fewer than `RELAY_HTTP_POOL`."),
     "http_pool_exceeds_memory": ("warning", "`RELAY_HTTP_POOL` applies, but is too high for the memory limit."),
     "warm_up_failed": ("warning", "The service started without preparing its queries. The first events may be slower."),
@@ -220,7 +220,10 @@ DIRECT_EVENTS: dict[str, tuple[str, str]] = {
     "connections_shed": ("warning", "`count` anonymous connections were closed to stay within their limits."),
     "probe_request_failed": ("warning", "A test event was stored, but may wait for the circuit breaker's cooldown."),
     "burial_left_to_dispatcher": ("warning", "A removed endpoint's deliveries will be dead-lettered by a dispatcher."),
-    "sender_met_bug": ("error", "A send raised an unexpected exception. The traceback ends with the delivery ID."),
+    "sender_met_bug": (
+        "error",
+        "A send raised an unexpected exception. The traceback ends with the tenant, endpoint ID and delivery ID.",
+    ),
     "spans_met_bug": ("error", "Spans were lost because of an unexpected exception."),
     "barrier_met_bug": ("error", "The task that waits for standbys to confirm events raised an unexpected exception."),
     "barrier_may_wait": (
@@ -250,7 +253,10 @@ _LOGGED_PER_ITEM = frozenset({t.AttemptsRecorded, t.DeliveriesAcked})
 
 def event_fields(kind: type[t.TelemetryEvent]) -> set[str]:
     """Return the log fields of a telemetry event class."""
-    return {column.name for column in fields(kind)} - {"trace"}
+    names = {column.name for column in fields(kind)}
+    if "endpoint" in names:
+        names |= {"consumer", "tenant", "endpoint_id"}
+    return names - {"trace", "endpoint"}
 
 
 def reference() -> str:

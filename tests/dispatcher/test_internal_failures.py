@@ -8,6 +8,7 @@ import pytest
 
 from relay.dispatcher.pipeline.executor import Executor
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryStatus
+from relay.domain.endpoints.reference import EndpointRef
 from relay.domain.telemetry.events import (
     DeadLettered,
     DeliveriesHandedBack,
@@ -68,13 +69,16 @@ def raising(error):
     ids=["socket", "row", "endpoint", "request"],
 )
 async def test_lasting_failure_is_dead_lettered(harness, receiver, monkeypatch, target, name, error, cause):
-    receipt = await harness.event(await harness.endpoint(receiver.url("/ok"), name="crm", retry=ONE_ATTEMPT))
+    endpoint = await harness.endpoint(receiver.url("/ok"), name="crm", retry=ONE_ATTEMPT)
+    receipt = await harness.event(endpoint)
     monkeypatch.setattr(target, name, raising(error))
     async with harness.dispatching():
         await skip_delays(harness, RETRIES_IN_SHORTEST_WINDOW)
         await harness.until(lambda: total(harness, DeadLettered))
     delivery = await harness.delivery(receipt)
-    assert harness.emitted(DeadLettered) == [DeadLettered("crm", DeadReason.INTERNAL_ERROR, 1)]
+    assert harness.emitted(DeadLettered) == [
+        DeadLettered(EndpointRef("crm", "acct_default", endpoint), DeadReason.INTERNAL_ERROR, 1)
+    ]
     assert delivery.dead_reason is DeadReason.INTERNAL_ERROR
     assert cause in delivery.last_error
     assert "s3cret" not in delivery.last_error
@@ -137,12 +141,15 @@ async def test_shutdown_during_last_attempt_leaves_delivery_pending(harness):
 
 
 async def test_delivery_without_event_is_dead_lettered_and_can_be_discarded(harness, receiver):
-    lost, _ = await harness.events(2, await harness.endpoint(receiver.url("/ok"), name="crm"))
+    endpoint = await harness.endpoint(receiver.url("/ok"), name="crm")
+    lost, _ = await harness.events(2, endpoint)
     delivery = await harness.delivery(lost)
     await harness.execute("delete from journal where receipt_id = $1", lost)
     async with harness.dispatching():
         await harness.until(lambda: total(harness, DeadLettered) and total(harness, ReceiptsClosed))
-    assert harness.emitted(DeadLettered) == [DeadLettered("crm", DeadReason.EVENT_MISSING, 1)]
+    assert harness.emitted(DeadLettered) == [
+        DeadLettered(EndpointRef("crm", "acct_default", endpoint), DeadReason.EVENT_MISSING, 1)
+    ]
     assert harness.emitted(DeliveryMetBug) == []
     (group,) = (await DeadLetters(harness.database).groups(TENANT, limit=10)).groups
     assert group.reason is DeadReason.EVENT_MISSING

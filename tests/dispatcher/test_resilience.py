@@ -17,6 +17,7 @@ from relay.dispatcher.pipeline.executor import Executor
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryStatus
 from relay.domain.delivery.outcome import HandBackReason, OutcomeClass, OutcomeReason, Retry
 from relay.domain.delivery.request import ErrorClass
+from relay.domain.endpoints.reference import EndpointRef
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.telemetry.events import (
     AttemptsRecorded,
@@ -211,7 +212,7 @@ async def test_local_failure_costs_no_attempt_and_is_logged_once(
         await harness.until(lambda: bool(harness.emitted(ReceiptsClosed)))
     assert {each.reason for each in harness.emitted(DeliveriesHandedBack)} == {HandBackReason.LOCAL}
     recorded = [replace(each, delivery_id=None) for each in harness.emitted(SendsFailedHere)]
-    assert recorded == [SendsFailedHere(1, "billing", "Too many open files")]
+    assert recorded == [SendsFailedHere(EndpointRef("billing", "acct_default", endpoint), 1, "Too many open files")]
     assert (await harness.delivery(receipt)).attempts == 1
 
 
@@ -412,5 +413,7 @@ async def test_removed_endpoint_backlog_is_reported_as_dead_letters(
     await harness.endpoints.remove(TENANT, endpoint)
     async with harness.dispatching():
         await harness.until(lambda: bool(harness.emitted(DeadLettered)))
-    assert harness.emitted(DeadLettered) == [DeadLettered("ledger", DeadReason.ENDPOINT_REMOVED, 3)]
+    assert harness.emitted(DeadLettered) == [
+        DeadLettered(EndpointRef("ledger", "acct_default", endpoint), DeadReason.ENDPOINT_REMOVED, 3)
+    ]
     assert receiver.received() == []

@@ -3,6 +3,7 @@
 import ast
 import re
 from collections.abc import Iterator
+from dataclasses import fields
 from functools import cache
 
 import pytest
@@ -17,7 +18,7 @@ from relay.settings import LogLevel
 from scripts.docs.log_catalog import ATTEMPT_EVENTS, DIRECT_EVENTS, FIELDS, event_fields, events
 from scripts.generate_docs import COMMAND, LOGS
 from tests.docs.tree import SOURCE, modules
-from tests.support.attempt_facts import DELIVERY, RECEIPT, attempt
+from tests.support.attempt_facts import DELIVERY, ENDPOINT, RECEIPT, attempt, ref
 
 LOG_METHODS = {"debug", "info", "warning", "error", "exception", "critical"}
 
@@ -59,6 +60,12 @@ def field_names() -> Iterator[str]:
 
 def _keys(node: ast.expr) -> list[str]:
     return [str(k.value) for k in node.keys if isinstance(k, ast.Constant)] if isinstance(node, ast.Dict) else []
+
+
+def is_about_an_endpoint(kind) -> bool:
+    names = {column.name for column in fields(kind)}
+    signs = {"endpoint", "endpoint_id", "consumer", "delivery_id", "delivery_ids"}
+    return bool(names & signs) or "Endpoint" in kind.__name__ or "an endpoint" in kind.__doc__.lower()
 
 
 def test_log_reference_is_up_to_date() -> None:
@@ -103,9 +110,33 @@ def test_attempt_logs_use_documented_names_and_fields(caplog: pytest.LogCaptureF
     with caplog.at_level(LogLevel.DEBUG.upper(), logger="relay"):
         listener = log_listener(write_entries=entries.extend)
         listener(t.attempts_recorded([attempt(verdict=verdict) for verdict in verdicts], 0.0))
-        listener(t.DeliveriesAcked((AckTelemetry(DELIVERY, RECEIPT, "acct_default", "billing", 1.0),)))
+        listener(
+            t.DeliveriesAcked((AckTelemetry(DELIVERY, RECEIPT, "acct_default", "billing", 1.0, ref("billing").id),))
+        )
     assert {line.name for line in entries} == set(ATTEMPT_EVENTS)
     assert {name for line in entries for name in line.fields} <= set(FIELDS)
+    identities = {(line.fields["tenant"], line.fields["endpoint_id"]) for line in entries}
+    assert identities == {("acct_default", f"ep_{ENDPOINT.hex}")}
+
+
+@pytest.mark.parametrize("kind", [*filter(is_about_an_endpoint, t.EVENT_TYPES)], ids=lambda kind: kind.__name__)
+def test_event_about_an_endpoint_logs_its_tenant_and_id(kind, caplog) -> None:
+    columns = [column.name for column in fields(kind)]
+    known = {"endpoint": ref("hook"), "tenant": "acct_default", "endpoint_id": f"ep_{ENDPOINT.hex}"}
+    with caplog.at_level(LogLevel.DEBUG.upper(), logger="relay"):
+        log_listener()(kind(**{name: known.get(name) for name in columns}))
+    (record,) = caplog.records
+    assert (record.fields["tenant"], record.fields["endpoint_id"]) == (known["tenant"], known["endpoint_id"])
+
+
+def test_direct_log_about_an_endpoint_has_its_tenant_and_id() -> None:
+    checked = set()
+    for where, call in logger_calls():
+        name, text = call.args[0].value, ast.unparse(call)
+        if re.search(r"\b(An|removed) endpoint\b|\bhandler\b", DIRECT_EVENTS[name][1]) or "endpoint" in text:
+            checked.add(name)
+            assert "log_fields()" in text or ("'tenant'" in text and "'endpoint_id'" in text), where
+    assert {"timeouts_cut", "handlers_blocked", "burial_left_to_dispatcher"} <= checked
 
 
 def test_page_mentions_only_existing_names() -> None:

@@ -5,8 +5,13 @@ from uuid import UUID
 from relay.domain.delivery.attempt import AttemptTelemetry
 from relay.domain.delivery.outcome import Acked, OutcomeClass, Verdict
 from relay.domain.delivery.request import ErrorClass
+from relay.domain.endpoints.reference import EndpointRef
 
 DELIVERY, RECEIPT, ENDPOINT = UUID(int=0xD), UUID(int=0xE), UUID(int=0xF)
+
+
+def ref(name: str) -> EndpointRef:
+    return EndpointRef(name, "acct_default", ENDPOINT)
 
 
 def attempt(

@@ -9,7 +9,7 @@ from contextlib import asynccontextmanager, closing
 from dataclasses import replace
 
 from relay.app.installation import one_line
-from relay.app.wiring.egress import describe_blocked_handlers
+from relay.app.wiring.egress import remedies
 from relay.domain.egress.policy import EgressRejection, check_addresses, check_url
 from relay.net.dialer import Dialer
 from relay.store.db.database import Database
@@ -48,9 +48,10 @@ async def _check_all(database: Database, dialer: Dialer, endpoints: Sequence[End
                 if rejection is None:
                     await _retry(database, endpoint)
                 elif endpoint.is_own_handler:
-                    blocked.append((endpoint.name, rejection))
-    for detail in describe_blocked_handlers(blocked):
-        logger.warning("handlers_blocked", extra={"fields": {"detail": detail}})
+                    blocked.append((endpoint.ref, rejection))
+    for (handler, _), remedy in zip(blocked, remedies([rejection for _, rejection in blocked]), strict=True):
+        detail = f"Relay's settings block the handler {handler.name}, so its events wait for retries. {remedy}"
+        logger.warning("handlers_blocked", extra={"fields": {**handler.log_fields(), "detail": detail}})
 
 
 async def _check(dialer: Dialer, endpoint: EndpointToCheck) -> EgressRejection | None:
@@ -69,4 +70,4 @@ async def _retry(database: Database, endpoint: EndpointToCheck) -> None:
         await retry_blocked_deliveries(database, endpoint.id)
     except StoreUnavailable as error:
         detail = f"Any blocked deliveries of {endpoint.name} wait for their next retry: {one_line(error)}"
-        logger.warning("early_retry_failed", extra={"fields": {"detail": detail}})
+        logger.warning("early_retry_failed", extra={"fields": {**endpoint.ref.log_fields(), "detail": detail}})

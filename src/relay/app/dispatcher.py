@@ -162,13 +162,15 @@ async def _apply_settings(pools: _Pools, installation: Installation, settings: S
     await Queue(pools.claims, pools.records, queue_limits(settings)).close_breakers()
     await HandlerStore(pools.records).upgrade(_handler_defaults(settings))
     capped = await _destinations(pools, installation, settings).exceeding_max_timeout()
-    if capped:
+    for endpoint in capped:
         detail = (
-            f"These endpoints have a timeout_seconds above {_max_timeout(settings):g} s, the maximum that "
-            "RELAY_LEASE_SECS allows, so Relay caps their timeout at that value. Lower their timeout or raise "
+            f"This endpoint has a timeout_seconds above {_max_timeout(settings):g} s, the maximum that "
+            "RELAY_LEASE_SECS allows, so Relay caps its timeout at that value. Lower its timeout or raise "
             "RELAY_LEASE_SECS."
         )
-        logger.warning("timeouts_cut", extra={"fields": {"endpoints": capped, "detail": detail}})
+        logger.warning(
+            "timeouts_cut", extra={"fields": {**endpoint.log_fields(), "endpoints": [endpoint.name], "detail": detail}}
+        )
 
 
 def log_http_pool(settings: Settings, open_files: int) -> None:

@@ -12,6 +12,7 @@ from relay.domain import ids
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.portal import PortalQuota
 from relay.domain.endpoints.config import Endpoint
+from relay.domain.endpoints.reference import EndpointRef
 from relay.domain.events.routing import TEST_EVENT_TYPE
 from relay.services.context import Context, command, query
 from relay.services.endpoints.service import load_endpoint
@@ -79,6 +80,7 @@ async def publish_test(ctx: Context, event: NewEvent, endpoint: Endpoint) -> Ide
         for delivery in accepted.result.deliveries:
             await ctx.endpoints.request_probe(ctx.tenant, endpoint.id, UUID(delivery.id))
     except StoreUnavailable as error:  # The event is stored, so the caller must not send it again.
-        logger.warning("probe_request_failed", extra={"fields": {"detail": str(error)}})
+        probed = EndpointRef(endpoint.config.name, ctx.tenant, endpoint.id)
+        logger.warning("probe_request_failed", extra={"fields": {**probed.log_fields(), "detail": str(error)}})
     ctx.deps.wake()
     return accepted

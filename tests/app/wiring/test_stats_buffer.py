@@ -22,6 +22,7 @@ from relay.domain.telemetry.events import (
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
 from relay.store.history.signals import SignalStore
+from tests.support.attempt_facts import ref
 from tests.support.deliveries import new_id
 from tests.support.runtime import EventRecorder, real_runtime
 
@@ -57,7 +58,7 @@ async def test_counts_from_two_workers_are_summed(database: Database) -> None:
     for _ in range(2):
         stats = StatsBuffer(SignalStore(database), real_runtime())
         stats(committed(3))
-        stats(DeliveriesAcked((AckTelemetry(new_id(), new_id(), TENANT, "ledger", 0.1),)))
+        stats(DeliveriesAcked((AckTelemetry(new_id(), new_id(), TENANT, "ledger", 0.1, ref("billing").id),)))
         await stats.flush()
         await stats.flush()
     assert await total(database, COMMITS) == 6
@@ -136,7 +137,7 @@ async def test_unrouted_events_are_rolled_up_without_dispatcher(database: Databa
     stats = StatsBuffer(SignalStore(database), real_runtime())
     await stats.flush()
     assert await total(database, "select count(*) from dead_letters_noted") == 1
-    stats(DeadLettered("", DeadReason.NO_ROUTE))
+    stats(DeadLettered(None, DeadReason.NO_ROUTE))
     await stats.flush()
     assert await total(database, "select count(*) from dead_letters_noted") == 0
     assert await total(database, "select letters from dead_letter_minutes") == 1

@@ -18,7 +18,7 @@ from relay.domain.delivery.pull import (
 )
 
 IDS = [UUID(int=number) for number in range(4)]
-FIRST = LeasedDelivery(*IDS, "worker", False, datetime(2030, 1, 1, tzinfo=UTC), 1, 0, 1, 0.0, False)
+FIRST = LeasedDelivery(*IDS, "worker", "acct_default", False, datetime(2030, 1, 1, tzinfo=UTC), 1, 0, 1, 0.0, False)
 LAST = replace(FIRST, generation_attempt=DEFAULT.max_attempts)
 SHORT_WINDOW = replace(DEFAULT, window_seconds=5)
 SECOND = replace(FIRST, generation_attempt=2)

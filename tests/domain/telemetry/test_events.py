@@ -24,7 +24,7 @@ from relay.domain.telemetry.events import (
     TelemetryEvent,
     attempts_recorded,
 )
-from tests.support.attempt_facts import attempt
+from tests.support.attempt_facts import attempt, ref
 
 ACKED = attempt("ledger")
 DEAD = ACKED._replace(
@@ -105,13 +105,13 @@ def test_broadcast_calls_listeners_in_order() -> None:
     [
         (events.BrokerModeChanged(active=True, reason=""), INFO),
         (events.BrokerModeChanged(active=False, reason=""), WARNING),
-        (events.DeliveriesHandedBack(1, HandBackReason.LOCAL), DEBUG),
-        (events.DeliveriesHandedBack(1, HandBackReason.DRAINING), INFO),
-        (events.DeadLettered("crm", DeadReason.EXHAUSTED), DEBUG),
-        (events.DeadLettered("crm", DeadReason.EXHAUSTED, delivery_ids=(UUID(int=1),)), WARNING),
-        (events.DeadLettered("", DeadReason.NO_ROUTE), WARNING),
-        (events.BreakerMoved("crm", BreakerState.OPEN, 1, 30.0, "ep_1"), WARNING),
-        (events.BreakerMoved("crm", BreakerState.CLOSED, 0, 0.0, "ep_1"), INFO),
+        (events.DeliveriesHandedBack(ref("billing"), 1, HandBackReason.LOCAL), DEBUG),
+        (events.DeliveriesHandedBack(ref("billing"), 1, HandBackReason.DRAINING), INFO),
+        (events.DeadLettered(ref("crm"), DeadReason.EXHAUSTED), DEBUG),
+        (events.DeadLettered(ref("crm"), DeadReason.EXHAUSTED, delivery_ids=(UUID(int=1),)), WARNING),
+        (events.DeadLettered(None, DeadReason.NO_ROUTE), WARNING),
+        (events.BreakerMoved(ref("crm"), BreakerState.OPEN, 1, 30.0), WARNING),
+        (events.BreakerMoved(ref("crm"), BreakerState.CLOSED, 0, 0.0), INFO),
     ],
 )
 def test_log_level_depends_on_the_event(event, level):

@@ -23,7 +23,7 @@ from relay.domain.events.ingest_failure import IngestFailureReason
 from relay.domain.telemetry import events as t
 from relay.observability.logs.formatting import LogEntry
 from relay.observability.logs.listener import MAX_LIST_ITEMS, log_listener
-from tests.support.attempt_facts import DELIVERY, RECEIPT, attempt
+from tests.support.attempt_facts import DELIVERY, ENDPOINT, RECEIPT, attempt, ref
 
 
 class RecordingHandler(logging.Handler):
@@ -118,7 +118,9 @@ def test_dead_letters_are_not_logged_at_error_level(logger: logging.Logger, reco
 
 
 def test_explicit_ack_logs_delivery_acked(logger: logging.Logger, recorded: RecordingHandler) -> None:
-    log_listener(logger)(t.DeliveriesAcked((AckTelemetry(DELIVERY, RECEIPT, "acct_default", "billing", 1.5),)))
+    log_listener(logger)(
+        t.DeliveriesAcked((AckTelemetry(DELIVERY, RECEIPT, "acct_default", "billing", 1.5, ref("billing").id),))
+    )
     assert recorded.events() == [("INFO", "delivery_acked")]
     fields = vars(recorded.records[0])["fields"]
     assert (fields["delivery_id"], fields["total_ms"]) == (DELIVERY, 1500.0)
@@ -126,14 +128,14 @@ def test_explicit_ack_logs_delivery_acked(logger: logging.Logger, recorded: Reco
 
 def test_long_delivery_id_list_is_truncated(logger: logging.Logger, recorded: RecordingHandler) -> None:
     deliveries = tuple(map(UUID, (f"{number:032x}" for number in range(1000))))
-    log_listener(logger)(t.LeasesLost(1000, deliveries))
+    log_listener(logger)(t.LeasesLost(ref("billing"), 1000, deliveries))
     fields = vars(recorded.records[0])["fields"]
-    assert fields == {"count": 1000, "delivery_ids": deliveries[:MAX_LIST_ITEMS]}
+    assert fields == ref("billing").log_fields() | {"count": 1000, "delivery_ids": deliveries[:MAX_LIST_ITEMS]}
 
 
 def test_delivery_exception_is_logged_with_its_id(logger: logging.Logger, recorded: RecordingHandler) -> None:
     bug = ZeroDivisionError()
-    log_listener(logger)(t.DeliveryMetBug(DELIVERY, "billing", bug))
+    log_listener(logger)(t.DeliveryMetBug(ref("billing"), DELIVERY, bug))
     (record,) = recorded.records
     assert recorded.events() == [("ERROR", "delivery_met_bug")]
     assert (vars(record)["fields"]["delivery_id"], record.exc_info and record.exc_info[1]) == (DELIVERY, bug)
@@ -149,6 +151,7 @@ def test_attempt_line_has_ids_outcome_and_timings(logger: logging.Logger, record
         "event_type": "invoice.paid",
         "tenant": "acct_default",
         "consumer": "billing",
+        "endpoint_id": f"ep_{ENDPOINT.hex}",
         "attempt": 2,
         "generation": 1,
         "outcome": "retryable",
@@ -174,17 +177,17 @@ def test_dead_letter_line_has_its_reason(logger: logging.Logger, recorded: Recor
     ("telemetry_event", "level"),
     [
         (t.LeasesReaped(2), "WARNING"),
-        (t.LeasesLost(1), "WARNING"),
-        (t.EndpointDisabled("billing", "410 Gone"), "WARNING"),
+        (t.LeasesLost(ref("billing"), 1), "WARNING"),
+        (t.EndpointDisabled(ref("billing"), "410 Gone"), "WARNING"),
         (t.QuorumLost("no standby confirms"), "ERROR"),
-        (t.SendsFailedHere(3, "billing", "Too many open files"), "WARNING"),
-        (t.DeadLettered("", DeadReason.NO_ROUTE), "WARNING"),
-        (t.DeadLettered("billing", DeadReason.EXHAUSTED, 1, (DELIVERY,)), "WARNING"),
-        (t.BreakerMoved("billing", BreakerState.OPEN, 1, 30.0, "ep_1"), "WARNING"),
+        (t.SendsFailedHere(ref("billing"), 3, "Too many open files"), "WARNING"),
+        (t.DeadLettered(None, DeadReason.NO_ROUTE), "WARNING"),
+        (t.DeadLettered(ref("billing"), DeadReason.EXHAUSTED, 1, (DELIVERY,)), "WARNING"),
+        (t.BreakerMoved(ref("billing"), BreakerState.OPEN, 1, 30.0), "WARNING"),
         (t.BrokerModeChanged(active=False, reason="gone"), "WARNING"),
-        (t.BreakerMoved("billing", BreakerState.CLOSED, 0, 0.0, "ep_1"), "INFO"),
+        (t.BreakerMoved(ref("billing"), BreakerState.CLOSED, 0, 0.0), "INFO"),
         (t.BrokerModeChanged(active=True, reason=""), "INFO"),
-        (t.DeliveriesHandedBack(3, HandBackReason.DRAINING), "INFO"),
+        (t.DeliveriesHandedBack(ref("billing"), 3, HandBackReason.DRAINING), "INFO"),
         (t.ProcessStarted(t.Process.GATEWAY, "127.0.0.1:8080"), "INFO"),
     ],
     ids=lambda value: repr(value) if isinstance(value, t.TelemetryEvent) else "",
@@ -195,15 +198,19 @@ def test_notable_event_is_logged_with_its_fields(
     log_listener(logger)(telemetry_event)
     assert recorded.events() == [(level, telemetry_event.log_name)]
     fields = vars(recorded.records[0])["fields"]
-    assert fields == asdict(telemetry_event)
+    expected = asdict(telemetry_event)
+    if "endpoint" in expected:
+        billing = {"consumer": "billing", "tenant": "acct_default", "endpoint_id": f"ep_{ENDPOINT.hex}"}
+        expected |= billing if expected.pop("endpoint") else {"consumer": ""}
+    assert fields == expected
 
 
 @pytest.mark.parametrize(
     "telemetry_event",
     [
-        t.DeadLettered("billing", DeadReason.EXHAUSTED),
-        t.DeliveriesHandedBack(3, HandBackReason.GATE),
-        t.DeliveriesHandedBack(3, HandBackReason.LOCAL),
+        t.DeadLettered(ref("billing"), DeadReason.EXHAUSTED),
+        t.DeliveriesHandedBack(ref("billing"), 3, HandBackReason.GATE),
+        t.DeliveriesHandedBack(ref("billing"), 3, HandBackReason.LOCAL),
         t.RequestRefused(t.RejectReason.SIZE),
         t.VendorRequestRejected("stripe"),
         t.RequestFailed(IngestFailureReason.INTERNAL),

@@ -11,6 +11,7 @@ from relay.observability.metrics import Metrics
 from relay.observability.metrics.definitions import exported_by
 from relay.observability.metrics.model import MetricType
 from tests.observability.metrics.scraping import scrape
+from tests.support.attempt_facts import ref
 
 
 @pytest.mark.parametrize("accept", ["", "*/*", "text/plain", "application/json", "text/plain;version=0.0.4;q=0.2"])
@@ -55,7 +56,7 @@ def test_buckets_are_cumulative_and_end_at_count() -> None:
 def test_any_consumer_name_is_parsable(consumers: list[str]) -> None:
     metrics = Metrics(t.Process.DISPATCHER)
     for consumer in consumers:
-        metrics.listener(t.DeadLettered(consumer, DeadReason.REFUSED))
+        metrics.listener(t.DeadLettered(ref(consumer), DeadReason.REFUSED))
     read = scrape(metrics)
     for consumer in set(consumers) - {"other"}:
         assert read.value("dlq_inflow_total", consumer=consumer, reason="refused") == consumers.count(consumer)

@@ -17,7 +17,7 @@ from relay.observability.metrics import Metrics, definitions
 from relay.observability.metrics.layout import label_combinations
 from relay.observability.metrics.model import Merge, Metric, MetricType
 from tests.observability.metrics.scraping import scrape
-from tests.support.attempt_facts import attempt
+from tests.support.attempt_facts import attempt, ref
 
 NOT_COUNTED: frozenset[type[t.TelemetryEvent]] = frozenset(
     {
@@ -91,26 +91,26 @@ def _test_id(value: object) -> str:
         (GATEWAY, t.JournalCouldNotWrite(), {"journal_cannot_write_total": 1}),
         (GATEWAY, t.QuorumFailed(5), {"journal_quorum_failures_total": 1}),
         (GATEWAY, t.DurabilityKnown(2, 3), {"journal_durability{what=confirmed}": 2, "journal_durability{what=of}": 3}),
-        (GATEWAY, t.DeadLettered("", DeadReason.NO_ROUTE, 2), {"dlq_inflow_total{consumer=,reason=no_route}": 2}),
+        (GATEWAY, t.DeadLettered(None, DeadReason.NO_ROUTE, 2), {"dlq_inflow_total{consumer=,reason=no_route}": 2}),
         (GATEWAY, t.ReceiptsClosed(ReceiptOutcome.DELIVERED, 3), {"receipts_closed_total{outcome=delivered}": 3}),
         (GATEWAY, t.ReceiptsRedriven(1), {"receipts_redriven_total": 1}),
         (DISPATCHER, t.EmailSent("acct_a", 2), {"relay_emails_sent_total": 1}),
         (DISPATCHER, t.EmailNotSent("acct_a", "451", 5), {"relay_emails_failed_total": 1}),
         (DISPATCHER, t.RetriesScheduled(4), {"relay_retries_scheduled_total": 4}),
         (DISPATCHER, t.DeferralsRecorded(3), {"relay_delivery_attempts_total{outcome=deferred}": 3}),
-        (DISPATCHER, t.EndpointBlocked("crm", DeferralReason.PAUSED),
+        (DISPATCHER, t.EndpointBlocked(ref("crm"), DeferralReason.PAUSED),
          {"relay_deliveries_deferred_total{reason=paused}": 1}),
-        (DISPATCHER, t.DeliveriesHandedBack(4, HandBackReason.LOCAL),
+        (DISPATCHER, t.DeliveriesHandedBack(ref("billing"), 4, HandBackReason.LOCAL),
          {"relay_deliveries_handed_back_total{reason=local}": 4}),
         (DISPATCHER, t.PermitsAwaited(0.25),
          {"relay_global_wait_seconds_sum": 0.25, "relay_global_wait_seconds_count": 1}),
         (DISPATCHER, t.InFlightChanged(17), {"relay_in_flight": 17}),
         (DISPATCHER, t.ClockCompared(-301.5), {"relay_clock_skew_seconds": -301.5}),
-        (DISPATCHER, t.LeasesLost(2), {"relay_leases_lost_total": 2}),
+        (DISPATCHER, t.LeasesLost(ref("billing"), 2), {"relay_leases_lost_total": 2}),
         (GATEWAY, t.LogLinesDropped(7), {"relay_log_lines_dropped_total": 7}),
         (DISPATCHER, t.SpansDropped(4), {"relay_spans_dropped_total": 4}),
         (DISPATCHER, t.LeasesReaped(3), {"relay_leases_reaped_total": 3}),
-        (DISPATCHER, t.DeadLettered("billing", DeadReason.REFUSED),
+        (DISPATCHER, t.DeadLettered(ref("billing"), DeadReason.REFUSED),
          {"dlq_inflow_total{consumer=billing,reason=refused}": 1}),
         (DISPATCHER, t.ReceiptsClosed(ReceiptOutcome.EXPIRED, 1), {"receipts_closed_total{outcome=expired}": 1}),
         (DISPATCHER, t.BrokerModeChanged(active=True, reason=""), {"relay_broker_mode": 1}),
@@ -181,14 +181,14 @@ def test_excluded_event_changes_no_metric(process: t.Process, kind: type[t.Telem
         t.DiskAcceptsEvents: t.DiskAcceptsEvents(1),
         t.DiskRecovered: t.DiskRecovered(1, None),
         t.DeliveriesClaimed: t.DeliveriesClaimed(1, 1, 0.1),
-        t.SendsFailedHere: t.SendsFailedHere(3, "billing", "Too many open files"),
-        t.BreakerMoved: t.BreakerMoved("billing", BreakerState.OPEN, 1, 30.0, "ep_1"),
-        t.EndpointThrottled: t.EndpointThrottled("billing", 1, "ep_1"),
-        t.EndpointDisabled: t.EndpointDisabled("billing", "410 Gone"),
+        t.SendsFailedHere: t.SendsFailedHere(ref("billing"), 3, "Too many open files"),
+        t.BreakerMoved: t.BreakerMoved(ref("billing"), BreakerState.OPEN, 1, 30.0),
+        t.EndpointThrottled: t.EndpointThrottled(ref("billing"), 1),
+        t.EndpointDisabled: t.EndpointDisabled(ref("billing"), "410 Gone"),
         t.LoopHeldUp: t.LoopHeldUp(t.Loop.REAPER, "away", 1),
         t.LoopCrashed: t.LoopCrashed(t.Loop.REAPER, ValueError(), 1),
         t.LoopStopped: t.LoopStopped(t.Loop.REAPER),
-        t.DeliveryMetBug: t.DeliveryMetBug(UUID(int=1), "billing", ValueError()),
+        t.DeliveryMetBug: t.DeliveryMetBug(ref("billing"), UUID(int=1), ValueError()),
         t.ProcessStarted: t.ProcessStarted(process, ""),
         t.ProcessDraining: t.ProcessDraining(process),
         t.ProcessStopped: t.ProcessStopped(process),
@@ -272,7 +272,7 @@ def test_consumers_beyond_limit_share_one_series() -> None:
     metrics.register_consumers(["billing", "ledger"])
     metrics.listener(t.attempts_recorded([attempt("ledger"), attempt("audit")], 0.0))
     for consumer in ("billing", "ledger", "audit"):
-        metrics.listener(t.DeadLettered(consumer, DeadReason.EXHAUSTED))
+        metrics.listener(t.DeadLettered(ref(consumer), DeadReason.EXHAUSTED))
     metrics.listener(REPORT)
     read = scrape(metrics)
     assert read.value("dlq_inflow_total", consumer="billing", reason="exhausted") == 1

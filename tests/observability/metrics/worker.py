@@ -12,6 +12,7 @@ from pathlib import Path
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.telemetry.events import DeadLettered, InFlightChanged, LeasesReaped, Process
 from relay.observability.metrics import Metrics, MetricsSlot
+from tests.support.attempt_facts import ref
 
 
 def main(directory: str, slot: str, count: str, end: str, times: str = "") -> None:
@@ -33,8 +34,8 @@ def work(directory: str, slot: str, count: str, end: str) -> None:
     metrics.listener(InFlightChanged(7))
     for _ in range(int(count)):
         metrics.listener(LeasesReaped(1))
-        metrics.listener(DeadLettered(f"worker-{slot}", DeadReason.EXHAUSTED))
-        metrics.listener(DeadLettered("shared", DeadReason.EXHAUSTED))
+        metrics.listener(DeadLettered(ref(f"worker-{slot}"), DeadReason.EXHAUSTED))
+        metrics.listener(DeadLettered(ref("shared"), DeadReason.EXHAUSTED))
     if end == "die":
         os.kill(os.getpid(), signal.SIGKILL)
     metrics.close()

@@ -12,6 +12,7 @@ import pytest
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.endpoints.destination import Destination
+from relay.domain.endpoints.reference import EndpointRef
 from relay.domain.telemetry.events import DeadLettered
 from relay.services.endpoints import validation
 from tests.gateway.api.harness import ENDPOINTS, URL, Harness, new_id
@@ -392,7 +393,8 @@ async def test_removal_dead_letters_pending_deliveries(harness: Harness) -> None
     assert (reply.status, reply.body) == (204, b"")
     rows = await harness.sql("select status::text, dead_reason::text as reason from deliveries")
     assert {(row["status"], row["reason"]) for row in rows} == {("dead", "endpoint_removed")}
-    assert harness.recorder.of_type(DeadLettered) == [DeadLettered(endpoint["name"], DeadReason.ENDPOINT_REMOVED, 3)]
+    removed = EndpointRef(endpoint["name"], "acct_default", ids.parse(ids.ENDPOINT, endpoint["id"]))
+    assert harness.recorder.of_type(DeadLettered) == [DeadLettered(removed, DeadReason.ENDPOINT_REMOVED, 3)]
     assert (await harness.get(f"{ENDPOINTS}/{endpoint['id']}")).status == 404
     assert (await harness.post_event())["deliveries"] == []
 

@@ -39,7 +39,7 @@ async def script_failed(harness, endpoint):
 async def unsent(harness, endpoint):
     claimed = await harness.claim()
     counts = await harness.queue.dead_letter_unsent([(claimed.id, claimed.lease_token)], DeadReason.INTERNAL_ERROR, "x")
-    return [DeadLettered(name, DeadReason.INTERNAL_ERROR, count) for name, count in counts.items()]
+    return [DeadLettered(ref, DeadReason.INTERNAL_ERROR, count) for ref, count in counts.items()]
 
 
 async def expired(harness, endpoint):

@@ -11,6 +11,7 @@ from relay.domain.auth.secret import Secret
 from relay.domain.delivery.backoff import DEFAULT, PATIENT
 from relay.domain.endpoints.config import AckMode, EndpointConfig, SignatureProfile
 from relay.domain.endpoints.destination import Destination
+from relay.domain.endpoints.reference import EndpointRef
 from relay.store.encryption.vault import DecryptionFailed, Vault, new_key
 from relay.store.endpoints.destinations import Destinations
 from tests.store.harness import TENANT, Harness, new_id
@@ -172,4 +173,6 @@ async def test_unreadable_endpoint_has_a_retry_policy(harness: Harness, damage, 
     endpoint = await harness.add_endpoint(replace(CONFIG, retry={"preset": "patient"}))
     await harness.sql(f"update endpoints set {damage}")  # noqa: S608 - the test supplies the text
     assert isinstance((await harness.destinations.read([endpoint]))[endpoint], Exception)
-    assert await harness.destinations.retry_policies([endpoint]) == {endpoint: ("ledger", policy)}
+    assert await harness.destinations.retry_policies([endpoint]) == {
+        endpoint: (EndpointRef("ledger", "acct_default", endpoint), policy)
+    }

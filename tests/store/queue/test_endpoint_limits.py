@@ -761,7 +761,7 @@ async def test_endpoint_timeout_is_capped_by_lease(harness: Harness) -> None:
     destinations = Destinations(harness.database, harness.vault, default_retry=DEFAULT, max_timeout_seconds=15.0)
     found = await destinations.read([slow, quick])
     assert [getattr(found[each], "timeout_seconds", None) for each in (slow, quick)] == [15.0, 3.0]
-    assert await destinations.exceeding_max_timeout() == ["slow"]
+    assert [capped.name for capped in await destinations.exceeding_max_timeout()] == ["slow"]
 
 
 async def test_suspect_status_is_tracked_without_breaker(harness: Harness) -> None:

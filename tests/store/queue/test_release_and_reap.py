@@ -10,6 +10,7 @@ import pytest
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryStatus, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.delivery.request import ErrorClass, PhaseTimings
+from relay.domain.endpoints.reference import EndpointRef
 from relay.domain.telemetry.events import DeadLettered
 from relay.store.db.errors import WriteRejected
 from tests.store.harness import TENANT, Harness, attempt, new_id
@@ -161,7 +162,7 @@ async def test_backlog_of_removed_endpoint_is_dead_lettered(harness: Harness) ->
     await harness.enqueue(3, removed, kept)
     await harness.endpoints.remove(TENANT, removed)
     assert await harness.queue.dead_letter_removed(batch=100) == [
-        DeadLettered("consumer-0", DeadReason.ENDPOINT_REMOVED, 3)
+        DeadLettered(EndpointRef("consumer-0", TENANT, removed), DeadReason.ENDPOINT_REMOVED, 3)
     ]
     dead_lettered = await harness.sql(
         "select endpoint_id, dead_reason, last_error from deliveries where status = 'dead'"

@@ -36,7 +36,7 @@ async def test_disabling_survives_kills(installation, receiver):
     await noted.execute("begin; lock table dead_letters_noted in share mode")
     await installation.fetch("update endpoint_state set failing_since = failing_since - interval '1 second'")
     await installation.fetch("update endpoints set disable_after_seconds = 1 where when_disabled = 'skip'")
-    for holder, step in ((heads, "check_failing_endpoints"), (noted, "expire_deliveries")):
+    for holder, step in ((heads, "act_on_failing_endpoints"), (noted, "expire_deliveries")):
         await eventually(lambda step=step: installation.value(BLOCKED, step), DEADLINE, f"{step} is blocked")
         killed = dispatcher.worker()
         kill(killed, signal.SIGKILL)

@@ -32,13 +32,17 @@ def egress_policy(settings: Settings) -> EgressPolicy:
     )
 
 
+def remedies(rejections: Sequence[EgressRejection]) -> list[str]:
+    """Return the remedy for each rejection. One restart adds all the missing entries."""
+    entries = ",".join(sorted({rejection.missing_entry for rejection in rejections if rejection.missing_entry}))
+    add_entries = f"Restart with RELAY_EGRESS_ALLOW_HOSTS={entries}, and keep any entries that it already has."
+    return [add_entries if rejection.missing_entry else f"The reason: {rejection.detail}." for rejection in rejections]
+
+
 def describe_blocked_handlers(blocked: Sequence[tuple[str, EgressRejection]]) -> list[str]:
     """Return the startup warnings for handlers' names and rejections, with one warning for each remedy."""
-    entries = ",".join(sorted({each.missing_entry for _, each in blocked if each.missing_entry}))
-    add_entries = f"Restart with RELAY_EGRESS_ALLOW_HOSTS={entries}, and keep any entries that it already has."
     by_remedy: dict[str, list[str]] = {}
-    for name, rejection in blocked:
-        remedy = add_entries if rejection.missing_entry else f"The reason: {rejection.detail}."
+    for (name, _), remedy in zip(blocked, remedies([rejection for _, rejection in blocked]), strict=True):
         by_remedy.setdefault(remedy, []).append(name)
     return [
         f"Relay's settings block these handlers, so their events wait for retries: {_shortened(names)}. {remedy}"

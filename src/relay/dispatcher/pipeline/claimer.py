@@ -376,8 +376,8 @@ class Claimer:
         return ids.uuid7(int(self._runtime.now().timestamp() * 1000), self._runtime.entropy(ids.ENTROPY_BYTES))
 
     def _emit_blocked(self, claim: Claim) -> None:
-        for consumer, reason in claim.newly_blocked:
-            self._emit(EndpointBlocked(consumer, reason))
+        for endpoint, reason in claim.newly_blocked:
+            self._emit(EndpointBlocked(endpoint, reason))
         if claim.deferrals:
             self._emit(DeferralsRecorded(claim.deferrals))
 

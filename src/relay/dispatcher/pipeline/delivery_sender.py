@@ -109,7 +109,7 @@ class DeliverySender:
             self._report(delivery, failed(ErrorClass.LOCAL, detail))
             return
         except Exception as error:  # noqa: BLE001 - one endpoint's error must not block the others
-            self._emit(DeliveryMetBug(delivery.claimed.id, delivery.endpoint.consumer, error))
+            self._emit(DeliveryMetBug(delivery.endpoint.ref, delivery.claimed.id, error))
             self._report(delivery, failed(ErrorClass.LOCAL, describe_exception(error, "loading the connector")))
             return
         loop, now, seconds = asyncio.get_running_loop(), self._clock(), outgoing.timeout_seconds
@@ -125,7 +125,7 @@ class DeliverySender:
         except SendFailed as failure:
             result = failure.result
         except Exception as error:  # noqa: BLE001 - the delivery needs a result after any error
-            self._emit(DeliveryMetBug(delivery.claimed.id, delivery.endpoint.consumer, error))
+            self._emit(DeliveryMetBug(delivery.endpoint.ref, delivery.claimed.id, error))
             self._pool.discard(entry)
             result = failed(ErrorClass.CUT_SHORT, "an internal error interrupted the request")
         if delivery in self._attempts:

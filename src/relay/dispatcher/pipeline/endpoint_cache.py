@@ -23,6 +23,7 @@ from relay.domain.delivery.outcome import DEFAULT_STATUS_RULES, StatusRules
 from relay.domain.delivery.vendor_retries import vendor_retry_on
 from relay.domain.endpoints.config import AckMode, SignatureProfile, TlsOptions
 from relay.domain.endpoints.destination import Destination
+from relay.domain.endpoints.reference import EndpointRef
 from relay.domain.endpoints.source_link import UnmarkedPeriod
 from relay.domain.vendors.signing import SigningSource
 from relay.store.encryption.vault import DecryptionFailed
@@ -72,6 +73,10 @@ class CachedEndpoint:
     test_retry: RetryPolicy | None = None
 
     @property
+    def ref(self) -> EndpointRef:
+        return EndpointRef(self.consumer, self.tenant, self.endpoint_id)
+
+    @property
     def uses_allowed_hosts(self) -> bool:
         return self.organization is None and not self.public_only
 
@@ -83,7 +88,7 @@ class UnusableEndpoint:
     `error` is set if the cause is an unexpected exception.
     """
 
-    consumer: str
+    ref: EndpointRef
     retry: RetryPolicy
     reason: str
     error: Exception | None = None
@@ -142,7 +147,8 @@ class EndpointCache:
                 errors[endpoint] = entry
         policies = await self._destinations.retry_policies(list(errors)) if errors else {}
         for endpoint, error in errors.items():
-            loaded[endpoint] = _unusable(*policies.get(endpoint, (str(endpoint), DEFAULT)), error)
+            unknown = EndpointRef(str(endpoint), "", endpoint)
+            loaded[endpoint] = _unusable(*policies.get(endpoint, (unknown, DEFAULT)), error)
         return loaded
 
     def _build_entry(self, endpoint: UUID, found: Destination | Exception | None) -> CachedEndpoint | Exception | None:
@@ -199,9 +205,9 @@ def _connector_factory(prepared: PreparedDestination, tokens: TokenCache | None)
     return None if tokens is None else partial(OAuth2Connector, tokens)
 
 
-def _unusable(consumer: str, retry: RetryPolicy, error: Exception | None) -> UnusableEndpoint:
+def _unusable(ref: EndpointRef, retry: RetryPolicy, error: Exception | None) -> UnusableEndpoint:
     if error is None:
-        return UnusableEndpoint(consumer, retry, "the endpoint is not in the database")
+        return UnusableEndpoint(ref, retry, "the endpoint is not in the database")
     if isinstance(error, DecryptionFailed):
-        return UnusableEndpoint(consumer, retry, str(error))
-    return UnusableEndpoint(consumer, retry, describe_exception(error, "loading the endpoint"), error)
+        return UnusableEndpoint(ref, retry, str(error))
+    return UnusableEndpoint(ref, retry, describe_exception(error, "loading the endpoint"), error)

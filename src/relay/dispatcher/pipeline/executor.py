@@ -133,12 +133,12 @@ class Executor:
 
     def _discard_result(self, delivery: InFlightDelivery, error: Exception, now: float) -> None:
         """Record the attempt as cut short after an unexpected exception. If that also fails, the lease expires."""
-        self._emit(DeliveryMetBug(delivery.claimed.id, delivery.endpoint.consumer, error))
+        self._emit(DeliveryMetBug(delivery.endpoint.ref, delivery.claimed.id, error))
         detail = describe_exception(error, "handling the response")
         try:
             self._record(delivery, SendResult(error_class=ErrorClass.CUT_SHORT, detail=detail), now)
         except Exception as second:  # noqa: BLE001 - one delivery's bug must not block the others
-            self._emit(DeliveryMetBug(delivery.claimed.id, delivery.endpoint.consumer, second))
+            self._emit(DeliveryMetBug(delivery.endpoint.ref, delivery.claimed.id, second))
 
     def _handle_result(self, delivery: InFlightDelivery, result: SendResult, now: float) -> None:
         if result.defer_seconds:

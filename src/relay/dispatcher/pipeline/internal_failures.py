@@ -8,6 +8,7 @@ from relay.domain.delivery import internal_failure
 from relay.domain.delivery.lifecycle import ClaimedDelivery, DeadReason
 from relay.domain.delivery.request import ErrorClass
 from relay.domain.delivery.vendor_retries import event_policy
+from relay.domain.endpoints.reference import EndpointRef
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import DeliveryMetBug, Listener, SendsFailedHere
 
@@ -50,15 +51,15 @@ class InternalFailures:
         else:
             self._recorder.release_failed(lease, delay, last_error, is_unsigned=is_unsigned)
         if error is None:
-            self._log(claimed, endpoint.consumer, cause)
+            self._log(claimed, endpoint.ref, cause)
         else:
-            self._emit(DeliveryMetBug(claimed.id, endpoint.consumer, error))
+            self._emit(DeliveryMetBug(endpoint.ref, claimed.id, error))
 
-    def _log(self, claimed: ClaimedDelivery, consumer: str, cause: str) -> None:
+    def _log(self, claimed: ClaimedDelivery, endpoint: EndpointRef, cause: str) -> None:
         """Log the first failure immediately, and later ones periodically."""
         self._unlogged += 1
         now = self._runtime.monotonic()
         if self._logged_at is None or now - self._logged_at >= LOG_INTERVAL_SECONDS:
             self._logged_at = now
-            self._emit(SendsFailedHere(self._unlogged, consumer, cause, claimed.id))
+            self._emit(SendsFailedHere(endpoint, self._unlogged, cause, claimed.id))
             self._unlogged = 0

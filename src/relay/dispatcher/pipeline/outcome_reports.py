@@ -12,9 +12,9 @@ from relay.dispatcher.pipeline.pending_outcome import (
     blocks_endpoint,
 )
 from relay.dispatcher.pipeline.wakeup import Wakeup
-from relay.domain import ids
 from relay.domain.delivery.attempt import AttemptTelemetry
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
+from relay.domain.endpoints.reference import EndpointRef
 from relay.domain.telemetry.events import (
     BreakerMoved,
     DeadLettered,
@@ -34,10 +34,19 @@ def report_attempts(
 ) -> None:
     emit(attempts_recorded([_telemetry(outcome, now) for outcome in batch], seconds))
     if recorded.lost:
-        emit(LeasesLost(len(recorded.lost), tuple([delivery for delivery, _ in recorded.lost])))
+        _report_lost_leases(batch, recorded, emit)
     closed = [*recorded.closed.values()]
     for outcome in set(closed):
         emit(ReceiptsClosed(outcome, closed.count(outcome)))
+
+
+def _report_lost_leases(batch: list[PendingOutcome], recorded: RecordResult, emit: Listener) -> None:
+    lost: dict[EndpointRef, list[UUID]] = {}
+    for outcome in batch:
+        if (outcome.record.delivery_id, outcome.record.lease_token) in recorded.lost:
+            lost.setdefault(outcome.endpoint.ref, []).append(outcome.record.delivery_id)
+    for endpoint, deliveries in lost.items():
+        emit(LeasesLost(endpoint, len(deliveries), tuple(deliveries)))
 
 
 def report_failures_and_changes(
@@ -50,23 +59,23 @@ def report_failures_and_changes(
         emit(RetriesScheduled(len(delays)))
         wakeup.notify_after(min(delays))
     dead_letters = Counter(
-        (o.consumer, o.record.dead_reason, o.endpoint.organization is not None)
+        (o.endpoint.ref, o.record.dead_reason, o.endpoint.organization is not None)
         for o in batch
         if o.record.dead_reason is not None and not o.is_source_test
     )
-    for (consumer, reason, is_customer), count in dead_letters.items():
+    for (endpoint, reason, is_customer), count in dead_letters.items():
         # An internal error is Relay's fault, even on a customer's endpoint.
-        emit(DeadLettered(consumer, reason, count, (), is_customer and reason is not DeadReason.INTERNAL_ERROR))
+        emit(DeadLettered(endpoint, reason, count, (), is_customer and reason is not DeadReason.INTERNAL_ERROR))
     _report_endpoint_changes(batch, recorded, emit, wakeup)
 
 
 def _report_endpoint_changes(
     batch: list[PendingOutcome], recorded: RecordResult, emit: Listener, wakeup: Wakeup
 ) -> None:
-    names = {outcome.record.endpoint_id: outcome.consumer for outcome in batch}
+    endpoints = {outcome.record.endpoint_id: outcome.endpoint for outcome in batch}
     for transition in recorded.breakers:
-        name, endpoint_id = names[transition.endpoint_id], ids.write(ids.ENDPOINT, transition.endpoint_id)
-        emit(BreakerMoved(name, transition.state, transition.trips, transition.cooldown_seconds, endpoint_id))
+        moved = endpoints[transition.endpoint_id].ref
+        emit(BreakerMoved(moved, transition.state, transition.trips, transition.cooldown_seconds))
         # An unblocked endpoint may have deliveries to claim.
         wakeup.notify()
     hold_seconds: dict[UUID, float] = {}
@@ -83,9 +92,9 @@ def _report_endpoint_changes(
         if endpoint not in recorded.blocked:  # The response to a test event blocks nothing.
             continue
         if seconds == math.inf:
-            emit(EndpointDisabled(names[endpoint], disable_reasons[endpoint]))
+            emit(EndpointDisabled(endpoints[endpoint].ref, disable_reasons[endpoint]))
         else:
-            emit(EndpointThrottled(names[endpoint], seconds, ids.write(ids.ENDPOINT, endpoint)))
+            emit(EndpointThrottled(endpoints[endpoint].ref, seconds))
             wakeup.notify_after(seconds)
 
 

@@ -54,10 +54,6 @@ class PendingOutcome:
     cut_short_tries: int
 
     @property
-    def consumer(self) -> str:
-        return self.endpoint.consumer
-
-    @property
     def is_source_test(self) -> bool:
         return TEST_MARK in self.forwarded
 

@@ -243,20 +243,21 @@ class Recorder:
         if release.dead_reason is not None and release.error is not None:
             counts = await self._queue.dead_letter_unsent(leases, release.dead_reason, release.error, may_postpone=True)
             await self._postpone_held(release, leases, sum(counts.values()))
-            return [DeadLettered(consumer, release.dead_reason, count) for consumer, count in counts.items()]
-        count = await self._queue.release(
+            return [DeadLettered(endpoint, release.dead_reason, count) for endpoint, count in counts.items()]
+        released = await self._queue.release_by_endpoint(
             leases, delay_seconds=release.delay_seconds, error=release.error, may_postpone=True
         )
-        held = await self._postpone_held(release, leases, count)
-        released = tuple([delivery for delivery, _ in leases if delivery not in held])
-        return [DeliveriesHandedBack(len(released), release.reason, released)] if released else []
+        await self._postpone_held(release, leases, sum(map(len, released.values())))
+        return [
+            DeliveriesHandedBack(endpoint, len(deliveries), release.reason, tuple(deliveries))
+            for endpoint, deliveries in released.items()
+        ]
 
-    async def _postpone_held(self, release: PendingRelease, leases: list[tuple[UUID, UUID]], count: int) -> set[UUID]:
-        """Postpone the leases that are still valid after `count` were released, and return their deliveries."""
+    async def _postpone_held(self, release: PendingRelease, leases: list[tuple[UUID, UUID]], count: int) -> None:
+        """Postpone the leases that are still valid after `count` were released."""
         held = await self._queue.still_held(leases) if count < len(leases) else set()
         if held:
             self._postponed_releases.append(replace(release, leases=tuple(each for each in leases if each[0] in held)))
-        return held
 
     async def _write_outcomes(self) -> None:
         batch = self._outcomes[:BATCH]
@@ -280,7 +281,7 @@ class Recorder:
                 await self._write([replace(outcome, record=bare)], [outcome])
             except WriteRejected as error:
                 self._drop([outcome])
-                self._emit(DeliveryMetBug(outcome.record.delivery_id, outcome.consumer, error))
+                self._emit(DeliveryMetBug(outcome.endpoint.ref, outcome.record.delivery_id, error))
                 await self._release_unrecorded(outcome)
                 raise  # This reports the error as a loop crash.
 
@@ -292,7 +293,7 @@ class Recorder:
         if delay is not None:
             self._wakeup.notify_after(delay)
         elif was_held and not outcome.is_source_test:
-            self._emit(DeadLettered(outcome.consumer, DeadReason.INTERNAL_ERROR, 1))
+            self._emit(DeadLettered(outcome.endpoint.ref, DeadReason.INTERNAL_ERROR, 1))
 
     async def _retry_if_reconfigured(self, batch: list[PendingOutcome]) -> list[PendingOutcome]:
         """Retry permanent failures, and keep their endpoint enabled, if it has changed since the claim.

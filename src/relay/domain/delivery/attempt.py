@@ -99,6 +99,7 @@ class AckTelemetry(NamedTuple):
     tenant: str
     consumer: str
     seconds: float
+    endpoint_id: UUID
 
 
 def for_full_disk(record: AttemptRecord) -> AttemptRecord:

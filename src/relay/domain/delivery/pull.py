@@ -21,6 +21,7 @@ from relay.domain.delivery.backoff import DEFAULT, RetryPolicy, next_retry_delay
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import EndpointFeedback, OutcomeClass
 from relay.domain.delivery.request import ErrorClass, PhaseTimings
+from relay.domain.endpoints.reference import EndpointRef
 
 DEFAULT_MAX_AGE_SECONDS = 7 * 86_400.0
 """A pull endpoint always has a maximum age. Otherwise, an abandoned one would keep its events forever."""
@@ -64,6 +65,7 @@ class LeasedDelivery:
     receipt_id: UUID
     endpoint_id: UUID
     consumer: str
+    tenant: str
     is_customer: bool
     claimed_at: datetime
     attempt: int
@@ -77,6 +79,10 @@ class LeasedDelivery:
     scheduled_for: datetime | None = None
     batch_expiries: int = 0
     """The number of this generation's earlier attempts that expired in a batch."""
+
+    @property
+    def endpoint(self) -> EndpointRef:
+        return EndpointRef(self.consumer, self.tenant, self.endpoint_id)
 
     @property
     def lease(self) -> Lease:

@@ -7,6 +7,8 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any, ClassVar, TypeVar, dataclass_transform
 
+from relay.domain.endpoints.reference import EndpointRef
+
 # These are the values of the `logging` module.
 DEBUG, INFO, WARNING, ERROR = 10, 20, 30, 40
 
@@ -20,6 +22,17 @@ class TelemetryEvent:
 
     log_level: ClassVar[LogLevel]
     log_name: ClassVar[str]
+
+
+@dataclass(frozen=True, slots=True)
+class EndpointEvent(TelemetryEvent):
+    """The base class of events about one endpoint. Their log lines have its `consumer`, `tenant` and `endpoint_id`."""
+
+    endpoint: EndpointRef
+
+    @property
+    def consumer(self) -> str:
+        return self.endpoint.name
 
 
 E = TypeVar("E", bound=TelemetryEvent)

@@ -25,6 +25,7 @@ from relay.domain.delivery.outcome import (
     Received,
     Retry,
 )
+from relay.domain.endpoints.reference import EndpointRef
 from relay.domain.telemetry import events as t
 from relay.domain.telemetry.declaration import DEBUG, INFO, WARNING
 from relay.observability.logs.formatting import LogEntry
@@ -97,6 +98,9 @@ class _LogListener:
         values: dict[str, object] = {
             column.name: getattr(event, column.name) for column in fields(event) if column.name != _TRACE_FIELD
         }
+        if "endpoint" in values:
+            endpoint = values.pop("endpoint")
+            values = (endpoint.log_fields() if isinstance(endpoint, EndpointRef) else {"consumer": ""}) | values
         for column, value in values.items():
             if isinstance(value, tuple) and len(value) > MAX_LIST_ITEMS:
                 values[column] = value[:MAX_LIST_ITEMS]
@@ -162,6 +166,7 @@ def _attempt_entry(attempt: AttemptTelemetry) -> LogEntry:
         "event_type": attempt.event_type,
         "tenant": attempt.tenant,
         "consumer": attempt.consumer,
+        "endpoint_id": ids.write(ids.ENDPOINT, attempt.endpoint_id),
         "attempt": attempt.attempt,
         "generation": attempt.generation,
         "outcome": attempt.outcome_class,
@@ -201,7 +206,7 @@ def _ack_entry(ack: AckTelemetry) -> LogEntry:
         {
             "delivery_id": ack.delivery_id,
             "receipt_id": ids.write(ids.RECEIPT, ack.receipt_id),
-            "consumer": ack.consumer,
+            **EndpointRef(ack.consumer, ack.tenant, ack.endpoint_id).log_fields(),
             "outcome": OutcomeClass.SUCCESS,
             "total_ms": round(ack.seconds * 1000, 1),
         },

@@ -15,6 +15,7 @@ from uuid import UUID
 
 from pydantic import Field
 
+from relay.domain import ids
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.tenants import AllTenants
@@ -320,7 +321,7 @@ async def remove_endpoint(ctx: Context, endpoint_id: UUID) -> Callable[[], Await
     """
     if not await ctx.endpoints.remove(ctx.tenant, endpoint_id):
         raise not_found("endpoint")
-    return partial(_dead_letter_removed, ctx.deps, ctx.tenant)
+    return partial(_dead_letter_removed, ctx.deps, ctx.tenant, endpoint_id)
 
 
 @command(portal=True, is_repair=True)
@@ -397,14 +398,18 @@ async def load_endpoint_page(
     return listing.page(rows, params.limit, lambda endpoint: endpoint.id)
 
 
-async def _dead_letter_removed(deps: ServiceDeps, tenant: str) -> None:
+async def _dead_letter_removed(deps: ServiceDeps, tenant: str, endpoint_id: UUID) -> None:
     try:
         with borrowing_for(tenant):
             while counts := await deps.queue.dead_letter_removed(batch=_DEAD_LETTER_BATCH):
                 for dead_letters in counts:
                     deps.emit(dead_letters)
     except StoreUnavailable as error:
-        logger.warning("burial_left_to_dispatcher", extra={"fields": {"detail": str(error)}})
+        removed = ids.write(ids.ENDPOINT, endpoint_id)
+        logger.warning(
+            "burial_left_to_dispatcher",
+            extra={"fields": {"tenant": tenant, "endpoint_id": removed, "detail": str(error)}},
+        )
 
 
 def _shown(ctx: Context, endpoint: Endpoint) -> EndpointShown:

@@ -84,8 +84,8 @@ async def _lease(ctx: Context, endpoint: Endpoint, options: ReceiveOptions, toke
 
 async def _dead_letter(ctx: Context, leases: list[Lease], reason: DeadReason, error: str) -> None:
     if leases:
-        for consumer, count in (await ctx.deps.queue.dead_letter_unsent(leases, reason, error)).items():
-            ctx.deps.emit(DeadLettered(consumer, reason, count))
+        for endpoint, count in (await ctx.deps.queue.dead_letter_unsent(leases, reason, error)).items():
+            ctx.deps.emit(DeadLettered(endpoint, reason, count))
 
 
 @command(Scope.CONSUME, on_full_disk=True)
@@ -106,6 +106,7 @@ async def ack(ctx: Context, endpoint_id: UUID, given: LeasesGiven) -> LeasesAppl
                 ctx.tenant,
                 each.consumer,
                 delivery_seconds(each.receipt_id, each.scheduled_for, now),
+                endpoint_id,
             )
             for each in acked
         )

@@ -96,7 +96,7 @@ class AckBatcher:
 
 def _telemetry(ack: Ack) -> AckTelemetry:
     seconds = delivery_seconds(ack.receipt_id, ack.scheduled_for, ack.acked_at)
-    return AckTelemetry(ack.delivery_id, ack.receipt_id, ack.tenant, ack.consumer, seconds)
+    return AckTelemetry(ack.delivery_id, ack.receipt_id, ack.tenant, ack.consumer, seconds, ack.endpoint_id)
 
 
 def _fail(group: Sequence[_Call], error: Exception) -> None:

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from uuid import UUID
 
+from relay.domain.endpoints.reference import EndpointRef
 from relay.store.db.database import Database
 
 
@@ -15,10 +16,15 @@ class EndpointToCheck:
 
     id: UUID
     name: str
+    tenant: str
     url: str
     public_only: bool
     is_customer: bool
     is_handler: bool
+
+    @property
+    def ref(self) -> EndpointRef:
+        return EndpointRef(self.name, self.tenant, self.id)
 
     @property
     def is_own_handler(self) -> bool:

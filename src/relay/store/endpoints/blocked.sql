@@ -4,7 +4,7 @@
 -- parameters: after, transports
 -- index: endpoints_pkey
 -- Return a page of the team's own handlers, and of the endpoints whose last attempt was blocked.
-select e.id, e.name, e.url, e.public_only, is_customer(e.tenant), e.has_vendor_source as is_handler
+select e.id, e.name, e.tenant, e.url, e.public_only, is_customer(e.tenant), e.has_vendor_source as is_handler
 from endpoints e
 where e.id > $after
   and case when e.removed_at is null and e.status <> 'disabled'

@@ -222,7 +222,8 @@ where s.endpoint_id = $2 and exists (select from endpoints e where e.id = $2 and
 -- parameters: seconds
 -- index:
 -- Ten names are enough for a warning.
-select e.name from endpoints e where e.timeout_seconds > $1 and e.removed_at is null order by e.name limit 10;
+select e.name, e.tenant, e.id from endpoints e where e.timeout_seconds > $1 and e.removed_at is null
+order by e.name limit 10;
 
 -- name: set_endpoint_status
 -- parameters: tenant, id, status, reason

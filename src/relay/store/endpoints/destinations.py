@@ -23,6 +23,7 @@ from relay.domain.endpoints.credentials import (
 from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.handlers import HandlerDefaults, policy_for_tests
 from relay.domain.endpoints.portal import external_id, has_customer_credentials
+from relay.domain.endpoints.reference import EndpointRef
 from relay.domain.transformations.script import Script
 from relay.domain.vendors.options import VendorOptions
 from relay.domain.vendors.signing import SigningSource
@@ -102,15 +103,19 @@ class Destinations:
         """Return whether the portal's restrictions now apply to the author of a revision that a customer wrote."""
         return not await self._database.fetch_value("is_by_unrestricted_key", endpoint_id, revision)
 
-    async def retry_policies(self, endpoint_ids: Sequence[UUID]) -> dict[UUID, tuple[str, RetryPolicy]]:
-        """Return each endpoint's name and retry policy, even if the rest of its configuration is unreadable."""
+    async def retry_policies(self, endpoint_ids: Sequence[UUID]) -> dict[UUID, tuple[EndpointRef, RetryPolicy]]:
+        """Return each endpoint and its retry policy, even if the rest of its configuration is unreadable."""
         rows = await self._database.fetch("destinations", list(endpoint_ids))
-        return {row["id"]: (row["name"], self.retry_policy(json.loads(row["retry"] or "{}"))) for row in rows}
+        policies = {}
+        for row in rows:
+            policy = self.retry_policy(json.loads(row["retry"] or "{}"))
+            policies[row["id"]] = (EndpointRef(row["name"], row["tenant"], row["id"]), policy)
+        return policies
 
-    async def exceeding_max_timeout(self) -> list[str]:
-        """Return the names of up to ten endpoints whose timeout exceeds the maximum and is therefore capped."""
+    async def exceeding_max_timeout(self) -> list[EndpointRef]:
+        """Return up to ten endpoints whose timeout exceeds the maximum and is therefore capped."""
         rows = await self._database.fetch("longest_timeouts", self._max_timeout_seconds)
-        return [row[0] for row in rows]
+        return [EndpointRef(*row) for row in rows]
 
     def shared_token(self, destination: Destination) -> SharedToken:
         return SharedToken(self._database, self._vault, destination.endpoint_id, destination.oauth2, destination.tls)

@@ -10,6 +10,7 @@ import json
 import logging
 from collections.abc import Callable, Sequence
 from dataclasses import replace
+from functools import partial
 from uuid import UUID
 
 import asyncpg
@@ -42,8 +43,11 @@ _UNREADABLE = "was not checked for links, because a secret cannot be decrypted. 
 _TOO_COMPLEX = "got no source, because its filter has too many conditions. Set its source yourself."
 
 
-def _log(detail: str) -> None:
-    logger.warning("endpoint_source_migrated", extra={"fields": {"detail": detail}})
+def _log(tenant: str, endpoint_id: UUID | None, detail: str) -> None:
+    shown_id = endpoint_id and ids.write(ids.ENDPOINT, endpoint_id)
+    logger.warning(
+        "endpoint_source_migrated", extra={"fields": {"tenant": tenant, "endpoint_id": shown_id, "detail": detail}}
+    )
 
 
 async def check_endpoints(database: Database, vault: Vault, warn: Callable[[str], None]) -> None:
@@ -52,12 +56,14 @@ async def check_endpoints(database: Database, vault: Vault, warn: Callable[[str]
         await check_tenant(database, vault, tenant, warn)
 
 
-async def check_tenant(database: Database, vault: Vault, tenant: str, warn: Callable[[str], None] = _log) -> None:
+async def check_tenant(
+    database: Database, vault: Vault, tenant: str, warn: Callable[[str], None] | None = None
+) -> None:
     """Check a tenant's endpoints. Those that neither name a source nor hold its secret take one write per page."""
     copies = SecretCopies(database, vault)
     vendors = _readable(await database.fetch("list_vendor_secrets", tenant), vault)
     if vendors is None:
-        warn(f"The tenant {tenant} {_UNREADABLE}")
+        (warn or partial(_log, tenant, None))(f"The tenant {tenant} {_UNREADABLE}")
         return
     async for page in copies.pages(tenant):
         unchecked, unrelated = [row for row in page if not row["is_link_checked"]], {}
@@ -73,8 +79,9 @@ async def check_tenant(database: Database, vault: Vault, tenant: str, warn: Call
 
 
 async def check_endpoint(
-    database: Database, vault: Vault, tenant: str, endpoint_id: UUID, warn: Callable[[str], None] = _log
+    database: Database, vault: Vault, tenant: str, endpoint_id: UUID, warn: Callable[[str], None] | None = None
 ) -> None:
+    warn = warn or partial(_log, tenant, endpoint_id)
     async with database.transaction() as connection:
         row = await on(connection).fetch_one("lock_endpoint", tenant, endpoint_id)
         if row is None or row["is_link_checked"]:

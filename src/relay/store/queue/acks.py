@@ -13,6 +13,7 @@ from operator import itemgetter
 from uuid import UUID
 
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryState
+from relay.domain.endpoints.reference import EndpointRef
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.telemetry.events import DeadLettered
 from relay.store.db.calls import on
@@ -53,7 +54,7 @@ class Ack:
 
 @dataclass(frozen=True, slots=True)
 class ReconcileResult:
-    """The result of handling overdue acks: how many were re-driven, and the new dead letters by endpoint name."""
+    """The result of handling overdue acks: how many were re-driven, and the new dead letters by endpoint."""
 
     receipts: int
     redriven: int
@@ -126,11 +127,12 @@ class AckStore:
                     connection, [row["endpoint_id"] for row in last], [row["id"] for row in last]
                 )
         redriven = [row["receipt_id"] for row in rows if not row["is_last"]]
-        by_endpoint: dict[tuple[str, bool], list[UUID]] = {}
+        by_endpoint: dict[tuple[EndpointRef, bool], list[UUID]] = {}
         for row in last:
-            by_endpoint.setdefault((row["consumer"], row["is_customer"]), []).append(row["id"])
+            endpoint = EndpointRef(row["consumer"], row["tenant"], row["endpoint_id"])
+            by_endpoint.setdefault((endpoint, row["is_customer"]), []).append(row["id"])
         dead = [
-            DeadLettered(consumer, DeadReason.EXHAUSTED, len(deliveries), tuple(deliveries), is_customer)
-            for (consumer, is_customer), deliveries in by_endpoint.items()
+            DeadLettered(endpoint, DeadReason.EXHAUSTED, len(deliveries), tuple(deliveries), is_customer)
+            for (endpoint, is_customer), deliveries in by_endpoint.items()
         ]
         return ReconcileResult(len(set(redriven)), len(redriven), dead)

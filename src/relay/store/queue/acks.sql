@@ -58,7 +58,7 @@ with late as materialized (
 ), marked as (
     update receipts r set redriven = true where r.id = any (array(select l.id from locked l))
 )
-select m.id, m.receipt_id, m.endpoint_id, m.is_last, m.is_source_test, e.name as consumer,
+select m.id, m.receipt_id, m.endpoint_id, m.is_last, m.is_source_test, e.name as consumer, e.tenant,
        is_customer(e.tenant) as is_customer
 from moved m
 cross join lateral (select e0.name, e0.tenant from endpoints e0 where e0.id = m.endpoint_id offset 0) e;

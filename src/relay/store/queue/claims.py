@@ -13,6 +13,7 @@ import msgspec
 
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.outcome import DeferralReason
+from relay.domain.endpoints.reference import EndpointRef
 from relay.domain.events.envelope import JournalPosition
 from relay.store.db import statements
 from relay.store.db.calls import Connection
@@ -79,7 +80,7 @@ class Claim:
     Attributes:
         remainders: The endpoints that still have pending deliveries, unless they are paused or disabled.
         contended: Whether an eligible endpoint was skipped because another process had locked it.
-        newly_blocked: (endpoint name, reason) pairs for endpoints that a limit has just started to block.
+        newly_blocked: (endpoint, reason) pairs for endpoints that a limit has just started to block.
         suspect: Endpoints that did not respond to their last request or have not responded recently.
         starts_from_demand: Endpoints with `adaptive_concurrency` that have no failure or recent 429 on record.
         deferrals: The number of `deferred` attempts that this claim recorded: one per delivery and limit.
@@ -96,7 +97,7 @@ class Claim:
     deliveries: list[ClaimedDelivery] = field(default_factory=list)
     remainders: dict[UUID, Remainder] = field(default_factory=dict)
     contended: bool = False
-    newly_blocked: tuple[tuple[str, DeferralReason], ...] = ()
+    newly_blocked: tuple[tuple[EndpointRef, DeferralReason], ...] = ()
     suspect: set[UUID] = field(default_factory=set)
     starts_from_demand: set[UUID] = field(default_factory=set)
     deferrals: int = 0
@@ -316,8 +317,9 @@ def _add_endpoint(claim: Claim, row: asyncpg.Record) -> None:
         claim.deferrals += row["deferrals"]
         if row["blocked_by"] is not None:
             blocked_by = DeferralReason(row["blocked_by"])
-            if row["newly_blocked_name"] is not None:
-                claim.newly_blocked += ((row["newly_blocked_name"], blocked_by),)
+            if row["newly_blocked_names"] is not None:
+                name, tenant = row["newly_blocked_names"]
+                claim.newly_blocked += ((EndpointRef(name, tenant, endpoint), blocked_by),)
     if (refill_seconds := row.get("refill_seconds")) is not None:
         claim.remainders[endpoint] = Remainder(refill_seconds, row["claimed_count"], blocked_by, awaits_tokens=True)
     elif row["revisit_seconds"] is not None:

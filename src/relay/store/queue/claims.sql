@@ -65,11 +65,11 @@ with visited as (
     -- `visited`, so read it again. The columns of `l` are null for an endpoint that was not locked.
     select c.endpoint_id, c.head_due_at, c.claimable_at, c.is_suspect, c.starts_from_demand, c.slots, c.blocked_by,
            c.looked_from_before_lock, c.claimed_second, c.share, c.free_slots, c.refill_seconds, l.rate_per_second, l.token_batch,
-           l.is_locked, l.is_newly_blocked, l.name, l.revision, l.sign_with_previous, l.breaker_admits, l.is_unblocked,
+           l.is_locked, l.is_newly_blocked, l.name, l.tenant, l.revision, l.sign_with_previous, l.breaker_admits, l.is_unblocked,
            l.tokens, l.past_blocks, l.probe_seconds, l.state_with_priorities, l.redrive_from, l.redrive_before, l.turn
     from checked c
     left join lateral (
-        select true as is_locked, e.name, e.revision, e.previous_secret_expires_at > now() as sign_with_previous,
+        select true as is_locked, e.name, e.tenant, e.revision, e.previous_secret_expires_at > now() as sign_with_previous,
                blocking_limit(e, s, false, now()) is null as is_unblocked,
                c.blocked_by is not null and c.blocked_by is distinct from s.found_closed_reason as is_newly_blocked,
                available_tokens(e, s, now()) as tokens, e.rate_per_second, token_batch(e),
@@ -94,7 +94,7 @@ with visited as (
     -- First attempts that pass an open circuit breaker may use every free slot, although their endpoint is suspect.
     select l.endpoint_id, l.head_due_at, l.claimable_at, l.is_suspect, l.starts_from_demand, l.slots, l.blocked_by,
            l.looked_from_before_lock, l.claimed_second, l.refill_seconds, l.rate_per_second, l.token_batch,
-           l.is_locked, l.is_newly_blocked, l.name, l.revision, l.sign_with_previous, l.breaker_admits,
+           l.is_locked, l.is_newly_blocked, l.name, l.tenant, l.revision, l.sign_with_previous, l.breaker_admits,
            l.tokens, l.past_blocks, l.probe_seconds, l.state_with_priorities, l.redrive_from, l.redrive_before, l.turn,
            case when l.blocked_by is not null or l.is_unblocked is not true then 0
                 when l.breaker_admits = 'all' then least(l.share, l.slots, whole_tokens(l.tokens))
@@ -108,7 +108,7 @@ with visited as (
     -- Take the priority deliveries. If the circuit breaker admits all, fill up from the queue: see claim_order.
     select a.endpoint_id, a.head_due_at, a.claimable_at, a.is_suspect, a.starts_from_demand, a.slots, a.blocked_by,
            a.looked_from_before_lock, a.claimed_second,
-           a.is_locked, a.is_newly_blocked, a.name, a.revision, a.sign_with_previous, a.breaker_admits,
+           a.is_locked, a.is_newly_blocked, a.name, a.tenant, a.revision, a.sign_with_previous, a.breaker_admits,
            a.tokens, a.past_blocks, a.probe_seconds, a.state_with_priorities, a.redrive_from, a.redrive_before, a.turn,
            priority.ids as priority_ids, priority.probe_requests, priority.is_free_probe,
            batch.ids, batch.claimed_count, batch.first_due, batch.last_due, backlog.awaited_tokens,
@@ -157,7 +157,7 @@ with visited as (
 ), to_lease as materialized (
     -- This must precede the lease, which overwrites `claimed_at`. A first attempt did not wait for the circuit breaker.
     select p.endpoint_id, p.head_due_at, p.claimable_at, p.is_suspect, p.starts_from_demand, p.slots, p.blocked_by,
-           p.is_locked, p.is_newly_blocked, p.name, p.revision, p.sign_with_previous, p.breaker_admits,
+           p.is_locked, p.is_newly_blocked, p.name, p.tenant, p.revision, p.sign_with_previous, p.breaker_admits,
            p.is_free_probe, p.ids, p.claimed_count, p.awaited_tokens, p.refill_seconds,
            (p.past_blocks[cardinality(p.past_blocks)]).until as blocked_until,
            case when p.past_blocks is null or p.claimed_count = 0 then 0
@@ -212,7 +212,8 @@ with visited as (
            t.sign_with_previous is true as sign_with_previous,
            t.claimed_count > 0 and t.claimed_count >= t.slots as is_full,
            case when t.awaited_tokens > 0 then 'rate_limit' else t.blocked_by end as blocked_by, t.refill_seconds,
-           case when t.is_newly_blocked or t.awaited_tokens > 0 then t.name end as newly_blocked_name, t.deferrals,
+           case when t.is_newly_blocked or t.awaited_tokens > 0 then array[t.name, t.tenant] end as newly_blocked_names,
+           t.deferrals,
            t.head_due_at <= now() and t.blocked_by is null and t.is_locked is null as is_contended,
            t.breaker_admits <> 'all' as is_breaker_open, t.is_free_probe,
            extract(epoch from case when t.claimed_count = 0 then t.claimable_at else (

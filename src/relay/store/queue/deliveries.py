@@ -16,6 +16,7 @@ from relay.domain.delivery.attempt import AttemptRecord
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import classify
 from relay.domain.delivery.request import ErrorClass, SendResult
+from relay.domain.endpoints.reference import EndpointRef
 from relay.domain.telemetry.events import DeadLettered
 from relay.store.db import statements
 from relay.store.db.database import Database
@@ -31,6 +32,11 @@ _LEASE_EXPIRED = (
     f"{ErrorClass.LEASE_EXPIRED}: no response was recorded before the lease expired; the dispatcher may have "
     "crashed or stalled, and the endpoint may have received the request"
 )
+
+
+def _released_endpoint(row: asyncpg.Record) -> EndpointRef:
+    name, tenant = row["names"]
+    return EndpointRef(name, tenant, row["endpoint_id"])
 
 
 class Queue:
@@ -79,12 +85,21 @@ class Queue:
         """
         return len(await self._release(leases, delay_seconds, error, None, may_postpone=may_postpone))
 
+    async def release_by_endpoint(
+        self, leases: Sequence[tuple[UUID, UUID]], *, delay_seconds: float, error: str | None, may_postpone: bool
+    ) -> Mapping[EndpointRef, Sequence[UUID]]:
+        """Like `release`, but return the released deliveries of each endpoint."""
+        released: dict[EndpointRef, list[UUID]] = {}
+        for row in await self._release(leases, delay_seconds, error, None, may_postpone=may_postpone):
+            released.setdefault(_released_endpoint(row), []).append(row["id"])
+        return released
+
     async def dead_letter_unsent(
         self, leases: Sequence[tuple[UUID, UUID]], reason: DeadReason, error: str, *, may_postpone: bool = False
-    ) -> Mapping[str, int]:
-        """Fail claimed deliveries without counting an attempt. Return the new dead letters' counts by endpoint name."""
+    ) -> Mapping[EndpointRef, int]:
+        """Fail claimed deliveries without counting an attempt. Return the new dead letters' counts by endpoint."""
         rows = await self._release(leases, 0.0, error, reason, may_postpone=may_postpone)
-        return Counter(row["consumer"] for row in rows if row["is_dead_letter"])
+        return Counter(_released_endpoint(row) for row in rows if row["is_dead_letter"])
 
     async def track_signing_failures(self, leases: Sequence[tuple[UUID, UUID]]) -> None:
         """Mark the endpoints of these leases as failing. Call this before the leases are released."""
@@ -168,8 +183,8 @@ class Queue:
         """Dead-letter a batch of deliveries to removed endpoints. Return the counts by endpoint."""
         rows = await self._removed.next_batch(batch)
         return [
-            DeadLettered(consumer, DeadReason.ENDPOINT_REMOVED, count, is_customer=is_customer)
-            for (_, consumer, is_customer, is_source_test), count in Counter(map(tuple, rows)).items()
+            DeadLettered(EndpointRef(*endpoint), DeadReason.ENDPOINT_REMOVED, count, is_customer=is_customer)
+            for (*endpoint, is_customer, is_source_test), count in Counter(map(tuple, rows)).items()
             if not is_source_test
         ]
 

@@ -76,7 +76,7 @@ set status = case when $5::text is null then 'pending' else 'dead' end::delivery
                   else d.due_at end
 from unnest($1::uuid[], $2::uuid[]) as o (delivery, token)
 where d.id = o.delivery and d.lease_token = o.token and d.id in (select h.id from held h)
-returning (select e.name from endpoints e where e.id = d.endpoint_id) as consumer,
+returning d.id, d.endpoint_id, (select array[e.name, e.tenant] from endpoints e where e.id = d.endpoint_id) as names,
           $5::text is not null and not carries_source_test(d.journal_day, d.receipt_id) as is_dead_letter;
 
 -- name: track_signing_failures
@@ -174,4 +174,4 @@ set status = 'dead', dead_at = now(), dead_reason = 'endpoint_removed', last_err
 from endpoints e
 where d.id = any (array(select o.id from backlog o union all select a.id from awaited a))
   and (d.status::text = 'pending' or d.status::text = 'in_flight' and d.received_at is not null) and e.id = d.endpoint_id
-returning d.endpoint_id, e.name, is_customer(e.tenant), carries_source_test(d.journal_day, d.receipt_id);
+returning e.name, e.tenant, d.endpoint_id, is_customer(e.tenant), carries_source_test(d.journal_day, d.receipt_id);

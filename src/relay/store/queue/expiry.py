@@ -9,6 +9,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from relay.domain.delivery.lifecycle import DeadReason
+from relay.domain.endpoints.reference import EndpointRef
 from relay.domain.telemetry.events import DeadLettered, EndpointDisabled
 from relay.store.db.database import Database
 from relay.store.queue.pull import PullQueue
@@ -37,11 +38,12 @@ class ExpiryStore:
     async def check_failing(self, *, batch: int) -> FailingChecked:
         """Report or disable up to `batch` endpoints that have been failing for long enough."""
         rows = await self._database.fetch("check_failing_endpoints", batch, REPORT_AFTER_SECONDS)
-        return FailingChecked(len(rows), [EndpointDisabled(consumer, reason) for consumer, reason in rows if reason])
+        disabled = [EndpointDisabled(EndpointRef(*endpoint), reason) for *endpoint, reason in rows if reason]
+        return FailingChecked(len(rows), disabled)
 
     async def expire_deliveries(self, *, batch: int) -> list[DeadLettered]:
         """Dead-letter up to `batch` pending deliveries that are too old or whose disabled endpoint skips them."""
         return [
-            DeadLettered(consumer, DeadReason(reason), count, is_customer=is_customer)
-            for _, consumer, is_customer, reason, count in await self._expiring.next_batch(batch)
+            DeadLettered(EndpointRef(name, tenant, endpoint), DeadReason(reason), count, is_customer=is_customer)
+            for endpoint, name, is_customer, reason, count, tenant in await self._expiring.next_batch(batch)
         ]

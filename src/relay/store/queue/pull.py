@@ -111,13 +111,13 @@ def dead_lettered(
     """Return the telemetry events for the dead letters that these recorded attempts caused."""
     unchanged = result.lost | result.acked_concurrently
     counts = Counter(
-        (each.consumer, each.is_customer)
+        (each.endpoint, each.is_customer)
         for each, attempt in zip(leased, attempts, strict=True)
         if attempt.dead_reason is not None and each.lease not in unchanged and not each.is_source_test
     )
     return [
-        DeadLettered(consumer, DeadReason.EXHAUSTED, count, is_customer=is_customer)
-        for (consumer, is_customer), count in counts.items()
+        DeadLettered(endpoint, DeadReason.EXHAUSTED, count, is_customer=is_customer)
+        for (endpoint, is_customer), count in counts.items()
     ]
 
 

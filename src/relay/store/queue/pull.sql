@@ -71,13 +71,13 @@ where e.status is null
 -- parameters: endpoint uuid, deliveries uuid[], tokens uuid[], reason of a batch expiry text, with origin boolean
 -- index: deliveries_pkey, endpoints_pkey, delivery_attempts_pkey
 -- Return the endpoint's deliveries that still have these leases. The origin is in the journal, so it is optional.
-select d.id, d.lease_token as token, d.receipt_id, d.endpoint_id, e.name as consumer, e.is_customer, d.scheduled_for,
+select d.id, d.lease_token as token, d.receipt_id, d.endpoint_id, e.name as consumer, e.tenant, e.is_customer, d.scheduled_for,
        d.claimed_at, d.attempts as attempt, d.generation, d.generation_attempts as generation_attempt,
        extract(epoch from now() - d.claimed_at)::double precision as held_seconds, d.lease_until <= now() as is_expired,
        case when d.has_omitted_history then coalesce(d.batch_expiries, 0) else b.batch_expiries end as batch_expiries,
        $5::boolean and is_vendor_event(d.journal_day, d.receipt_id) as is_from_vendor,
        $5 and is_vendor_event(d.journal_day, d.receipt_id) and is_test_receipt(d.receipt_id) as is_source_test
-from (select e0.name, is_customer(e0.tenant) from endpoints e0 where e0.id = $1 offset 0) e
+from (select e0.name, e0.tenant, is_customer(e0.tenant) from endpoints e0 where e0.id = $1 offset 0) e
 cross join unnest($2::uuid[], $3::uuid[]) as o (delivery, token)
 cross join lateral (select * from deliveries d0 where d0.id = o.delivery offset 0) d
 cross join lateral (
@@ -91,7 +91,7 @@ where d.lease_token = o.token and d.endpoint_id = $1;
 -- parameters: batch integer, after endpoint
 -- index: deliveries_leased, endpoints_pkey
 -- Like find_leases, for the expired leases of all pull endpoints.
-select d.id, d.lease_token as token, d.receipt_id, d.endpoint_id, e.name as consumer, is_customer(e.tenant),
+select d.id, d.lease_token as token, d.receipt_id, d.endpoint_id, e.name as consumer, e.tenant, is_customer(e.tenant),
        d.claimed_at, d.attempts as attempt, d.generation, d.generation_attempts as generation_attempt,
        extract(epoch from now() - d.claimed_at)::double precision as held_seconds, true as is_expired,
        (d.batch_token = d.lease_token) is true as is_in_batch, is_vendor_event(d.journal_day, d.receipt_id) as is_from_vendor,

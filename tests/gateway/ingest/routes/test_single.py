@@ -99,7 +99,7 @@ async def test_unrouted_event_becomes_dead_letter(harness: Harness) -> None:
     assert result["deliveries"] == []
     assert receipt is not None
     assert receipt.reason is DeadReason.NO_ROUTE
-    assert harness.recorder.of_type(DeadLettered) == [DeadLettered("", DeadReason.NO_ROUTE, 1)]
+    assert harness.recorder.of_type(DeadLettered) == [DeadLettered(None, DeadReason.NO_ROUTE, 1)]
 
 
 async def test_idempotency_key_becomes_event_id(harness: Harness) -> None:

@@ -8,8 +8,17 @@ from uuid import UUID
 from relay.domain.delivery.attempt import AckTelemetry, AttemptTelemetry
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import DeferralReason, HandBackReason
+from relay.domain.endpoints.reference import EndpointRef
 from relay.domain.events.receipt import ReceiptOutcome
-from relay.domain.telemetry.declaration import DEBUG, ERROR, INFO, WARNING, TelemetryEvent, telemetry_event
+from relay.domain.telemetry.declaration import (
+    DEBUG,
+    ERROR,
+    INFO,
+    WARNING,
+    EndpointEvent,
+    TelemetryEvent,
+    telemetry_event,
+)
 
 _LOGGED_WITH_ATTEMPT = frozenset({DeadReason.EXHAUSTED, DeadReason.PERMANENT_FAILURE, DeadReason.REFUSED})
 """Dead-letter reasons that already appear in the log line for the delivery attempt."""
@@ -43,13 +52,12 @@ class RetriesScheduled(TelemetryEvent):
 
 
 @telemetry_event(DEBUG, log_name="lane_found_closed")
-class EndpointBlocked(TelemetryEvent):
+class EndpointBlocked(EndpointEvent):
     """An endpoint's due deliveries are being postponed, for example by its rate limit or circuit breaker.
 
     This event is emitted once each time the endpoint becomes blocked.
     """
 
-    consumer: str
     reason: DeferralReason
 
 
@@ -66,7 +74,7 @@ def _hand_back_level(event: DeliveriesHandedBack) -> int:
 
 
 @telemetry_event(_hand_back_level)
-class DeliveriesHandedBack(TelemetryEvent):
+class DeliveriesHandedBack(EndpointEvent):
     """Claimed deliveries were returned to the queue unsent, which does not count as an attempt."""
 
     count: int
@@ -75,27 +83,25 @@ class DeliveriesHandedBack(TelemetryEvent):
 
 
 @telemetry_event(WARNING)
-class SendsFailedHere(TelemetryEvent):
+class SendsFailedHere(EndpointEvent):
     """Errors on this machine, such as running out of file descriptors, prevented `count` sends since the last report.
 
-    `consumer` (the endpoint's name) and `detail` describe the last error.
+    `endpoint` and `detail` describe the last error.
     """
 
     count: int
-    consumer: str
     detail: str
     delivery_id: UUID | None = None
 
 
 @telemetry_event(ERROR)
-class DeliveryMetBug(TelemetryEvent):
+class DeliveryMetBug(EndpointEvent):
     """An unexpected exception interrupted a delivery.
 
     The delivery is requeued, or dead-lettered if it has failed for too long.
     """
 
     delivery_id: UUID
-    consumer: str
     error: BaseException
 
 
@@ -121,7 +127,7 @@ class ClockCompared(TelemetryEvent):
 
 
 @telemetry_event(WARNING)
-class LeasesLost(TelemetryEvent):
+class LeasesLost(EndpointEvent):
     """Attempts finished after the dispatcher had lost its leases, so their results did not change the deliveries.
 
     The attempts were still added to the attempt history.
@@ -147,15 +153,19 @@ def _dead_letter_level(event: DeadLettered) -> int:
 class DeadLettered(TelemetryEvent):
     """Deliveries were moved to the dead-letter queue.
 
-    `consumer` is the endpoint's name, or empty if the event matched no endpoint. `delivery_ids` is empty if the log
+    `endpoint` is None, and `consumer` empty, if the event matched no endpoint. `delivery_ids` is empty if the log
     lines for the failed attempts already contain the IDs. `is_customer` is true if a customer's endpoint caused them.
     """
 
-    consumer: str
+    endpoint: EndpointRef | None
     reason: DeadReason
     count: int = 1
     delivery_ids: tuple[UUID, ...] = ()
     is_customer: bool = False
+
+    @property
+    def consumer(self) -> str:
+        return "" if self.endpoint is None else self.endpoint.name
 
 
 @telemetry_event(DEBUG)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from relay.domain.delivery.circuit_breaker import BreakerState
-from relay.domain.telemetry.declaration import INFO, WARNING, TelemetryEvent, telemetry_event
+from relay.domain.telemetry.declaration import INFO, WARNING, EndpointEvent, TelemetryEvent, telemetry_event
 
 
 def _breaker_level(event: BreakerMoved) -> int:
@@ -12,33 +12,28 @@ def _breaker_level(event: BreakerMoved) -> int:
 
 
 @telemetry_event(_breaker_level)
-class BreakerMoved(TelemetryEvent):
+class BreakerMoved(EndpointEvent):
     """An endpoint's circuit breaker changed state.
 
     `trips` is the number of times that it has opened since it was last closed, and `seconds` is the latest cooldown.
     """
 
-    consumer: str
     state: BreakerState
     trips: int
     seconds: float
-    endpoint_id: str
 
 
 @telemetry_event(INFO, log_name="lane_held")
-class EndpointThrottled(TelemetryEvent):
+class EndpointThrottled(EndpointEvent):
     """An endpoint returned 429, so sending to it is paused for `seconds`."""
 
-    consumer: str
     seconds: float
-    endpoint_id: str
 
 
 @telemetry_event(WARNING)
-class EndpointDisabled(TelemetryEvent):
+class EndpointDisabled(EndpointEvent):
     """An endpoint reported that it no longer exists, or failed for too long. It is disabled until you resume it."""
 
-    consumer: str
     reason: str
 
 

@@ -96,7 +96,7 @@ class Responder:
         )
         self._emit(EventsAccepted(len(new), deliveries, unrouted))
         if unrouted:
-            self._emit(DeadLettered("", DeadReason.NO_ROUTE, unrouted))
+            self._emit(DeadLettered(None, DeadReason.NO_ROUTE, unrouted))
         if closed:
             self._emit(ReceiptsClosed(ReceiptOutcome.NO_SUBSCRIBERS, closed))
             self._warn_of_missing_channels(new, now)

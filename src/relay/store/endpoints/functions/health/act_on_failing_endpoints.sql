@@ -7,8 +7,8 @@
 --
 -- With the default limit or a longer one, one bad event must not disable an endpoint, so the period counts from
 -- `outage_since`. A user who chooses a shorter limit wants it to cut even one event's retries short.
-create or replace function check_failing_endpoints(p_batch integer, p_report_seconds double precision)
-returns table (consumer text, reason text) language plpgsql as $$
+create or replace function act_on_failing_endpoints(p_batch integer, p_report_seconds double precision)
+returns table (consumer text, owner_tenant text, endpoint uuid, reason text) language plpgsql as $$
 declare
     default_limit constant integer := 5 * 86400;
     due record;
@@ -18,10 +18,10 @@ declare
     inactive uuid[] := '{}';
 begin
     for due in
-        select s as state, s.endpoint_id as id, e.name, e.is_active, e.disable_after_seconds, c.*
+        select s as state, s.endpoint_id as id, e.name, e.tenant, e.is_active, e.disable_after_seconds, c.*
         from endpoint_state s
         cross join lateral (
-            select e0.name, e0.disable_after_seconds, e0.status = 'active' and e0.removed_at is null as is_active
+            select e0.name, e0.tenant, e0.disable_after_seconds, e0.status = 'active' and e0.removed_at is null as is_active
             from endpoints e0 where e0.id = s.endpoint_id offset 0
         ) e
         cross join lateral (
@@ -36,6 +36,8 @@ begin
         for no key update of s skip locked
     loop
         consumer := due.name;
+        owner_tenant := due.tenant;
+        endpoint := due.id;
         reason := null;
         if due.is_active and due.is_unreported then
             update endpoint_state s set failing_reported_at = now() where s.endpoint_id = due.id;

@@ -1,7 +1,7 @@
 -- Track each endpoint's health and failure period.
 --
 -- A failure period starts with a failed attempt and ends with a success. Unlike the circuit breaker, it counts every
--- failure, including a 4xx. The third failure reports the endpoint as failing, unless check_failing_endpoints has done
+-- failure, including a 4xx. The third failure reports the endpoint as failing, unless act_on_failing_endpoints has done
 -- so. The next success then reports it as recovered.
 --
 -- Unlike the period, health survives pausing, disabling and resuming, which do not repair a receiver.
