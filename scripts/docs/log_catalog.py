@@ -222,7 +222,7 @@ DIRECT_EVENTS: dict[str, tuple[str, str]] = {
     "burial_left_to_dispatcher": ("warning", "A removed endpoint's deliveries will be dead-lettered by a dispatcher."),
     "sender_met_bug": (
         "error",
-        "A send raised an unexpected exception. The traceback ends with the tenant, endpoint ID and delivery ID.",
+        "A send raised an unexpected exception. Its traceback names the endpoint and delivery.",
     ),
     "spans_met_bug": ("error", "Spans were lost because of an unexpected exception."),
     "barrier_met_bug": ("error", "The task that waits for standbys to confirm events raised an unexpected exception."),

@@ -93,6 +93,7 @@ async def test_410_disables_endpoint_and_holds_backlog(harness: DispatchHarness,
     endpoint = await harness.endpoints.get(TENANT, gone)
     assert endpoint is not None
     (disabled,) = harness.emitted(EndpointDisabled)
+    assert (disabled.endpoint.tenant, disabled.endpoint.id) == (TENANT, gone)
     assert endpoint.state is EndpointState.DISABLED
     assert "410" in endpoint.state_reason
     assert "410" in disabled.reason
@@ -109,7 +110,7 @@ async def test_429_holds_endpoint_for_retry_after(harness: DispatchHarness, rece
         await harness.event(await harness.endpoint(receiver.url("/ok")))
         await harness.until(lambda: bool(harness.emitted(ReceiptsClosed)))
     throttled = harness.emitted(EndpointThrottled)[0]
-    assert (throttled.seconds, throttled.endpoint_id) == (600, f"ep_{endpoint.hex}")
+    assert (throttled.seconds, throttled.endpoint.id) == (600, endpoint)
     assert len(receiver.received("/429")) == 1
     views = [await harness.delivery(receipt) for receipt in receipts]
     assert sorted(view.attempts for view in views) == [0, 0, 1]

@@ -15,6 +15,7 @@ from relay.store.history.customer_totals import ROUND_SECONDS, CustomerTotalsRec
 from relay.store.history.signals import SignalStore
 from relay.store.history.workload import read_busy_workload
 from relay.store.maintenance.health import DEFAULT_DEADLINES
+from relay.store.queue.expiry import ExpiryStore
 from relay.store.stats.activity import read_customer_activity
 from tests.gateway.api.harness import ENDPOINTS
 from tests.support.failing import exhaust, fail_for, succeed
@@ -90,6 +91,18 @@ async def test_other_callers_see_nothing_of_the_customers(harness, organization)
     customer = (await harness.get(ALL, ("Authorization", f"Bearer {key.secret}"))).json()
     assert (customer["customers"], customer["depth"]["dead"]) == (None, 1)
     assert (await harness.get(ALL, ("Authorization", f"Bearer {token}"))).status == 403
+
+
+async def test_each_disabled_endpoint_is_reported_with_its_customer(harness, organization):
+    await fail_all(harness, organization)
+    await harness.sql(
+        "update endpoint_state set failing_since = failing_since - interval '200 seconds',"
+        " outage_since = outage_since - interval '200 seconds'"
+    )
+    checked = await ExpiryStore(harness.database).check_failing(batch=100)
+    stored = await harness.sql("select name, tenant, id from endpoints where status = 'disabled'")
+    assert len(stored) == len(UIDS)
+    assert {event.endpoint for event in checked.disabled} == set(map(tuple, stored))
 
 
 async def test_customers_that_relay_disabled_count_until_they_are_abandoned(harness, organization):

@@ -37,9 +37,9 @@ def test_admin_gets_the_sources_signature_and_a_read_key_only_its_own(shell, han
 
 
 def test_stripes_library_verifies_a_thin_test_event(shell, handler):
-    sources(shell, "create pay --provider stripe --secret-file -", SECRET.encode())
-    receipt = sources(shell, "test pay --type v1.invoice.paid --timeout 0")["receipt_id"]
-    assert shell.run("listen", str(handler.port), "pay", "--receipt", receipt).returncode == 0
+    sources(shell, "create thin --provider stripe --secret-file -", SECRET.encode())
+    receipt = sources(shell, "test thin --type v1.invoice.paid --timeout 0")["receipt_id"]
+    assert shell.run("listen", str(handler.port), "thin", "--receipt", receipt).returncode == 0
     (request,) = handler.requests
     client = stripe.StripeClient("sk_test_unused")
     event = client.parse_event_notification(request.body, *request.values("stripe-signature"), SECRET)

@@ -100,6 +100,15 @@ async def test_a_test_event_goes_only_to_the_handlers_that_the_page_named(harnes
     assert not (await admin.get(path)).texts('id="type-suggestions"')
 
 
+async def test_the_test_page_sends_a_thin_event_for_a_versioned_stripe_type(harness, admin):
+    path = re.sub("setup$", "test", await start(admin, "stripe"))
+    await harness.relay.create(source="stripe")
+    form = (await admin.get(path)).form("payload") | {"type": "stripe.v1.invoice.paid"}
+    assert (await admin.post(path, form)).values("data-sent")
+    (row,) = await harness.relay.sql("select payload from journal")
+    assert b'"object":"v2.core.event"' in row["payload"]
+
+
 async def test_a_chat_is_not_a_handler(harness, admin):
     setup = await start(admin)
     await save_secret(admin, setup, "right")
