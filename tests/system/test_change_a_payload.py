@@ -33,7 +33,7 @@ PAID = 'relay send invoice.paid old.json --customer "$CUSTOMER" --key "$ID"'
 SENT = 'relay send invoice.sent sent.json --customer "$CUSTOMER" --key "$ID"'
 MOVER, BROKEN, NEWCOMER = "cus_0", "cus_1", "cus_new"
 EXPECTED_WARNINGS = {
-    "pin": "To apply the new default, run|this is safe if every producer now sets them",
+    "pin": "To apply the new default, run",
     "default": "Keep publishing to those channels",
     "leave": "main would no longer get",
 }

@@ -42,7 +42,7 @@ class BulkPreview:
         impacts = self.impacts.values()
         is_whole = len(impacts) == self.total
         tenants = [target.tenant for target, each in self.impacts.items() if each["checked"]]
-        gaps = [text for each in impacts for text in each["coverage"]["gaps"]]
+        gaps = self._gaps(name_customer)
         assumptions = [text for each in impacts for text in each["assumptions"]]
         not_tried = {name for impact in impacts for name in impact["coverage"].get("not_tried", ())}
         if 0 < len(tenants) < len(impacts):
@@ -65,6 +65,14 @@ class BulkPreview:
             },
             "assumptions": list(dict.fromkeys(assumptions)),
         }
+
+    def _gaps(self, name_customer: Callable[[str], str]) -> list[str]:
+        gaps = []
+        for target, impact in self.impacts.items():
+            for gap in impact["coverage"]["gaps"]:
+                names_endpoint = gap.startswith((f"{target.name} ", f"The script of {target.name} "))
+                gaps.append(f"In {name_customer(target.tenant)}: {gap}" if names_endpoint else gap)
+        return gaps
 
     def _labeled(self, key: str, name_customer: Callable[[str], str]) -> list[dict[str, Any]]:
         return [

@@ -43,6 +43,13 @@ def test_preview_stops_naming_old_events_once_any_customer_has_newer_labeled_one
     assert "inv-old" not in post(busy, "inv-new", {"relay-channels": "v1"})
 
 
+def test_gap_about_an_endpoint_names_its_customer(acme):
+    endpoint = acme.add(when_disabled="skip")
+    acme.call("POST", f"endpoints/{endpoint['id']}/disable", endpoint["tenant"])
+    result, _ = acme.run(f"{ALL} --channel v1 --dry-run")
+    assert any(endpoint["tenant"] in gap for gap in result["impact"]["coverage"]["gaps"])
+
+
 def post_invoice(acme, tenant, key, payload, channel=None):
     headers = {"relay-tenant": tenant, "relay-event-type": "invoice.paid", "idempotency-key": key}
     if channel:

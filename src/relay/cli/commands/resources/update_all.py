@@ -157,7 +157,7 @@ def _warn_of_preview(preview: BulkPreview, streams: Streams) -> None:
     if preview.error and not preview.impacts:
         note_no_preview(streams, preview.error)
     elif predates_channels(impact):
-        streams.warn(*caveats(_shortened(impact)))
+        streams.note(" ".join(caveats(_shortened(impact))))
     elif is_harmful(impact):
         warn_of_impact(streams, _shortened(impact))
     else:
@@ -194,7 +194,7 @@ def _show_dry_run(run: _Run, preview: BulkPreview, streams: Streams) -> None:
     document = {"dry_run": True, **run.document(), "impact": preview.impact(), "warnings": run.retry_warnings}
     streams.result(document, "\n".join(map(printable, lines)))
     if streams.json and predates_channels(impact):
-        streams.warn(*caveats(_shortened(impact)))
+        streams.note(" ".join(caveats(_shortened(impact))))
     elif streams.json and run.targets:
         warn_of_impact(streams, _shortened(impact), is_dry_run=True)
     if run.failures:
