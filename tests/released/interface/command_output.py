@@ -346,9 +346,19 @@ def _previews(cli: _Recorder) -> None:
     cli.run("send previewed {file} --channel v1", file=event)
     relay.call("POST", "/v1/events", json={"type": "previewed"})
     cli.run("endpoints update previewed --channel v1 --dry-run")
+    _begin_to_pin(relay, "previewed")
     cli.run("schemas create previewed/v1 {file} --dry-run", file=relay.write_file("schema.json", '{"required": ["a"]}'))
     config = {"endpoints": {"previewed": {"url": f"{relay.receiver.url}/previewed", "channels": ["v1"]}}}
     cli.run("apply {harmful} --dry-run", harmful=relay.write_file("relay.json", json.dumps(config)))
+
+
+def _begin_to_pin(relay: Relay, event_type: str) -> None:
+    """Add a producer that began to pin its schema, so that the type's preview has `assumptions`."""
+    secret = relay.call("POST", "/v1/keys", json={"name": "pinning", "scopes": ["ingest"]})["secret"]
+    relay.call("PUT", f"/v1/schemas/{event_type}/v2", json={})
+    for pin in ({}, {"relay-schema": f"{event_type}/v2"}):
+        relay.call("POST", "/v1/events", json={"type": event_type}, headers={"authorization": f"Bearer {secret}"} | pin)
+    relay.call("DELETE", f"/v1/schemas/{event_type}/v2")
 
 
 def _bulk_update(cli: _Recorder) -> None:

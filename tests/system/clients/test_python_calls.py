@@ -193,7 +193,7 @@ def test_the_fake_agrees_with_the_gateway(relay):
             ("a", b"{}\n", {}),
             ("a", 1, {"idempotency_key": "k" * 256}),
             ("a", 1, {"ordering_key": "é"}),
-            ("a", 1, {"schema": "v1"}),
+            ("a", 1, {"schema": "1"}),
         ]:
             yield outcome(client.send, event_type, payload, **options)
             yield outcome(client.send_batch, [Event(event_type, payload, **options)])
