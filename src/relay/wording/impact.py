@@ -10,6 +10,11 @@ from relay.wording.customers import uid_or
 
 HARMFUL = ("rejected", "removed", "failed")
 
+_ASSUMES = "Relay assumes that"
+"""Starts each assumption about a producer's pin, so that `pin_assumptions` can find it."""
+
+ASSUMES_NO_PIN = f"{_ASSUMES} events from before 0.7.0 did not pin the newest version, because their pins are unknown."
+
 _MAX_TYPES = 5
 
 _SENTENCES = {
@@ -97,6 +102,18 @@ def _describe_sample(impact: Mapping[str, Any]) -> str:
 
 def caveats(impact: Mapping[str, Any]) -> list[str]:
     return [*_describe_unlabeled(impact), *impact["coverage"]["gaps"], *impact["assumptions"]]
+
+
+def assumes_pins(source: str, event_type: str) -> str:
+    return (
+        f"{_ASSUMES} {source} now pins the schema of every {event_type} event, as it did for its latest ones. "
+        "A program that still sends the earlier payloads without a pin will get 422."
+    )
+
+
+def pin_assumptions(impact: Mapping[str, Any]) -> list[str]:
+    """Return the assumptions that can hide rejections if they are wrong."""
+    return [text for text in impact["assumptions"] if text.startswith(_ASSUMES)]
 
 
 def predates_channels(impact: Mapping[str, Any]) -> bool:

@@ -87,12 +87,12 @@ async def test_pin_of_the_newest_version_is_known(harness, pin, is_batch):
         assert (impact["coverage"]["complete"], impact["assumptions"]) == (True, [])
 
 
-async def test_events_from_before_a_source_pinned_are_a_gap_unless_it_sends_both_kinds(harness):
+async def test_events_from_before_a_source_pinned_are_an_assumption_unless_it_sends_both_kinds(harness):
     await succeed(harness, "PUT", f"{PATH}/v1", {})
     await post(harness, 1)
     await harness.post_event(relay_schema="v1")
     impact = await preview(harness, "v2", at_least(2))
-    assert (impact["rejected"], impact["coverage"]["complete"]) == (0, False)
+    assert (impact["rejected"], impact["coverage"]["complete"], len(impact["assumptions"])) == (0, True, 1)
 
     await post(harness, 1)
     assert (await preview(harness, "v2", at_least(2)))["rejected"] == 2

@@ -1,7 +1,7 @@
 """Show how a change would treat recent events.
 
-A dry run prints the whole preview. A real change prints only harmful effects, as warnings, and goes ahead even if its
-preview fails.
+A dry run prints the whole preview. A real change prints only harmful effects, as warnings, and what Relay assumed about
+pins. It goes ahead even if its preview fails.
 """
 
 from __future__ import annotations
@@ -14,7 +14,15 @@ from relay.api_client import ApiClient, ApiError
 from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
 from relay.command_errors import CommandFailed
-from relay.wording.impact import caveats, describe_coverage, describe_example, describe_untried, findings, is_harmful
+from relay.wording.impact import (
+    caveats,
+    describe_coverage,
+    describe_example,
+    describe_untried,
+    findings,
+    is_harmful,
+    pin_assumptions,
+)
 
 TOO_OLD = "This Relay server cannot preview changes. Upgrade it."
 
@@ -84,7 +92,7 @@ def warn_of_impact(streams: Streams, impact: Mapping[str, Any], *, is_dry_run: b
     elif is_dry_run:
         for text in describe_untried(impact):
             streams.note(text)
-    for caveat in caveats(impact) if is_uncertain or is_harmful(impact) else ():
+    for caveat in caveats(impact) if is_uncertain or is_harmful(impact) else pin_assumptions(impact):
         streams.note(caveat)
 
 

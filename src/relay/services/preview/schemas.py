@@ -31,9 +31,8 @@ from relay.store.db.errors import StoreUnavailable
 from relay.store.journal.matching import StoredEvents
 from relay.store.journal.samples import SampledEvent
 from relay.web.problems import Problem
-from relay.wording.impact import count_events
+from relay.wording.impact import ASSUMES_NO_PIN, assumes_pins, count_events
 
-_NOT_PINNED = "Releases before 0.7.0 did not record pins. Assumes that their events did not pin the newest version."
 _MAX_NEWER_VERSIONS = 5
 _FULL_SHARES = 5
 """More tenants than this share the candidates of this many."""
@@ -70,7 +69,6 @@ class SchemaTrial:
         still_rejected = 0
         events = await self._sample(event_type)
         now_pinning = _sources_that_began_to_pin(events)
-        before_pinning: Counter[str] = Counter()
         async for event, content in self._trial.read(events, with_payloads=True):
             if content is None:
                 tally.skip(event, Skipped.without_payload(event))
@@ -80,19 +78,14 @@ class SchemaTrial:
             reason = await self._violation(self._after, request)
             is_unpinned = request.requested_schema is None
             if reason and is_current and is_unpinned and event.source in now_pinning:
-                before_pinning[event.source] += 1
+                tally.assumptions.append(assumes_pins(event.source, event_type))
                 reason = None
             tally.record(event, {"rejected": reason} if reason and is_current else {}, is_current=is_current)
             still_rejected += bool(reason) and not is_current
             if is_unpinned and event.schema and event.is_schema_pinned is None:
-                tally.assumptions.append(_NOT_PINNED)
+                tally.assumptions.append(ASSUMES_NO_PIN)
                 if self._withdraws(event, request):
                     tally.gaps.append(f"Recent events used {event.schema}. If their producer pins it, it will get 422.")
-        for source, count in before_pinning.items():
-            tally.gaps.append(
-                f"Left out {count_events(count, f'{event_type} ')} from before {source} began to pin its schema. "
-                "If a program still sends such events without a pin, it will get 422."
-            )
         if still_rejected:
             older = count_events(still_rejected, f"older {event_type} ")
             tally.gaps.append(f"Neither the present nor the proposed schemas accept {older}.")

@@ -1,6 +1,8 @@
 """Tests for the previews of `relay apply`, `relay schemas` and `--strict-schemas`."""
 
 import json
+import shlex
+import subprocess
 
 import pytest
 
@@ -8,6 +10,7 @@ from tests.cli.commands.production.test_apply import new_organization
 from tests.cli.commands.resources.test_endpoints_and_receipts import receiver_url
 from tests.cli.conftest import Shell, only_line
 from tests.cli.scripted_api import DROP_RESPONSE, scripted
+from tests.support.doc_blocks import all_blocks
 
 SCHEMA = {"required": ["total"]}
 BROKEN = "function handler(webhook) { throw new Error('${LEDGER_TOKEN}'); }"
@@ -118,3 +121,37 @@ def test_strict_schemas_warns_of_the_named_tenants_events(shop, is_customer):
     assert json.loads(done.stdout)["strict_schemas"] is True
     assert (b"inv_1042" in done.stderr, b"ord_7" in done.stderr) == (True, not is_customer)
     assert shop.run("admin", "tenants", "update", tenant, "--strict-schemas").stderr == b""
+
+
+def passes_gate(done):
+    """Give a command's output to the `jq` program with which the guide stops a deployment."""
+    (guide,) = (block.text for block in all_blocks() if "coverage.complete" in block.text)
+    gate = shlex.split(guide[guide.index("jq ") :])
+    return subprocess.run(gate, input=done.stdout, capture_output=True, check=False).returncode == 0
+
+
+@pytest.mark.requires_tool("jq")
+def test_source_that_began_to_pin_passes_the_gate_and_every_run_states_the_assumption(shop):
+    apply(shop, {"schemas": {"order.paid/v1": {}}})
+    shop.run_json("send", "order.paid", stdin=b"{}")
+    create, schema = ("schemas", "create", "order.paid/v2", "-"), b'{"required": ["total"]}'
+    assert not passes_gate(shop.run(*create, "--dry-run", stdin=schema))
+
+    shop.run_json("send", "order.paid", "--schema", "v1", stdin=b"{}")
+    dry_run = shop.run(*create, "--dry-run", stdin=schema)
+    assert passes_gate(dry_run)
+    (assumption,) = json.loads(dry_run.stdout)["impact"]["assumptions"]
+    for done in (dry_run, shop.run(*create, stdin=schema)):
+        assert done.stderr.decode() == f"relay: {assumption}\n"
+
+
+@pytest.mark.requires_tool("jq")
+def test_gate_stops_a_filter_that_excludes_a_new_channel_and_a_failed_command(shop):
+    options = ("--name", "large", "--event-type", "order.paid", "--filter", '{"data": {"amount": 1}}', "--channel", "a")
+    shop.run_json("endpoints", "create", "http://127.0.0.1:9/", *options)
+    shop.run_json("endpoints", "pause", "large")
+    for channel, payload in (("a", b'{"amount": 1}'), ("b", b'{"total": 1}'), ("c", b'{"amount": 1}')):
+        shop.run_json("send", "order.paid", "--channel", channel, stdin=payload)
+    for endpoint, channel, is_safe in (("large", "c", True), ("large", "b", False), ("misspelled", "c", False)):
+        done = shop.run("endpoints", "update", endpoint, "--channel", "a", "--channel", channel, "--dry-run")
+        assert passes_gate(done) is is_safe, done.stdout
