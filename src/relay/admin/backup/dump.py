@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import os
 import select
-import tempfile
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from contextlib import AsyncExitStack, asynccontextmanager, contextmanager
@@ -30,7 +29,7 @@ from relay.app.local_database import LogMessage
 from relay.app.wiring.runtime import background_task
 from relay.process.errors import CannotRun
 from relay.settings import Settings
-from relay.store.backup.bridge import dump_session
+from relay.store.backup.bridge import NoTemporaryDirectory, dump_session, private_directory
 from relay.store.backup.objects import DumpScope, find_dump_scope, find_lock_wait, find_outside_dependencies
 from relay.store.backup.status import BackupStore
 from relay.store.db.database import Database
@@ -169,9 +168,10 @@ class Dump:
                 self.size += len(chunk)
 
         async with self._open() as (database, scope):
-            with tempfile.NamedTemporaryFile() as outline:
-                await self._run(database, scope, lambda each: each.wait(), "--schema-only", f"--file={outline.name}")
-                obstacles = await self._find_obstacles(database, scope, Path(outline.name), has_rows=False)
+            with private_directory() as directory:
+                outline = Path(directory, "outline.dump")
+                await self._run(database, scope, lambda each: each.wait(), "--schema-only", f"--file={outline}")
+                obstacles = await self._find_obstacles(database, scope, outline, has_rows=False)
             await self._run(database, scope, copy_output)
         return obstacles
 
@@ -184,7 +184,12 @@ class Dump:
             with database_errors():
                 if (scope := await find_dump_scope(database)) is None:
                     raise CannotRun("The database has no Relay tables. Check DATABASE_URL or RELAY_DATA_DIR.")
-                yield database, scope
+                try:
+                    yield database, scope
+                except NoTemporaryDirectory as error:
+                    raise CannotRun(
+                        f"A backup needs a writable /tmp: {error}. For a read-only container, add `--tmpfs /tmp`."
+                    ) from error
 
     @asynccontextmanager
     async def _limit_stalls(self, database: Database) -> AsyncIterator[None]:

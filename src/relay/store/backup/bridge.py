@@ -10,8 +10,8 @@ from __future__ import annotations
 import asyncio
 import struct
 import tempfile
-from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager, closing
+from collections.abc import AsyncIterator, Iterator
+from contextlib import asynccontextmanager, closing, contextmanager
 from typing import cast
 
 from relay.store.db.calls import Connection, on
@@ -21,11 +21,26 @@ _PARAMETERS = ("server_version", "client_encoding", "standard_conforming_strings
 _LENGTH = struct.Struct("!I")
 
 
+class NoTemporaryDirectory(Exception):
+    """`/tmp` is not writable. This is no `OSError`, which the store would take for a lost connection."""
+
+
+@contextmanager
+def private_directory() -> Iterator[str]:
+    """Yield a temporary directory with mode 0700. It is not in TMPDIR, whose path may be too long for a socket."""
+    try:
+        directory = tempfile.TemporaryDirectory(prefix="relay-dump-", dir="/tmp")
+    except OSError as error:
+        raise NoTemporaryDirectory(error.strerror) from error
+    with directory as path:
+        yield path
+
+
 @asynccontextmanager
 async def dump_session(database: Database) -> AsyncIterator[str]:
     """Yield a libpq connection string that is good for one connection. The pool must allow two connections.
 
-    May raise `StoreUnavailable` or `OSError`.
+    May raise `StoreUnavailable`, `NoTemporaryDirectory` or `OSError`.
     """
     async with database.transaction() as guard, database.dedicated_connection() as lent:
         for connection in (guard, lent):
@@ -33,8 +48,7 @@ async def dump_session(database: Database) -> AsyncIterator[str]:
         await on(guard).execute("hold_partitions")
         client = _Client(lent._transport, _greeting(lent))  # type: ignore[union-attr] # asyncpg has no public API for this
         try:
-            # The directory has mode 0700. It is not in TMPDIR, whose path may be too long for a socket.
-            with tempfile.TemporaryDirectory(prefix="relay-dump-", dir="/tmp") as directory:
+            with private_directory() as directory:
                 listener = await asyncio.get_running_loop().create_unix_server(
                     lambda: client, f"{directory}/.s.PGSQL.5432"
                 )
