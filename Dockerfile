@@ -9,7 +9,8 @@ COPY requirements.lock requirements/dev.lock ./
 # Keep pip and the build tools (pinned in the development lock file) out of the final images.
 RUN python -m venv --without-pip /opt/relay \
     && python -m pip --python /opt/relay/bin/python install --require-hashes --no-deps -r requirements.lock
-RUN sed -n '/^setuptools==/,/[^\\]$/p' dev.lock > build.lock \
+# A clone from before .gitattributes may have CRLF line endings, and any clone may have files that only their owner can read.
+RUN sed -n 's/\r$//; /^setuptools==/,/[^\\]$/p' dev.lock > build.lock \
     && python -m pip install --require-hashes --no-deps -r build.lock
 COPY pyproject.toml setup.py README.md LICENSE ./
 COPY ops ops
@@ -18,8 +19,9 @@ COPY clients/python/src clients/python/src
 COPY src src
 RUN python -m pip wheel --no-deps --no-build-isolation --wheel-dir wheels . \
     && python -m pip --python /opt/relay/bin/python install --no-deps --no-index wheels/relay_webhooks-*.whl
-COPY ops/docker/healthy.py /opt/relay/healthy.py
-RUN install -D --mode=0755 ops/docker/entrypoint.py /opt/relay/container/relay
+RUN sed -i 's/\r$//' ops/docker/entrypoint.py \
+    && install -D --mode=0755 ops/docker/entrypoint.py /opt/relay/container/relay \
+    && install --mode=0644 ops/docker/healthy.py ops/compose/prepare.py /opt/relay
 
 FROM ${PYTHON} AS runtime
 # PostgreSQL needs nss_wrapper to create a database under a user ID that has no name. Debian drops old versions, so none is pinned.
@@ -31,6 +33,8 @@ RUN groupadd --gid 10001 relay \
     && useradd --uid 10001 --gid 10001 --home-dir /var/lib/relay --shell /usr/sbin/nologin relay \
     && install --directory --owner=10001 --group=10001 --mode=0700 /keys \
     && install --directory --owner=10001 --group=0 --mode=0770 /var/lib/relay /backups
+# The base image has no bytecode, so every command and health check would compile the standard library again.
+RUN python -m compileall -q -x '/(site-packages|tests?)/' "$(python -c 'import sysconfig; print(sysconfig.get_path("stdlib"))')"
 COPY --from=builder /opt/relay /opt/relay
 LABEL org.opencontainers.image.title="Relay" \
     org.opencontainers.image.description="Send and receive webhooks, with a receipt for every event" \

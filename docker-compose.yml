@@ -59,9 +59,8 @@ services:
     environment:
       POSTGRES_PASSWORD: ${POSTGRES_PASSWORD:-relay}
       POSTGRES_RELAY_PASSWORD: ${POSTGRES_RELAY_PASSWORD:-relay}
-    volumes:
-      - postgres:/var/lib/postgresql
-      - ./ops/compose/role.sql:/docker-entrypoint-initdb.d/role.sql:ro
+    volumes: ["postgres:/var/lib/postgresql"]
+    configs: [{source: role, target: /docker-entrypoint-initdb.d/role.sql}]
     ports: ["127.0.0.1:5433:5432"]
     networks: [inner]
     shm_size: 256mb
@@ -79,13 +78,11 @@ services:
     build: {context: ., target: gateway}
     image: relay-init # Two services that build the same tag race with each other.
     restart: "no"
-    entrypoint: [python, -I, /prepare.py]
+    entrypoint: [python, -I, /opt/relay/prepare.py]
     command: []
     env_file: *env-file
     environment: {<<: *settings, API_KEY_FILE: /keys/api.key}
-    volumes:
-      - keys:/keys
-      - ./ops/compose/prepare.py:/prepare.py:ro
+    volumes: ["keys:/keys"]
     networks: [inner]
     healthcheck: {disable: true}
     depends_on:
@@ -131,15 +128,13 @@ services:
     ports: ["127.0.0.1:9099:9099"]
     networks: [receivers]
 
-  # To monitor a Relay that runs on the host, start only these two: docker compose up prometheus grafana
+  # To monitor a Relay that runs on the host, start only these two: docker compose up --build prometheus grafana
   prometheus:
-    image: prom/prometheus:v3.5.0
+    build: ops/prometheus
     restart: unless-stopped
     logging: *logging
     command: [--config.file=/etc/prometheus/prometheus.yml, --storage.tsdb.path=/prometheus, --storage.tsdb.retention.time=15d]
-    volumes:
-      - ./ops/prometheus:/etc/prometheus:ro
-      - prometheus:/prometheus
+    volumes: ["prometheus:/prometheus"]
     ports: ["127.0.0.1:9090:9090"]
     networks: [inner]
     extra_hosts: ["host.docker.internal:host-gateway"]
@@ -153,14 +148,10 @@ services:
       start_period: 30s
 
   grafana:
-    image: grafana/grafana:12.1.1
+    build: ops/grafana
     restart: unless-stopped
     logging: *logging
-    volumes:
-      - ./ops/grafana/grafana.ini:/etc/grafana/grafana.ini:ro
-      - ./ops/grafana/provisioning:/etc/grafana/provisioning:ro
-      - ./ops/grafana/dashboards:/var/lib/grafana/dashboards:ro
-      - grafana:/var/lib/grafana
+    volumes: ["grafana:/var/lib/grafana"]
     ports: ["127.0.0.1:3000:3000"]
     networks: [inner]
     cap_drop: [ALL]
@@ -173,6 +164,18 @@ services:
       start_period: 60s
     depends_on:
       prometheus: {condition: service_healthy}
+
+# No service mounts a file of the clone, because its user might not be allowed to read it.
+configs:
+  # Creates Relay's role and database when the volume is first initialized. The role owns its database and is not a
+  # superuser. It needs pg_monitor to read standby progress for quorum checks.
+  role:
+    content: |
+      \getenv password POSTGRES_RELAY_PASSWORD
+      create role relay login password :'password';
+      grant pg_monitor to relay;
+      create database relay owner relay;
+      revoke all on database relay from public;
 
 networks:
   inner: {}

@@ -26,3 +26,9 @@ updates:
       # Another major version cannot open an existing volume.
       - dependency-name: postgres
         update-types: ["version-update:semver-major"]
+
+  - package-ecosystem: docker
+    directories: [/ops/grafana, /ops/prometheus]
+    schedule: {interval: monthly}
+    groups:
+      monitoring: {patterns: ["*"]}

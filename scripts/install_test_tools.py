@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import argparse
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -43,6 +44,8 @@ BASE_IMAGE_PACKAGES = (
     "base-passwd",
     "coreutils",
     "dash",
+    "findutils",
+    "grep",
     "libc-bin",
     "libnss-wrapper",  # The Dockerfile would download it, but tests have no network.
     "passwd",
@@ -52,6 +55,9 @@ BASE_IMAGE_PACKAGES = (
     "sed",
     "tzdata",
 )
+# Debian 12 has no Compose 2 or buildx. These programs from Debian 13 run on Debian 12, but its runc does not.
+ENGINE_RELEASE = "trixie"
+ENGINE_PACKAGES = ("containerd", "docker-buildx", "docker-cli", "docker-compose", "docker.io", "tini")
 NPM_PACKAGES = (
     "@octokit/webhooks-examples@7.6.1",
     "@octokit/webhooks-methods@6.0.0",
@@ -125,6 +131,7 @@ SVIX_SDK_1 = "svix==1.99.1"
 OLDEST_SVIX_SDK = "svix==1.40.0"
 GITHUB_OPENAPI = "@octokit/openapi@24.0.0"
 ASYNCSSH = "asyncssh==2.25.0"
+DEBIAN_KEYRING = "/usr/share/keyrings/debian-archive-keyring.gpg"
 STEP_SECONDS = 600.0
 
 
@@ -132,10 +139,10 @@ class DownloadError(Exception):
     """A tool could not be downloaded."""
 
 
-def run(*command: str | Path, **environment: str) -> None:
-    """Run a command. Raise `DownloadError` with its error output if it fails."""
+def run(*command: str | Path, **environment: str) -> str:
+    """Run a command and return its output. Raise `DownloadError` with its error output if it fails."""
     try:
-        subprocess.run(
+        return subprocess.run(
             command,
             env={**os.environ, **environment},
             stdin=subprocess.DEVNULL,
@@ -143,33 +150,50 @@ def run(*command: str | Path, **environment: str) -> None:
             text=True,
             timeout=STEP_SECONDS,
             check=True,
-        )
+        ).stdout
     except subprocess.CalledProcessError as error:
         raise DownloadError(f"{error}\n{error.stderr or error.stdout}") from error
     except (OSError, subprocess.TimeoutExpired) as error:
         raise DownloadError(str(error)) from error
 
 
+def private_apt(scratch: str, installed: str) -> list[str]:
+    """Return an `apt-get` command that keeps its lists and downloads in `scratch`."""
+    for directory in ("state/lists/partial", "cache/archives/partial"):
+        Path(scratch, directory).mkdir(parents=True)
+    return [
+        *("apt-get", "-qq", "-oDebug::NoLocking=true", "-oAPT::Sandbox::User=root"),
+        *(f"-oDir::Cache={scratch}/cache", f"-oDir::State={scratch}/state", f"-oDir::State::status={installed}"),
+    ]
+
+
+def extract_packages(directory: Path, target: Path) -> None:
+    with ThreadPoolExecutor(os.cpu_count()) as pool:
+        list(pool.map(lambda archive: run("dpkg-deb", "--extract", archive, target), directory.glob("*.deb")))
+
+
 def unpack_debian(packages: Sequence[str], target: Path, installed: str = "/var/lib/dpkg/status") -> None:
     """Unpack the packages, and their dependencies that `installed` does not list, as they would be under `/`."""
     with tempfile.TemporaryDirectory() as scratch:
-        for directory in ("state/lists/partial", "cache/archives/partial"):
-            Path(scratch, directory).mkdir(parents=True)
-        apt = [
-            *(
-                "apt-get",
-                "-qq",
-                "-oDebug::NoLocking=true",
-                "-oAPT::Sandbox::User=root",
-                f"-oDir::Cache={scratch}/cache",
-            ),
-            *(f"-oDir::State={scratch}/state", f"-oDir::State::status={installed}"),
-        ]
+        apt = private_apt(scratch, installed)
         run(*apt, "update")
         run(*apt, "install", "--download-only", "--yes", "--no-install-recommends", *packages)
-        with ThreadPoolExecutor(os.cpu_count()) as pool:
-            archives = Path(scratch, "cache/archives").glob("*.deb")
-            list(pool.map(lambda archive: run("dpkg-deb", "--extract", archive, target), archives))
+        extract_packages(Path(scratch, "cache/archives"), target)
+
+
+def unpack_from_release(release: str, packages: Sequence[str], target: Path) -> None:
+    """Unpack packages of another Debian release from this machine's mirror, without their dependencies."""
+    with tempfile.TemporaryDirectory() as scratch:
+        apt = private_apt(scratch, os.devnull)
+        mirrors = run(*apt, "indextargets", "--no-release-info", "--format", "$(REPO_URI)", "Release: bookworm").split()
+        if not mirrors:
+            raise DownloadError("This machine has no package source for Debian 12.")
+        sources = Path(scratch, "sources.list")
+        sources.write_text(f"deb [signed-by={DEBIAN_KEYRING}] {mirrors[0]} {release} main\n")
+        apt += [f"-oDir::Etc::sourcelist={sources}", "-oDir::Etc::sourceparts=-"]
+        run(*apt, "update")
+        run("env", "--chdir", scratch, *apt, "download", *packages)
+        extract_packages(Path(scratch), target)
 
 
 def download_jars(artifacts: Sequence[str], target: Path) -> None:
@@ -211,15 +235,49 @@ def download_wheels(target: Path) -> None:
             run(sys.executable, "-m", "pip", "download", "--only-binary=:all:", "--dest", target / "oldest", *bounds)
 
 
-def install_buildah(target: Path) -> None:
-    """Install buildah, and in `base` a root file system that stands in for the Dockerfile's base image."""
-    unpack_debian(["buildah"], target)
+def install_engine(target: Path) -> None:
+    """Install Docker, and in `base` one root file system for the stand-ins of all base images."""
     base = target / "base"
-    unpack_debian(BASE_IMAGE_PACKAGES, base, installed=os.devnull)
+    (base / "opt").mkdir(parents=True)
+    with ThreadPoolExecutor() as pool:
+        steps = [
+            pool.submit(install_docker, target),
+            pool.submit(install_python_root, base),
+            pool.submit(unpack_from_release, ENGINE_RELEASE, ["busybox-static", "prometheus"], base),
+            pool.submit(install_conda, ["postgresql=18"], base / "opt/postgresql", "/opt/postgresql"),
+        ]
+        for step in steps:
+            step.result()
+
+
+def install_docker(target: Path) -> None:
+    unpack_from_release(ENGINE_RELEASE, ENGINE_PACKAGES, target)
+    unpack_debian(["iproute2", "iptables", "runc"], target)
+    for name in ("iptables", "ip6tables"):
+        (target / "usr/sbin" / name).symlink_to("xtables-legacy-multi")
+
+
+def install_python_root(target: Path) -> None:
+    """Unpack a root file system that stands in for the Dockerfile's base image. Like that, it has no bytecode."""
+    unpack_debian(BASE_IMAGE_PACKAGES, target, installed=os.devnull)
     for name in ("passwd", "group"):
-        shutil.copy(base / f"usr/share/base-passwd/{name}.master", base / "etc" / name)
-    for marker in base.glob("usr/lib/python3*/EXTERNALLY-MANAGED"):
+        shutil.copy(target / f"usr/share/base-passwd/{name}.master", target / "etc" / name)
+    for marker in target.glob("usr/lib/python3*/EXTERNALLY-MANAGED"):
         marker.unlink()
+
+
+def download_image_wheels(target: Path) -> None:
+    """Download the wheels that the Dockerfile installs, in this version and in the previous release."""
+    from tests.support.releases import PREVIOUS  # noqa: PLC0415 - it needs the development tools
+
+    download = (sys.executable, "-m", "pip", "download", "--no-deps", "--only-binary=:all:", "--python-version=3.11")
+    paths = ("requirements.lock", "requirements/dev.lock")
+    current = [(ROOT / path).read_text() for path in paths]
+    previous = [run("git", "-C", ROOT, "show", f"{PREVIOUS.commit}:{path}") for path in paths]
+    for runtime_lock, development_lock in (current, previous):
+        pins = re.findall(r"^\S+==\S+", runtime_lock, re.MULTILINE)
+        pins += re.findall(r"^setuptools==\S+", development_lock, re.MULTILINE)
+        run(*download, "--dest", target, *pins)
 
 
 def install_kubernetes(target: Path) -> None:
@@ -284,28 +342,29 @@ def install_generators(target: Path) -> None:
     download_jars(JAVA_CLIENT_JARS, target / "java")
 
 
-def install_conda(packages: Sequence[str], target: Path) -> None:
+def install_conda(packages: Sequence[str], target: Path, final_path: str | None = None) -> None:
     """Install conda-forge packages. Their files contain their own path, so they get the directory's final name."""
-    target.rmdir()
-    prefix = ("--prefix", target, "--relocate-prefix", target.with_suffix(""))
+    if target.exists():
+        target.rmdir()
+    prefix = ("--prefix", target, "--relocate-prefix", final_path or target.with_suffix(""))
     run("micromamba", "create", "--yes", *prefix, "--override-channels", "--channel", "conda-forge", *packages)
 
 
 INSTALLERS: dict[str, Callable[[Path], None]] = {
-    "buildah": install_buildah,
     "debian": partial(unpack_debian, DEBIAN_PACKAGES),
     "elasticmq": partial(download_jars, ["org.elasticmq:elasticmq-server_2.13:1.6.12"]),
+    "engine": install_engine,
     "etcd": partial(unpack_debian, ["etcd-server"]),
     "generators": install_generators,
     "github": download_github_description,
     "handlers": install_handlers,
     "helm": partial(install_conda, ["kubernetes-helm=4.2.0"]),
+    "image-wheels": download_image_wheels,
     "kafka": partial(download_jars, KAFKA),
     "kube-apiserver": partial(install_conda, ["kubernetes-server=1.34.3", "etcd=3.4.16"]),
     "kubernetes": install_kubernetes,
     "minio": partial(install_conda, ["minio-server=2025.01.20"]),
     "npm": install_npm,
-    "postgresql": partial(install_conda, ["postgresql=18"]),
     "rabbitmq": partial(install_conda, ["rabbitmq-server=4.2.5"]),
     "schemathesis": install_schemathesis,
     "sqlalchemy": install_sqlalchemy,

@@ -127,7 +127,8 @@ def pytest_sessionstart(session):
         return
     raise_open_file_limit(OPEN_FILES)
     network.ignore_proxies()
-    if "RELAY_TEST_DATABASE_URL" not in os.environ:  # That server would be unreachable from a new namespace.
+    # From a new namespace, that database or your own Docker engine's ports would be unreachable.
+    if "RELAY_TEST_DATABASE_URL" not in os.environ and os.environ.get("RELAY_TEST_DOCKER") != "1":
         network.isolate()
     run = session.config.stash[_run] = Run.begin()
     run.watch(session.config._tmp_path_factory.getbasetemp())

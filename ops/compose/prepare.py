@@ -14,7 +14,7 @@ RELAY = "relay"
 
 
 def main() -> None:
-    """Run each step that is still needed. Raises `CalledProcessError` if a Relay command fails."""
+    """Run each step that is still needed."""
     secret_key, api_key = Path(os.environ["RELAY_SECRET_KEYS_FILE"]), Path(os.environ["API_KEY_FILE"])
     if not secret_key.exists():
         # The key file does not exist yet, so Relay must not try to read it.
@@ -29,8 +29,11 @@ def main() -> None:
 
 
 def run(*arguments: str, environment: dict[str, str] | None = None) -> str:
-    """Run a Relay command and return its output."""
-    return subprocess.run([RELAY, *arguments], env=environment, stdout=subprocess.PIPE, text=True, check=True).stdout
+    """Run a Relay command and return its output. If it fails, exit with its status: it has printed the reason."""
+    result = subprocess.run([RELAY, *arguments], env=environment, stdout=subprocess.PIPE, text=True, check=False)
+    if result.returncode:
+        sys.exit(result.returncode)
+    return result.stdout
 
 
 def write_private_file(path: Path, text: str) -> None:

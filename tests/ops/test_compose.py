@@ -1,7 +1,8 @@
-"""Check the mounts and networks of Prometheus and Grafana in ``docker-compose.yml``, without a container engine."""
+"""Check the files and networks of Prometheus and Grafana in ``docker-compose.yml``, without a container engine."""
 
 from __future__ import annotations
 
+import re
 from configparser import ConfigParser
 from pathlib import Path
 from typing import Any
@@ -17,16 +18,14 @@ def service(name: str) -> dict[str, Any]:
     return dict(compose()["services"][name])
 
 
-def container_path(service: dict[str, Any], path: Path) -> str | None:
-    """Return the path at which a project file is mounted in the container. The most specific mount wins."""
-    mounts = {Path(mount["source"]): mount["target"] for mount in service["volumes"] if mount["type"] == "bind"}
-    for directory in (path, *path.parents):
-        if directory in mounts:
-            return str(Path(mounts[directory]) / path.relative_to(directory))
-    return None
+def container_path(service: dict[str, Any], path: Path) -> str:
+    """Return the path to which the service's Dockerfile copies a project file."""
+    context = Path(service["build"]["context"])
+    (target,) = re.findall(r"^COPY --chown=\S+ \. (\S+)$", (context / "Dockerfile").read_text(), re.MULTILINE)
+    return str(target / path.relative_to(context))
 
 
-def test_prometheus_config_and_rules_are_mounted() -> None:
+def test_prometheus_config_and_rules_are_in_the_image() -> None:
     prometheus = service("prometheus")
     configuration = container_path(prometheus, CONFIGURATION)
     assert f"--config.file={configuration}" in prometheus["command"]
@@ -55,7 +54,7 @@ def test_prometheus_scrapes_compose_and_host_installations() -> None:
     }
 
 
-def test_grafana_config_and_dashboard_are_mounted() -> None:
+def test_grafana_config_and_dashboard_are_in_the_image() -> None:
     grafana = service("grafana")
     assert container_path(grafana, GRAFANA / "grafana.ini") == "/etc/grafana/grafana.ini"
     for path in (GRAFANA / "provisioning").rglob("*.yml"):

@@ -1,6 +1,6 @@
 """Static tests for `docker-compose.yml` and the Dockerfile, which need no container engine.
 
-`tests/system/deployment/test_compose_stack.py` runs the commands that these files contain.
+`tests/system/containers` runs them on Docker.
 """
 
 from __future__ import annotations
@@ -31,21 +31,48 @@ def test_compose_file_is_valid_without_warnings() -> None:
     assert (result.returncode, result.stdout, result.stderr) == (0, "", "")
 
 
-def test_dockerfile_passes_hadolint() -> None:
-    result = run_tool(HADOLINT, "--no-color", "Dockerfile")
+def test_dockerfiles_pass_hadolint() -> None:
+    result = run_tool(HADOLINT, "--no-color", "Dockerfile", "ops/grafana/Dockerfile", "ops/prometheus/Dockerfile")
     assert (result.returncode, result.stdout, result.stderr) == (0, "", "")
 
 
-def test_bind_mount_sources_exist() -> None:
-    mounts = [mount for each in compose()["services"].values() for mount in each.get("volumes", [])]
-    sources = [Path(mount["source"]) for mount in mounts if mount["type"] == "bind"]
-    assert [str(source) for source in sources if not source.exists()] == []
-    assert sources
+def test_no_service_mounts_a_file_of_the_clone() -> None:
+    """A mount keeps the file's mode, so a clone made under `umask 027` would break the service."""
+    document = compose()
+    for service in document["services"].values():
+        assert {mount["type"] for mount in service.get("volumes", [])} <= {"volume"}
+    assert [name for name, config in document["configs"].items() if "file" in config] == []
+
+
+def test_builder_copies_only_files_that_reach_it() -> None:
+    allowed = [ROOT / line[1:] for line in (ROOT / ".dockerignore").read_text().split() if line.startswith("!")]
+    sources = []
+    for instruction, arguments in dockerfile()["builder"].steps:
+        if instruction == "COPY":
+            sources += [ROOT / source for source in arguments.split()[:-1]]
+
+    assert set(sources) == set(allowed)
+    assert [source for source in sources if not source.exists()] == []
+
+
+@pytest.mark.requires_tool("git")
+def test_windows_checkout_has_the_same_bytes(tmp_path: Path) -> None:
+    files = {"Dockerfile": b"a\nb\n", "tests/released/0.6.0/lf.txt": b"a\n", "tests/released/0.6.0/crlf.txt": b"a\r\n"}
+    shutil.copy(ROOT / ".gitattributes", tmp_path)
+    for name, content in files.items():
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_bytes(content)
+
+    for command in (["init"], ["add", "."], ["checkout-index", "--all", "--prefix=clone/"]):
+        result = run_tool("git", "-c", "core.autocrlf=true", *command, directory=tmp_path)
+        assert result.returncode == 0, result.stderr
+
+    assert {name: (tmp_path / "clone" / name).read_bytes() for name in files} == files
 
 
 def test_each_image_is_built_once() -> None:
-    images = [each["image"] for each in compose()["services"].values() if "build" in each]
-    assert len(set(images)) == len(images) == len(RELAY_SERVICES)
+    images = {compose()["services"][name]["image"] for name in RELAY_SERVICES}
+    assert len(images) == len(RELAY_SERVICES)
 
 
 def test_ports_are_published_on_loopback_only() -> None:
@@ -179,8 +206,8 @@ def test_stop_grace_period_exceeds_shutdown_time() -> None:
 
 
 def test_documented_role_matches_compose_role() -> None:
-    script = (ROOT / "ops" / "compose" / "role.sql").read_text()
-    statements = [line for line in script.splitlines() if line[:2] not in ("--", "\\g") and "revoke" not in line]
+    script = compose()["configs"]["role"]["content"]
+    statements = [line for line in script.splitlines() if not line.startswith("\\getenv") and "revoke" not in line]
     documented = block("docs/operations/deployment.md", "create role relay").text
     assert documented.replace("'…'", ":'password'").splitlines() == statements
 

@@ -25,9 +25,11 @@ def test_ci_workflow_runs_the_same_targets_as_the_ci_script():
     assert make_targets(WORKFLOWS["ci"]["jobs"]["test"]["steps"]) == expected
 
 
-def test_nightly_workflow_runs_every_slow_part():
+def test_workflows_run_every_slow_part():
     parts = re.search(r"^SLOW_PARTS := (.+)$", MAKEFILE, re.MULTILINE)[1].split()
+    parts.remove("containers")  # The Compose workflow runs these tests, with the real images.
 
+    assert make_targets(WORKFLOWS["compose"]["jobs"]["compose"]["steps"]) == ["test-compose"]
     assert WORKFLOWS["nightly"]["jobs"]["slow"]["strategy"]["matrix"]["part"] == parts
 
 

@@ -7,4 +7,4 @@ providers:
     allowUiUpdates: false
     disableDeletion: true
     options:
-      path: /var/lib/grafana/dashboards
+      path: /etc/grafana/dashboards
