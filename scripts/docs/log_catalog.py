@@ -220,10 +220,7 @@ DIRECT_EVENTS: dict[str, tuple[str, str]] = {
     "connections_shed": ("warning", "`count` anonymous connections were closed to stay within their limits."),
     "probe_request_failed": ("warning", "A test event was stored, but may wait for the circuit breaker's cooldown."),
     "burial_left_to_dispatcher": ("warning", "A removed endpoint's deliveries will be dead-lettered by a dispatcher."),
-    "sender_met_bug": (
-        "error",
-        "A send raised an unexpected exception. Its traceback names the endpoint and delivery.",
-    ),
+    "sender_met_bug": ("error", "The HTTP sender raised an unexpected exception."),
     "spans_met_bug": ("error", "Spans were lost because of an unexpected exception."),
     "barrier_met_bug": ("error", "The task that waits for standbys to confirm events raised an unexpected exception."),
     "barrier_may_wait": (

@@ -3,9 +3,11 @@
 import errno
 import os
 from dataclasses import replace
+from functools import partial
 
 import pytest
 
+from relay.app.dispatcher import log_request_bug
 from relay.dispatcher.pipeline.executor import Executor
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryStatus
 from relay.domain.endpoints.reference import EndpointRef
@@ -16,13 +18,16 @@ from relay.domain.telemetry.events import (
     ReceiptsClosed,
     RetriesScheduled,
 )
-from relay.net import connection_setup
+from relay.net import HttpSender, connection_setup
+from relay.net.route import UrlRouteCache
+from relay.net.transfer import Transfer
 from relay.store.db.filters import DeadLetterFilter
 from relay.store.dead_letters.listing import DeadLetters
 from relay.store.dead_letters.redrive import NotRedrivable, RedriveTransaction
 from relay.store.encryption.vault import Vault, new_key
 from relay.store.endpoints.destinations import Destinations
 from relay.transports.http.request import HttpDestination
+from tests.support import dispatching
 from tests.support.dispatching import DEADLINE, TENANT, TUNING
 from tests.support.servers.manual_receiver import ManualReceiver
 
@@ -173,3 +178,16 @@ async def test_delivery_can_be_redriven_after_its_partition_is_attached_again(ha
         await redrive(harness, lambda work: work.bulk.redrive(DeadLetterFilter()))
         await harness.until(lambda: total(harness, ReceiptsClosed))
     assert len(receiver.received()) == 1
+
+
+@pytest.mark.parametrize(("target", "name"), [(UrlRouteCache, "find"), (Transfer, "prepare")])
+async def test_senders_bug_is_logged_with_its_endpoint(harness, receiver, monkeypatch, caplog, target, name):
+    endpoint = await harness.endpoint(receiver.url("/ok"), name="crm")
+    await harness.event(endpoint)
+    monkeypatch.setattr(dispatching, "HttpSender", partial(HttpSender, on_request_error=log_request_bug))
+    monkeypatch.setattr(target, name, raising(KeyError("a bug")))
+    async with harness.dispatching():
+        await harness.until(lambda: harness.emitted(DeliveriesHandedBack))
+    logged = next(record.fields for record in caplog.records if record.msg == "sender_met_bug")
+    assert (logged["tenant"], logged["endpoint_id"]) == (TENANT, f"ep_{endpoint.hex}")
+    assert (logged["delivery_id"],) == harness.emitted(DeliveriesHandedBack)[0].delivery_ids

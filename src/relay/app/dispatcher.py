@@ -42,6 +42,7 @@ from relay.dispatcher import (
     EndpointCache,
 )
 from relay.dispatcher.pipeline.delivery_sender import OnResults, Requester
+from relay.dispatcher.pipeline.in_flight import InFlightDelivery
 from relay.domain import ids
 from relay.domain.endpoints.handlers import HandlerDefaults
 from relay.domain.runtime import Runtime
@@ -312,7 +313,16 @@ def _sender(settings: Settings, runtime: Runtime, on_results: OnResults) -> Http
         clock=runtime.monotonic,
         on_results=on_results,
         on_error=log_sender_bug,
+        on_request_error=log_request_bug,
     )
+
+
+def log_request_bug(requester: Requester, detail: str, bug: BaseException) -> None:
+    if isinstance(requester, InFlightDelivery):
+        fields = {**requester.endpoint.ref.log_fields(), "delivery_id": requester.claimed.id, "detail": detail}
+        logger.error("sender_met_bug", exc_info=bug, extra={"fields": fields})
+    else:
+        log_sender_bug(detail, bug)
 
 
 @asynccontextmanager

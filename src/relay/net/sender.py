@@ -52,7 +52,8 @@ class HttpSender(Generic[Token]):
     """An asynchronous HTTP sender. Call `start` in the loop that it will run on.
 
     `on_results` receives the finished requests, at most once per loop iteration. `clock` returns monotonic seconds.
-    `on_error` receives unexpected exceptions, and defaults to the loop's exception handler.
+    `on_error` receives unexpected exceptions, and defaults to the loop's exception handler. If one belongs to
+    a request, `on_request_error` receives it instead, with the request's token.
     """
 
     def __init__(
@@ -63,11 +64,13 @@ class HttpSender(Generic[Token]):
         clock: Callable[[], float],
         on_results: OnResults[Token],
         on_error: OnError | None = None,
+        on_request_error: Callable[[Token, str, BaseException], None] | None = None,
     ) -> None:
         self._limits = limits
         self._clock = clock
         self._on_results = on_results
         self._on_error = on_error or self._report_to_loop
+        self._on_request_error = on_request_error or self._report_without_token
         self._routes = UrlRouteCache(policy)
         self._proxy = None if limits.proxy is None else ProxyRoute(limits.proxy)
         self._live: dict[pycurl.Curl, Transfer[Token]] = {}
@@ -174,8 +177,7 @@ class HttpSender(Generic[Token]):
         try:
             transfer = self._create_transfer(token, request, now)
         except Exception as exception:  # noqa: BLE001 - one request's bug must not block the others
-            exception.add_note(str(token))
-            self._on_error("failed to start a request", exception)
+            self._on_request_error(token, "failed to start a request", exception)
             self._finish(token, SendResult(error_class=ErrorClass.LOCAL, detail="the request could not be started"))
             return
         if transfer is not None:
@@ -202,15 +204,15 @@ class HttpSender(Generic[Token]):
 
     def _fail_unexpectedly(self, transfer: Transfer[Token], generation: int, exception: Exception) -> None:
         """Log the exception and fail the transfer's request, unless that request has already finished."""
-        is_active = transfer.generation == generation and transfer.curl in self._live
-        if is_active:
-            exception.add_note(str(transfer.token))
-        self._on_error("unexpected error during a request", exception)
-        if is_active:
-            # Build the result without calling the transfer or libcurl, because either may have caused the error.
-            sent = transfer.may_have_sent or transfer.active_since is not None
-            error = ErrorClass.CUT_SHORT if sent else ErrorClass.LOCAL
-            self._end(transfer, SendResult(error_class=error, detail="an internal error interrupted the request"))
+        message = "unexpected error during a request"
+        if transfer.generation != generation or transfer.curl not in self._live:
+            self._on_error(message, exception)
+            return
+        self._on_request_error(transfer.token, message, exception)
+        # Build the result without calling the transfer or libcurl, because either may have caused the error.
+        sent = transfer.may_have_sent or transfer.active_since is not None
+        error = ErrorClass.CUT_SHORT if sent else ErrorClass.LOCAL
+        self._end(transfer, SendResult(error_class=error, detail="an internal error interrupted the request"))
 
     def _make_transfer(self) -> Transfer[Token]:
         transfer: Transfer[Token] = Transfer(self._context)
@@ -460,6 +462,9 @@ class HttpSender(Generic[Token]):
         for transfer in self._limiter.remove_expired(partial(_is_expired, now=now)):
             self._guarded(transfer, self._expire_waiting, now)
         self._launch_waiting(now)  # Aborted transfers may have freed slots.
+
+    def _report_without_token(self, _token: Token, message: str, exception: BaseException) -> None:
+        self._on_error(message, exception)
 
     def _report_to_loop(self, message: str, exception: BaseException) -> None:
         self._loop.call_exception_handler({"message": message, "exception": exception})

@@ -12,7 +12,6 @@ from uuid import UUID
 from relay.dispatcher.pipeline.endpoint_cache import CachedEndpoint
 from relay.dispatcher.pipeline.endpoint_queues import EndpointQueue, EndpointQueues
 from relay.dispatcher.pipeline.payloads import MIN_BUDGET_BYTES, Payloads
-from relay.domain import ids
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.outcome import StatusRules
 from relay.domain.delivery.shares import Holder, Shares
@@ -69,10 +68,6 @@ class InFlightDelivery:
         self.queue: EndpointQueue | None = None
         self.trace_entropy = b""
         self.vendor_credentials: tuple[str, ...] = ()
-
-    def __str__(self) -> str:
-        endpoint_id = ids.write(ids.ENDPOINT, self.endpoint.endpoint_id)
-        return f"tenant {self.endpoint.tenant}, endpoint {endpoint_id}, delivery {self.claimed.id}"
 
     @property
     def has_vendor_retries(self) -> bool:
