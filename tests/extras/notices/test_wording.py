@@ -1,5 +1,6 @@
 """Tests for the text of notices."""
 
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from uuid import UUID, uuid4
 
@@ -17,6 +18,7 @@ from relay.extras.notices.wording.lists import write_list
 from relay.extras.notices.wording.others import write_widespread
 from relay.extras.notices.wording.reader import Reader
 from relay.transports.discord.message import MAX_CONTENT_LENGTH
+from tests.domain.notices.test_changes import HEALTHY, Listener, failing, letters
 
 START = datetime(2026, 1, 1, 12, 30, 45, tzinfo=UTC)
 TEAM = Reader("acct_default", "default", "default", "https://relay.example.com")
@@ -40,6 +42,24 @@ def test_notice_has_the_name_time_counts_command_and_link():
     assert notice.url == f"https://relay.example.com/console/endpoints/{reference}"
     email = TEAM.email(notice)
     assert (email.subject, email.text) == (notice.text.splitlines()[0], f"{notice.text}\n\n{notice.url}\n")
+
+
+@pytest.mark.parametrize(
+    ("minutes", "fields"), [(30, {"blocked_since": START}), (25 * 60, {})], ids=["blocked", "overdue"]
+)
+def test_notices_at_the_end_of_an_outage_have_one_command(minutes, fields):
+    listener, commands = Listener(), {}
+    listener.hear(2, failing(0))
+    endpoint = replace(HEALTHY, dead_letters=letters(10), **fields)
+    for may_end in (False, True):
+        (kind,) = listener.hear(minutes, endpoint, may_end=may_end)
+        notice = write_list(TEAM, listener.items, {endpoint.id: Affected(0, 1)})
+        (commands[kind],) = (line for line in notice.text.splitlines() if line.startswith("  relay "))
+    assert commands[Kind.DEAD_LETTERS] == commands[Kind.ENDPOINT_RECOVERED]
+
+
+def test_other_dead_letters_are_resent():
+    assert "  relay events resend --state dead --endpoint" in write(TEAM, Kind.DEAD_LETTERS, HEALTHY).text
 
 
 @pytest.mark.parametrize("number", [1, 2, 500])

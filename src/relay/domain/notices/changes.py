@@ -78,6 +78,7 @@ class Problem:
     While it `is_on_hold`, no notice is sent, because another problem's notice may cover it.
 
     It has `kept` requests, of which the first `expires_at` a time. It `has_losses` if earlier ones have expired.
+    Dead letters have an `outage_since` if the latest is from an outage that the recipient has heard of.
     """
 
     kind: Kind
@@ -93,6 +94,7 @@ class Problem:
     kept: int = 0
     expires_at: datetime | None = None
     has_losses: bool = False
+    outage_since: datetime | None = None
 
 
 @dataclass(frozen=True, slots=True)

@@ -25,7 +25,14 @@ from relay.domain.notices.changes import (
 )
 from relay.domain.notices.notice import Kind
 from relay.domain.notices.sources import find_lost_handler, find_rejections, has_stopped_rejecting, quiet_since
-from relay.domain.notices.subjects import DeadLetters, Installation, WatchedEndpoint, WatchedSource, WatchedTenant
+from relay.domain.notices.subjects import (
+    DeadLetters,
+    Installation,
+    Subject,
+    WatchedEndpoint,
+    WatchedSource,
+    WatchedTenant,
+)
 
 RECOVERY_TIME = timedelta(minutes=10)
 """The time after a widespread failure that an organization has to re-enable endpoints before they are reported."""
@@ -236,7 +243,7 @@ class Observer:
 
         is_on_hold = dead is not None and self._may_be_outage(endpoint, dead.last_at)
         if dead and is_blocking and not self.is_customer:
-            problem = self._dead_letter_problem(Kind.DEAD_LETTERS, dead)
+            problem = self._dead_letter_problem(Kind.DEAD_LETTERS, dead, endpoint)
             yield replace(letters, problem=replace(problem, grew_at=self.now, is_blocking=True, is_on_hold=is_on_hold))
         else:
             is_on_hold = is_on_hold or self._was_reported_today(retried)
@@ -306,12 +313,13 @@ class Observer:
             return  # They are forgotten, so that their end causes no email.
         elif self._expire_soon(letters) and self.memory.open_report(finding.key) is None:
             # Only a reported problem ends with a notice of its loss, so no other notice covers these any longer.
-            yield replace(finding, problem=self._dead_letter_problem(kind, letters))
+            yield replace(finding, problem=self._dead_letter_problem(kind, letters, finding.subject))
         elif explained_until > self.now and self.memory.open_report(finding.key) is None:
             yield finding
         else:
             is_on_hold = is_on_hold or letters.last_at <= explained_until
-            yield replace(finding, problem=replace(self._dead_letter_problem(kind, letters), is_on_hold=is_on_hold))
+            problem = self._dead_letter_problem(kind, letters, finding.subject)
+            yield replace(finding, problem=replace(problem, is_on_hold=is_on_hold))
 
     def _expire_soon(self, letters: DeadLetters) -> bool:
         lifetime = self.dead_letter_lifetime
@@ -320,10 +328,20 @@ class Observer:
         warning_time = min(EXPIRY_WARNING_TIME, lifetime / 2)
         return self.now >= letters.first_at + lifetime - warning_time
 
-    def _dead_letter_problem(self, kind: Kind, letters: DeadLetters) -> Problem:
+    def _dead_letter_problem(self, kind: Kind, letters: DeadLetters, subject: Subject) -> Problem:
         lifetime = self.dead_letter_lifetime
         problem = Problem(kind, letters.first_at, self.delay, latest=letters.last_at, grew_at=letters.last_at)
-        return replace(problem, expires_at=None if lifetime is None else letters.first_at + lifetime)
+        expires_at = None if lifetime is None else letters.first_at + lifetime
+        return replace(problem, expires_at=expires_at, outage_since=self._reported_outage(subject, letters.last_at))
+
+    def _reported_outage(self, subject: Subject, failed_at: datetime) -> datetime | None:
+        """Return the start of the reported outage during which an endpoint's delivery failed, if any."""
+        if not isinstance(subject, WatchedEndpoint):
+            return None
+        report = self.memory.reports.get(Topic.ENDPOINT.key(subject.id))
+        if report is None or report.since is None:
+            return None
+        return report.since if report.since <= failed_at <= (report.ended_at or failed_at) else None
 
     @property
     def _rejecting_delay(self) -> timedelta:

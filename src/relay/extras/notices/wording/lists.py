@@ -238,7 +238,7 @@ def _endpoint_entry(reader: Reader, item: Item, endpoint: WatchedEndpoint, affec
             if not affected.dead and not reader.is_customer:
                 command, advice = f"endpoints show {reference}", advice or _RETRYING
     elif kind is Kind.DEAD_LETTERS:
-        command = f"events resend --state dead --endpoint {reference}"
+        command = _dead_letter_command(item, reference)
         url = reader.link("dead-letters", endpoint.tenant, consumer=endpoint.name)
     elif kind is Kind.EVENT_FAILING and endpoint.failing_event is not None:
         receipt = ids.write(ids.RECEIPT, endpoint.failing_event.receipt_id)
@@ -248,6 +248,15 @@ def _endpoint_entry(reader: Reader, item: Item, endpoint: WatchedEndpoint, affec
     if endpoint.blocked_since and kind in (Kind.ENDPOINT_FAILING, Kind.DEAD_LETTERS) and not reader.is_customer:
         advice = advice or _UNBLOCK
     return _Entry(_endpoint_name(reader, endpoint), facts, command, url, advice)
+
+
+def _dead_letter_command(item: Item, reference: str) -> str:
+    """Repeat the command of the notices about an outage if it left the dead letters, so that the team gets only one."""
+    problem = item.finding.problem
+    if problem is None or problem.outage_since is None:
+        return f"events resend --state dead --endpoint {reference}"
+    start = min(problem.outage_since, problem.since) - _ATTEMPT_MARGIN
+    return f"recover {since_option(start)} --endpoint {reference}"
 
 
 def _endpoint_facts(reader: Reader, item: Item, endpoint: WatchedEndpoint) -> Iterator[str]:
