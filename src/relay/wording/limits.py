@@ -42,6 +42,12 @@ def describe_bottleneck(notice: BacklogLimited) -> str:
     )
 
 
+def without_update_command(text: str) -> str:
+    """End a bottleneck's description before its `relay endpoints update`, for a page that offers a button instead."""
+    cause, leads_to_command, _ = text.partition(_RAISE_IT)
+    return f"{cause}If the receiver can take more, raise the limit." if leads_to_command else text
+
+
 def wait_reason(delivery: Mapping[str, Any]) -> str | None:
     """Return a delivery's `waiting_for` for display. Unlike the API's value, it is `disabled` if the endpoint is."""
     reason: str | None = delivery.get("waiting_for")

@@ -34,7 +34,7 @@ LOST_HANDLER = (
 
 FORGOTTEN_CHANNELS = (
     "Fix the producer, then publish the events again with channels and new idempotency keys. With its old key, an "
-    'event is dropped as a duplicate. The guide "Change a payload" shows how to list them all.'
+    "event is dropped as a duplicate."
 )
 
 _ENDPOINT, _SOURCE = "relay endpoints show {id}", "relay sources show {id}"
@@ -107,9 +107,9 @@ def describe_problem(problem: OpenProblem) -> Description:
 
 
 def producer_filter(producer: FailingProducer) -> str:
-    """Return the options of `relay events list` that start the list at a producer's latest failed event."""
+    """Return the options of `relay events list` for a producer's unsent events, from its latest failed one."""
     until = producer.last_at.astimezone(UTC) + timedelta(seconds=1)
-    return shlex.join(["--source", producer.name, "--type", producer.event_type, "--until", f"{until:%FT%TZ}"])
+    return shlex.join(["--source", producer.name, "--status", "not_sent", "--until", f"{until:%FT%TZ}"])
 
 
 def second_secret_advice(provider: str | None) -> str:

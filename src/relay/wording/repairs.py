@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from enum import StrEnum
 from typing import Any
 
 from relay.domain.delivery.diagnosis_codes import DiagnosisCode
@@ -12,8 +13,32 @@ from relay.wording.stages import has_no_endpoint, is_outstanding
 _HELD_STATES = {DiagnosisCode.PAUSED: PAUSED, DiagnosisCode.HELD_WHILE_DISABLED: DISABLED}
 
 
+class SkipRemedy(StrEnum):
+    """How to send an event to an endpoint that it skipped. The values are public."""
+
+    RECOVER = "recover"
+    RESEND = "resend"
+    RESUME_AND_RESEND = "resume_and_resend"
+
+
 def repairs(receipt: Mapping[str, Any]) -> Iterator[tuple[str, ...]]:
     """Yield the arguments of each `relay` command to run, in order and without the tenant."""
+    yield from _repair_deliveries(receipt)
+    if skipped := receipt.get("skipped_endpoint"):
+        yield from _repair_skip(skipped, since=receipt["received_at"])
+
+
+def _repair_skip(endpoint: Mapping[str, Any], *, since: str) -> Iterator[tuple[str, ...]]:
+    selection = ("--endpoint", endpoint["name"], "--since", since)
+    if endpoint["remedy"] == SkipRemedy.RECOVER:
+        yield "recover", *selection
+        return
+    if endpoint["remedy"] == SkipRemedy.RESUME_AND_RESEND:
+        yield "endpoints", "resume", endpoint["name"]
+    yield "events", "resend", "--status", "missing", *selection
+
+
+def _repair_deliveries(receipt: Mapping[str, Any]) -> Iterator[tuple[str, ...]]:
     code = receipt["diagnosis"]["code"]
     outstanding = list(filter(is_outstanding, receipt["deliveries"]))
     if code == DiagnosisCode.NO_ROUTE and not receipt.get("no_customer"):

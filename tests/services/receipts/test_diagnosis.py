@@ -181,17 +181,26 @@ async def test_skip_names_only_a_remedy_that_works(harness, case):
     await case.call("POST", "/v1/dead-letters/discard", {})
     await case.expect("discarded", without=["Recover"])
     early = await case.post()
-    await case.expect("skipped_while_disabled", "Recover", without=["Resume"])
+    receipt = await case.expect("skipped_while_disabled", "Recover", without=["Resume"])
+    selection = f"--endpoint ledger --since {receipt['received_at']}"
+    assert list(next_commands(receipt)) == [f"`relay recover {selection}`"]
     await case.act("disable")
-    await case.expect("skipped_while_disabled", "Resume", without=["Recover"])
+    receipt = await case.expect("skipped_while_disabled", "Resume", without=["Recover"])
+    resume, resend = next_commands(receipt)
+    assert (resume, resend) == (
+        "`relay endpoints resume ledger`",
+        f"`relay events resend --status missing {selection}`",
+    )
     await case.post()
     await case.act("resume")
-    await case.expect("skipped_while_disabled", "Resend", without=["Recover"])
+    receipt = await case.expect("skipped_while_disabled", "Resend", without=["Recover"])
+    assert [command.split()[1:3] for command in next_commands(receipt)] == [["events", "resend"]]
     await case.expect("skipped_while_disabled", "Recover", event=early)
     await recover(harness)
     await case.expect("queued", event=early)
     await case.edit(event_types=["order.*"])
-    await case.expect("skipped_while_disabled", without=["Recover", "Resend"])
+    receipt = await case.expect("skipped_while_disabled", without=["Recover", "Resend"])
+    assert "skipped_endpoint" not in receipt
 
 
 async def test_delivery_that_waits_for_the_rest_of_a_recovery(harness, case):

@@ -23,6 +23,7 @@ from relay.domain import ids
 from relay.domain.delivery.lifecycle import ClaimedDelivery, DeadReason, DeliveryStatus
 from relay.store.db.database import _SESSION_SETTINGS, Database
 from relay.store.db.filters import DeadLetterFilter, ReceiptFilter
+from relay.store.db.paging import WINDOWS
 from relay.store.dead_letters.listing import DeadLetters
 from relay.store.history.listing import NEWEST, History
 from relay.store.queue.claims import MAX_ENDPOINTS_PER_CLAIM
@@ -226,6 +227,11 @@ async def test_receipt_page_cost_is_flat(
     small: ProfiledSession, deep: ProfiledSession, criteria: ReceiptFilter
 ) -> None:
     assert await receipt_page_blocks(deep, criteria) <= MAX_RATIO * await receipt_page_blocks(small, criteria)
+
+
+async def test_search_for_unsent_events_reads_a_few_blocks_for_each_event(deep: ProfiledSession) -> None:
+    await History(deep.harness.database).receipts(TENANT, ReceiptFilter(progress="not_sent"), limit=1_000)
+    assert deep.blocks <= 6 * sum(WINDOWS)
 
 
 async def test_receipt_page_cost_by_endpoint_is_flat(small: ProfiledSession, deep: ProfiledSession) -> None:

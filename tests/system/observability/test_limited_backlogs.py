@@ -55,7 +55,7 @@ async def test_customers_backlog_is_explained_and_the_command_drains_it(installa
         command = command.replace(endpoint["tenant"], "bakery")
         submit(client, client.get("/console/sign-in"), "sign-in", key=key)
         for page in ("/console/", f"/console/endpoints/{endpoint['id']}?tenant={notice['tenant']}"):
-            assert command in client.get(page).raise_for_status().text
+            assert f"{endpoint['id']}/edit?limits=suggested" in client.get(page).raise_for_status().text
     installation.environment |= {**binds, "RELAY_URL": gateway.url, "RELAY_API_KEY": key}
     top = installation.run("top", "--text", "--every", "0.2").stdout
     assert command in " ".join(top.replace("\\\n", "").split())

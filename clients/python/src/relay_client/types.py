@@ -827,6 +827,12 @@ class Diagnosis(TypedDict):
     text: str
 
 
+class SkippedEndpointShown(TypedDict):
+    endpoint_id: str
+    name: str
+    remedy: str
+
+
 class ReceiptDetail(TypedDict):
     receipt_id: str
     event_id: str
@@ -854,6 +860,7 @@ class ReceiptDetail(TypedDict):
     timeline: list[Moment]
     match: NotRequired[SearchMatch | None]
     diagnosis: Diagnosis
+    skipped_endpoint: NotRequired[SkippedEndpointShown | None]
     no_customer: NotRequired[bool]
     query: NotRequired[str | None]
 
@@ -861,7 +868,7 @@ class ReceiptDetail(TypedDict):
 class ListReceiptsQuery(TypedDict):
     limit: NotRequired[int]
     cursor: NotRequired[str]
-    state: NotRequired[Literal["open", "closed", "failed", "pending", "delivered"]]
+    state: NotRequired[Literal["open", "closed", "failed", "pending", "delivered", "not_sent"]]
     delivery_state: NotRequired[DeliveryState]
     search: NotRequired[str]
     subject: NotRequired[str]

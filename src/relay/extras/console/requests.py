@@ -121,6 +121,7 @@ class PageVisit:
     tenant_name: str
     selected_tenant: str | None
     """The id of the tenant that the URL names, if any. Links use the id, because a uid can be reassigned."""
+    tenant_uid: str | None = None
     picker_notes: dict[str, str] = field(default_factory=dict)
     """A hint for each kind of picker that has too many choices to offer them all."""
 
@@ -265,6 +266,7 @@ def layout_context(request: Request, visit: PageVisit | None) -> dict[str, Any]:
         "actor": None if caller is None else caller.user_name or caller.actor,
         "tenant": None if caller is None else caller.tenant,
         "tenant_name": None if visit is None else visit.tenant_name,
+        "tenant_uid": None if visit is None else visit.tenant_uid,
         "has_customers": visit is not None and visit.own_client.caller.is_organization,
         "in_organization": caller is not None and caller.is_organization,
         "in_customer": caller is not None and caller.customer is not None,
@@ -347,7 +349,7 @@ async def _open_visit(request: Request, visitor: Visitor, caller: Caller, reques
     if tenant is None:
         raise ProblemError(tenant_gone(caller))
     client = Client(deps.services, caller)
-    return PageVisit(request, deps, visitor, caller, client, Form({}), tenant.config.name, selected)
+    return PageVisit(request, deps, visitor, caller, client, Form({}), tenant.config.name, selected, tenant.config.uid)
 
 
 async def _handle_in_owner(handler: Handler, visit: PageVisit) -> Response:

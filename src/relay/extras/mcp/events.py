@@ -9,7 +9,6 @@ from typing import Annotated, Literal
 from pydantic import Field
 
 from relay.command_errors import CommandFailed
-from relay.domain.delivery.diagnosis_codes import DiagnosisCode
 from relay.extras.mcp.disclosure import TRUNCATED, error_code
 from relay.extras.mcp.reader import Json, Reader
 from relay.extras.mcp.responses import (
@@ -101,7 +100,7 @@ def explain_event(
     if diagnosis := receipt.get("diagnosis"):
         event["diagnosis_code"] = diagnosis["code"]
         event["untrusted"]["diagnosis"] = reader.show.diagnosis(diagnosis["text"])
-        event["commands"] = commands(reader, [*repairs(receipt), *_recoveries(reader, receipt), *_retries(receipt)])
+        event["commands"] = commands(reader, [*repairs(receipt), *_retries(receipt)])
     selected = [each for each in receipt["deliveries"] if endpoint in ("", each["consumer"], each["endpoint_id"])]
     excluded = reader.excluded_endpoints(receipt["receipt_id"], endpoint)
     others, total = (excluded["data"], excluded["total"]) if excluded else ([], 0)
@@ -135,21 +134,6 @@ def _not_sent(reader: Reader, excluded: Json) -> Json:
         "untrusted": untrusted | {"filter": reader.show.filter(cause == "filter" and endpoint["filter"])},
         "commands": commands(reader, [("endpoints", "show", endpoint["id"])]) if cause == "filter" else None,
     }
-
-
-def _recoveries(reader: Reader, receipt: Json) -> Iterator[tuple[str, ...]]:
-    """Yield the repair of a skipped event. It has no delivery, so only the diagnosis names the endpoint and remedy."""
-    text = receipt["diagnosis"]["text"]
-    endpoint = next((each for each in reader.enter() if text.startswith(f"Not sent to {each['name']}:")), None)
-    if receipt["diagnosis"]["code"] != DiagnosisCode.SKIPPED_WHILE_DISABLED or endpoint is None:
-        return
-    selection = ("--endpoint", endpoint["id"], "--since", receipt["received_at"])
-    if "Recover this endpoint" in text:
-        yield "recover", *selection
-    elif "its missed events" in text:
-        if endpoint["state"] != "active":
-            yield "endpoints", "resume", endpoint["id"]
-        yield "events", "resend", "--status", "missing", *selection
 
 
 def _retries(receipt: Json) -> Iterator[tuple[str, ...]]:

@@ -19,13 +19,14 @@ from relay.domain.endpoints.config import EndpointState
 from relay.domain.endpoints.source_link import OTHER_SOURCE
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.transformations.runs import RunResult, find_run
-from relay.services.receipts.models import Diagnosis
+from relay.services.receipts.models import Diagnosis, SkippedEndpointShown
 from relay.services.receipts.views import WAITS_FOR_SCHEDULE, next_attempt_at, waiting_for
 from relay.store.history.evidence import DeliveryEvidence, Evidence, LastAttempt, SkippedEndpoint
 from relay.store.history.receipts import Cancellation, DeliveryView, ReceiptView
 from relay.wording import no_customer
 from relay.wording.durations import format_duration, format_timestamp, milliseconds_between
 from relay.wording.limits import describe_limit
+from relay.wording.repairs import SkipRemedy
 
 MAX_QUOTED = 200
 
@@ -43,6 +44,12 @@ _DEAD_LETTER_CAUSES = {
     DeadReason.ENDPOINT_DISABLED: "the endpoint was disabled",
     DeadReason.ENDPOINT_REMOVED: "the endpoint was removed",
     DeadReason.SOURCE_CHANGED: OTHER_SOURCE,
+}
+
+_SKIP_ADVICE = {
+    SkipRemedy.RECOVER: "Recover this endpoint to send the events that it missed.",
+    SkipRemedy.RESEND: "It is active again. Resend its missed events.",
+    SkipRemedy.RESUME_AND_RESEND: "Resume the endpoint, then resend its missed events.",
 }
 
 _GIVEN_UP = (ReceiptOutcome.EXPIRED, ReceiptOutcome.CLOSED_INCOMPLETE)
@@ -188,22 +195,36 @@ def _describe_skipped(receipt: ReceiptView, skipped: Sequence[SkippedEndpoint]) 
     first, *others = skipped
     return _join(
         f"Not sent to {first.name}: the endpoint was disabled at the time{_aside(first.reason)}.",
-        _remedy_for_skip(receipt, first),
+        _advice_for_skip(receipt, first),
         f"The event skipped {len(skipped)} disabled endpoints in all." if others else "",
     )
 
 
-def _remedy_for_skip(receipt: ReceiptView, endpoint: SkippedEndpoint) -> str:
+def _advice_for_skip(receipt: ReceiptView, endpoint: SkippedEndpoint) -> str:
+    if remedy := _remedy_for_skip(receipt, endpoint):
+        return _SKIP_ADVICE[remedy]
+    return "It has since been removed." if endpoint.state == "removed" else "It no longer subscribes to this event."
+
+
+def _remedy_for_skip(receipt: ReceiptView, endpoint: SkippedEndpoint) -> SkipRemedy | None:
     """Prefer a recovery, because live events overtake the missed ones between a resume and a replay."""
-    if endpoint.state == "removed":
-        return "It has since been removed."
-    if not endpoint.is_subscribed:
-        return "It no longer subscribes to this event."
+    if endpoint.state == "removed" or not endpoint.is_subscribed:
+        return None
     if endpoint.is_recoverable and (receipt.deliveries or receipt.outcome not in _GIVEN_UP):
-        return "Recover this endpoint to send the events that it missed."
-    if endpoint.state == EndpointState.ACTIVE:
-        return "It is active again. Resend its missed events."
-    return "Resume the endpoint, then resend its missed events."
+        return SkipRemedy.RECOVER
+    return SkipRemedy.RESEND if endpoint.state == EndpointState.ACTIVE else SkipRemedy.RESUME_AND_RESEND
+
+
+def show_skipped(receipt: ReceiptView, evidence: Evidence) -> SkippedEndpointShown | None:
+    """Return the skipped endpoint that the diagnosis names, if the event can still be sent to it."""
+    if not evidence.skipped:
+        return None
+    endpoint = evidence.skipped[0]
+    remedy = _remedy_for_skip(receipt, endpoint)
+    if remedy is None:
+        return None
+    endpoint_id = ids.write(ids.ENDPOINT, endpoint.endpoint_id)
+    return SkippedEndpointShown(endpoint_id=endpoint_id, name=endpoint.name, remedy=remedy)
 
 
 def explain_deliveries(receipt: ReceiptView, evidence: Evidence) -> list[tuple[DeliveryView, Explanation]]:

@@ -30,7 +30,7 @@ from relay.services.fields import (
     isoformat,
 )
 from relay.services.parsing import bad_filter, not_found, parse_delivery_id, uuid_in
-from relay.services.receipts.diagnosis import Explanation, diagnose, explain_deliveries
+from relay.services.receipts.diagnosis import Explanation, diagnose, explain_deliveries, show_skipped
 from relay.services.receipts.models import (
     AckGiven,
     AckShown,
@@ -58,13 +58,14 @@ from relay.web.problems import ErrorCode, reject
 class ReceiptQuery(PageQuery):
     """A filter for listing receipts."""
 
-    state: Literal["open", "closed", "failed", "pending", "delivered"] | None = Field(
+    state: Literal["open", "closed", "failed", "pending", "delivered", "not_sent"] | None = Field(
         None,
         description=(
             "Filter by state. `failed` selects the open receipts that have a dead letter or a delivery whose last "
             "attempt failed. `pending` selects those with a delivery that is queued or in flight. `delivered` selects "
             "the closed receipts whose deliveries were all acknowledged or canceled, unless users or newer events "
-            "canceled all of them."
+            "canceled all of them. `not_sent` selects the events that have no delivery, because no enabled endpoint "
+            "matched."
         ),
         json_schema_extra={"example": "open"},
     )
@@ -108,7 +109,7 @@ async def list_receipts(ctx: Context, params: ReceiptQuery) -> ReceiptPage:
     if source is not None and ":" in source and ctx.is_restricted:
         # The filter would reveal the names that `_show` hides. Each has a prefix, such as `org:`.
         raise bad_filter("source", "Use the name of one of your own sources.")
-    is_open = None if params.state is None else params.state not in ("closed", "delivered")
+    is_open = None if params.state in (None, "not_sent") else params.state not in ("closed", "delivered")
     if is_open is None and params.delivery_state in OPEN_STATES:
         is_open = True
     matching = ReceiptFilter(
@@ -119,7 +120,7 @@ async def list_receipts(ctx: Context, params: ReceiptQuery) -> ReceiptPage:
         since=params.since,
         until=params.until,
         failed=params.state == "failed",
-        progress=params.state if params.state in ("pending", "delivered") else None,
+        progress=params.state if params.state in ("pending", "delivered", "not_sent") else None,
         subject=None if params.subject is None else subject_digest(params.subject),
         source=source,
         delivery_state=params.delivery_state,
@@ -291,6 +292,7 @@ def _detail(ctx: Context, receipt: ReceiptView, evidence: Evidence) -> ReceiptDe
     return ReceiptDetail(
         **dict(_show(ctx, receipt)),
         diagnosis=diagnose(receipt, evidence),
+        skipped_endpoint=show_skipped(receipt, evidence),
         no_customer=receipt.names_no_customer,
         query=receipt.query,
     )

@@ -24,8 +24,8 @@ from relay.store.history.signals import DeadLetterInflow, SignalsSnapshot
 from relay.store.history.workload import MAX_COUNTED, BlockedEndpoints, EndpointRef
 from relay.store.queue.limited_backlogs import LimitedBacklog
 from relay.web import timestamps
-from relay.wording.customers import with_uid
-from relay.wording.limits import DISABLED, describe_bottleneck
+from relay.wording.endpoint_flags import options_in
+from relay.wording.limits import DISABLED, describe_bottleneck, without_update_command
 
 PROBLEMS_SECONDS = 3.0
 
@@ -202,8 +202,13 @@ class LimitedBacklogShown(LaneShown):
     )
 
     @property
-    def command_with_uid(self) -> str:
-        return with_uid(self.command, self.tenant, self.tenant_uid)
+    def suggested_options(self) -> dict[str, str]:
+        """The endpoint options that `command` sets. There are none if it changes a setting of the dispatcher."""
+        return options_in(self.command)
+
+    @property
+    def text_for_button(self) -> str:
+        return without_update_command(self.text)
 
 
 def _limited_backlog(found: LimitedBacklog, *, can_use_uids: bool) -> LimitedBacklogShown:

@@ -26,7 +26,7 @@ class UnknownConsumer(ValueError):
 class ReceiptFilter:
     """Filters for receipts. `type` is an event type pattern. `since` is inclusive and `until` is exclusive.
 
-    `failed` and `progress` narrow `open`, which must be set. `subject` is a subject's digest.
+    `failed` and `progress` narrow `open`, which must be set, except for `not_sent`. `subject` is a subject's digest.
     """
 
     open: bool | None = None
@@ -36,7 +36,7 @@ class ReceiptFilter:
     since: datetime | None = None
     until: datetime | None = None
     failed: bool = False
-    progress: Literal["pending", "delivered"] | None = None
+    progress: Literal["pending", "delivered", "not_sent"] | None = None
     subject: bytes | None = None
     source: str | None = None
     delivery_state: DeliveryState | None = None

@@ -75,6 +75,7 @@ class SkippedEndpoint(NamedTuple):
         is_recoverable: Whether Relay had disabled it, and no person keeps it stopped now.
     """
 
+    endpoint_id: UUID
     name: str
     reason: str | None
     state: str

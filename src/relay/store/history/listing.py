@@ -189,7 +189,7 @@ def _only_in(
 
 
 def _only_at(scan: WindowScan[UUID], connection: Connection, progress: str) -> WindowScan[UUID]:
-    """Narrow a scan to the `pending` or the `delivered` events."""
+    """Narrow a scan to the `pending`, the `delivered` or the `not_sent` events."""
 
     async def read(before: UUID, window: int, _: int) -> tuple[UUID | None, Sequence[UUID]]:
         end, candidates = await scan(before, window, 2 * window)

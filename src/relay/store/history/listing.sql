@@ -241,6 +241,7 @@ order by w.n;
 -- The cast of the status rules out the indexes of all pending deliveries.
 select w.id from unnest($1::uuid[]) with ordinality as w (id, n)
 where case $2::text
+    when 'not_sent' then (select r.expected = 0 from receipts r where r.id = w.id)
     when 'delivered' then (
         select r.acked = greatest(r.expected, 1) and (r.had_cancellation is null or exists (
             select from deliveries d

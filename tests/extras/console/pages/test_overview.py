@@ -6,13 +6,17 @@ import re
 from copy import deepcopy
 from datetime import UTC, datetime, timedelta
 from typing import Any
+from uuid import UUID
 
 import pytest
 
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.notices.notice import Kind
+from relay.domain.notices.rejections import FailingProducer, ProducerError
+from relay.domain.notices.subjects import Backlog
 from relay.domain.notices.summary import OpenProblem, ProblemSummary
+from relay.domain.telemetry.maintenance import BacklogLimit, BacklogLimited
 from relay.extras.console.pages.overview.signals import OPEN_END, STATES
 from relay.extras.console.pages.overview.view import MAX_ROWS, overview
 from relay.services.signals.problems import OpenProblemShown
@@ -126,7 +130,27 @@ def test_unrouted_events_are_one_alert_that_links_to_the_no_route_filter() -> No
         "consumer": None, "letters": 1, "reasons": {"no_route": 1}, "verdict": "page"
     }  # fmt: skip
     unrouted = "/console/dead-letters?reason=no_route"
-    assert (alert_links(document), view_of(document).inflow.url) == ([("bad", unrouted)], unrouted)
+    assert (alert_links(document), view_of(document).inflow.url) == ([("warn", unrouted)], unrouted)
+
+
+def test_forgotten_channels_are_a_warning_that_links_to_every_type():
+    now = datetime.now(UTC)
+    producer = FailingProducer(UUID(int=1), "org:events", ProducerError.NO_CHANNELS, "order.paid", 5, now, now)
+    problem = OpenProblem(Kind.PRODUCER_FAILING, now, "acct_default", producer.name, producer=producer)
+    shown = OpenProblemShown.of(problem)
+    link = "/console/events?source=org%3Aevents&state=not_sent"
+    assert ("warn", link) in alert_links(signals(problems=[shown.model_dump()]))
+    assert "--source org:events --status not_sent --until" in shown.command
+
+
+def test_backlog_alert_has_no_command():
+    command = "relay endpoints update ep_1 --tenant acct_default --rate 20 --burst 20"
+    measured = BacklogLimited("ledger", "ep_1", "acct_default", BacklogLimit.RATE_LIMIT, 10, 900, 90, command)
+    backlog = Backlog(datetime.now(UTC), is_growing=True, measured=measured)
+    problem = OpenProblem(Kind.BACKLOG_GROWING, backlog.since, "acct_default", "ledger", "ep_1", backlog=backlog)
+    shown = OpenProblemShown.of(problem)
+    alert = view_of(signals(problems=[shown.model_dump()])).alerts[0]
+    assert (command in shown.advice, "900" in alert.advice, "ep_1" in alert.advice) == (True, True, False)
 
 
 def test_dead_letters_that_are_no_open_problem_are_a_note() -> None:

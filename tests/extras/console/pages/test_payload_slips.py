@@ -46,11 +46,11 @@ async def test_notice_and_overview_lead_to_the_events_without_channels(harness, 
     relay.default_headers.append(("relay-tenant", "ada"))
     await relay.create()
     await relay.post_event("invoice.sent", idempotency_key="labeled", relay_channels=OLD)
-    for number in range(5):
-        await relay.post_event("invoice.paid", idempotency_key=f"forgot-{number}")
+    for number, event_type in enumerate(["order.paid"] * 2 + ["invoice.paid"] * 3):
+        await relay.post_event(event_type, idempotency_key=f"forgot-{number}")
     await relay.producers.flush()
     await relay.sql("update producer_errors set first_at = first_at - interval '5 minutes'")
-    (link,) = [href for href in (await browser.get("/console/")).values("href") if "type=invoice.paid" in href]
+    (link,) = [href for href in (await browser.get("/console/")).values("href") if "state=not_sent" in href]
     assert len((await browser.get(link)).values("data-receipt")) == 5
     assert await team.hear() == ["chat producer_failing"]
     assert team.notice["url"].endswith(link)

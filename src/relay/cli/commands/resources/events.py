@@ -32,7 +32,7 @@ from relay.cli.output.tables import Columns, show_list
 from relay.cli.output.uids import customer_reference
 from relay.command_errors import CommandFailed
 
-_STATUSES = ("pending", "delivered", "failed", "open", "closed")
+_STATUSES = ("pending", "delivered", "failed", "open", "closed", "not_sent")
 
 _WIDER_STATES = {"pending": "open", "delivered": "closed"}
 """The state to ask for instead of one that gateways before 0.5.0 reject."""
@@ -88,7 +88,8 @@ def command() -> None:
 @click.option(
     "--status",
     type=click.Choice(_STATUSES),
-    help="Filter by the event's status. 'failed' is retrying or dead. 'open' is pending or failed.",
+    help="Filter by the event's status. 'failed' is retrying or dead. 'open' is pending or failed. "
+    "'not_sent' reached no endpoint.",
 )
 @endpoint_option("Filter by endpoint, and show the state of its deliveries.")
 @click.option("--source", metavar="NAME", help="Filter by source.")

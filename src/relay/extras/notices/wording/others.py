@@ -96,7 +96,7 @@ def write_producers(reader: Reader, item: Item, producers: Sequence[FailingProdu
     advice = dict.fromkeys(_PRODUCER_ADVICE[each.cause] for each in listed)
     url = reader.link("")
     if len(producers) == 1 and listed[0].cause is ProducerError.NO_CHANNELS:
-        url = reader.link("events", source=listed[0].name, type=listed[0].event_type)
+        url = reader.link("events", source=listed[0].name, state="not_sent")
     return reader.notice(item.kind, "A producer's events keep failing", *facts, *advice, url=url)
 
 

@@ -6,6 +6,7 @@ rejected if the endpoint changed after the form was opened.
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from typing import Any
 
 from starlette.responses import Response
@@ -52,6 +53,7 @@ from relay.services.endpoints.service import change_endpoint, get_endpoint
 from relay.services.endpoints.source_links.fan_out import list_sent_types, producer_of
 from relay.services.endpoints.source_links.rules import NEEDS_NEW_SECRET
 from relay.services.parsing import bad_filter, parse_body
+from relay.services.signals.service import find_limited_backlog
 from relay.services.sources.models import SourceShown
 from relay.transports.registry import DRIVERS, unsupported_fields
 from relay.web.auth.caller import require_scope
@@ -61,6 +63,8 @@ NEW = f"{PATH}/new"
 
 REFRESH = "refresh"
 """A form with this field is only shown again, with the types and defaults of the source that it selects."""
+
+LIMITS = "limits"
 
 _STALE_FORM = "Nothing was saved because the endpoint changed while you were editing. These are its current values."
 
@@ -99,7 +103,19 @@ async def create(visit: PageVisit) -> Response:
 
 async def show_edit(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
     current = await current_endpoint(visit)
-    return await _form(visit, form_values(as_json(current.value)), errors or {}, current.value, etag(current))
+    suggested = await _suggested_limits(visit, current.value)
+    values = form_values(as_json(current.value)) | suggested
+    return await _form(visit, values, errors or {}, current.value, etag(current), suggested=suggested)
+
+
+async def _suggested_limits(visit: PageVisit, endpoint: EndpointShown) -> dict[str, str]:
+    """Return the limits that would drain the backlog, if the link asks for them. A link cannot choose the values."""
+    if visit.query(LIMITS) is None:
+        return {}
+    if visit.query(LIMITS) != "suggested":
+        raise bad_filter(LIMITS, "Use `suggested`, or omit the parameter.")
+    backlog = await find_limited_backlog(visit.client, endpoint.id)
+    return {} if backlog is None else backlog.suggested_options
 
 
 async def change(visit: PageVisit) -> Response:
@@ -166,6 +182,8 @@ async def _form(
     errors: dict[str, str],
     endpoint: EndpointShown | None = None,
     seen: str = "",
+    *,
+    suggested: Collection[str] = (),
 ) -> Response:
     transport, url = (endpoint.transport, endpoint.url) if endpoint else ("", "")
     sources = {
@@ -186,6 +204,8 @@ async def _form(
         action=current_endpoint_url(visit, "edit") if endpoint else NEW,
         back=current_endpoint_url(visit) if endpoint else PATH,
         seen=seen,
+        wants_suggestion=visit.query(LIMITS) is not None,
+        suggested=suggested,
         subscription_fields=SUBSCRIPTION_FIELDS,
         destination=destination,
         unsupported=unsupported_fields(driver),
@@ -212,6 +232,6 @@ async def _form(
 routes = [
     Route(NEW, page_endpoint(show_new, "event_types", "source", TRANSPORT), methods=["GET"]),
     Route(NEW, page_endpoint(create), methods=["POST"]),
-    Route(f"{PATH}/{{id}}/edit", page_endpoint(show_edit), methods=["GET"]),
+    Route(f"{PATH}/{{id}}/edit", page_endpoint(show_edit, LIMITS), methods=["GET"]),
     Route(f"{PATH}/{{id}}/edit", page_endpoint(change), methods=["POST"]),
 ]

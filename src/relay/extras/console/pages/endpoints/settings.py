@@ -185,7 +185,6 @@ def _settings(endpoint: Mapping[str, Any], defaults: Defaults) -> Iterator[tuple
         yield "", Setting("security", label, text, is_default=False)
     for field, section, label, value in (
         ("filter", "events", "Filter", endpoint["filter"] and json.dumps(endpoint["filter"], ensure_ascii=False)),
-        ("channels", "events", "Channels", ", ".join(endpoint["channels"])),
         ("success_statuses", "retries", "Success besides 2xx", ", ".join(map(str, endpoint["success_statuses"]))),
         ("hmac", "requests", "Own signature", endpoint["hmac"] and endpoint["hmac"]["header"]),
         ("headers", "requests", "Headers", "; ".join(map(": ".join, endpoint["headers"].items()))),

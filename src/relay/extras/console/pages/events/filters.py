@@ -18,7 +18,12 @@ from relay.web.public_url import base_url
 
 MAX_CHOICES = 12
 
-_STATES = {"failed": "Failed", "open": "Not yet delivered", "closed": "Finished"}
+_STATES = {
+    "failed": "Failed",
+    "open": "Not yet delivered",
+    "not_sent": "Not sent to any endpoint",
+    "closed": "Finished",
+}
 _PERIODS = {"Last hour": timedelta(hours=1), "Last 24 hours": timedelta(days=1), "Last 7 days": timedelta(days=7)}
 
 

@@ -69,9 +69,8 @@ async def watch_overview(visit: PageVisit) -> Response:
         return await _load(visit)
 
     def write(snapshot: Overview) -> Iterator[ServerSentEvent]:
-        yield ServerSentEvent(
-            "alerts", render("overview/alerts.html", {"now": snapshot, "may_support": visit.may_support})
-        )
+        alerts = {"now": snapshot, "may_support": visit.may_support, "may_change": visit.may_change}
+        yield ServerSentEvent("alerts", render("overview/alerts.html", alerts))
         yield ServerSentEvent("now", render("overview/signals.html", {"now": snapshot}))
 
     return visit.stream(("overview", visit.is_operator), poll, interval=POLL_SECONDS, write=write)

@@ -36,7 +36,7 @@ from relay.wording import snapshots
 from relay.wording.backups import backup_title, describe_backups
 from relay.wording.customers import uid_or
 from relay.wording.disk import REMEDY, TITLES, format_days_left, format_space
-from relay.wording.limits import DISABLED, PAUSED
+from relay.wording.limits import DISABLED, PAUSED, without_update_command
 from relay.wording.signals import describe_customers, format_count, format_seconds, suggest_remedy
 
 ENDPOINTS = "/console/endpoints"
@@ -351,12 +351,11 @@ def _problem_alerts(tenant: str, signals: SignalsShown, *, has_no_customer: bool
     for problem in problems[:MAX_PROBLEMS]:
         link = _problem_link(problem)
         link = link._replace(url=tenant_url(link.url, None if problem.tenant == tenant else problem.tenant))
-        is_critical = problem.blocks_events or problem.kind in (Kind.PRODUCER_FAILING, Kind.UNROUTED_EVENTS)
-        advice = problem.advice
+        advice = without_update_command(problem.advice)
         if has_no_customer and _is_unrouted(problem):
             advice = "The latest named no customer. If it is for one, publish it again with Relay-Tenant."
         kind = "blocked" if problem.blocks_events else problem.kind
-        yield Alert(kind, "bad" if is_critical else "warn", problem.title, link, advice)
+        yield Alert(kind, "bad" if problem.blocks_events else "warn", problem.title, link, advice)
     if problems[MAX_PROBLEMS:] or signals.problems_incomplete:
         link = Link("View endpoints", ENDPOINTS)
         yield Alert("more", "warn", "This list is incomplete", link, "Run relay doctor to check for more problems.")
@@ -374,7 +373,7 @@ def _problem_link(problem: OpenProblemShown) -> Link:
     if problem.cause == ProducerError.SCHEMA:
         return Link("View schemas", "/console/settings/schemas")
     if problem.cause == ProducerError.NO_CHANNELS:
-        return Link("View events", f"/console/events?{urlencode({'source': problem.name, 'type': problem.event_type})}")
+        return Link("View events", f"/console/events?{urlencode({'source': problem.name, 'state': 'not_sent'})}")
     return Link("View events", "/console/events")
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import NamedTuple
+from urllib.parse import urlencode
 
 from relay.domain.auth.credentials import Scope
 from relay.domain.delivery.diagnosis_codes import DiagnosisCode as Code
@@ -14,7 +15,8 @@ from relay.extras.ui.payloads import escape_controls
 from relay.extras.ui.rendering import as_json
 from relay.extras.ui.wording import Status
 from relay.services.receipts.diagnosis import Explanation
-from relay.services.receipts.models import AwaitedEventShown, DeliveryShown, ReceiptShown
+from relay.services.receipts.models import AwaitedEventShown, DeliveryShown, ReceiptDetail, ReceiptShown
+from relay.wording.repairs import SkipRemedy
 from relay.wording.stages import has_no_endpoint, is_dead, is_withdrawn
 
 _NEEDS_AN_OPERATOR = (Code.HELD_WHILE_DISABLED, Code.BEHIND_DEAD_LETTER, Code.NO_DISPATCHER)
@@ -159,6 +161,10 @@ def actions(snapshot: ReceiptSnapshot, subject: DeliveryShown | None, url: str) 
     receipt, selected = snapshot.receipt, snapshot.listing.selected
     main = list(_remedies(snapshot, subject, url))
     others: list[Action] = []
+    if subject is None:
+        main[:0] = _skip_remedies(receipt)
+    else:
+        others += _skip_remedies(receipt)
     if resendable := [
         each for each in receipt.deliveries if can_resend(receipt, each) and not is_withdrawn(as_json(each))
     ]:
@@ -188,6 +194,21 @@ def _remedies(snapshot: ReceiptSnapshot, subject: DeliveryShown | None, url: str
         label = f"Resend to {len(targets):,} endpoints" if len(targets) > 1 else "Resend"
         is_immediate = receipt.state == "open" and not receipt.no_customer and all(map(_is_safe_to_resend, targets))
         yield Action(label, f"{url}/redrive", Scope.SUPPORT, is_immediate=is_immediate)
+
+
+def _skip_remedies(receipt: ReceiptDetail) -> Iterator[Action]:
+    """Yield the link to the form that takes the next step for an endpoint that the event skipped."""
+    if (skipped := receipt.skipped_endpoint) is None:
+        return
+    page = f"/console/endpoints/{skipped.endpoint_id}"
+    if skipped.remedy == SkipRemedy.RECOVER:
+        url = f"/console/recoveries?endpoint={skipped.endpoint_id}"
+        yield Action("Recover", url, Scope.SUPPORT, returns_to_list=False)
+    elif skipped.remedy == SkipRemedy.RESUME_AND_RESEND:
+        yield Action("Resume endpoint", f"{page}/resume", Scope.ADMIN, returns_to_list=False)
+    else:
+        url = f"{page}/replays?{urlencode({'mode': 'missing', 'since': receipt.received_at})}"
+        yield Action("Resend missed events", url, Scope.SUPPORT, returns_to_list=False)
 
 
 def _is_safe_to_resend(delivery: DeliveryShown) -> bool:

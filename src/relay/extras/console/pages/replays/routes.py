@@ -88,7 +88,7 @@ def _redirect(visit: PageVisit, replay_id: str) -> Response:
 
 
 routes = [
-    Route(f"{ENDPOINTS}/{{id}}/replays", page_endpoint(show_list, "mode"), methods=["GET"]),
+    Route(f"{ENDPOINTS}/{{id}}/replays", page_endpoint(show_list, "mode", "since"), methods=["GET"]),
     Route(f"{ENDPOINTS}/{{id}}/replays", page_endpoint(start, form_scope=Scope.SUPPORT), methods=["POST"]),
     Route(f"{PATH}/{{id}}", page_endpoint(show), methods=["GET"]),
     Route(f"{PATH}/{{id}}/cancel", page_endpoint(cancel, form_scope=Scope.SUPPORT), methods=["POST"]),
