@@ -53,3 +53,8 @@ def test_an_expired_lease_follows_only_the_attempt_limit():
 def test_an_expired_batch_is_retried_and_then_isolated():
     assert expired_attempt(replace(LAST, is_in_batch=True), DEFAULT).move is DeliveryTransition.RETRY
     assert [isolate_after(replace(DEFAULT, max_attempts=each)) for each in (1, 2, 3, 9)] == [1, 1, 2, 2]
+
+
+def test_a_leased_delivery_identifies_its_endpoint_in_logs():
+    expected = {"consumer": "worker", "tenant": "acct_default", "endpoint_id": f"ep_{FIRST.endpoint_id.hex}"}
+    assert FIRST.endpoint.log_fields() == expected

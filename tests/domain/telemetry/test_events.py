@@ -116,3 +116,9 @@ def test_broadcast_calls_listeners_in_order() -> None:
 )
 def test_log_level_depends_on_the_event(event, level):
     assert type(event).log_level(event) == level
+
+
+def test_consumer_is_the_endpoints_name_or_empty_without_a_route():
+    assert EndpointThrottled(ref("hook"), 1.0).consumer == "hook"
+    assert events.DeadLettered(ref("hook"), DeadReason.EXHAUSTED).consumer == "hook"
+    assert events.DeadLettered(None, DeadReason.NO_ROUTE).consumer == ""
