@@ -26,7 +26,7 @@ GROUPS = {path.rpartition(" ")[0] for path in COMMANDS}
 
 SHELL_WORD = re.compile(r"""(?:"[^"]*"|'[^']*'|\S)+""")
 CONTAINER_COMMAND = re.compile(r"\b(?:docker(?: compose)?|kubectl) (exec|run) ([^`\n|&;<>#]+)")
-CONTAINER_FLAGS = {"-d", "--detach", "-i", "-t", "-it", "-T", "--rm", "--no-deps"}
+CONTAINER_FLAGS = {"-d", "--detach", "--init", "-i", "-t", "-it", "-T", "--rm", "--no-deps"}
 CONTAINER_OPTIONS = {"-e", "-n", "-p", "-v", "--entrypoint", "--log-opt", "--name", "--restart", "--stop-timeout"}
 RELAY_IMAGE = re.compile(r"(?:\S+/)?(?:relay(?:-\w+)?|gateway|dispatcher|testkit)(?::\S+)?")
 """Matches the images and Compose services whose entrypoint is `relay`."""
