@@ -10,6 +10,7 @@ import click
 
 from relay.cli.groups import Group
 from relay.cli.input.listing import TIME_FORMATS
+from relay.cli.input.options import example_lines
 from relay.cli.main import relay
 from relay.cli.spellings import OLD_SPELLINGS
 
@@ -33,12 +34,6 @@ def _leaf_commands(ctx: click.Context, group: click.Group) -> Iterator[tuple[cli
             yield from _leaf_commands(inner, command)
         else:
             yield inner, command
-
-
-def example_lines(command: click.Command) -> list[str]:
-    """Return the lines of the command's example."""
-    _, _, lines = (command.epilog or "").partition("Example:\n")
-    return [line.strip() for line in lines.splitlines()]
 
 
 def reference() -> str:

@@ -95,6 +95,14 @@ def run_on_terminal(shell: Shell, *args: str, columns: int = 200, typed: bytes =
         return re.sub(r"\x1b\[[0-9;]*[mAK]", "", output.result().decode())
 
 
+def terminal_rows(text: str, columns: int = 80) -> list[str]:
+    """Return the rows that text takes on a terminal, which wraps long lines."""
+    rows = []
+    for line in text.splitlines():
+        rows += [line[start : start + columns] for start in range(0, len(line) or 1, columns)]
+    return rows
+
+
 def _read_until_hangup(terminal):
     output = b""
     try:

@@ -10,7 +10,7 @@ from typing import Any
 import click
 from click.shell_completion import CompletionItem
 
-from relay.cli.input.options import add_text_option
+from relay.cli.input.options import Command, add_text_option, write_examples
 from relay.cli.input.tenant import add_tenant_option
 from relay.cli.spellings import ADMIN_SECTIONS, GUESSED_COMMANDS, GUESSED_VERBS, OLD_SPELLINGS, SECTIONS, Sections
 
@@ -27,6 +27,8 @@ _WARN_THEMSELVES = ("up", "gateway", "dispatcher", "testkit", "doctor", "admin")
 
 class Group(click.Group):
     """A group with its own commands and those in `sections`. `list_commands` also has the old spellings."""
+
+    command_class = Command
 
     def __init__(self, *args: Any, sections: Sections | None = None, **kwargs: Any) -> None:  # noqa: ANN401 - Click's arguments
         super().__init__(*args, **kwargs)
@@ -96,6 +98,12 @@ class Group(click.Group):
         names = [name for name in self.current_names if name.startswith(incomplete)]
         commands = [CompletionItem(name, help=self._summary(name, 60)) for name in names]
         return [*commands, *click.Command.shell_complete(self, ctx, incomplete)]
+
+    def format_help(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        self.format_usage(ctx, formatter)
+        self.format_help_text(ctx, formatter)
+        write_examples(self, formatter)
+        self.format_options(ctx, formatter)
 
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """Omit `--help` from the root's own help, so that it fits on one screen."""

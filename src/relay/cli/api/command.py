@@ -13,7 +13,7 @@ import httpx
 
 from relay.api_client import TIMEOUT, ApiClient, connect
 from relay.cli.api.field_errors import errors_as_options
-from relay.cli.input.options import Command, example, json_option
+from relay.cli.input.options import Command, HelpSections, example, json_option
 from relay.cli.input.settings import read_settings
 from relay.cli.output.streams import Streams
 from relay.domain.auth.references import ALL_TENANTS
@@ -25,6 +25,7 @@ def api_command(
     *examples: str,
     fields: Mapping[str, str] | None = None,
     common: Sequence[str] = (),
+    sections: HelpSections | None = None,
     help_text: str | None = None,
     all_tenants: bool = False,
     timeout: httpx.Timeout = TIMEOUT,
@@ -32,7 +33,7 @@ def api_command(
 ) -> Callable[[Callable[..., None]], click.Command]:
     """Make a command with `--json` from a function whose first arguments are an `ApiClient` and the `Streams`.
 
-    `fields` maps request fields to the options that errors name instead. The help lists the `common` options first.
+    `fields` maps request fields to the options that errors name instead. `common` and `sections` order the help.
     With `all_tenants`, the command accepts `--tenant '*'`, and must add the client's `scope` to its queries.
     """
 
@@ -48,8 +49,10 @@ def api_command(
                 relay.spans_tenants = everywhere
                 function(relay, streams, **given)
 
-        command = click.command(name, Command, help=help_text, epilog=example(*examples))(click.pass_obj(run))
-        command.common = common
+        declare = click.command(
+            name, Command, help=help_text, epilog=example(*examples), common=common, sections=sections
+        )
+        command = declare(click.pass_obj(run))
         json_option(command)
         if group is not None:
             group.add_command(command)

@@ -15,13 +15,13 @@ import click
 from relay.cli.input.durations import SECONDS, WholeSeconds
 from relay.cli.input.files import read_key_file, read_pem, read_secret
 from relay.cli.input.filters import filter_options, read_filter
-from relay.cli.input.options import options, parse_pairs
+from relay.cli.input.options import HelpSections, options, parse_pairs
 from relay.cli.input.transformations import read_transformation, transformation_options
-from relay.cli.input.vendor_options import HMAC_FIELD_OPTIONS, hmac_flags, read_hmac
+from relay.cli.input.vendor_options import HMAC_FIELD_OPTIONS, OWN_SIGNATURE, hmac_flags, read_hmac
 from relay.cli.output.streams import Streams
 from relay.domain.delivery.backoff import PRESETS
 from relay.domain.endpoints.config import OPTIONS
-from relay.domain.endpoints.options import Option
+from relay.domain.endpoints.options import SECTIONS, Option
 from relay.transports.credentials import CredentialField
 from relay.transports.registry import CREDENTIALS, describe_default
 
@@ -91,6 +91,27 @@ RESETTABLE: Mapping[str, tuple[str, object]] = {
 
 _TLS_FIELDS = ("ca", "client_certificate", "client_key")
 
+_OTHER_FLAGS = {
+    "events": ("--source", "--sign-as-vendor", "--channel", "--filter*", "--transformation-file", "--variables-file"),
+    "retries": ("--preset", "--retry", "--success-status"),
+    "requests": ("--header*", "--remove-header"),
+    "security": ("--tls-*", "--oauth2-*"),
+    "general": ("--name", "--metadata"),
+}
+"""The flags in each of `SECTIONS` that `OPTIONS` does not declare."""
+
+
+def help_sections() -> HelpSections:
+    """Return the flags under the headings of the console's form."""
+    sections: dict[str, list[str]] = {}
+    for section, title in SECTIONS.items():
+        declared = [option.flag for option in OPTIONS if option.section == section]
+        sections[title] = [*_OTHER_FLAGS.get(section, ()), *declared]
+    sections[OWN_SIGNATURE] = ["--hmac-*"]
+    for name, credential in CREDENTIALS.items():
+        sections[credential.label] = [f"--{name}-*"]
+    return sections
+
 
 def endpoint_options(*, defaults: bool) -> Callable[[F], F]:
     """Add the flags that `create` and `update` share. With `defaults`, their help includes the default values."""
@@ -117,7 +138,8 @@ def endpoint_options(*, defaults: bool) -> Callable[[F], F]:
             "types",
             multiple=True,
             metavar="PATTERN",
-            help=describe("An event type to subscribe to. Can be repeated.", "Default: all types."),
+            help="An event type to subscribe to. Can be repeated. "
+            + ("Default: all types." if defaults else "Replaces all earlier types."),
         ),
         filter_options,
         transformation_options,

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
+import fnmatch
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from copy import copy
 from functools import reduce
+from inspect import cleandoc
 from math import isfinite
 from pathlib import Path
 from typing import Any, TypeVar
@@ -21,26 +23,88 @@ TYPED_ARGUMENTS = "relay.typed_arguments"
 """The key in a context's `meta` for the arguments after the command's name."""
 
 
-class Command(click.Command):
-    """A command whose help omits old spellings of options. The options in `common` come first."""
+HelpSections = Mapping[str, Sequence[str]]
+"""The headings in a command's help, each with its flags or patterns such as `--hmac-*`."""
 
-    common: Sequence[str] = ()
+
+class Command(click.Command):
+    """A command whose help starts with a summary, the examples and the `common` options.
+
+    The rest of the description follows, then the `sections`, then all other options. Each option is listed once, and
+    without its old spellings. If `common` is empty, all options come before the rest of the description.
+    """
+
+    def __init__(
+        self,
+        *args: Any,  # noqa: ANN401 - Click's arguments
+        common: Sequence[str] = (),
+        sections: HelpSections | None = None,
+        **kwargs: Any,  # noqa: ANN401 - Click's arguments
+    ) -> None:
+        super().__init__(*args, **kwargs)
+        self.common = common
+        self.sections = sections or {}
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         ctx.meta[TYPED_ARGUMENTS] = tuple(args)
         return super().parse_args(ctx, args)
 
-    def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+    def format_help(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        summary, _, details = cleandoc(self.help or "").partition("\n\n")
+        self.format_usage(ctx, formatter)
+        formatter.write_paragraph()
+        with formatter.indentation():
+            formatter.write_text(summary)
+        write_examples(self, formatter)
+        rows = self._option_rows(ctx)
+        _move_options(rows, formatter, "Common options" if self.common else "Options", self.common or ["*"])
+        if details:
+            with formatter.section("Details"):
+                formatter.write_text(details)
+        for title, patterns in {**self.sections, "Other options": ["*"]}.items():
+            _move_options(rows, formatter, title, patterns)
+
+    def _option_rows(self, ctx: click.Context) -> dict[str, tuple[str, str]]:
+        """Return each option's two columns of help, by its first long flag."""
         rows = {}
-        for each in map(copy, self.get_params(ctx)):
-            each.opts = [flag for flag in each.opts if flag not in OLD_SPELLINGS]
-            if isinstance(each, click.Option) and (row := each.get_help_record(ctx)):
-                rows[each.opts[0]] = row
-        common = [rows.pop(flag) for flag in self.common]
-        for title, listed in (("Common options", common), ("More options" if common else "Options", rows.values())):
-            if listed:
-                with formatter.section(title):
-                    formatter.write_dl(list(listed))
+        for option in map(copy, self.get_params(ctx)):
+            option.opts = [flag for flag in option.opts if flag not in OLD_SPELLINGS]
+            if isinstance(option, click.Option) and (row := option.get_help_record(ctx)):
+                long_flags = [flag for flag in option.opts if flag.startswith("--")]
+                rows[(long_flags or option.opts)[0]] = row
+        return rows
+
+
+def _move_options(
+    rows: dict[str, tuple[str, str]], formatter: click.HelpFormatter, title: str, patterns: Sequence[str]
+) -> None:
+    """Write the options that match `patterns` under a heading, and remove them from `rows`."""
+    listed = []
+    for pattern in patterns:
+        listed += [rows.pop(flag) for flag in fnmatch.filter(rows, pattern)]
+    if listed:
+        with formatter.section(title):
+            formatter.write_dl(listed)
+
+
+def example_lines(command: click.Command) -> list[str]:
+    return (command.epilog or "").splitlines()
+
+
+def write_examples(command: click.Command, formatter: click.HelpFormatter) -> None:
+    """Write a command's examples. A long one continues after a backslash, so that it still runs when copied."""
+    examples = example_lines(command)
+    if not examples:
+        return
+    with formatter.section("Examples" if len(examples) > 1 else "Example"):
+        for text in examples:
+            line, *flags = f"  {text}".split(" --")
+            for flag in flags:
+                if len(f"{line} --{flag}") > formatter.width:
+                    formatter.write(f"{line} \\\n")
+                    line = "   "
+                line += f" --{flag}"
+            formatter.write(f"{line}\n")
 
 
 class FiniteFloat(click.FloatRange):
@@ -102,8 +166,8 @@ def data_option(command: F) -> F:
 
 
 def example(*lines: str) -> str:
-    """Format example commands as a help epilog that click does not rewrap."""
-    return "\b\nExample:\n" + "\n".join(f"  {line}" for line in lines)
+    """Return example commands as the `epilog` of a `Command` or `Group`, whose help shows them near the top."""
+    return "\n".join(lines)
 
 
 def parse_pairs(texts: Iterable[str], separator: str, expected_form: str) -> dict[str, str]:

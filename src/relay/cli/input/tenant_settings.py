@@ -11,7 +11,7 @@ import click
 
 from relay.cli.input.durations import WholeSeconds
 from relay.cli.input.options import FiniteFloat, options, parse_pairs
-from relay.cli.input.vendor_options import HMAC_FIELD_OPTIONS, hmac_flags, read_hmac
+from relay.cli.input.vendor_options import HMAC_FIELD_OPTIONS, OWN_SIGNATURE, hmac_flags, read_hmac
 from relay.domain.auth.tenants import LIMITS, SETTINGS, Setting, TenantConfig, TenantKind, nest_limits
 from relay.domain.endpoints.config import OPTIONS
 from relay.domain.endpoints.own_format import FORMAT_FIELDS
@@ -35,6 +35,20 @@ _OTHER_FLAGS = {
 FIELD_OPTIONS = _OTHER_FLAGS | {
     f"limits/{name}" if name in LIMITS else name: setting.flag for name, setting in SETTINGS.items()
 }
+
+
+def _flags_in(section: str) -> list[str]:
+    return [setting.flag for setting in SETTINGS.values() if setting.section == section]
+
+
+HELP_SECTIONS = {
+    "Notices": ["--notification-email", *_flags_in("emails")],
+    "Events": _flags_in("events"),
+    "Limits": _flags_in("limits"),
+    "Advanced": ["--endpoint-defaults", *_flags_in("advanced"), "--metadata"],
+    f"{OWN_SIGNATURE} of new endpoints": ["--hmac-*", "--event-*-header"],
+}
+"""The flags under the headings of the console's form."""
 
 
 def _declared_option(setting: Setting) -> Callable[[Any], Any]:

@@ -49,6 +49,16 @@ HMAC_FIELD_OPTIONS = {
     "hmac": "--hmac-header",
 }
 
+OWN_SIGNATURE = "Own signature"
+"""The heading of the `--hmac-*` flags of endpoints and their defaults."""
+
+SOURCE_SECTIONS = {
+    "Authentication": ("--subject", "--no-certificate", "--secret-header", "--keep-rejected", "--challenge*"),
+    "Event types, duplicates and ordering": ("--type-*", "--no-type-from", "--*-from"),
+    "Size, silence and headers": ("--max-payload-bytes", "--expect-every", "--forward-header", "--no-forward-headers"),
+    "Signature of the provider hmac": ("--hmac-*",),
+}
+
 SOURCE_FIELD_OPTIONS = {
     **CREDENTIAL_FIELD_OPTIONS,
     "secret": "--secret-file",

@@ -11,6 +11,16 @@ from typing import Literal
 
 from relay.domain.options import Declaration
 
+SECTIONS = {
+    "events": "Events",
+    "limits": "Limits",
+    "retries": "Retries",
+    "requests": "Requests",
+    "security": "Authentication",
+    "general": "Name and metadata",
+}
+"""The headings under which the console and `--help` list an endpoint's options."""
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Option(Declaration):
@@ -22,7 +32,7 @@ class Option(Declaration):
     If there is such a setting, passing null for the option when creating an endpoint selects that default.
     """
     section: Literal["general", "limits", "retries", "requests"] = "requests"
-    """The part of the console's form that contains the field."""
+    """The part of the console's form and of `--help` that contains the option, as a key of `SECTIONS`."""
     api_before: str = "state"
     """The field that follows this option in the API schema. If no field has that name, the option comes last."""
 

@@ -10,7 +10,7 @@ import click
 from relay.api_client import connect
 from relay.cli.api.customers import note_omitted_customers
 from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP, fetch_list, limit_options
-from relay.cli.input.options import example, json_option
+from relay.cli.input.options import Command, example, json_option
 from relay.cli.input.settings import read_settings
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import show_list
@@ -21,6 +21,7 @@ PATH = "/v1/audit"
 
 @click.command(
     "audit",
+    Command,
     epilog=example("relay admin audit --since 2h", "relay admin audit --actor key:ops --action endpoint.change"),
 )
 @click.option("--actor", metavar="WHO", help="Filter by actor, such as key:ops, source:billing or an email address.")

@@ -9,13 +9,13 @@ import click
 
 from relay.admin.backup.dump import back_up, stream_backup
 from relay.admin.backup.programs import format_size
-from relay.cli.input.options import data_option, example, json_option
+from relay.cli.input.options import Command, data_option, example, json_option
 from relay.cli.input.settings import DATABASE, read_settings
 from relay.cli.interruptible import run_interruptible
 from relay.cli.output.streams import Streams
 
 
-@click.command("backup", epilog=example("relay admin backup relay.dump"))
+@click.command("backup", Command, epilog=example("relay admin backup relay.dump"))
 @click.argument("file", type=click.Path(path_type=Path, dir_okay=False, readable=False))
 @click.option("--force", is_flag=True, help="Replace FILE if it exists.")
 @data_option

@@ -6,7 +6,7 @@ import click
 from rich.text import Text
 
 from relay.app.wiring.broker import broker_address
-from relay.cli.input.options import example, json_option
+from relay.cli.input.options import Command, example, json_option
 from relay.cli.input.settings import ALL, read_settings, startup_errors
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import escaped_text, key_values, show, table
@@ -14,7 +14,7 @@ from relay.portability.resources import fitting_pool_size, hard_open_file_limit
 from relay.settings import EffectiveSetting, Origin, effective_settings, memory_warnings, security_warnings
 
 
-@click.command("config", epilog=example("RELAY_WORKERS=2 relay admin config"))
+@click.command("config", Command, epilog=example("RELAY_WORKERS=2 relay admin config"))
 @json_option
 @click.pass_obj
 def command(streams: Streams) -> None:

@@ -12,7 +12,7 @@ import httpx
 from relay.api_client import TIMEOUT, connect
 from relay.cli.api.customers import note_omitted_customers
 from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP
-from relay.cli.input.options import example
+from relay.cli.input.options import Command, example
 from relay.cli.input.settings import read_settings
 from relay.cli.output.progress import ProgressBar
 from relay.cli.output.streams import Streams
@@ -24,6 +24,7 @@ _TIMEOUT = httpx.Timeout(600.0, connect=TIMEOUT.connect)
 
 @click.command(
     "export-attempts",
+    Command,
     epilog=example(
         "relay admin export-attempts --endpoint ledger --since 7d --output attempts.csv",
         "relay admin export-attempts --tenant '*' --format jsonl --output attempts.jsonl",

@@ -6,7 +6,7 @@ import click
 from click.shell_completion import BashComplete, FishComplete, ShellComplete, ZshComplete
 
 from relay.cli.groups import ROOT, Group, warn_of_variables
-from relay.cli.input.options import example
+from relay.cli.input.options import Command, example
 from relay.cli.spellings import ADMIN_SECTIONS
 
 _SHELLS: dict[str, type[ShellComplete]] = {"bash": BashComplete, "zsh": ZshComplete, "fish": FishComplete}
@@ -19,7 +19,7 @@ def command(ctx: click.Context) -> None:
     warn_of_variables(ctx)
 
 
-@click.command("completion", epilog=example("relay admin completion bash > relay-completion.bash"))
+@click.command("completion", Command, epilog=example("relay admin completion bash > relay-completion.bash"))
 @click.argument("shell", type=click.Choice(list(_SHELLS)))
 @click.pass_context
 def completion(ctx: click.Context, shell: str) -> None:

@@ -7,6 +7,7 @@ import os
 
 import click
 
+from relay.cli.groups import Group
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
 from relay.cli.interruptible import run_interruptible
@@ -28,7 +29,7 @@ _TOKEN_VARIABLE = "SVIX_AUTH_TOKEN"  # noqa: S105 - a variable's name, not a sec
 _EXAMPLE = "relay admin import svix --url https://api.eu.svix.com"
 
 
-@click.group("import", epilog=example(_EXAMPLE))
+@click.group("import", Group, epilog=example(_EXAMPLE))
 def command() -> None:
     """Copy the configuration of another webhook service."""
 

@@ -11,6 +11,7 @@ from typing import Any, TypedDict, TypeVar, Unpack
 
 import click
 
+from relay.cli.groups import Group
 from relay.cli.input.durations import Seconds
 from relay.cli.input.options import FiniteFloat, example, json_option
 from relay.cli.output.streams import Streams
@@ -91,7 +92,7 @@ def output_option(measurement: F) -> F:
     return force(output(measurement))
 
 
-@click.group("loadtest", epilog=example("relay admin loadtest bench"))
+@click.group("loadtest", Group, epilog=example("relay admin loadtest bench"))
 def command() -> None:
     """Measure Relay's performance on this machine."""
 
@@ -144,7 +145,16 @@ def bench_command(
         raise CommandFailed("; ".join(errors))
 
 
-@command.command("steady", epilog=example("relay admin loadtest steady --rate 500 --seconds 10"))
+@command.command(
+    "steady",
+    epilog=example("relay admin loadtest steady --rate 500 --seconds 10"),
+    common=("--rate", "--seconds", "--endpoints", "--output"),
+    sections={
+        "Load": ("--arrivals", "--fan-out", "--payload-bytes", "--auth", "--seed"),
+        "Failures": ("--fail", "--throttle", "--slow", "--dead"),
+        "Processes": ("--gateways", "--dispatchers"),
+    },
+)
 @click.option("--rate", type=FiniteFloat(1), default=500.0, show_default=True, help="Events sent per second.")
 @click.option("--seconds", type=Seconds(1), default=10.0, show_default=True, help="Duration of the load.")
 @click.option(

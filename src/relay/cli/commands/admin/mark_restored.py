@@ -8,14 +8,14 @@ from pathlib import Path
 import click
 
 from relay.admin.backup.restore import mark_restored
-from relay.cli.input.options import data_option, example, json_option
+from relay.cli.input.options import Command, data_option, example, json_option
 from relay.cli.input.settings import DATABASE, read_settings
 from relay.cli.interruptible import run_interruptible
 from relay.cli.output.restores import show_restore
 from relay.cli.output.streams import Streams
 
 
-@click.command("mark-restored", epilog=example("relay admin mark-restored --since 2026-11-30T09:00:00Z"))
+@click.command("mark-restored", Command, epilog=example("relay admin mark-restored --since 2026-11-30T09:00:00Z"))
 @click.option(
     "--since",
     type=click.DateTime(["%Y-%m-%dT%H:%M:%S%z", "%Y-%m-%dT%H:%M:%S.%f%z"]),

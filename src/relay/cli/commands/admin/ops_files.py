@@ -7,12 +7,12 @@ from pathlib import Path
 import click
 
 from relay.admin.ops import FilesDiffer, FilesMissing, write_ops_files
-from relay.cli.input.options import example, json_option
+from relay.cli.input.options import Command, example, json_option
 from relay.cli.output.streams import Streams
 from relay.command_errors import CommandFailed
 
 
-@click.command("ops-files", epilog=example("relay admin ops-files relay-ops"))
+@click.command("ops-files", Command, epilog=example("relay admin ops-files relay-ops"))
 @click.argument("directory", type=click.Path(file_okay=False, path_type=Path))
 @click.option("--force", is_flag=True, help="Replace files that differ from this version's.")
 @json_option

@@ -5,13 +5,14 @@ from __future__ import annotations
 import click
 
 from relay.cli.bundled_client import use_bundled_client
-from relay.cli.input.options import example
+from relay.cli.input.options import Command, example
 from relay.cli.output.streams import Streams
 from relay.command_errors import CommandFailed
 
 
 @click.command(
     "outbox",
+    Command,
     context_settings={"allow_interspersed_args": False},
     epilog=example("relay admin outbox schema", "relay admin outbox status --database-url postgresql://localhost/shop"),
 )

@@ -13,7 +13,7 @@ import click
 
 from relay.admin.reencryption import ReencryptionResult, reencrypt
 from relay.app.wiring.key_warnings import describe_key
-from relay.cli.input.options import example, json_option
+from relay.cli.input.options import Command, example, json_option
 from relay.cli.input.settings import DATABASE, read_settings, startup_errors
 from relay.cli.output.escaping import printable
 from relay.cli.output.progress import LazyProgressBar
@@ -33,6 +33,7 @@ _KINDS = {"endpoint": ids.ENDPOINT, "source": ids.SOURCE}
 
 @click.command(
     "reencrypt",
+    Command,
     epilog=example('RELAY_SECRET_KEYS="$NEW,$OLD" relay admin reencrypt', "relay admin reencrypt --give-up"),
 )
 @click.option(

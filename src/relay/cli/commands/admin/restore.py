@@ -7,14 +7,14 @@ from pathlib import Path
 import click
 
 from relay.admin.backup.restore import restore_backup
-from relay.cli.input.options import data_option, example, json_option
+from relay.cli.input.options import Command, data_option, example, json_option
 from relay.cli.input.settings import DATABASE, read_settings
 from relay.cli.interruptible import run_interruptible
 from relay.cli.output.restores import show_restore
 from relay.cli.output.streams import Streams
 
 
-@click.command("restore", epilog=example("RELAY_SECRET_KEYS_FILE=relay.key relay admin restore relay.dump"))
+@click.command("restore", Command, epilog=example("RELAY_SECRET_KEYS_FILE=relay.key relay admin restore relay.dump"))
 @click.argument("file", type=click.Path(path_type=Path, readable=False))
 @data_option
 @click.option(

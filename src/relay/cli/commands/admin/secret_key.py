@@ -8,14 +8,16 @@ from __future__ import annotations
 import click
 
 from relay.app.installation import KEY_FILE, add_key
-from relay.cli.input.options import example, json_option
+from relay.cli.input.options import Command, example, json_option
 from relay.cli.input.settings import DATABASE, read_settings, startup_errors
 from relay.cli.output.streams import Streams
 from relay.store.encryption.vault import new_key
 
 
 @click.command(
-    "secret-key", epilog=example("(umask 077; relay admin secret-key > relay.key)", "relay admin secret-key --add")
+    "secret-key",
+    Command,
+    epilog=example("(umask 077; relay admin secret-key > relay.key)", "relay admin secret-key --add"),
 )
 @click.option("--add", is_flag=True, help="Prepend the key to the key file in RELAY_DATA_DIR instead of printing it.")
 @json_option

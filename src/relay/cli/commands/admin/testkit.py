@@ -11,7 +11,7 @@ import click
 
 from relay.app.service import bind_socket, worker_pool
 from relay.cli.foreground import configure_logging, log_notice, run, worker_environment
-from relay.cli.input.options import example, json_option
+from relay.cli.input.options import Command, example, json_option
 from relay.cli.input.settings import TESTKIT, read_settings
 from relay.cli.output.streams import Streams
 from relay.process.prefork import ForkedWorkers
@@ -19,7 +19,7 @@ from relay.process.roles import Role
 from relay.process.sockets import bound_address, local_url
 
 
-@click.command("testkit", epilog=example("relay admin testkit", "curl http://127.0.0.1:9099/"))
+@click.command("testkit", Command, epilog=example("relay admin testkit", "curl http://127.0.0.1:9099/"))
 @json_option
 @click.pass_obj
 def command(streams: Streams) -> None:

@@ -11,7 +11,7 @@ import click
 
 from relay.admin.verify import verify
 from relay.app.installation import find_installation
-from relay.cli.input.options import example, json_option
+from relay.cli.input.options import Command, example, json_option
 from relay.cli.input.settings import DATABASE, read_settings, startup_errors
 from relay.cli.output.progress import LazyProgressBar
 from relay.cli.output.restores import describe_restore, restore_document
@@ -27,7 +27,7 @@ _PROGRESS_THRESHOLD = 100_000
 """A progress bar is shown only if verification has more than this many steps. Smaller runs take a second or two."""
 
 
-@click.command("verify", epilog=example("relay admin verify --data ~/.local/share/relay"))
+@click.command("verify", Command, epilog=example("relay admin verify --data ~/.local/share/relay"))
 @click.option(
     "--data",
     type=click.Path(path_type=Path, file_okay=False),

@@ -12,7 +12,7 @@ import click
 from relay.admin.doctor import Finding, Findings, Level, failure, run_checks
 from relay.admin.doctor.entries import Report, arrange
 from relay.api_client import is_loopback_url, tls_verification
-from relay.cli.input.options import example, json_option, text_option
+from relay.cli.input.options import Command, example, json_option, text_option
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import escaped_text, show
 from relay.cli.output.uids import customer_reference
@@ -23,7 +23,7 @@ from relay.wording.customers import with_uids
 _STYLES = {Level.FAULT: "bold red", Level.WARNING: "yellow", Level.OK: "green", Level.SKIPPED: "dim"}
 
 
-@click.command("doctor", epilog=example("relay doctor --endpoint ledger"))
+@click.command("doctor", Command, epilog=example("relay doctor --endpoint ledger"))
 @click.option("--endpoint", metavar="ID|NAME", help="Check only this endpoint instead of all active endpoints.")
 @json_option
 @text_option

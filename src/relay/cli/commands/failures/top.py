@@ -20,7 +20,7 @@ from relay.api_client import connect
 from relay.cli.api.metrics import TOTAL_TIMEOUT_SECONDS, ScrapeError, Scraper, open_scraper
 from relay.cli.input.durations import Seconds
 from relay.cli.input.keyboard import keyboard
-from relay.cli.input.options import example, json_option
+from relay.cli.input.options import Command, example, json_option
 from relay.cli.input.settings import CLIENT, read_settings
 from relay.cli.output.overview import Overview, ProcessMetrics, build_overview, render_overview
 from relay.cli.output.signals import SignalsView, follow_signals
@@ -51,6 +51,7 @@ class _MetricsUrl(click.ParamType[str]):
 
 @click.command(
     "top",
+    Command,
     epilog=example("relay top", "relay top --once --metrics http://127.0.0.1:8080 --metrics http://127.0.0.1:9091"),
 )
 @click.option("--every", type=Seconds(0.2, 60), default=2.0, show_default=True, help="Time between refreshes.")

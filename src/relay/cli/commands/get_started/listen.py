@@ -35,7 +35,7 @@ from relay.cli.input.files import read_secret
 from relay.cli.input.keyboard import Keyboard, keyboard
 from relay.cli.input.listen_options import local_secret, parse_address, parse_headers, split_lists, with_prefixes
 from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP
-from relay.cli.input.options import example, json_option
+from relay.cli.input.options import Command, example, json_option
 from relay.cli.input.settings import read_settings
 from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
@@ -68,10 +68,16 @@ def _use_as_forward_to(context: click.Context, _: click.Parameter, address: str 
 
 @click.command(
     "listen",
+    Command,
     epilog=example(
         "relay listen --forward-to 3000/stripe --source payments",
         "relay listen --forward-to http://localhost:3000/hooks --type 'invoice.*' --since 2h",
     ),
+    common=("--forward-to", "--source", "--type", "--since"),
+    sections={
+        "Events": ("--events", "--receipt"),
+        "Requests": ("--path", "--signature", "--secret*", "--header", "--skip-verify"),
+    },
 )
 @click.argument("address", required=False, is_eager=True, callback=_use_as_forward_to)
 @click.argument("source", required=False)

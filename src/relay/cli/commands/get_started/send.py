@@ -13,7 +13,7 @@ from relay.api_client import ApiError, connect
 from relay.cli.api.customers import warn_if_no_customer
 from relay.cli.input.batch import send_batch
 from relay.cli.input.files import read_file
-from relay.cli.input.options import example, json_option
+from relay.cli.input.options import Command, example, json_option
 from relay.cli.input.payload import read_payload
 from relay.cli.input.settings import read_settings
 from relay.cli.output.escaping import printable
@@ -32,6 +32,7 @@ _MAY_BE_STORED_CODES = ("database_unavailable", "journal_quorum")
 
 @click.command(
     "send",
+    Command,
     epilog=example(
         "relay send invoice.paid invoice.json",
         "echo '{\"amount\": 12}' | relay send invoice.paid --key invoice-4711",
@@ -39,6 +40,11 @@ _MAY_BE_STORED_CODES = ("database_unavailable", "journal_quorum")
         "relay send trial.ending trial.json --deliver-at 2h",
         "relay send --batch events.ndjson",
     ),
+    common=("--key", "--tenant", "--batch"),
+    sections={
+        "Payload": ("--content-type", "--schema", "--subject"),
+        "Delivery": ("--channel", "--ordering-key", "--deliver-at"),
+    },
 )
 @click.argument("event_type", metavar="TYPE", required=False)
 @click.argument("file", metavar="[FILE|-]", required=False, type=click.Path(allow_dash=True))

@@ -12,7 +12,7 @@ import click
 from relay.admin.backup.schedule import daily_backups
 from relay.app.up import LocalStack, local_roles, run_local_stack
 from relay.cli.foreground import configure_logging, log_notice, run, worker_environment
-from relay.cli.input.options import example, json_option, workers_option
+from relay.cli.input.options import Command, example, json_option, workers_option
 from relay.cli.input.settings import ALL, read_settings
 from relay.cli.output.streams import Streams
 from relay.cli.output.welcome import print_welcome
@@ -39,7 +39,7 @@ QUORUM_OF_THREE = "2"
 """The default quorum for three database servers. Relay keeps accepting events if any one server fails."""
 
 
-@click.command("up", epilog=example("relay up --dev --demo"))
+@click.command("up", Command, epilog=example("relay up --dev --demo"))
 @click.option(
     "--dev", is_flag=True, help="Allow private addresses, plain HTTP and any port, and start the test receiver."
 )

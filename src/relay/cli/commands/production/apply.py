@@ -14,7 +14,7 @@ import msgspec
 
 from relay.api_client import TIMEOUT, ApiError, connect
 from relay.cli.input.files import display_name, read_bytes
-from relay.cli.input.options import example, json_option
+from relay.cli.input.options import Command, example, json_option
 from relay.cli.input.settings import read_settings
 from relay.cli.output.escaping import printable
 from relay.cli.output.impact import TOO_OLD, impact_lines, note_no_preview, warn_of_impact
@@ -33,7 +33,7 @@ _SIGNS = {"create": "+", "change": "~", "remove": "-"}
 _ITEMIZED_FIELDS = ("endpoint_defaults", "endpoint_defaults.hmac", "hmac")
 
 
-@click.command("apply", epilog=example("relay apply relay.yaml --dry-run"))
+@click.command("apply", Command, epilog=example("relay apply relay.yaml --dry-run"))
 @click.argument("file", metavar="FILE|-", type=click.Path(allow_dash=True))
 @click.option("--dry-run", is_flag=True, help="Show the changes and their effect on recent events. Change nothing.")
 @click.option("--prune", is_flag=True, help="Remove the entries that the file's sections do not list.")

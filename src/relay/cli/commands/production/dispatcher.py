@@ -5,12 +5,12 @@ from __future__ import annotations
 import click
 
 from relay.cli.foreground import serve
-from relay.cli.input.options import example, json_option, workers_option
+from relay.cli.input.options import Command, example, json_option, workers_option
 from relay.cli.output.streams import Streams
 from relay.process.roles import Role
 
 
-@click.command("dispatcher", epilog=example("relay dispatcher --workers 2"))
+@click.command("dispatcher", Command, epilog=example("relay dispatcher --workers 2"))
 @workers_option
 @json_option
 @click.pass_obj

@@ -13,7 +13,7 @@ import click
 
 from relay.api_client import connect
 from relay.cli.bundled_client import use_bundled_client
-from relay.cli.input.options import example, json_option, text_option
+from relay.cli.input.options import Command, example, json_option, text_option
 from relay.cli.input.settings import read_settings
 from relay.cli.output.streams import Streams
 from relay.domain.events.routing import check_event_type
@@ -30,6 +30,7 @@ MAX_PREFIX_CHARACTERS = 100
 
 @click.command(
     "forward",
+    Command,
     epilog=example(
         "relay forward sqs://eu-west-1/123456789012/events",
         "relay forward kafkas://kafka.example.com:9093/orders --type-from body:type",

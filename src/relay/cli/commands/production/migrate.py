@@ -9,7 +9,7 @@ import click
 from relay.app.initial_key import IGNORED, InitialKey, apply_initial_key
 from relay.app.installation import find_installation
 from relay.app.migration import migrate_database
-from relay.cli.input.options import example, json_option
+from relay.cli.input.options import Command, example, json_option
 from relay.cli.input.settings import DATABASE, read_settings, startup_errors
 from relay.cli.output.streams import Streams
 from relay.settings import Settings
@@ -17,6 +17,7 @@ from relay.settings import Settings
 
 @click.command(
     "migrate",
+    Command,
     epilog=example(
         "(umask 077; relay admin secret-key > relay.key)",
         "export RELAY_SECRET_KEYS_FILE=relay.key",

@@ -45,6 +45,11 @@ _START_ALLOWANCE = timedelta(minutes=1)
     "relay sources catch-up code --repo acme/shop --token-file token.txt",
     "relay sources catch-up code --org acme --token-file token.txt --since 2h --type push --dry-run",
     "relay sources catch-up code --app-id 12345 --key-file app.pem",
+    common=("--repo", "--org", "--token-file", "--dry-run"),
+    sections={
+        "Events": ("--since", "--type", "--after-restore", "--ignore-receipts"),
+        "GitHub": ("--app-id", "--api-url", "--timeout"),
+    },
 )
 @click.argument("source", metavar="ID|NAME")
 @click.option("--repo", metavar="OWNER/REPO", help="The repository that has the webhook.")

@@ -28,6 +28,7 @@ from relay.cli.input.endpoint_options import (
     FIELD_FLAGS,
     RESETTABLE,
     endpoint_options,
+    help_sections,
     read_body,
     secret_option,
 )
@@ -99,7 +100,8 @@ def list_all(relay: ApiClient, streams: Streams, source: str | None) -> None:
     "relay endpoints create telegram://-1001234567890 --secret-file bot-token.txt",
     "relay endpoints create discord://1234567890123456789 --secret-file -",
     "relay endpoints create slack://T0123/B0456 --secret-file webhook-token.txt",
-    common=("--name", "--event-type", "--tenant", "--header", "--rate", "--secret-file"),
+    common=("--event-type", "--rate", "--name", "--tenant", "--header", "--secret-file"),
+    sections={"Destination": ("--url", "--pull"), **help_sections()},
     fields=FIELD_FLAGS,
 )
 @click.argument("url", required=False)
@@ -139,10 +141,13 @@ def create(
 @api_command(
     command,
     "update",
-    "relay endpoints update ledger --rate 50 --event-type 'invoice.*' --event-type 'refund.*'",
+    "relay endpoints update ledger --url https://example.com/hooks --rate 50",
+    "relay endpoints update ledger --event-type 'invoice.*' --event-type 'refund.*'",
     "relay endpoints update ledger --retry max_attempts=5 --header-file Authorization=token.txt",
     "relay endpoints update ledger --remove-header X-Team --reset timeout",
     "relay endpoints update --all --where rate_per_second=10 --rate 50",
+    common=("--url", "--event-type", "--rate", "--dry-run", "--tenant"),
+    sections={"Defaults": ("--reset",), "Many endpoints": ("--all", "--where", "--yes"), **help_sections()},
     fields=FIELD_FLAGS,
 )
 @click.argument("endpoint", metavar="[ID|NAME]", required=False)

@@ -83,6 +83,8 @@ def command() -> None:
     "relay events list --customer cus_42 --search inv_4711",
     "relay events list --state dead --type 'invoice.*' --since 2h",
     all_tenants=True,
+    common=("--search", "--type", "--state", "--since", "--tenant"),
+    sections={"More filters": ("--status", "--endpoint", "--source", "--subject", "--event-id", "--until")},
 )
 @click.option("--state", "delivery_state", type=DELIVERY_STATE, help="Only events with a delivery in this state.")
 @click.option(
@@ -298,6 +300,8 @@ def _payload_text(body: bytes, event: Mapping[str, Any]) -> str:
     "relay events resend --status missing --endpoint ledger --since 7d --dry-run",
     fields=_FIELDS,
     all_tenants=True,
+    common=("--endpoint", "--state", "--since", "--dry-run"),
+    sections={"Choosing a set": ("--status", "--type", "--until", "--reason", "--limit")},
 )
 @click.argument("reference", metavar="[ID]", required=False)
 @endpoint_option("Resend only to this endpoint.")

@@ -6,7 +6,7 @@ import click
 import msgspec
 
 from relay.cli.input.files import read_file, read_secret
-from relay.cli.input.options import example, json_option
+from relay.cli.input.options import Command, example, json_option
 from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
 from relay.command_errors import CommandFailed
@@ -28,7 +28,9 @@ class _Format(msgspec.Struct):
 
 
 @click.command(
-    "test-format", epilog=example("relay endpoints test-format format.json request.http --secret-file secret.txt")
+    "test-format",
+    Command,
+    epilog=example("relay endpoints test-format format.json request.http --secret-file secret.txt"),
 )
 @click.argument("format_file", type=_FILE, metavar="FORMAT")
 @click.argument("request_file", type=_FILE, metavar="REQUEST")

@@ -20,6 +20,7 @@ from relay.cli.input.settings import read_settings
 from relay.cli.input.stdin import confirm_unless, require_terminal_unless
 from relay.cli.input.vendor_options import (
     SOURCE_FIELD_OPTIONS,
+    SOURCE_SECTIONS,
     secret_field,
     secret_file_option,
     vendor_fields,
@@ -142,6 +143,8 @@ def _print(streams: Streams, relay: ApiClient, source: Document) -> None:
         "relay sources create warehouse --auth mtls --auth hmac --subject warehouse.example.com",
         "relay sources create jira --auth bearer --type-from body:webhookEvent",
     ),
+    common=("--forward-to", "--secret-file", "--auth", "--provider"),
+    sections=SOURCE_SECTIONS,
 )
 @click.argument("name")
 @click.option(
@@ -234,8 +237,11 @@ def _print_secret_usage(streams: Streams, auth: list[str]) -> None:
 @api_command(
     command,
     "update",
+    "relay sources update payments --secret-file secret.txt",
     "relay sources update warehouse --subject warehouse-2.example.com",
     "relay sources update warehouse --auth hmac --no-certificate",
+    common=("--secret-file", "--forward-to", "--auth"),
+    sections=SOURCE_SECTIONS,
     fields=SOURCE_FIELD_OPTIONS | {"forward_to": "--forward-to"},
 )
 @source_argument

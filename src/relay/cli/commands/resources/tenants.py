@@ -17,7 +17,7 @@ from relay.cli.input.listing import fetch_list, limit_options
 from relay.cli.input.options import example, yes_option
 from relay.cli.input.settings import read_settings
 from relay.cli.input.stdin import confirm_unless, require_terminal_unless
-from relay.cli.input.tenant_settings import FIELD_OPTIONS, KINDS, settings_body, settings_options
+from relay.cli.input.tenant_settings import FIELD_OPTIONS, HELP_SECTIONS, KINDS, settings_body, settings_options
 from relay.cli.output.impact import previewing
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import repeat_in
@@ -88,7 +88,14 @@ def list_customers(relay: ApiClient, streams: Streams, search: str | None, limit
     show_list(streams, found, empty, columns, shorten=("name",), omit=("created at",))
 
 
-@api_command(customers, "create", "relay customers create Bolt --uid cus_42", fields={**FIELD_OPTIONS, "name": "NAME"})
+@api_command(
+    customers,
+    "create",
+    "relay customers create Bolt --uid cus_42",
+    common=("--uid", "--notification-email"),
+    sections=HELP_SECTIONS,
+    fields={**FIELD_OPTIONS, "name": "NAME"},
+)
 @click.argument("name")
 @settings_options(for_customer=True)
 def create_customer(relay: ApiClient, streams: Streams, /, **options: object) -> None:
@@ -103,7 +110,14 @@ def show_customer(relay: ApiClient, streams: Streams, tenant: str) -> None:
     _show(relay, streams, tenant)
 
 
-@api_command(customers, "update", "relay customers update cus_42 --events-per-second 50", fields=_UPDATE_OPTIONS)
+@api_command(
+    customers,
+    "update",
+    "relay customers update cus_42 --events-per-second 50",
+    common=("--name", "--uid", "--notification-email"),
+    sections=HELP_SECTIONS,
+    fields=_UPDATE_OPTIONS,
+)
 @customer_argument
 @click.option("--name", help="New name.")
 @settings_options(for_customer=True)
@@ -152,6 +166,8 @@ def _inherited_retention(relay: ApiClient, organization: str) -> str | None:
     "create",
     "relay admin tenants create Acme --id acct_acme --kind organization",
     "relay admin tenants create Bolt --uid cus_42 --max-endpoints 20",
+    common=("--id", "--kind", "--uid"),
+    sections=HELP_SECTIONS,
     fields={**FIELD_OPTIONS, "name": "NAME"},
 )
 @click.argument("name")
@@ -187,6 +203,8 @@ def _create(relay: ApiClient, streams: Streams, options: Mapping[str, object]) -
     "update",
     "relay admin tenants update acct_acme --strict-schemas",
     "relay admin tenants update cus_42 --events-per-second 50",
+    common=("--name", "--kind", "--uid"),
+    sections=HELP_SECTIONS,
     fields=_UPDATE_OPTIONS,
 )
 @tenant_argument

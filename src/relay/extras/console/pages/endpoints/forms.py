@@ -14,6 +14,7 @@ from starlette.routing import Route
 
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
+from relay.domain.endpoints.options import SECTIONS
 from relay.domain.events.operational import NOTICE_TYPE
 from relay.domain.events.routing import InvalidPattern, check_pattern
 from relay.domain.vendors.option_fields import ENDPOINT_HMAC_FIELDS
@@ -221,7 +222,7 @@ async def _form(
         default_hmac=None if endpoint else defaults.values.get("hmac"),
         default_channels=None if endpoint or (source and source.provider) else defaults.values.get("channels"),
         retry_labels=settings.RETRY_LABELS,
-        sections=settings.SECTIONS,
+        sections=SECTIONS,
         changed_settings=[each for each in saved if not each.is_default],
         fields=fields,
         errors=errors,

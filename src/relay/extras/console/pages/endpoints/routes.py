@@ -10,6 +10,7 @@ from starlette.routing import Route
 from relay.domain import ids
 from relay.domain.auth.references import ALL_TENANTS
 from relay.domain.egress.masking import mask_endpoint_url
+from relay.domain.endpoints.options import SECTIONS
 from relay.extras.console.catalog import find_source
 from relay.extras.console.charts import RANGE, load_charts
 from relay.extras.console.lists import FROM, RESUME, ListRequest, PageLinks, filter_errors
@@ -106,7 +107,7 @@ async def show_endpoint(visit: PageVisit) -> Response:
         is_recoverable=endpoint.state == "disabled"
         and not (await get_manual_disabling(visit.client, endpoint_id)).is_current,
         primary=view.primary_action(endpoint, health),
-        sections=settings.SECTIONS,
+        sections=SECTIONS,
         settings=settings.describe_settings(as_json(endpoint), defaults),
         snippets=endpoint_snippets(endpoint),
         dead_href=view.dead_letters_url(endpoint.name),

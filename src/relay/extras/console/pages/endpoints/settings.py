@@ -11,7 +11,7 @@ from relay.domain.delivery.vendor_retries import is_complete
 from relay.domain.durations import parse_duration
 from relay.domain.endpoints import handlers
 from relay.domain.endpoints.config import OPTIONS
-from relay.domain.endpoints.options import Option, format_value
+from relay.domain.endpoints.options import SECTIONS, Option, format_value
 from relay.extras.ui import credential_fields
 from relay.extras.ui.wording import duration, exact_duration
 from relay.services.context import Client
@@ -21,15 +21,6 @@ from relay.services.endpoints.validation import default_in_flight
 from relay.services.sources.models import SourceShown
 from relay.transports.interface import TransportDriver
 from relay.transports.registry import DRIVERS, option_errors, unsupported_fields
-
-SECTIONS = {
-    "events": "Events",
-    "limits": "Limits",
-    "retries": "Retries",
-    "requests": "Requests",
-    "security": "Authentication",
-    "general": "Name and metadata",
-}
 
 RETRY_LABELS = {
     "max_attempts": "Maximum attempts",
