@@ -56,7 +56,17 @@ def wait_reason(delivery: Mapping[str, Any]) -> str | None:
 
 def deferral_reason(reason: str) -> str:
     """Return the reason for a past wait for display. The API reports `paused` for disabled endpoints too."""
-    return "paused or disabled" if reason == PAUSED else reason
+    return "paused or disabled" if reason == PAUSED else limit_name(reason)
+
+
+def limit_name(limit: str) -> str:
+    return "circuit breaker" if limit == "breaker" else limit
+
+
+def wait_label(delivery: Mapping[str, Any]) -> str | None:
+    """Return `wait_reason` in the words of a sentence or a table."""
+    reason = wait_reason(delivery)
+    return reason and limit_name(reason)
 
 
 def describe_limit(limit: str) -> str:
@@ -74,4 +84,4 @@ def blocked_note(endpoint: Mapping[str, Any], resume: str) -> str | None:
     if limit is None:
         return None
     until = f" until {endpoint['opens_at']}" if endpoint["opens_at"] else ""
-    return f"{name} is blocked by {limit}{until}: {describe_limit(limit)}"
+    return f"{name} is blocked by {limit_name(limit)}{until}: {describe_limit(limit)}"

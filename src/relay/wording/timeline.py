@@ -13,7 +13,7 @@ from typing import Any
 
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.wording.durations import format_duration, milliseconds_between, parse_timestamp
-from relay.wording.limits import PAUSED, deferral_reason, wait_reason
+from relay.wording.limits import PAUSED, deferral_reason, wait_label
 from relay.wording.stages import is_canceled_by_script
 
 Json = Mapping[str, Any]
@@ -251,7 +251,7 @@ def _current_wait(delivery: Json, last: Step, received_at: datetime, now: dateti
     elif delivery["status"] == "pending":
         lines = {"scheduled": Interval.BACKOFF, "retry": Interval.BACKOFF, None: Interval.IN_PROGRESS}
         line = lines.get(delivery["waiting_for"], Interval.BLOCKED)
-        why = wait_reason(delivery) or "due"
+        why = wait_label(delivery) or "due"
         at = delivery["next_attempt_at"]
         if at is None:
             text = "next attempt once unblocked" if line is Interval.BLOCKED else "next attempt in its turn"

@@ -61,6 +61,10 @@ async def test_volume_that_fills_within_a_week_is_a_warning(database, tmp_path):
             assert finding.level is level
 
 
+def test_small_size_is_not_rounded_to_zero():
+    assert [format_size(size) for size in (1, 41_000, 2_500_000)] == ["1 kB", "41 kB", "2.5 MB"]
+
+
 def test_disk_check_excludes_the_reserve_as_the_console_does(tmp_path, monkeypatch):
     disk = SimulatedVolume(tmp_path)
     disk.leave(130)

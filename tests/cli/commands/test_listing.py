@@ -178,7 +178,7 @@ def test_deferral_is_not_shown_as_an_attempt(offline: Shell) -> None:
         offline.environment["RELAY_URL"] = api.url
         shown = run_on_terminal(offline, "deliveries", delivery_id)
     assert re.search(r"Z +1 +0 +retryable: 500 \(server_error\) +500 +2\.0 +- *\r?$", shown, re.MULTILINE)
-    assert re.search(r"Z +- +0 +deferred: breaker +- +- +30\.2 s *\r?$", shown, re.MULTILINE)
+    assert re.search(r"Z +- +0 +deferred: circuit breaker +- +- +30\.2 s *\r?$", shown, re.MULTILINE)
 
 
 @pytest.mark.parametrize("is_omitted", [False, True])

@@ -98,15 +98,13 @@ def test_empty_optional_column_is_omitted() -> None:
     assert "said" not in capture.get()
 
 
-def test_nested_endpoint_fields_are_shown_as_json(relay: Service, shell: Shell) -> None:
+def test_nested_endpoint_fields_are_shown_as_they_are_typed(relay: Service, shell: Shell) -> None:
     args = ("--name", "structured", "--type", "structured.*", "--preset", "patient", "--header", "X-Team: billing")
     shell.run_json("endpoints", "add", receiver_url(relay, "/ok"), *args)
     shown = run_on_terminal(shell, "endpoints", "show", "structured")
-    values = {
-        name: json.loads(found) for name, found in re.findall(r"^(retry|headers) +(.*?)\r?$", shown, re.MULTILINE)
-    }
-    assert values["headers"] == {"X-Team": "billing"}
-    assert values["retry"]["preset"] == "patient"
+    values = dict(re.findall(r"^(retry|headers) +(.*?)\r?$", shown, re.MULTILINE))
+    assert json.loads(values["headers"]) == {"X-Team": "billing"}
+    assert values["retry"] == "preset=patient"
 
 
 def test_second_rotation_during_overlap_requires_force(relay: Service, shell: Shell) -> None:

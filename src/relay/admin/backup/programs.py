@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import math
 import os
 import signal
 import tempfile
@@ -100,4 +101,6 @@ async def show_progress(log: LogMessage, status: Callable[[], str]) -> AsyncIter
 
 
 def format_size(size: int) -> str:
+    if size < 1e6:
+        return f"{math.ceil(size / 1e3)} kB"
     return f"{size / 1e6:.1f} MB" if size < 1e9 else f"{size / 1e9:,.1f} GB"

@@ -19,7 +19,7 @@ from relay.cli.output.streams import Streams
 from relay.domain.auth.references import ALL_TENANTS
 
 
-def api_command(
+def api_command(  # noqa: PLR0913 - optional parts of a declaration
     group: click.Group | None,
     name: str,
     *examples: str,

@@ -92,7 +92,7 @@ def _read_value(path: str, text: str) -> object:
         similar = [each for each in _PARSERS if FIELD_FLAGS.get(each) == f"--{path}"] or get_close_matches(
             path, _PARSERS
         )
-        hint = f"Did you mean {similar[0]}?" if similar else "Use a name from `relay endpoints show`."
+        hint = f"Did you mean {similar[0]}?" if similar else "Use a name from `relay endpoints show NAME --json`."
         raise click.BadParameter(f"Unknown option. {hint}")
     if text not in ("", "null"):
         return _PARSERS[path](text)

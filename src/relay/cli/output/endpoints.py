@@ -11,8 +11,14 @@ from rich.text import Text
 from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
+from relay.cli.output.summaries import default_fields, show_summary
 from relay.cli.output.tables import escaped_text, key_values, show, table
+from relay.cli.output.uids import customer_label
+from relay.domain.auth.references import DEFAULT_TENANT
 from relay.domain.egress.masking import MASK
+from relay.domain.endpoints.config import DEFAULT_TRANSPORT, OPTIONS
+from relay.domain.endpoints.options import format_value
+from relay.wording.durations import format_duration
 
 Endpoint = Mapping[str, Any]
 
@@ -28,6 +34,22 @@ _NOT_SETTINGS = {
     "rotation_warning",
 }
 _LONG_FIELDS = {"tls", "transformation"}
+
+_DEFAULTS = {
+    "tenant": DEFAULT_TENANT,
+    "transport": DEFAULT_TRANSPORT,
+    "sign_as_vendor": False,
+    "public_only": False,
+    **{option.name: option.default for option in OPTIONS},
+}
+"""Relay's own defaults. An organization's are shown, because they can change without changing existing endpoints."""
+
+_FIRST_FIELDS = (
+    *("id", "name", "description", "tenant", "url", "state", "state_reason", "health", "failing_since", "last_error"),
+    *("closed_by", "opens_at", "pending", "scheduled", "dead_letters", "next_attempt_at"),
+    *("source", "event_types", "channels", "filter", "transformation"),
+)
+_LAST_FIELDS = ("created_at", "updated_at", "secret")
 
 
 def state_text(endpoint: Endpoint) -> Text:
@@ -49,11 +71,14 @@ def show_endpoint(endpoint: Endpoint, streams: Streams) -> None:
 
 def show_created(endpoint: Endpoint, streams: Streams) -> None:
     """Print a new endpoint's essentials, its secret and the next step."""
-    fields = {name: endpoint.get(name) for name in ("id", "name", "url", "source")} | {
-        "event types": ", ".join(endpoint["event_types"]),
-        **{name.replace("_", " "): endpoint.get(name) for name in ("signature", "public_key", "secret")},
-    }
-    show(streams, key_values((name, value) for name, value in fields.items() if value))
+    if streams.is_live_terminal:
+        _show_fields(endpoint, streams)
+    else:
+        fields = {name: endpoint.get(name) for name in ("id", "name", "url", "source")} | {
+            "event types": ", ".join(endpoint["event_types"]),
+            **{name.replace("_", " "): endpoint.get(name) for name in ("signature", "public_key", "secret")},
+        }
+        show(streams, key_values((name, value) for name, value in fields.items() if value))
     if not endpoint["url"]:  # Only a pull endpoint has none.
         step = "create a key for the program that pulls"
         command = suggest("keys", "create", "--scope", "consume", "--endpoint", endpoint["name"])
@@ -95,12 +120,50 @@ def _show_fields(endpoint: Endpoint, streams: Streams) -> None:
     values = {name: _format_value(value) for name, value in endpoint.items() if name != "warnings"}
     if tls := endpoint.get("tls"):
         values["tls"] = f"{', '.join(name for name, value in tls.items() if value)} (--json shows the certificates)"
-    show(
-        streams,
-        key_values(
-            {**values, "state": state_text(endpoint), "event_types": ", ".join(endpoint["event_types"])}.items()
-        ),
-    )
+    values |= {"state": state_text(endpoint), "event_types": ", ".join(endpoint["event_types"])}
+    if streams.is_live_terminal:
+        values = _in_reading_order(values | _readable_values(endpoint))
+    omitted = default_fields(endpoint, _DEFAULTS | {"updated_at": endpoint.get("created_at")})
+    show_summary(streams, values, omitted - _essential_options(endpoint))
+
+
+def _essential_options(endpoint: Endpoint) -> set[str]:
+    """Return the options to show even at their defaults, such as those that now hold back or end deliveries."""
+    names = {"rate_per_second", "signature"}
+    if endpoint["state"] == "disabled":
+        names.add("when_disabled")
+    if endpoint.get("health") == "failing":
+        names |= {"retry_on", "breaker_holds"}
+    if endpoint.get("closed_by") or endpoint.get("pending"):
+        names |= {"burst", "max_in_flight"}
+    if endpoint.get("ordering", "none") != "none":
+        names.add("on_dead_letter")
+    return names
+
+
+def _readable_values(endpoint: Endpoint) -> dict[str, str]:
+    """Return shorter or plainer text for the fields whose JSON is hard to read."""
+    values = {}
+    for name, value in endpoint.items():
+        if isinstance(value, int | float):
+            values[name] = format_value(value)
+            if name.endswith("_seconds") and value >= 120:
+                values[name] += f" ({format_duration(value * 1000)})"
+    if channels := endpoint.get("channels"):
+        values["channels"] = ", ".join(channels)
+    if (tenant := endpoint.get("tenant")) and (uid := customer_label(tenant)) != tenant:
+        values["tenant"] = f"{uid} ({tenant})"
+    if retry := endpoint.get("retry"):
+        values["retry"] = " ".join(f"{name}={format_value(value)}" for name, value in retry.items())
+    if script := endpoint.get("transformation"):
+        values["transformation"] = f"{'enabled' if script['enabled'] else 'disabled'} (--json shows the script)"
+    return values
+
+
+def _in_reading_order(values: Mapping[str, object]) -> dict[str, object]:
+    """Put the state and the subscription before the other settings."""
+    others = [name for name in values if name not in (*_FIRST_FIELDS, *_LAST_FIELDS)]
+    return {name: values[name] for name in (*_FIRST_FIELDS, *others, *_LAST_FIELDS) if name in values}
 
 
 def show_blocked_keys(keys: Sequence[Mapping[str, Any]], streams: Streams) -> None:

@@ -13,7 +13,7 @@ from rich.text import Text
 
 from relay.cli.output.tables import Columns, escaped_text
 from relay.domain.delivery.lifecycle import OPEN_STATES
-from relay.wording.limits import PAUSED, wait_reason
+from relay.wording.limits import PAUSED, wait_label
 from relay.wording.stages import entry_labels, outcome_text, state_of, state_text
 
 Receipt = Mapping[str, Any]
@@ -94,7 +94,7 @@ def _undelivered(receipt: Receipt) -> str:
 
 
 def _kind(delivery: Mapping[str, Any]) -> str:
-    if reason := wait_reason(delivery):
+    if reason := wait_label(delivery):
         return f"waiting: {reason}"
     return "due" if delivery["status"] == "pending" else state_text(delivery)
 

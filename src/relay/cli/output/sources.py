@@ -9,13 +9,17 @@ from relay.cli.output.endpoints import state_text
 from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
+from relay.cli.output.summaries import default_fields, show_summary
 from relay.cli.output.tables import key_values, show, table
+from relay.domain.auth.references import DEFAULT_TENANT
 from relay.domain.endpoints.error_labels import error_label
 from relay.domain.endpoints.flow import HEARTBEAT_PREFIX
 from relay.domain.vendors.outcomes import Rejection
 from relay.domain.vendors.setup import ENDPOINTS_CHECKED, Document, Setup
 
 MAX_ENDPOINT_ROWS = 20
+
+_DEFAULTS = {"tenant": DEFAULT_TENANT, "keep_rejected": True, "by_customer": False}
 
 
 def is_healthy(endpoint: Document) -> bool:
@@ -44,13 +48,15 @@ def print_sources(streams: Streams, sources: Sequence[Document], setups: Mapping
 def print_source(
     streams: Streams, source: Document, setup: Setup | None, endpoints: Sequence[Document] = (), *, has_rejections: bool
 ) -> None:
-    """Print the fields that have a value, and the health of `endpoints`. Only a vendor source has a `setup`."""
+    """Print a source, and the health of `endpoints`. Only a vendor source has a `setup`."""
     fields = {**source, "auth": " and ".join(source["auth"]), "has_secret": None, "warnings": None}
     fields["endpoints"] = ", ".join(each["name"] for each in source.get("endpoints", ()))
     if setup is not None:
         summary = _summary(source, setup)
         fields = summary | {name: value for name, value in fields.items() if name not in summary}
-    show(streams, key_values((name, value) for name, value in fields.items() if value))
+    if not streams.is_live_terminal:
+        fields = {name: value for name, value in fields.items() if value}
+    show_summary(streams, fields, default_fields(fields, _DEFAULTS))
     if endpoints:
         _print_health(streams, endpoints)
     if setup is not None:

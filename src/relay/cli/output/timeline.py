@@ -23,7 +23,7 @@ from relay.cli.output.tables import escaped_text
 from relay.wording import exclusions
 from relay.wording.disk import HISTORY_OMITTED
 from relay.wording.durations import TICKS, format_duration, milliseconds_between, parse_timestamp, with_countdowns
-from relay.wording.limits import wait_reason
+from relay.wording.limits import wait_label
 from relay.wording.stages import StageStatus, stages, state_of, timeline_deliveries
 from relay.wording.timeline import Interval, Milestone, Step, steps, waits
 
@@ -289,7 +289,7 @@ def _summarize_rest(receipt: Json, deliveries: Sequence[Json], width: int) -> It
     shown = {each["id"] for each in deliveries}
     rest = [each for each in receipt["deliveries"] if each["id"] not in shown]
     if rest:
-        kinds = Counter((state_of(each), wait_reason(each)) for each in rest)
+        kinds = Counter((state_of(each), wait_label(each)) for each in rest)
         text = ", ".join(
             f"{count} {kind}" + (f" ({reason})" if reason else "") for (kind, reason), count in kinds.items()
         )

@@ -28,6 +28,14 @@ def test_terminal_shows_table(relay: Service, shell: Shell) -> None:
     assert re.search(rf"anonymous +endpoint\.change +{endpoint['id']} +tabled +burst\D+7\D+9", output)
 
 
+def test_booleans_and_unset_values_are_words(relay, shell):
+    endpoint = shell.run_json("endpoints", "create", receiver_url(relay, "/ok"), "--name", "worded", "--type", "worded")
+    shell.run_json("endpoints", "update", "worded", "--adaptive-concurrency", "true", "--max-age", "60")
+    output = run_on_terminal(shell, "audit", "--subject", endpoint["id"], "--action", "endpoint.change", columns=300)
+    assert "adaptive_concurrency: false -> true" in output
+    assert "max_age_seconds: (none) -> 60" in output
+
+
 def test_empty_list_prints_one_line(relay: Service, shell: Shell) -> None:
     assert len(run_on_terminal(shell, "audit", "--actor", "key:unknown").splitlines()) == 1
     assert shell.run_json("audit", "--actor", "key:unknown") == []

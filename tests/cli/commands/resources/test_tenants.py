@@ -81,7 +81,7 @@ def test_tenant_view_matches_tenant_list() -> None:
         shown = run_on_terminal(Shell(RELAY_URL=api.url), "tenants", "change", "acct_acme", "--no-strict-schemas")
         listed = run_on_terminal(Shell(RELAY_URL=api.url), "tenants", "list").splitlines()
     columns, values = (re.split(r"  +", line.strip()) for line in (listed[0], listed[-1]))
-    facts = dict(re.split(r"  +", line.strip()) for line in shown.splitlines())
+    facts = dict(re.split(r"  +", line.strip()) for line in shown.splitlines()[:-1])
     (column,) = [name for name, value in zip(columns, values, strict=True) if value not in TENANT.values()]
     assert facts[column] == values[columns.index(column)]
     assert "strict_schemas" not in shown

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Mapping
 from typing import Any
 
@@ -72,5 +73,7 @@ def _describe_changes(entry: Mapping[str, Any]) -> str:
 
 def _format_value(value: object) -> str:
     if isinstance(value, list):
-        return ", ".join(map(_format_value, value))
-    return "-" if value is None else str(value)
+        return ", ".join(map(_format_value, value)) or "(none)"
+    if isinstance(value, bool | dict):
+        return json.dumps(value, ensure_ascii=False)
+    return "(none)" if value is None else str(value)

@@ -18,6 +18,7 @@ from relay.cli.output.blocked import best_effort, endpoint_note, find_endpoint
 from relay.cli.output.outdated import note_maybe_outdated
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
+from relay.cli.output.summaries import mention_json
 from relay.cli.output.tables import show_fields, show_list
 from relay.command_errors import CommandFailed
 from relay.domain.delivery.replay import ReplayMode
@@ -142,3 +143,4 @@ def _show(replay: dict[str, Any], streams: Streams) -> None:
     }
     details = {name: replay[name] for name in ("since", "until", "endpoint_id", "id", "last_error") if replay.get(name)}
     show_fields(streams, replay, shown | details)
+    mention_json(streams)

@@ -20,6 +20,7 @@ from relay.cli.output.blocked import best_effort, blocked_notes
 from relay.cli.output.receipts import mark_test, status
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
+from relay.cli.output.summaries import mention_json
 from relay.cli.output.tables import Columns, escaped_text, key_values, show, show_list, table
 from relay.command_errors import CommandFailed
 from relay.wording.disk import HISTORY_OMITTED
@@ -172,9 +173,10 @@ def _show(delivery: dict[str, Any], streams: Streams) -> None:
     shown["withheld_headers"] = ", ".join(delivery.get("withheld_headers", ())) or None
     omitted = ("status", "canceled", "attempts", "incomplete", "history_omitted")
     fields = {name: value for name, value in shown.items() if name not in omitted and value is not None}
+    show(streams, key_values(fields.items()))
+    mention_json(streams)
     show(
         streams,
-        key_values(fields.items()),
         escaped_text(""),
         *_attempts_table(delivery["attempts"], has_none_yet=not delivery.get("history_omitted")),
     )

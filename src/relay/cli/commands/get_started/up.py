@@ -106,7 +106,8 @@ def command(  # noqa: PLR0913 - one argument per option
     command_line["RELAY_DATA_DIR"] = str(settings.data_dir.expanduser().absolute())
 
     def report(text: str) -> None:
-        streams.status({"progress": text}, text)
+        starts_with_word = text.partition(" ")[0].isalpha()  # A server's name or a path keeps its case.
+        streams.status({"progress": text}, text[0].upper() + text[1:] if starts_with_word else text)
 
     async def body(forked: ForkedWorkers, force_stop: asyncio.Event) -> None:
         stack = run_local_stack(

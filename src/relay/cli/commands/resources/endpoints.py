@@ -100,8 +100,8 @@ def list_all(relay: ApiClient, streams: Streams, source: str | None) -> None:
     "relay endpoints create telegram://-1001234567890 --secret-file bot-token.txt",
     "relay endpoints create discord://1234567890123456789 --secret-file -",
     "relay endpoints create slack://T0123/B0456 --secret-file webhook-token.txt",
-    common=("--event-type", "--rate", "--name", "--tenant", "--header", "--secret-file"),
-    sections={"Destination": ("--url", "--pull"), **help_sections()},
+    common=("--event-type", "--rate", "--name", "--tenant"),
+    sections={"Destination": ("--url", "--pull", "--secret-file"), **help_sections()},
     fields=FIELD_FLAGS,
 )
 @click.argument("url", required=False)
@@ -234,14 +234,22 @@ def _mask_given_secret(response: dict[str, Any], given: str | None, streams: Str
 @api_command(command, "show", "relay endpoints show ledger")
 @endpoint_argument
 def show_one(relay: ApiClient, streams: Streams, endpoint: str) -> None:
-    """Show one endpoint, with its backlog if it is failing and any blocked ordering keys."""
+    """Show an endpoint's state, and the settings that differ from Relay's defaults.
+
+    That includes the values that it got from its organization. If it is failing, stopped or ordered, you also see its
+    backlog and any blocked ordering keys. --json has every setting.
+    """
     path = endpoint_path(relay, endpoint)
     shown = relay.call("GET", path)
     may_be_blocked = shown.get("health") == "failing" or shown.get("ordering", "none") != "none"
+    if streams.is_live_terminal and (shown["state"] != "active" or shown.get("closed_by")):
+        may_be_blocked = True
     health = relay.call("GET", f"{path}/health") if may_be_blocked and not streams.json else {}
     backlog = {name: health[name] for name in ("pending", "next_attempt_at") if name in health}
     if health.get("scheduled"):
         backlog["scheduled"] = health["scheduled"]
+    if health.get("dead") and streams.is_live_terminal:
+        backlog["dead_letters"] = health["dead"]
     if detail := health.get("last_error_detail"):
         shown["last_error"] = f"{health['last_error']}: {detail}"
     show_endpoint(shown | backlog, streams)

@@ -17,7 +17,8 @@ from relay.cli.input.options import example, yes_option
 from relay.cli.input.stdin import confirm_unless
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
-from relay.cli.output.tables import key_values, show, table
+from relay.cli.output.summaries import default_fields, show_summary
+from relay.cli.output.tables import show, table
 from relay.command_errors import CommandFailed
 from relay.domain.files.json_text import decode_json
 from relay.domain.files.text import InvalidFile
@@ -130,7 +131,8 @@ def _show(streams: Streams, event_type: dict[str, Any]) -> None:
         streams.line(exact_json.dumps(event_type, indent=2))
         return
     payload = None if event_type["example"] is None else exact_json.dumps(event_type["example"], ensure_ascii=False)
-    show(streams, key_values({**event_type, "versions": ", ".join(event_type["versions"]), "example": payload}.items()))
+    fields = {**event_type, "versions": ", ".join(event_type["versions"]), "example": payload}
+    show_summary(streams, fields, default_fields(fields, {"archived": False}))
 
 
 def _path(name: str) -> str:

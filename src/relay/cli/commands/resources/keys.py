@@ -21,7 +21,8 @@ from relay.cli.input.settings import DATABASE, read_settings, startup_errors
 from relay.cli.input.stdin import confirm_unless, require_terminal_unless
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
-from relay.cli.output.tables import show_fields, show_list
+from relay.cli.output.summaries import default_fields, show_summary
+from relay.cli.output.tables import show_list
 from relay.command_errors import WRONG_USAGE, CommandFailed
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
@@ -69,7 +70,11 @@ def show_one(relay: ApiClient, streams: Streams, key: str) -> None:
 
 
 def _show(streams: Streams, key: Mapping[str, Any]) -> None:
-    show_fields(streams, key, {**key, "scopes": ", ".join(key["scopes"])})
+    if streams.json:
+        streams.document(key)
+    else:
+        omitted = default_fields(key) - {"expires_at", "last_used_at"}
+        show_summary(streams, {**key, "scopes": ", ".join(key["scopes"])}, omitted)
 
 
 def _last_used(key: Mapping[str, Any]) -> str:

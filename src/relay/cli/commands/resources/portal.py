@@ -16,7 +16,7 @@ from relay.cli.input.durations import WholeSeconds
 from relay.cli.input.files import read_bytes
 from relay.cli.input.options import example
 from relay.cli.output.streams import Streams
-from relay.cli.output.tables import show_fields
+from relay.cli.output.summaries import default_fields, show_summary
 from relay.command_errors import CommandFailed
 from relay.domain.auth.portal import DEFAULT_SESSION_SECONDS, MAX_SESSION_SECONDS
 
@@ -105,7 +105,13 @@ def settings(relay: ApiClient, streams: Streams, /, organization: str, reset: tu
         raise CommandFailed("The tenant is not an organization, so it has no portal.")
     if change:
         streams.mark_done("the settings were changed")
-    show_fields(streams, portal, {**portal, "logo": portal.get("logo") and portal["logo"].partition(";base64,")[0]})
+    if streams.json:
+        streams.document(portal)
+        return
+    fields = {**portal, "logo": portal.get("logo") and portal["logo"].partition(";base64,")[0]}
+    show_summary(
+        streams, fields, default_fields(portal, {"transformations": False}) - {"frame_ancestors"}, verb="settings"
+    )
 
 
 def _logo_url(logo: str, streams: Streams) -> str:

@@ -21,15 +21,20 @@ from relay.cli.input.tenant_settings import FIELD_OPTIONS, HELP_SECTIONS, KINDS,
 from relay.cli.output.impact import previewing
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import repeat_in
-from relay.cli.output.tables import Columns, key_values, show, show_list
+from relay.cli.output.summaries import default_fields, show_summary
+from relay.cli.output.tables import Columns, show_list
 from relay.command_errors import WRONG_USAGE, CommandFailed
 from relay.domain.auth.references import ID_PREFIX, check_reference
 from relay.domain.auth.source_names import InvalidName
+from relay.domain.auth.tenants import SETTINGS
 
 PATH = "/v1/tenants"
 
 _RETENTION = "payload_retention_seconds"
 _STRICT_LABEL = "types without a schema"
+
+# The default of `unrouted` depends on the kind of tenant, so it is always shown.
+_DEFAULTS = {name: setting.default for name, setting in SETTINGS.items() if name != "unrouted"}
 
 _UPDATE_OPTIONS = {**FIELD_OPTIONS, "name": "--name"}
 
@@ -320,4 +325,4 @@ def _print_tenant(streams: Streams, tenant: dict[str, Any]) -> None:
         fields["notification_emails"] = ", ".join(tenant.get("notification_emails", ())) or None
         for name in ("metadata", "endpoint_defaults"):
             fields[name] = json.dumps(fields[name], ensure_ascii=False) if fields[name] else None
-        show(streams, key_values(fields.items()))
+        show_summary(streams, fields, default_fields(fields, _DEFAULTS))
