@@ -227,10 +227,26 @@ RESPONSES = {
     "GET /v1/schemas": {"data": [SCHEMA], "next_cursor": None},
     "PUT /v1/schemas/invoice.paid/v3": {**SCHEMA, "sha256": "0" * 64},
     "POST /v1/schemas/invoice.paid/v3/preview": {
-        "impact": {"checked": 1, "rejected": 0, "removed": 0, "added": 0, "failed": 0, "breakdown": []}
+        "impact": {
+            "checked": 1,
+            "rejected": 0,
+            "removed": 0,
+            "added": 0,
+            "failed": 0,
+            "breakdown": [],
+            "assumptions": [],
+        }
     },
     "POST /v1/schemas/preview": {
-        "impact": {"checked": 1, "rejected": 0, "removed": 0, "added": 0, "failed": 0, "breakdown": []}
+        "impact": {
+            "checked": 1,
+            "rejected": 0,
+            "removed": 0,
+            "added": 0,
+            "failed": 0,
+            "breakdown": [],
+            "assumptions": [],
+        }
     },
     "DELETE /v1/schemas/invoice.paid/v3": None,
     "POST /v1/config/apply": {"tenant": "acct_default", "dry_run": False, "changes": [], "warnings": []},
