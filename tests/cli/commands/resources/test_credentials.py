@@ -98,7 +98,7 @@ def test_missing_operator_scope_suggests_creating_a_key(secured_relay: tuple[Ser
         "tenants", "change", "acct_default", "--strict-schemas"
     )
     assert done.returncode == 1
-    assert "`relay keys create ops --local --scope operator`" in only_line(done.stderr)
+    assert "`relay keys create ops --local --scope operator`" in done.stderr.decode().splitlines()[-1]
 
 
 def test_source_certificate_is_changed_and_removed(admin: Shell) -> None:
