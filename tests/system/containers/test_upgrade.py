@@ -50,6 +50,7 @@ def test_container_keeps_its_events_and_daily_backups(engine, clone):
         assert backups() == [old_backup]
         assert (clone.directory / "relay.dump").read_bytes().startswith(b"PGDMP")
         assert (clone.directory / "secret-keys").read_text().strip() == container.exec("cat", "secret-keys")
+        assert {(clone.directory / name).stat().st_mode & 0o777 for name in ("relay.dump", "secret-keys")} == {0o600}
         assert container.exec("find", "/var/lib/relay", "-name", "*.dump") == ""
 
         container.exec("rm", old_backup)  # A missing backup is due at once.

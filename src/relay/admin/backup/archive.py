@@ -7,6 +7,7 @@ the record of the restore commit together.
 from __future__ import annotations
 
 import asyncio
+import os
 import re
 import shlex
 import tempfile
@@ -151,6 +152,8 @@ class Archive:
                 raise CannotRun(f"{self._path} does not exist or is not a regular file.")
             with self._path.open("rb") as file:
                 magic = file.read(len(_MAGIC))
+        except PermissionError as error:
+            raise CannotRun(f"Cannot read {self._path}. Make it readable by user {os.geteuid()}.") from error
         except OSError as error:
             raise CannotRun(f"Cannot read {self._path}: {error.strerror}.") from error
         for prefix, program in _COMPRESSORS.items():
