@@ -29,6 +29,7 @@ nav:
       - getting-started.md
       - tutorials/send-webhooks.md
       - tutorials/receive-webhooks.md
+      - tutorials/set-up-a-server.md
       - concepts.md
       - guides/publishing.md
       - guides/endpoints.md
@@ -78,6 +79,7 @@ nav:
       - guides/export.md
       - guides/erasure.md
   - Operations:
+      - operations/separate-services.md
       - operations/kubernetes.md
       - operations/managed-postgresql.md
       - operations/high-availability.md

@@ -27,6 +27,7 @@ ROOT = Path(__file__).parents[1]
 TOOLS = ROOT / ".tools"
 
 DEBIAN_PACKAGES = (
+    "caddy",
     "chromium",
     "fonts-liberation",
     "haproxy",

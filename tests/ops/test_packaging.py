@@ -46,7 +46,7 @@ def test_wheel_from_a_zip_archive_has_the_ops_files_and_the_client(source, tmp_p
     # With `-m`, Python imports from the current directory first.
     result = python("-m", "relay", "ops-files", "written", cwd=installed)
     assert result.returncode == 0, result.stderr
-    for name in ("prometheus/rules", "grafana/dashboards", "systemd", "shards", "kubernetes"):
+    for name in ("prometheus/rules", "grafana/dashboards", "systemd", "caddy", "shards", "kubernetes"):
         assert contents(installed / "written" / name) == contents(ROOT / "ops" / name)
     for name in ("helm/relay", "helm/relay/templates", "helm/relay/rules"):
         assert contents(installed / "written" / name) == contents(ROOT / "ops" / name)

@@ -3,19 +3,23 @@
 from __future__ import annotations
 
 import subprocess
+import sys
 from pathlib import Path
 
 import pytest
 
+from relay.admin.backup.schedule import STOP_SECONDS
+from relay.embedded.timing import DEFAULT_TIMING
 from relay.process.roles import Role, shutdown_timeouts
 from relay.process.worker import MAX_OPEN_FILES
 from relay.process.worker_pool import KILL_TIMEOUT_SECONDS
 from relay.settings import read
 from tests.support.containers import PROGRAMS
 from tests.support.doc_blocks import block
-from tests.support.systemd_units import CATCH_UP, COMMAND, DIRECTORY, NAMES, command, environment, unit
+from tests.support.seccomp import filtered
+from tests.support.systemd_units import CATCH_UP, COMMAND, DIRECTORY, NAMES, SINGLE, command, environment, unit
 
-PAGE = "docs/tutorials/send-webhooks.md"
+PAGE = "docs/operations/separate-services.md"
 TIMEOUT_SECONDS = 30.0
 EXPOSURE_IN_TENTHS = 15
 """The maximum exposure score, out of 100. systemd rates scores up to 20 as safe."""
@@ -30,7 +34,7 @@ def _analyze(*args: str | Path) -> subprocess.CompletedProcess[str]:
 
 
 def test_every_unit_is_tested() -> None:
-    assert {path.stem for path in DIRECTORY.iterdir()} == {*NAMES, CATCH_UP}
+    assert {path.stem for path in DIRECTORY.iterdir()} == {*NAMES, SINGLE, CATCH_UP}
 
 
 @pytest.mark.requires_tool("systemd-analyze")
@@ -41,7 +45,7 @@ def test_systemd_accepts_units(tmp_path: Path) -> None:
     assert (result.returncode, result.stdout, result.stderr) == (0, "", "")
 
 
-@pytest.mark.parametrize("name", [*NAMES, CATCH_UP])
+@pytest.mark.parametrize("name", [*NAMES, SINGLE, CATCH_UP])
 @pytest.mark.requires_tool("systemd-analyze")
 def test_unit_has_low_exposure_score(name: str) -> None:
     result = _analyze("security", "--offline=true", f"--threshold={EXPOSURE_IN_TENTHS}", DIRECTORY / f"{name}.service")
@@ -60,6 +64,22 @@ def test_unit_loads_secrets_only_as_credentials(name: str) -> None:
 def test_stop_timeout_exceeds_shutdown_time(role: Role) -> None:
     (seconds,) = unit(f"relay-{role}")["TimeoutStopSec"]
     assert float(seconds.removesuffix("s")) > shutdown_timeouts(role, read({})).stop + KILL_TIMEOUT_SECONDS
+
+
+def test_single_service_has_time_to_stop_every_part() -> None:
+    needed = STOP_SECONDS + DEFAULT_TIMING.fast_stop + DEFAULT_TIMING.hard_stop + DEFAULT_TIMING.kill
+    for role in (Role.GATEWAY, Role.DISPATCHER):
+        needed += shutdown_timeouts(role, read({})).stop + KILL_TIMEOUT_SECONDS
+    (seconds,) = unit(SINGLE)["TimeoutStopSec"]
+    assert float(seconds.removesuffix("s")) > needed
+
+
+@pytest.mark.requires_tool("systemd-analyze")
+def test_single_service_may_prepare_the_databases_socket_directory(tmp_path: Path) -> None:
+    program = "import os; os.fchown(os.open('.', os.O_RDONLY), os.geteuid(), os.getegid())"
+    subprocess.run(
+        [*filtered(SINGLE), sys.executable, "-c", program], cwd=tmp_path, timeout=TIMEOUT_SECONDS, check=True
+    )
 
 
 @pytest.mark.parametrize("role", [Role.GATEWAY, Role.DISPATCHER])

@@ -11,6 +11,7 @@ from tests.docs.tree import ROOT
 
 DIRECTORY = ROOT / "ops" / "systemd"
 NAMES = ("relay-migrate", "relay-gateway", "relay-dispatcher")
+SINGLE = "relay"
 CATCH_UP = "relay-catch-up@"
 COMMAND = "/opt/relay/bin/relay"
 CREDENTIALS = "%d"

@@ -60,12 +60,12 @@ class GitHubStub(ScriptedServer):
     With `is_lagging`, accepted redeliveries wait in `queued` until the test calls them.
     """
 
-    def __init__(self):
+    def __init__(self, *, verify=True):
         super().__init__(self._script)
         self.is_lagging, self.queued = False, []
         self._error, self._successes = _validators()
         self._ids = count(3804004623172239367, 2)
-        self._client = httpx.Client(trust_env=False, timeout=60, headers={"connection": "close"})
+        self._client = httpx.Client(verify=verify, trust_env=False, timeout=60, headers={"connection": "close"})
         self.api_url = self.link_url = self.url(PREFIX)
         self.hooks, self.rows, self.redelivered, self.blocked = {}, [], [], set()
         self.failures = {"GET": [], "POST": []}

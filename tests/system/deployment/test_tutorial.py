@@ -1,132 +1,33 @@
-"""Follow the tutorial's own blocks, from a clone to a verified delivery and an embedded portal in Chromium.
+"""Follow the sending tutorial's own blocks, from a clone to a verified delivery and an embedded portal in Chromium.
 
-PostgreSQL, nginx, TLS and Prometheus are real. The paths and ports are replaced, and `Machine` stands in for systemd.
+It runs on both kinds of server: one service behind Caddy, and separate services behind nginx.
 """
 
 import asyncio
 import json
-import os
-import re
 import shlex
-import shutil
-import ssl
-import sys
-from contextlib import AsyncExitStack, asynccontextmanager, closing, suppress
-from pathlib import Path
+from contextlib import asynccontextmanager, closing, suppress
 
 import asyncpg
 import httpx
 import pytest
 
 from relay.embedded.programs import find_programs
-from tests.docs.tree import ROOT
-from tests.support import systemd_units
 from tests.support.browser import TIMEOUT_MS, find_browser, running_browser
 from tests.support.certificates import issue
-from tests.support.doc_blocks import RUN, SHELL, block, blocks
-from tests.support.installation import START_SECONDS, Service, eventually, free_port
+from tests.support.doc_blocks import block
+from tests.support.installation import START_SECONDS, eventually
+from tests.support.machine import OUTSIDER, TEAM, new_machine, shell_blocks
 from tests.support.packaging import create_repository
+from tests.support.servers import caddy
 from tests.support.servers.mail import Inbox
-from tests.support.servers.nginx import running_nginx, wait_for_port
 from tests.support.servers.prometheus import alerts
-from tests.support.tools import downloaded, find_program
 
 pytestmark = [pytest.mark.slow, pytest.mark.requires_tool("bash", "curl", "git", "jq", "openssl")]
 
 PAGE = "docs/tutorials/send-webhooks.md"
-BLOCK_SECONDS = 300
-
-# A block's output goes to a file, so `systemctl` talks to the test on descriptors of its own.
-PRELUDE = b"""
-set -euo pipefail
-exec 3>&1 4<&0
-trap 'echo failed >&3; jobs -p | xargs -r kill' EXIT
-systemctl() { echo "$*" >&3; read -r <&4; }
-"""
-
-
-class Machine:
-    """The tutorial's server: one shell, a directory in place of `/`, and the services that the shell starts."""
-
-    def __init__(self, installation, superuser_dsn, dsn, stack):
-        self.root = installation.directory
-        self.ports = {each: free_port() for each in (443, 8080, 9090, 9091, 9093, 9099)}
-        self._installation = installation
-        self._stack = stack
-        self._relay = {}
-        self._shell = None
-        self._replacements = {
-            "/etc/": f"{self.root}/etc/",
-            "/opt/": f"{self.root}/opt/",
-            "listen 443": f"listen 127.0.0.1:{self.ports[443]}",
-            "runuser -u postgres -- psql": shlex.join([find_programs().path("psql"), superuser_dsn]),
-            "@localhost/relay": f"@{dsn.partition('@')[2]}",
-        }
-        self._environment = {
-            "PATH": f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}",
-            "HOME": str(self.root),
-            "PIP_NO_INDEX": "1",
-            "PIP_COMPILE": "0",
-            "PIP_FIND_LINKS": str(downloaded("wheels")),
-            "RELAY_URL": f"http://127.0.0.1:{self.ports[8080]}",
-            "RELAY_BIND": f"127.0.0.1:{self.ports[8080]}",
-            "RELAY_TESTKIT_BIND": f"127.0.0.1:{self.ports[9099]}",
-        }
-
-    async def boot(self):
-        for directory in ("systemd/system", "nginx/conf.d", "prometheus"):
-            (self.root / "etc" / directory).mkdir(parents=True)
-        self._shell = await self._spawn("bash", stdin=asyncio.subprocess.PIPE, stdout=asyncio.subprocess.PIPE)
-        self._shell.stdin.write(PRELUDE)
-
-    async def run(self, script):
-        """Run a block in the shell, and return its output."""
-        script = re.sub(r"(?<=[:=])(8080|909\d)\b", lambda port: str(self.ports[int(port[0])]), script)
-        for old, new in self._replacements.items():
-            script = script.replace(old, new)
-        (self.root / "block.sh").write_text(f"{script}\n")
-        self._shell.stdin.write(b". ./block.sh < /dev/null > output; echo done\n")
-        async with asyncio.timeout(BLOCK_SECONDS):
-            while (words := (await self._shell.stdout.readline()).decode().split()) != ["done"]:
-                assert words not in ([], ["failed"]), script
-                for name in (each for each in words[1:] if each != "--now"):
-                    await self._start(name)
-                self._shell.stdin.write(b"\n")
-        return (self.root / "output").read_text().strip()
-
-    async def _start(self, name):
-        if name == "nginx":
-            await self._stack.enter_async_context(running_nginx(self.root / "etc/nginx", self.ports[443]))
-        elif name == "prometheus":
-            address = f"--web.listen-address=127.0.0.1:{self.ports[9090]}"
-            await self._spawn(find_program(name).path, "--config.file=etc/prometheus/prometheus.yml", address)
-            await wait_for_port(self.ports[9090])
-        else:
-            if name in self._relay:
-                assert self._relay[name].stop() == 0
-            assert self._start_unit("relay-migrate").wait() == 0
-            assert self._start_unit(name).started
-
-    def _start_unit(self, name):
-        assert (self.root / f"etc/systemd/system/{name}.service").is_file()
-        settings = dict(line.split("=", 1) for line in (self.root / "etc/relay/relay.env").read_text().splitlines())
-        environment = self._environment | systemd_units.environment(name, self.root / "etc/relay") | settings
-        log, program = self.root / f"{name}.log", self.root / "opt/relay/bin/relay"
-        service = self._relay[name] = Service(name, systemd_units.command(name), environment, log, program=program)
-        self._installation.services.append(service)
-        service.start()
-        return service
-
-    async def _spawn(self, *command, **pipes):
-        process = await asyncio.create_subprocess_exec(*command, cwd=self.root, env=self._environment, **pipes)
-
-        async def stop():
-            if process.returncode is None:
-                process.terminate()
-            await asyncio.wait_for(process.wait(), START_SECONDS)
-
-        self._stack.push_async_callback(stop)
-        return process
+SEPARATE_PAGE = "docs/operations/separate-services.md"
+ON_CALL = "oncall@example.com"
 
 
 @pytest.fixture(scope="module")
@@ -135,18 +36,26 @@ def clone(tmp_path_factory):
 
 
 @pytest.fixture
-async def machine(clone, server, embedded_installation):
-    """A server that has only a clone, and a PostgreSQL without Relay's role and database."""
-    superuser = server.superuser_dsn.replace("/relay?", "/postgres?")
-    connection = await asyncpg.connect(superuser)
+async def machine(clone, embedded_installation):
+    async with new_machine(embedded_installation, clone) as created:
+        yield created
+
+
+@pytest.fixture
+def inbox():
+    with Inbox().serving() as serving:
+        yield serving
+
+
+@pytest.fixture
+async def superuser_dsn(server):
+    """A PostgreSQL without Relay's role and database."""
+    dsn = server.superuser_dsn.replace("/relay?", "/postgres?")
+    connection = await asyncpg.connect(dsn)
     for statement in ("drop database relay", "drop owned by relay", "drop role relay"):
         await connection.execute(statement)
     await connection.close()
-    async with AsyncExitStack() as stack:
-        created = Machine(embedded_installation, superuser, server.dsn, stack)
-        shutil.copytree(clone, created.root, symlinks=True, dirs_exist_ok=True)
-        await created.boot()
-        yield created
+    return dsn
 
 
 @asynccontextmanager
@@ -203,14 +112,16 @@ async def check_in_chromium(machine, url, origin, home):
     assert [each for each, status in responses if status >= 400 or not each.startswith((f"{url}/", origin))] == []
 
 
-async def check_public_paths(url, ca_file):
-    outsider = httpx.AsyncHTTPTransport(verify=ssl.create_default_context(cafile=ca_file), local_address="127.0.0.2")
-    async with httpx.AsyncClient(base_url=url, transport=outsider, timeout=START_SECONDS) as client:
-        responses = [await client.get(path) for path in ("portal/acct_acme", "metrics", "console/", "v1/tenants")]
+async def check_public_paths(machine, prefix):
+    async with machine.client(OUTSIDER, prefix) as client:
+        client.headers["X-Forwarded-For"] = TEAM
+        assert (await client.get("portal/acct_acme")).status_code == 200
         assert (await client.get("readyz")).json()["ready"]
-        from_vendor = await client.post("in/unknown")
-    assert [each.status_code for each in responses] == [200, 403, 403, 403]
-    assert from_vendor.json()["code"] == "not_found"
+        assert (await client.post("in/unknown")).json()["code"] == "not_found"
+        for path in ("metrics", "console/", "docs", "v1/tenants", "api/v1/app", "portal/%2e%2e/metrics"):
+            assert (await client.get(path)).status_code == 403, path
+    async with machine.client(TEAM, prefix) as client:
+        assert (await client.get("v1/tenants")).status_code == 401
 
 
 async def check_prometheus(machine):
@@ -224,30 +135,78 @@ async def check_prometheus(machine):
     assert {rule["name"] for group in (await get("rules"))["groups"] for rule in group["rules"]} >= set(alerts())
 
 
-@pytest.mark.parametrize("prefix", ["/webhooks", ""], ids=["prefix", "root"])
-async def test_tutorial_ends_with_a_verified_delivery_and_a_working_portal(machine, prefix, tmp_path_factory):
-    values, *steps, go_live = (each.text for each in blocks(ROOT / PAGE) if (each.language, each.mark) == (SHELL, RUN))
-    tls, host = issue(machine.root, "127.0.0.1"), f"127.0.0.1:{machine.ports[443]}"
+async def follow_tutorial(machine, prefix, inbox, browser_home):
+    url = f"https://{machine.host}{prefix}"
+    *steps, go_live = shell_blocks(PAGE)
     async with product(machine) as origin:
-        await machine.run(values)
-        await machine.run(f"HOST={host} PREFIX={prefix} APP_ORIGIN={origin} TEAM_NETWORK=127.0.0.1")
-        await machine.run(f"CERTIFICATE={tls.certificate} CERTIFICATE_KEY={tls.key}")
-        with Inbox().serving() as inbox:
-            await machine.run(f"SMTP_URL={inbox.url()}")
-            for step in steps:
-                await machine.run(step)
-        assert [each["To"] for each in inbox.messages] == ["oncall@example.com"]
-        assert json.loads(await machine.run("relay receipt $RECEIPT --tenant cus_42"))["outcome"] == "delivered"
-        tenants = json.loads(await machine.run("relay admin tenants list"))
-        assert [len(each["notification_emails"]) for each in tenants] == [1, 1]
-        await check_in_chromium(machine, f"https://{host}{prefix}", origin, tmp_path_factory.mktemp("chromium"))
+        machine.replacements["https://app.example.com"] = origin
+        machine.replacements[f"http://127.0.0.1:{machine.ports[8080]}/v1/"] = f"{url}/v1/"
+        for step in steps:
+            await machine.run(step)
+        assert [message["To"] for message in inbox.messages] == [ON_CALL, ON_CALL]
+        assert json.loads(await machine.run("relay events show $RECEIPT --tenant cus_42"))["outcome"] == "delivered"
+        await check_in_chromium(machine, url, origin, browser_home)
 
     async def verified_both():
         received = json.loads(await machine.run("curl -fsS 'http://127.0.0.1:9099/received?path=/verify'"))
-        return [each["status"] for each in received["data"]] == [200, 200]
+        return [request["status"] for request in received["data"]] == [200, 200]
 
     await eventually(verified_both, START_SECONDS, "the receiver has verified the event and the portal's test event")
-    await check_public_paths(f"https://{host}{prefix}", tls.ca_file)
-    await check_prometheus(machine)
+    await check_public_paths(machine, prefix)
+    async with machine.client(TEAM, prefix) as backend:
+        for variable in ("$EVENTS_KEY", "$PORTAL_KEY"):
+            key = await machine.run(f"echo {variable}")
+            assert (await backend.get("v1/keys", headers={"Authorization": f"Bearer {key}"})).status_code == 403
     await machine.run(go_live)
-    assert await machine.run("relay endpoints add http://127.0.0.1:9099/ok > /dev/null || echo $?") == "1"
+    assert await machine.run("relay endpoints create http://127.0.0.1:9099/ok > /dev/null || echo $?") == "1"
+
+
+async def check_caddy_logs_no_credentials(machine):
+    await machine.run("systemctl stop relay")
+    async with machine.client(OUTSIDER) as vendor:
+        assert (await vendor.post("in/hidden-path", headers={"X-Gitlab-Token": "hidden-header"})).status_code == 502
+        assert (await vendor.get("v1/%2e%2e/readyz")).status_code == 403
+    log = (machine.root / "etc/caddy" / caddy.LOG).read_text()
+    assert '"status":502' in log
+    assert "hidden" not in log
+
+
+async def check_upgrade_and_restore(machine):
+    """Restore the backup that an upgrade writes, with the secret key that the reader has saved."""
+    await machine.run("cp /var/lib/relay/secret-keys .")
+    await machine.run(block("docs/operations/upgrading.md", "systemctl daemon-reload").text)
+    await machine.run("relay keys create later --scope read")
+    (backup,) = machine.root.glob("var/backups/relay/upgrade-*.dump")
+    await machine.run(block("docs/operations/backup.md", "mv /var/lib/relay").text.replace("FILE", backup.name))
+    assert {key["name"] for key in json.loads(await machine.run("relay keys list"))} == {"admin", "events", "web"}
+
+
+async def test_tutorial_on_one_service_behind_caddy(machine, inbox, tmp_path_factory):
+    machine.settings |= {"RELAY_SMTP_URL": inbox.url(), "RELAY_EMAIL_FROM": "webhooks@example.com"}
+    await machine.set_up(ON_CALL)
+
+    async def has_backup():
+        return list(machine.root.glob("var/backups/relay/relay-*.dump"))
+
+    await eventually(has_backup, START_SECONDS, "the service has written a backup")
+    await follow_tutorial(machine, "", inbox, tmp_path_factory.mktemp("chromium"))
+    await check_upgrade_and_restore(machine)
+    await check_caddy_logs_no_credentials(machine)
+
+
+async def test_tutorial_on_separate_services_behind_nginx(server, superuser_dsn, machine, inbox, tmp_path_factory):
+    tls = issue(machine.root, "127.0.0.1")
+    machine.ca_file = tls.ca_file
+    machine.replacements |= {
+        "runuser -u postgres -- psql": shlex.join([find_programs().path("psql"), superuser_dsn]),
+        "@localhost/relay": f"@{server.dsn.partition('@')[2]}",
+        "systemctl restart relay\n": "systemctl restart relay-gateway relay-dispatcher\n",
+    }
+    values, *steps = shell_blocks(SEPARATE_PAGE)
+    await machine.run(values)
+    await machine.run(f"HOST={machine.host} TEAM_NETWORK={TEAM} SMTP_URL={inbox.url()} CURL_CA_BUNDLE={tls.ca_file}")
+    await machine.run(f"CERTIFICATE={tls.certificate} CERTIFICATE_KEY={tls.key}")
+    for step in steps:
+        await machine.run(step)
+    await follow_tutorial(machine, "/webhooks", inbox, tmp_path_factory.mktemp("chromium"))
+    await check_prometheus(machine)

@@ -5,6 +5,7 @@ import json
 import os
 import re
 import signal
+import ssl
 import subprocess
 import sys
 from urllib.parse import urlsplit
@@ -16,13 +17,16 @@ import stripe
 from tests.docs.tree import ROOT
 from tests.support.doc_blocks import RUN, blocks
 from tests.support.installation import RELAY, START_SECONDS, Service, free_port
+from tests.support.machine import OUTSIDER, new_machine, shell_blocks
 from tests.support.packaging import create_repository, install, run_offline
+from tests.support.servers.github import REPO, TOKEN, GitHubStub
 from tests.support.servers.scripted_server import ScriptedServer
 from tests.support.vendor_requests import signed_request, vendor_secret
 
 pytestmark = pytest.mark.requires_tool("bash", "jq")
 
 PAGE = "docs/tutorials/receive-webhooks.md"
+PRODUCTION_BLOCKS = 3
 SECRETS = {"github": "short", "stripe": vendor_secret("stripe")}
 
 
@@ -32,9 +36,10 @@ class Application:
     def __init__(self):
         self.handled = []
         self.failures = []
-        self.server = ScriptedServer(self._serve)
+        self.github_secret = SECRETS["github"]
+        self.server = ScriptedServer(self.serve)
 
-    def _serve(self, peer):
+    def serve(self, peer):
         while request := peer.read_request():
             status = self.failures.pop(0) if self.failures else self._handle(request)
             peer.send(b"HTTP/1.1 %d Done\r\nContent-Length: 0\r\n\r\n" % status)
@@ -42,7 +47,7 @@ class Application:
     def _handle(self, request):
         path = request.line.split()[1]
         if path == "/github":
-            expected = "sha256=" + hmac.digest(SECRETS["github"].encode(), request.body, "sha256").hex()
+            expected = "sha256=" + hmac.digest(self.github_secret.encode(), request.body, "sha256").hex()
             assert request.values("x-hub-signature-256") == [expected]
             (name,) = request.values("x-github-event")
         elif path == "/chat":
@@ -75,7 +80,6 @@ class Reader:
             "PATH": f"{programs}{os.pathsep}{os.environ['PATH']}",
             **{name: installation.environment[name] for name in ("HOME", "TMPDIR", "RELAY_DATA_DIR")},
             **{f"{name.upper()}_WEBHOOK_SECRET": secret for name, secret in SECRETS.items()},
-            "CHAT_WEBHOOK_URL": f"http://127.0.0.1:{self._port}/chat",
             "RELAY_URL": self.url,
             "RELAY_BIND": urlsplit(self.url).netloc,
             "RELAY_METRICS_BIND": "127.0.0.1:0",
@@ -171,11 +175,36 @@ def test_whole_tutorial_from_a_wheel(embedded_installation, application, tmp_pat
     assert [reader.send("github", code, "one"), reader.send("github", code, "two", "forged")] == [401, 401]
     reader.run()
     application.expect("/github issues")
+    assert len(reader.blocks) == PRODUCTION_BLOCKS
 
-    assert up.stop() == 0
-    assert reader.start().started
-    assert reader.send("stripe", payments, "evt_2") == 200
-    application.expect("/stripe evt_2")
-    reader.run()
-    application.expect("/chat test")
-    assert reader.blocks == []
+
+@pytest.mark.slow
+@pytest.mark.requires_tool("curl", "git")
+async def test_production_steps_behind_caddy(embedded_installation, application, tmp_path_factory):
+    allow_handlers, create_sources, install_timer = shell_blocks(PAGE)[-PRODUCTION_BLOCKS:]
+    clone = create_repository(tmp_path_factory.mktemp("repository"))
+    handlers = f"127.0.0.1:{application.server.port}"
+    async with new_machine(embedded_installation, clone) as machine:
+        with ScriptedServer(application.serve) as chat:
+            machine.settings["RELAY_EGRESS_ALLOW_HOSTS"] = f"127.0.0.1:{chat.port}"
+            await machine.set_up(chat.url("/chat"))
+            application.expect("/chat test")
+
+        machine.replacements["127.0.0.1:3000"] = handlers
+        await machine.run(allow_handlers)
+        await machine.run(f"GITHUB_WEBHOOK_SECRET={vendor_secret('github')} STRIPE_WEBHOOK_SECRET={SECRETS['stripe']}")
+        code, payments = re.findall(r'"(https://[\d.:]+/in/\w+)"', await machine.run(create_sources))
+        async with machine.client(OUTSIDER) as vendor:
+            request = signed_request("stripe", payments, event_id="evt_1")
+            assert (await vendor.post(payments, content=request.body, headers=request.headers)).status_code == 200
+        application.expect("/stripe evt_1")
+
+        application.github_secret = vendor_secret("github")
+        with GitHubStub(verify=ssl.create_default_context(cafile=machine.ca_file)) as github:
+            github.hooks[REPO] = code
+            await machine.run("systemctl stop relay")
+            github.send()
+            await machine.run(f"systemctl start relay; echo {TOKEN} > github-token")
+            await machine.run(install_timer.replace("acme/shop", f"acme/shop --api-url {github.api_url}"))
+        application.expect("/github push")
+        assert json.loads(await machine.run("relay sources show catch-up-shop"))["last_event"]

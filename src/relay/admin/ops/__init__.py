@@ -1,4 +1,4 @@
-"""The alert rules, runbooks, dashboard, systemd units, Kubernetes files and shard scripts that ship with Relay.
+"""The alert rules, runbooks, dashboard, deployment files and shard scripts that ship with Relay.
 
 A checkout keeps them in the top-level `ops`, except for the runbooks, which are a page of the manual. `setup.py` runs
 this module to copy them into a wheel, so it can import only the standard library.
@@ -19,6 +19,7 @@ _PATTERNS = (
     "grafana/dashboards/*.json",
     "systemd/*.service",
     "systemd/*.timer",
+    "caddy/Caddyfile",
     "shards/*.sql",
     "kubernetes/*.yaml",
     f"{_CHART}/*.yaml",

@@ -9,9 +9,10 @@ from relay.embedded import EmbeddedError, running_dsn
 from relay.process.errors import CannotRun
 
 SERVICE_SETTINGS_ADVICE = (
-    "Run the command on the server, with the service's DATABASE_URL or RELAY_DATA_DIR. For the systemd units, set "
-    "DATABASE_URL_FILE=/etc/relay/database-url and RELAY_SECRET_KEYS_FILE=/etc/relay/secret-keys, "
-    "and export the settings in /etc/relay/relay.env."
+    "Run the command on the server, with the service's DATABASE_URL or RELAY_DATA_DIR. With systemd, export the "
+    "settings in /etc/relay/relay.env. For relay.service, run it as the user relay, with "
+    "RELAY_DATA_DIR=/var/lib/relay. For separate units, set DATABASE_URL_FILE=/etc/relay/database-url and "
+    "RELAY_SECRET_KEYS_FILE=/etc/relay/secret-keys."
 )
 
 

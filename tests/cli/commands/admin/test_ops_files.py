@@ -9,7 +9,18 @@ from tests.docs.tree import ROOT
 
 def test_edited_file_is_replaced_only_with_force(tmp_path):
     written = json.loads(Shell().run("ops-files", str(tmp_path)).stdout)["files"]
-    suffixes = {".yml", ".json", ".service", ".timer", ".sql", ".yaml", ".tpl", ".txt", ".md"}
+    suffixes = {
+        ".yml",
+        ".json",
+        ".service",
+        ".timer",
+        ".sql",
+        ".yaml",
+        ".tpl",
+        ".txt",
+        ".md",
+        "",
+    }  # "" is the Caddyfile.
     assert {Path(path).suffix for path in written} == suffixes
     edited = Path(written[0])
     edited.write_text("mine")

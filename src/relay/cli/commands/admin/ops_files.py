@@ -21,8 +21,8 @@ def command(streams: Streams, directory: Path, force: bool) -> None:
     """Write the monitoring, deployment and shard files to DIRECTORY.
 
     The Prometheus rules go in prometheus/rules, and their runbooks in docs. The Grafana dashboard goes in
-    grafana/dashboards, and the units in systemd. The Helm chart goes in helm/relay, the Kustomize base in kubernetes,
-    and the scripts that move a tenant in shards. Missing directories are created.
+    grafana/dashboards, the units in systemd, and the Caddyfile in caddy. The Helm chart goes in helm/relay, the
+    Kustomize base in kubernetes, and the scripts that move a tenant in shards. Missing directories are created.
     """
     try:
         paths = write_ops_files(directory, overwrite=force)
