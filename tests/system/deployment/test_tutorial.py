@@ -194,7 +194,9 @@ async def test_tutorial_on_one_service_behind_caddy(machine, inbox, tmp_path_fac
     await check_caddy_logs_no_credentials(machine)
 
 
-async def test_tutorial_on_separate_services_behind_nginx(server, superuser_dsn, machine, inbox, tmp_path_factory):
+async def test_tutorial_on_separate_services_behind_nginx(
+    server, superuser_dsn, machine, inbox, tmp_path_factory, capfd
+):
     tls = issue(machine.root, "127.0.0.1")
     machine.ca_file = tls.ca_file
     machine.replacements |= {
@@ -210,3 +212,10 @@ async def test_tutorial_on_separate_services_behind_nginx(server, superuser_dsn,
         await machine.run(step)
     await follow_tutorial(machine, "/webhooks", inbox, tmp_path_factory.mktemp("chromium"))
     await check_prometheus(machine)
+
+    await machine.run("systemctl stop relay-gateway")
+    async with machine.client(OUTSIDER, "/webhooks") as client:
+        for path in ("in/hidden-path", "portal/logged-path"):
+            assert (await client.post(path)).status_code == 502
+    log = capfd.readouterr().err
+    assert ("logged-path" in log, "hidden-path" in log) == (True, False)
