@@ -6,11 +6,18 @@ import sys
 from importlib import import_module
 from pathlib import Path
 
+import pytest
+
 SERVER_MODULES = {
     *("relay.store", "relay.services", "relay.gateway", "relay.dispatcher", "relay.net", "relay.sandbox"),
     *("asyncpg", "fastapi", "jinja2", "jsonschema_rs", "opentelemetry", "pycurl", "pydantic", "starlette", "uvloop"),
 }
 ON_FIRST_USE = {"aiokafka", "aiormq", "botocore", "cryptography", "mcp", "psycopg", "redis"}
+
+NOT_FOR_EVERYDAY_COMMANDS = {
+    *("relay.transports", "relay.extras", "relay.domain.vendors.catalog", "relay.domain.filters"),
+    *("relay.domain.telemetry", "asyncio", "httpx._main", "pygments", "rich.progress"),
+}
 
 SERVER_COMMANDS = {
     *("up", "gateway", "dispatcher", "testkit", "loadtest"),
@@ -33,6 +40,31 @@ def test_client_commands_load_no_server_module():
 
     assert done.returncode == 0, done.stderr
     assert {"relay events list", "relay admin tenants list", "relay dlq redrive"} <= set(done.stdout.splitlines())
+
+
+@pytest.mark.parametrize(
+    ("command", "max_modules", "unneeded"),
+    [
+        ("send", 90, {"rich.console"}),
+        ("recover", 90, set()),
+        ("events list", 125, set()),
+        ("events show", 125, set()),
+        ("endpoints list", 105, {"msgspec"}),
+        ("endpoints show", 105, {"msgspec"}),
+        ("customers list", 125, set()),
+        ("dlq list", 100, set()),
+    ],
+)
+def test_everyday_commands_load_few_modules(command, max_modules, unneeded):
+    """Imports are most of a command's CPU time. To find the cause of a failure, run it with `python -X importtime`."""
+    program = "import sys; from relay.cli.main import main; main(); print(*filter(sys.modules.get, sys.modules))"
+    arguments = [sys.executable, "-P", "-c", program, *command.split(), "--help"]
+    done = subprocess.run(arguments, capture_output=True, text=True, timeout=120, check=True)
+
+    assert done.stdout.startswith(f"Usage: relay {command} ")
+    loaded = set(done.stdout.splitlines()[-1].split())
+    assert loaded & (NOT_FOR_EVERYDAY_COMMANDS | unneeded) == set()
+    assert len([name for name in loaded if name.startswith("relay.")]) <= max_modules
 
 
 class Forbid:

@@ -13,7 +13,7 @@ from uuid import UUID
 import pytest
 
 from relay.domain.delivery.backoff import DEFAULT, PATIENT
-from relay.domain.delivery.circuit_breaker import BreakerPolicy
+from relay.domain.delivery.breaker_policy import BreakerPolicy
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryStatus
 from relay.domain.endpoints.config import EndpointState
 from relay.domain.telemetry.events import AttemptsRecorded, DeadLettered

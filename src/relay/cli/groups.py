@@ -34,16 +34,27 @@ class Group(click.Group):
         super().__init__(*args, **kwargs)
         self._sections = sections or {}
         self._entries = {name: entry for section in self._sections.values() for name, entry in section.items()}
+        self._own_names = list(self.commands)
+        self._locations = {name: entry.module for name, entry in self._entries.items()}
         prefix = "" if self.name == ROOT else self.name
         words = ((*old.rpartition(" ")[::2], each) for old, each in OLD_SPELLINGS.items() if not old.startswith("-"))
         self._old = {name: each for group, name, each in words if group == prefix}
 
+    def add_command(self, cmd: click.Command, name: str | None = None) -> None:
+        super().add_command(cmd, name)
+        self._own_names.append(name or str(cmd.name))
+
+    def add_lazy_command(self, name: str, location: str) -> None:
+        """Add a command whose imports would slow down the others. `location` has the form of `Entry.module`."""
+        self._locations[name] = location
+        self._own_names.append(name)
+
     @property
     def current_names(self) -> list[str]:
-        return [*self.commands, *self._entries]
+        return [*self._own_names, *self._entries]
 
     def current_command(self, name: str) -> click.Command:
-        return _with_shared_options(self.commands[name]) if name in self.commands else _load(self._entries[name].module)
+        return _with_shared_options(self.commands[name]) if name in self.commands else _load(self._locations[name])
 
     def list_commands(self, ctx: click.Context) -> list[str]:  # noqa: ARG002 - Click's signature
         return list(dict.fromkeys([*self.current_names, *self._old]))
@@ -91,10 +102,12 @@ class Group(click.Group):
         return [_with_verb(ctx, path, GUESSED_VERBS.get(after, after)) or f"{ROOT} {path}"] if path else []
 
     def _summary(self, name: str, limit: int) -> str:
-        return self._entries[name].summary if name in self._entries else self.commands[name].get_short_help_str(limit)
+        if name in self._entries:
+            return self._entries[name].summary
+        return self.current_command(name).get_short_help_str(limit)
 
     def shell_complete(self, ctx: click.Context, incomplete: str) -> list[CompletionItem]:
-        """Complete current command names and options without importing any command."""
+        """Complete current command names and options without importing the commands in `sections`."""
         names = [name for name in self.current_names if name.startswith(incomplete)]
         commands = [CompletionItem(name, help=self._summary(name, 60)) for name in names]
         return [*commands, *click.Command.shell_complete(self, ctx, incomplete)]

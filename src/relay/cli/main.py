@@ -5,6 +5,8 @@ Expected errors never print a traceback. Only the module of the invoked command 
 
 from __future__ import annotations
 
+import atexit
+import gc
 import re
 import sys
 from collections.abc import Sequence
@@ -19,6 +21,7 @@ from relay.cli.input.tenant import tenant_option
 from relay.cli.output.streams import Streams, open_streams
 from relay.cli.spellings import SECTIONS
 from relay.command_errors import DONE, FAILED, INTERRUPTED, WRONG_USAGE, CommandFailed
+from relay.portability.imports import block_import
 
 
 @click.command(
@@ -37,9 +40,18 @@ def relay(ctx: click.Context) -> None:
 
 def main(arguments: Sequence[str] | None = None) -> int:
     """Run a command and return its exit code."""
+    if arguments is None:
+        arguments = sys.argv[1:]
+        _skip_unneeded_work()
     with open_streams() as streams:
-        code = _run(sys.argv[1:] if arguments is None else list(arguments), streams)
+        code = _run(list(arguments), streams)
         return streams.finish(code)
+
+
+def _skip_unneeded_work() -> None:
+    """Shorten the start and the exit of this process, which are most of a short command's CPU time."""
+    block_import("httpx._main")  # httpx works without its own command line, which loads rich and pygments.
+    atexit.register(gc.freeze)  # Python's last garbage collections would scan every imported module.
 
 
 def _run(arguments: list[str], streams: Streams) -> int:

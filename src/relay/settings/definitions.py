@@ -19,7 +19,7 @@ from typing import Any, Literal, TypeVar, cast
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.sso import Role
 from relay.domain.delivery.backoff import RetryPolicy
-from relay.domain.delivery.circuit_breaker import BreakerPolicy
+from relay.domain.delivery.breaker_policy import BreakerPolicy
 from relay.settings import parsers
 from relay.settings.parsers import BindAddress, LogFormat, LogLevel, Network, SettingType
 

@@ -5,9 +5,6 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from relay.domain.telemetry.maintenance import BacklogLimit, BacklogLimited
-from relay.wording.durations import format_duration
-
 PAUSED = "paused"
 """The `waiting_for` value of a delivery whose endpoint is paused or disabled."""
 
@@ -21,31 +18,6 @@ LIMIT_DESCRIPTIONS = {
     "endpoint_concurrency": "the concurrency limit (max_in_flight, or less after failures) is reached",
     "dispatcher_capacity": "other requests are using this tenant's share of the dispatcher",
 }
-
-_RAISE_IT = "If the receiver can take more, run:"
-_BOTTLENECKS = {
-    BacklogLimit.RATE_LIMIT: ("the endpoint's rate limit of {:g} per second", _RAISE_IT),
-    BacklogLimit.ENDPOINT_CONCURRENCY: ("the endpoint's concurrency limit of {:g} per dispatcher worker", _RAISE_IT),
-    BacklogLimit.DISPATCHER_CAPACITY: (
-        "their share of the {:g} concurrent requests per dispatcher worker",
-        "To allow more, restart Relay with this setting:",
-    ),
-}
-
-
-def describe_bottleneck(notice: BacklogLimited) -> str:
-    """Explain a backlog that a limit causes. The text leads up to the notice's command."""
-    limit, remedy = _BOTTLENECKS[notice.limit]
-    return (
-        f"{notice.backlog:,} deliveries are waiting for {limit.format(notice.value)}. "
-        f"Without new events, they drain in {format_duration(notice.drain_seconds * 1000)}. {remedy}"
-    )
-
-
-def without_update_command(text: str) -> str:
-    """End a bottleneck's description before its `relay endpoints update`, for a page that offers a button instead."""
-    cause, leads_to_command, _ = text.partition(_RAISE_IT)
-    return f"{cause}If the receiver can take more, raise the limit." if leads_to_command else text
 
 
 def wait_reason(delivery: Mapping[str, Any]) -> str | None:

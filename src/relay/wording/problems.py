@@ -12,8 +12,9 @@ from relay.domain.notices.notice import Kind
 from relay.domain.notices.rejections import FailingProducer, ProducerError
 from relay.domain.notices.subjects import Backlog
 from relay.domain.notices.summary import OpenProblem
+from relay.wording.bottlenecks import describe_bottleneck
 from relay.wording.customers import uid_or
-from relay.wording.limits import describe_bottleneck, describe_limit
+from relay.wording.limits import describe_limit
 
 
 class Description(NamedTuple):

@@ -11,7 +11,7 @@ from uuid import UUID
 import pytest
 
 from relay.dispatcher import ClaimConfig
-from relay.domain.delivery.circuit_breaker import BreakerPolicy
+from relay.domain.delivery.breaker_policy import BreakerPolicy
 from relay.domain.endpoints.config import EndpointState
 from relay.domain.telemetry.events import InFlightChanged, ProcessStopped
 from relay.store.queue.limits import QueueLimits

@@ -11,14 +11,12 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from relay.domain.auth.credential_set import MAX_SOURCES_TRIED, CredentialChanges, CredentialSet
 from relay.domain.auth.credentials import (
     ADMIN_SCOPES,
-    MAX_SOURCES_TRIED,
     NO_CREDENTIALS,
     AuthFailure,
     AuthFailureReason,
-    CredentialChanges,
-    CredentialSet,
     Expiry,
     Identity,
     Key,

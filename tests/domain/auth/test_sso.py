@@ -2,14 +2,8 @@
 
 import pytest
 
-from relay.domain.auth.credentials import (
-    AuthFailure,
-    CredentialChanges,
-    CredentialSet,
-    PresentedCredentials,
-    Scope,
-    User,
-)
+from relay.domain.auth.credential_set import CredentialChanges, CredentialSet
+from relay.domain.auth.credentials import AuthFailure, PresentedCredentials, Scope, User
 from relay.domain.auth.sso import (
     add_user_info,
     display_name,

@@ -3,14 +3,8 @@
 from dataclasses import replace
 from uuid import UUID
 
-from relay.domain.auth.credentials import (
-    AuthFailure,
-    CredentialChanges,
-    CredentialSet,
-    PresentedCredentials,
-    Scope,
-    hash_secret,
-)
+from relay.domain.auth.credential_set import CredentialChanges, CredentialSet
+from relay.domain.auth.credentials import AuthFailure, PresentedCredentials, Scope, hash_secret
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.vendor_sources import PayloadLimit, VendorCredential, VendorRevision, VendorSource
 

@@ -8,8 +8,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from relay.domain.delivery.backoff import DEFAULT, next_retry_delay
+from relay.domain.delivery.breaker_policy import BreakerPolicy
 from relay.domain.delivery.circuit_breaker import (
-    BreakerPolicy,
     BreakerState,
     free_attempt_policy,
     reduced_concurrency,

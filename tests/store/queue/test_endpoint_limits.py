@@ -12,7 +12,8 @@ import pytest
 
 from relay.domain.delivery.attempt_effects import BreakerSignal
 from relay.domain.delivery.backoff import DEFAULT
-from relay.domain.delivery.circuit_breaker import BreakerPolicy, BreakerState
+from relay.domain.delivery.breaker_policy import BreakerPolicy
+from relay.domain.delivery.circuit_breaker import BreakerState
 from relay.domain.delivery.lifecycle import ClaimedDelivery, DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import DeferralReason, EndpointFeedback
 from relay.domain.endpoints.config import EndpointState

@@ -6,7 +6,8 @@ from dataclasses import dataclass, field, replace
 from uuid import UUID
 
 from relay.domain.delivery.backoff import exponential_delay
-from relay.domain.delivery.circuit_breaker import BreakerPolicy, BreakerState
+from relay.domain.delivery.breaker_policy import BreakerPolicy
+from relay.domain.delivery.circuit_breaker import BreakerState
 from scripts.docs.state_tables import BREAKER_TRANSITIONS, BreakerTransition
 
 

@@ -6,7 +6,8 @@ import asyncio
 
 import pytest
 
-from relay.domain.auth.credentials import NO_CREDENTIALS, CredentialSet
+from relay.domain.auth.credential_set import CredentialSet
+from relay.domain.auth.credentials import NO_CREDENTIALS
 from relay.store.db.errors import StoreUnavailable
 from relay.web.auth.caller import NO_KEY_YET, PACE_SECONDS, CredentialCache
 

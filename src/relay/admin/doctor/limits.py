@@ -10,8 +10,8 @@ from relay.app.installation import one_line
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
 from relay.store.endpoints.health import EndpointHealthReader
+from relay.wording.bottlenecks import describe_bottleneck
 from relay.wording.customers import uid_or
-from relay.wording.limits import describe_bottleneck
 
 CHECK = "backlog"
 

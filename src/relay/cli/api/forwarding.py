@@ -25,9 +25,9 @@ from relay.domain.auth.secret import Secret
 from relay.domain.delivery import backoff
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.trace_context import TRACE_ENTROPY_BYTES
-from relay.domain.endpoints.config import DEFAULT_TRANSPORT, AckMode, SignatureProfile
+from relay.domain.endpoints.config import DEFAULT_TRANSPORT, FORMAT_FIELDS, AckMode, SignatureProfile
 from relay.domain.endpoints.destination import Destination
-from relay.domain.endpoints.own_format import FORMAT_FIELDS, headers_from_script, parse_format
+from relay.domain.endpoints.own_format import headers_from_script, parse_format
 from relay.domain.endpoints.signing import create_signer, signed_endpoint_id
 from relay.domain.events.envelope import JournalPosition
 from relay.domain.events.routing import subscribes

@@ -7,8 +7,7 @@ from typing import Any
 
 from relay.api_client import ApiClient, ApiError
 from relay.cli.input.endpoint_edit import EndpointEdit
-from relay.domain.endpoints.config import OPTIONS
-from relay.domain.endpoints.own_format import FORMAT_FIELDS
+from relay.domain.endpoints.config import FORMAT_FIELDS, OPTIONS
 from relay.domain.endpoints.selection import is_same
 from relay.transports.registry import DRIVERS, option_errors
 from relay.wording.endpoint_flags import flags_for, shell_line

@@ -13,8 +13,7 @@ from relay.cli.input.durations import WholeSeconds
 from relay.cli.input.options import FiniteFloat, options, parse_pairs
 from relay.cli.input.vendor_options import HMAC_FIELD_OPTIONS, OWN_SIGNATURE, hmac_flags, read_hmac
 from relay.domain.auth.tenants import LIMITS, SETTINGS, Setting, TenantConfig, TenantKind, nest_limits
-from relay.domain.endpoints.config import OPTIONS
-from relay.domain.endpoints.own_format import FORMAT_FIELDS
+from relay.domain.endpoints.config import FORMAT_FIELDS, OPTIONS
 
 F = TypeVar("F", bound=Callable[..., Any])
 

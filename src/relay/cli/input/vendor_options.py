@@ -11,9 +11,15 @@ from relay.cli.api.field_errors import CREDENTIAL_FIELD_OPTIONS
 from relay.cli.input.durations import WholeSeconds
 from relay.cli.input.files import read_file
 from relay.cli.output.streams import Streams
-from relay.domain.auth.vendor_sources import MAX_EXPECT_EVERY_SECONDS
 from relay.domain.files.text import InvalidFile, decode_lossy, decode_pem, decode_secret
-from relay.domain.vendors.option_fields import ENDPOINT_HMAC_FIELDS, EXPECT_EVERY, FIELDS, HMAC_FIELDS, OptionField
+from relay.domain.vendors.option_fields import (
+    ENDPOINT_HMAC_FIELDS,
+    EXPECT_EVERY,
+    FIELDS,
+    HMAC_FIELDS,
+    MAX_EXPECT_EVERY_SECONDS,
+    OptionField,
+)
 
 F = TypeVar("F", bound=Callable[..., Any])
 

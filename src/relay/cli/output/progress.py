@@ -7,12 +7,16 @@ from __future__ import annotations
 
 import contextlib
 from types import TracebackType
-from typing import Self
-
-from rich import progress
-from rich.console import Console
+from typing import TYPE_CHECKING, Self
 
 from relay.cli.output.streams import Streams
+from relay.portability.imports import LazyModule
+
+if TYPE_CHECKING:
+    from rich import console, progress
+else:
+    console = LazyModule("rich.console")
+    progress = LazyModule("rich.progress")
 
 
 class ProgressBar:
@@ -23,8 +27,8 @@ class ProgressBar:
         self._bar = None
         if out is not None:
             columns = (progress.TextColumn("{task.description}"), progress.BarColumn(), progress.MofNCompleteColumn())
-            console = Console(file=out, highlight=False, markup=False, emoji=False)
-            self._bar = progress.Progress(*columns, console=console, transient=True)
+            terminal = console.Console(file=out, highlight=False, markup=False, emoji=False)
+            self._bar = progress.Progress(*columns, console=terminal, transient=True)
             self._task = self._bar.add_task(label, total=steps)
 
     def __enter__(self) -> Self:

@@ -12,12 +12,12 @@ from enum import StrEnum
 from typing import Annotated, Any, Literal, NamedTuple
 
 from relay.domain.auth.portal import PortalSettings
-from relay.domain.notices.changes import (
-    DEFAULT_NOTIFY_AFTER_SECONDS,
-    MAX_NOTIFY_AFTER_SECONDS,
-    TEAM_NOTIFY_AFTER_SECONDS,
-)
 from relay.domain.options import Declaration, declared_options
+
+DEFAULT_NOTIFY_AFTER_SECONDS = 3_600
+TEAM_NOTIFY_AFTER_SECONDS = 120
+"""The default delay for a tenant that is not a customer."""
+MAX_NOTIFY_AFTER_SECONDS = 30 * 86_400
 
 MAX_PAYLOAD_RETENTION_SECONDS = 3650 * 86_400
 MAX_LIMIT = 1_000_000

@@ -21,8 +21,6 @@ TOKEN_ENTROPY_BYTES = 24
 MAX_VENDOR_SOURCES = 100
 """Maximum number of vendor sources per tenant. Every gateway keeps all of them in memory."""
 
-MAX_EXPECT_EVERY_SECONDS = 90 * 86_400
-
 MAX_SEEN_TYPES = 100
 
 

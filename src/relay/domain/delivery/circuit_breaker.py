@@ -12,7 +12,7 @@ The state lives in the database, where SQL statements implement the logic. Times
 from __future__ import annotations
 
 import math
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from enum import StrEnum
 
 from relay.domain.delivery.backoff import RetryPolicy
@@ -47,17 +47,6 @@ class BreakerState(StrEnum):
     CLOSED = "closed"
     OPEN = "open"
     HALF_OPEN = "half_open"
-
-
-@dataclass(frozen=True, slots=True)
-class BreakerPolicy:
-    """A circuit breaker's settings. `threshold` consecutive failures open the breaker for `cooldown_seconds`. Each
-    failed probe doubles the cooldown, up to `max_cooldown_seconds`.
-    """
-
-    threshold: int = 5
-    cooldown_seconds: float = 30.0
-    max_cooldown_seconds: float = 300.0
 
 
 def free_attempt_policy(retry: RetryPolicy) -> RetryPolicy:

@@ -8,12 +8,14 @@ from __future__ import annotations
 
 from datetime import datetime
 from enum import StrEnum
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID
 
-from relay.domain.events.envelope import JournalPosition
 from relay.domain.ids import unix_ms
 from relay.domain.open_enum import OpenEnum
+
+if TYPE_CHECKING:
+    from relay.domain.events.envelope import JournalPosition
 
 
 class DeliveryStatus(StrEnum):

@@ -20,6 +20,9 @@ from relay.domain.transformations.script import Script
 
 _YEAR_SECONDS = 365 * 86_400
 
+FORMAT_FIELDS = ("hmac", "event_id_header", "event_type_header")
+"""The fields of an endpoint's own request format."""
+
 DEFAULT_TRANSPORT = "http"
 
 

@@ -9,10 +9,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from relay.domain.endpoints.config import EndpointConfig, SignatureProfile
+from relay.domain.endpoints.config import FORMAT_FIELDS, EndpointConfig, SignatureProfile
 from relay.domain.endpoints.format_secrets import check_imported_secret
 from relay.domain.endpoints.implied_links import SECRET_SOURCE
-from relay.domain.endpoints.own_format import FORMAT_FIELDS, check_format
+from relay.domain.endpoints.own_format import check_format
 from relay.domain.endpoints.signing import InvalidSecret
 from relay.domain.endpoints.source_link import VENDOR_PROFILES
 from relay.domain.vendors.options import InvalidOption

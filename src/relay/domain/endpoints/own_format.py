@@ -14,15 +14,13 @@ from dataclasses import replace
 from typing import Any
 
 from relay.domain.delivery.headers import PUBLIC_HEADERS, SIGNATURE_HEADERS, is_reserved
-from relay.domain.endpoints.config import EndpointConfig, SignatureProfile
+from relay.domain.endpoints.config import FORMAT_FIELDS, EndpointConfig, SignatureProfile
 from relay.domain.endpoints.destination import Destination
 from relay.domain.vendors.header_names import header_key
 from relay.domain.vendors.option_fields import SENDING_FIELDS, SENT_ENCODINGS, UPPERCASE_HEX
 from relay.domain.vendors.options import InvalidOption, check_choice, check_header_name, parse_hmac
 from relay.domain.vendors.schemes import ED25519, Hmac
 from relay.domain.vendors.timestamps import FORMATS
-
-FORMAT_FIELDS = ("hmac", "event_id_header", "event_type_header")
 
 ALWAYS_SENT = frozenset({
     *PUBLIC_HEADERS, "content-digest", "traceparent", "relay-attempt", "relay-delivery-id", "relay-event-id",

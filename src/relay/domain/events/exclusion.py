@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from typing import TYPE_CHECKING
 
 from relay.domain.events.routing import Rule, subscribes
-from relay.domain.filters.event import FilterInput
 from relay.domain.open_enum import OpenEnum
+
+if TYPE_CHECKING:
+    from relay.domain.filters.event import FilterInput
 
 
 class ExclusionReason(OpenEnum):

@@ -16,13 +16,15 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from functools import lru_cache
 from itertools import chain
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID
 
 from relay.domain.events.operational import OPERATIONAL_SOURCE, RESERVED_PREFIX, SVIX_PREFIX, is_notice
-from relay.domain.filters.event import FilterInput
-from relay.domain.filters.pattern import Filter
 from relay.domain.shared_map import SharedMap
+
+if TYPE_CHECKING:
+    from relay.domain.filters.event import FilterInput
+    from relay.domain.filters.pattern import Filter
 
 ALL = "*"
 MAX_EVENT_TYPES = 10_000

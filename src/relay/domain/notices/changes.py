@@ -19,11 +19,6 @@ from uuid import UUID
 from relay.domain.notices.notice import Kind
 from relay.domain.notices.subjects import Subject
 
-DEFAULT_NOTIFY_AFTER_SECONDS = 3_600
-TEAM_NOTIFY_AFTER_SECONDS = 120
-"""The default delay for a tenant that is not a customer."""
-MAX_NOTIFY_AFTER_SECONDS = 30 * 86_400
-
 REMINDER_TIME = timedelta(days=1)
 
 MAX_NEWS = 3

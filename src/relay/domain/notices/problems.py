@@ -12,17 +12,10 @@ from datetime import datetime, timedelta
 from enum import StrEnum
 from uuid import UUID
 
+from relay.domain.auth.tenants import TEAM_NOTIFY_AFTER_SECONDS
 from relay.domain.backups import BackupState
 from relay.domain.disk import DiskState, DiskStatus
-from relay.domain.notices.changes import (
-    EXPIRY_WARNING_TIME,
-    MEMORY_TIME,
-    REMINDER_TIME,
-    TEAM_NOTIFY_AFTER_SECONDS,
-    Finding,
-    Memory,
-    Problem,
-)
+from relay.domain.notices.changes import EXPIRY_WARNING_TIME, MEMORY_TIME, REMINDER_TIME, Finding, Memory, Problem
 from relay.domain.notices.notice import Kind
 from relay.domain.notices.sources import find_lost_handler, find_rejections, has_stopped_rejecting, quiet_since
 from relay.domain.notices.subjects import (

@@ -79,6 +79,8 @@ FIELDS = (
     ),
 )
 
+MAX_EXPECT_EVERY_SECONDS = 90 * 86_400
+
 EXPECT_EVERY = OptionField(
     "expect_every_seconds",
     "Expect an event every",

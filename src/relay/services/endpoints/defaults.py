@@ -7,10 +7,18 @@ from dataclasses import replace
 from typing import Any
 
 from relay.domain.auth.tenants import TenantConfig, TenantKind
-from relay.domain.endpoints.config import OPTIONS, BreakerHolds, EndpointConfig, RetryOn, SignatureProfile, WhenDisabled
+from relay.domain.endpoints.config import (
+    FORMAT_FIELDS,
+    OPTIONS,
+    BreakerHolds,
+    EndpointConfig,
+    RetryOn,
+    SignatureProfile,
+    WhenDisabled,
+)
 from relay.domain.endpoints.default_format import usable_defaults
 from relay.domain.endpoints.flow import Subscriber
-from relay.domain.endpoints.own_format import FORMAT_FIELDS, check_format
+from relay.domain.endpoints.own_format import check_format
 from relay.domain.endpoints.pinning import can_pin
 from relay.services.context import Context
 from relay.services.deps import ServiceDeps

@@ -7,8 +7,7 @@ from dataclasses import replace
 from relay.domain.egress.masking import MASK
 from relay.domain.egress.policy import EgressRejection, check_url
 from relay.domain.endpoints import portal
-from relay.domain.endpoints.config import Endpoint, EndpointConfig
-from relay.domain.endpoints.own_format import FORMAT_FIELDS
+from relay.domain.endpoints.config import FORMAT_FIELDS, Endpoint, EndpointConfig
 from relay.services.context import Context
 from relay.services.endpoints import validation
 from relay.services.endpoints.credentials import access

@@ -15,8 +15,7 @@ from pydantic import Field
 
 from relay.domain import ids
 from relay.domain.auth.vendor_sources import MAX_VENDOR_SOURCES
-from relay.domain.endpoints.config import SignatureProfile
-from relay.domain.endpoints.own_format import FORMAT_FIELDS
+from relay.domain.endpoints.config import FORMAT_FIELDS, SignatureProfile
 from relay.domain.events.envelope import JournalPosition
 from relay.domain.events.routing import subscribes
 from relay.services.context import Context, query

@@ -24,8 +24,9 @@ from relay.store.history.signals import DeadLetterInflow, SignalsSnapshot
 from relay.store.history.workload import MAX_COUNTED, BlockedEndpoints, EndpointRef
 from relay.store.queue.limited_backlogs import LimitedBacklog
 from relay.web import timestamps
+from relay.wording.bottlenecks import describe_bottleneck, without_update_command
 from relay.wording.endpoint_flags import options_in
-from relay.wording.limits import DISABLED, describe_bottleneck, without_update_command
+from relay.wording.limits import DISABLED
 
 PROBLEMS_SECONDS = 3.0
 

@@ -7,9 +7,9 @@ from typing import Annotated, Any
 from pydantic import Field, SecretStr, field_validator
 
 from relay.domain import ids
-from relay.domain.auth.vendor_sources import INGEST_PATH, MAX_EXPECT_EVERY_SECONDS, LastDuplicate, stored_options
+from relay.domain.auth.vendor_sources import INGEST_PATH, LastDuplicate, stored_options
 from relay.domain.endpoints.config import SignatureProfile
-from relay.domain.vendors.option_fields import EXPECT_EVERY
+from relay.domain.vendors.option_fields import EXPECT_EVERY, MAX_EXPECT_EVERY_SECONDS
 from relay.domain.vendors.options import MAX_FORWARD_HEADERS, MAX_SOURCE_PAYLOAD_BYTES, OPTION_NAMES
 from relay.domain.vendors.providers import PROVIDERS
 from relay.services.fields import EndpointText, ReceiptText, Text, Timestamp, reject_null, request_config

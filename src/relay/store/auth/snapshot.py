@@ -16,16 +16,8 @@ from uuid import UUID
 import asyncpg
 import msgspec
 
-from relay.domain.auth.credentials import (
-    CredentialChanges,
-    CredentialSet,
-    Expiry,
-    Key,
-    Proof,
-    Scope,
-    Source,
-    SourceSecret,
-)
+from relay.domain.auth.credential_set import CredentialChanges, CredentialSet
+from relay.domain.auth.credentials import Expiry, Key, Proof, Scope, Source, SourceSecret
 from relay.domain.auth.vendor_sources import VendorCredential, VendorRevision, VendorSource
 from relay.domain.endpoints.config import SignatureProfile
 from relay.domain.endpoints.signing import Signer, create_signer

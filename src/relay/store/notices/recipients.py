@@ -11,14 +11,8 @@ from uuid import UUID
 
 import msgspec
 
-from relay.domain.notices.changes import (
-    CUSTOMER_LIMIT,
-    DEFAULT_NOTIFY_AFTER_SECONDS,
-    MEMORY_TIME,
-    TEAM_LIMIT,
-    TEAM_NOTIFY_AFTER_SECONDS,
-    Memory,
-)
+from relay.domain.auth.tenants import DEFAULT_NOTIFY_AFTER_SECONDS, TEAM_NOTIFY_AFTER_SECONDS
+from relay.domain.notices.changes import CUSTOMER_LIMIT, MEMORY_TIME, TEAM_LIMIT, Memory
 from relay.domain.notices.notice import Kind, Notice
 from relay.domain.notices.widespread import MIN_DURATION, QUIET_TIME, WidespreadFailure
 from relay.domain.telemetry.customers import CustomerActivity

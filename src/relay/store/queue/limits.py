@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from uuid import UUID
 
-from relay.domain.delivery.circuit_breaker import BreakerPolicy
+from relay.domain.delivery.breaker_policy import BreakerPolicy
 
 UNBOUNDED = 1_000_000
 

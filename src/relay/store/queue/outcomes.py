@@ -11,7 +11,8 @@ import asyncpg
 
 from relay.domain.delivery.attempt import AttemptRecord, for_full_disk
 from relay.domain.delivery.attempt_effects import breaker_signal, disable_reason, failure_cause, health_signal
-from relay.domain.delivery.circuit_breaker import BreakerPolicy, BreakerState
+from relay.domain.delivery.breaker_policy import BreakerPolicy
+from relay.domain.delivery.circuit_breaker import BreakerState
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.store.db import statements

@@ -12,7 +12,8 @@ from uuid import UUID
 
 from msgspec import Struct, structs
 
-from relay.domain.auth.credentials import CredentialSet, PresentedCredentials, Source, User
+from relay.domain.auth.credential_set import CredentialSet
+from relay.domain.auth.credentials import PresentedCredentials, Source, User
 from relay.domain.auth.portal import PortalSession
 from relay.domain.auth.references import names_tenant
 from relay.domain.auth.secret import Secret

@@ -15,6 +15,7 @@ from uuid import UUID
 
 from msgspec import Struct, structs
 
+from relay.domain.auth.credential_set import CredentialSet
 from relay.domain.auth.credentials import (
     KEY_ACTOR_PREFIX,
     NO_CREDENTIALS,
@@ -22,7 +23,6 @@ from relay.domain.auth.credentials import (
     ORGANIZATION_SOURCE_PREFIX,
     AuthFailure,
     AuthFailureReason,
-    CredentialSet,
     Expiry,
     Identity,
     PresentedCredentials,

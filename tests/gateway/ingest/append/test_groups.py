@@ -10,7 +10,7 @@ from datetime import UTC, datetime
 import pytest
 from msgspec import structs
 
-from relay.domain.auth.credentials import CredentialSet
+from relay.domain.auth.credential_set import CredentialSet
 from relay.domain.events.envelope import Envelope, JournalPosition
 from relay.domain.events.routing import Rule, RuleSet
 from relay.gateway.ingest.append.groups import (

@@ -13,7 +13,7 @@ from relay.cli.api.customers import SELECT_CUSTOMER, note_omitted_customers
 from relay.cli.api.field_errors import errors_as_options
 from relay.cli.api.lookup import find_id, find_resource
 from relay.cli.api.rotation import check_overlap
-from relay.cli.commands.resources import catch_up, rejections, source_test
+from relay.cli.commands.resources import rejections, source_test
 from relay.cli.groups import Group
 from relay.cli.input.options import example, json_option, yes_option
 from relay.cli.input.settings import read_settings
@@ -351,6 +351,6 @@ def delete(relay: ApiClient, streams: Streams, source: str, yes: bool) -> None:
     remove(relay, streams, f"{PATH}/{found}", "the source was removed", id=found)
 
 
-command.add_command(catch_up.command)
+command.add_lazy_command("catch-up", "resources.catch_up")
 command.add_command(rejections.command)
 command.add_command(source_test.command)

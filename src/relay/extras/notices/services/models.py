@@ -6,7 +6,7 @@ from typing import Annotated, Literal
 
 from pydantic import Field, SecretStr
 
-from relay.domain.notices.changes import MAX_NOTIFY_AFTER_SECONDS
+from relay.domain.auth.tenants import MAX_NOTIFY_AFTER_SECONDS
 from relay.services.fields import EndpointText, ReceiptText, Text, Timestamp, request_config
 from relay.services.request_model import RequestModel
 from relay.services.response_model import ResponseModel

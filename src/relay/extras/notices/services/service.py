@@ -13,13 +13,12 @@ from pydantic import SecretStr
 
 from relay.domain import ids
 from relay.domain.auth.portal import PortalQuota
-from relay.domain.auth.tenants import TenantConfig, TenantKind
+from relay.domain.auth.tenants import DEFAULT_NOTIFY_AFTER_SECONDS, TEAM_NOTIFY_AFTER_SECONDS, TenantConfig, TenantKind
 from relay.domain.egress.masking import mask_echoes
 from relay.domain.endpoints.config import Endpoint, EndpointState
 from relay.domain.endpoints.destination import Destination
 from relay.domain.events.operational import NOTICE_TYPE
 from relay.domain.notices.addresses import MAX_ADDRESSES, check_address
-from relay.domain.notices.changes import DEFAULT_NOTIFY_AFTER_SECONDS, TEAM_NOTIFY_AFTER_SECONDS
 from relay.extras.notices.services.models import (
     NoticeRecipient,
     NoticeResponse,

@@ -16,7 +16,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import partial
 
-from relay.domain.auth.credentials import CredentialSet
+from relay.domain.auth.credential_set import CredentialSet
 from relay.domain.delivery.backoff import exponential_delay
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import (

@@ -13,7 +13,8 @@ from uuid import UUID
 from msgspec import Struct
 
 from relay.domain import ids
-from relay.domain.auth.credentials import ORGANIZATION_SOURCE_PREFIX, CredentialSet
+from relay.domain.auth.credential_set import CredentialSet
+from relay.domain.auth.credentials import ORGANIZATION_SOURCE_PREFIX
 from relay.domain.auth.tenants import Customer
 from relay.domain.events.idempotency import has_same_content
 from relay.domain.filters.payload import TooComplex

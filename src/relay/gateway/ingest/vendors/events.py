@@ -14,7 +14,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from relay.domain import ids
-from relay.domain.auth.credentials import CredentialSet
+from relay.domain.auth.credential_set import CredentialSet
 from relay.domain.auth.vendor_sources import LastDuplicate, LastEvent, PayloadLimit, SeenTypes, VendorSource
 from relay.domain.events.idempotency import ANY_CONTENT, vendor_keys
 from relay.domain.events.ordering_key import with_ordering_key

@@ -7,7 +7,7 @@ from datetime import datetime
 from functools import partial
 from uuid import UUID
 
-from relay.domain.auth.credentials import CredentialSet
+from relay.domain.auth.credential_set import CredentialSet
 from relay.domain.auth.vendor_sources import LastDuplicate, VendorSource
 from relay.domain.runtime import Runtime
 from relay.domain.vendors.options import VendorOptions

@@ -19,7 +19,7 @@ from uuid import UUID
 from starlette.types import Scope
 
 from relay.domain import ids
-from relay.domain.auth.credentials import CredentialSet
+from relay.domain.auth.credential_set import CredentialSet
 from relay.domain.auth.vendor_sources import INGEST_PATH, Rejected, SignedRejected, VendorSource
 from relay.domain.fair_share import Owner
 from relay.domain.telemetry.events import VendorRequestRejected

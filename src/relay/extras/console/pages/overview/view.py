@@ -34,9 +34,10 @@ from relay.services.signals.service import CustomersShown, LimitedBacklogShown, 
 from relay.store.endpoints.health import EndpointSummary
 from relay.wording import snapshots
 from relay.wording.backups import backup_title, describe_backups
+from relay.wording.bottlenecks import without_update_command
 from relay.wording.customers import uid_or
 from relay.wording.disk import REMEDY, TITLES, format_days_left, format_space
-from relay.wording.limits import DISABLED, PAUSED, without_update_command
+from relay.wording.limits import DISABLED, PAUSED
 from relay.wording.signals import describe_customers, format_count, format_seconds, suggest_remedy
 
 ENDPOINTS = "/console/endpoints"

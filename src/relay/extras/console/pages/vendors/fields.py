@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from relay.domain.auth.vendor_sources import MAX_EXPECT_EVERY_SECONDS
 from relay.domain.durations import parse_duration
-from relay.domain.vendors.option_fields import EXPECT_EVERY, FIELDS
+from relay.domain.vendors.option_fields import EXPECT_EVERY, FIELDS, MAX_EXPECT_EVERY_SECONDS
 from relay.domain.vendors.options import HMAC_NAMES
 from relay.domain.vendors.providers import PROVIDERS, Provider
 from relay.domain.vendors.setup import Document

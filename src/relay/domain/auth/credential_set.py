@@ -1,0 +1,269 @@
+"""Authenticate a request against a snapshot of every active credential.
+
+Signatures are verified in `signed_requests` and certificates by the HTTP server. This module maps their results to an
+identity, following these rules:
+
+- A credential grants only its own scopes and the scopes that they imply.
+- A request must pass every authentication method that its source requires.
+- A certificate that matches two sources identifies neither.
+- The same credentials always resolve to the same identity.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from contextlib import suppress
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, TypeVar
+from uuid import UUID
+
+from relay.domain import ids
+from relay.domain.auth.credentials import (
+    USER_ACTOR_PREFIX,
+    USER_SOURCE,
+    AuthFailure,
+    AuthFailureReason,
+    Identity,
+    Key,
+    PresentedCredentials,
+    Proof,
+    Scope,
+    Source,
+    SourceSecret,
+    effective_scopes,
+    hash_secret,
+)
+from relay.domain.auth.vendor_sources import VendorRevision, VendorSource
+from relay.domain.fair_share import Owner
+from relay.domain.shared_map import SharedMap
+
+if TYPE_CHECKING:
+    from relay.domain.endpoints.signing import Signer
+
+MAX_SOURCES_TRIED = 8
+"""How many signing sources with the same name a signature is checked against. Newer ones must send their IDs."""
+
+_VENDOR_SCOPES = effective_scopes({Scope.INGEST})
+
+_MISSING = AuthFailure(AuthFailureReason.MISSING)
+_INVALID = AuthFailure(AuthFailureReason.INVALID)
+_UNSIGNED = AuthFailure(AuthFailureReason.UNSIGNED)
+
+
+@dataclass(frozen=True, slots=True)
+class CredentialChanges:
+    """New values for the entries of a `CredentialSet`. None removes an entry. `keys` are by their secrets' SHA-256."""
+
+    tenants: Mapping[str, bool | None] = field(default_factory=dict)
+    parents: Mapping[str, str | None] = field(default_factory=dict)
+    keys: Mapping[bytes, Key | None] = field(default_factory=dict)
+    sources: Mapping[UUID, Source | VendorSource | None] = field(default_factory=dict)
+    restricting: Mapping[str, bool | None] = field(default_factory=dict)
+
+
+class CredentialSet:
+    """An immutable, versioned snapshot of the active credentials of all tenants.
+
+    `tenants` maps each tenant to whether it is an organization. It omits customers, because there can be very many.
+    `parents` maps each customer that has credentials of its own to its organization.
+    `restricting` contains the organizations that have `restrict_customer_keys`.
+    """
+
+    def __init__(self, version: int) -> None:
+        self.version = version
+        self.tenants: SharedMap[str, bool] = SharedMap()
+        self.parents: SharedMap[str, str] = SharedMap()
+        self.restricting: SharedMap[str, bool] = SharedMap()
+        self.is_empty = True
+        self._keys: SharedMap[bytes, Key] = SharedMap()
+        self._by_id: SharedMap[UUID, Source | VendorSource] = SharedMap()
+        self._sources: SharedMap[tuple[str, str], Source] = SharedMap()
+        self._vendors: SharedMap[tuple[str, str], VendorSource] = SharedMap()
+        self._signing_ids: SharedMap[str, tuple[UUID, ...]] = SharedMap()
+        self._by_subject: SharedMap[str | None, Source] = SharedMap()
+        self._by_secret: SharedMap[bytes, tuple[Source, SourceSecret]] = SharedMap()
+        self._signing_secrets: SharedMap[UUID, tuple[Source, SourceSecret]] = SharedMap()
+        self._by_url: SharedMap[bytes, tuple[VendorSource, float]] = SharedMap()
+
+    def with_changes(self, version: int, changes: CredentialChanges) -> CredentialSet:
+        """Return a copy with the changes applied. The cost does not depend on the number of other credentials."""
+        old = _SourceIndex(map(self._by_id.get, changes.sources))
+        new = _SourceIndex(changes.sources.values())
+        copy = CredentialSet(version)
+        copy.tenants = self.tenants.with_changes(changes.tenants)
+        copy.parents = self.parents.with_changes(changes.parents)
+        copy.restricting = self.restricting.with_changes(changes.restricting)
+        copy._keys = self._keys.with_changes(changes.keys)
+        copy._by_id = self._by_id.with_changes(changes.sources)
+        copy._sources = _replace(self._sources, old.by_name, new.by_name)
+        copy._vendors = _replace(self._vendors, old.vendors, new.vendors)
+        copy._signing_ids = self._signing_ids.with_changes(self._changed_signing_ids(changes.sources))
+        copy._by_subject = _replace(self._by_subject, old.by_subject, new.by_subject)
+        copy._by_secret = _replace(self._by_secret, old.by_secret, new.by_secret)
+        copy._signing_secrets = _replace(self._signing_secrets, old.signing_secrets, new.signing_secrets)
+        copy._by_url = _replace(self._by_url, old.by_url, new.by_url)
+        copy.is_empty = not copy._keys and not copy._sources
+        return copy
+
+    def _changed_signing_ids(
+        self, changes: Mapping[UUID, Source | VendorSource | None]
+    ) -> dict[str, tuple[UUID, ...] | None]:
+        """Return the IDs of the signing sources, oldest first, for each name that the changes affect."""
+        found: dict[str, set[UUID]] = {}
+        for source_id, new in changes.items():
+            for source, update in ((self._by_id.get(source_id), set.discard), (new, set.add)):
+                if isinstance(source, Source) and Proof.HMAC in source.auth:
+                    if source.name not in found:
+                        found[source.name] = set(self._signing_ids.get(source.name) or ())
+                    update(found[source.name], source_id)
+        return {name: tuple(sorted(source_ids)) or None for name, source_ids in found.items()}
+
+    def source(self, tenant: str, name: str) -> Source | None:
+        return self._sources.get((tenant, name))
+
+    def has_source(self, tenant: str, name: str) -> bool:
+        """Return whether the tenant has an application source or a vendor source of this name."""
+        return (tenant, name) in self._sources or (tenant, name) in self._vendors
+
+    def signing_sources(self, name_or_id: str) -> list[Source]:
+        """Return the sources that may have signed a request with this `Relay-Source`. Only their secrets can tell."""
+        source_ids = list((self._signing_ids.get(name_or_id) or ())[:MAX_SOURCES_TRIED])
+        if name_or_id.startswith(ids.SOURCE):
+            with suppress(ids.InvalidId):
+                source_ids.append(ids.parse(ids.SOURCE, name_or_id))
+        found = map(self._by_id.get, source_ids)
+        return [each for each in found if isinstance(each, Source) and Proof.HMAC in each.auth]
+
+    def signer(self, secret_id: UUID) -> Signer | None:
+        _, secret = self._signing_secrets.get(secret_id) or (None, None)
+        return None if secret is None else secret.signer()
+
+    def vendor_source(self, token: str, now: float) -> VendorSource | None:
+        """Return the source whose ingest URL has this token. `now` is monotonic time in seconds."""
+        vendor, until = self.ingest_url(token)
+        return vendor if now < until else None
+
+    def vendor_by_id(self, source_id: UUID) -> VendorSource | None:
+        vendor = self._by_id.get(source_id)
+        return self._with_restriction(vendor) if isinstance(vendor, VendorSource) else None
+
+    def ingest_url(self, token: str) -> tuple[VendorSource | None, float]:
+        """Return the source of a current or previous ingest URL, and the URL's expiry on the monotonic clock."""
+        vendor, until = self._by_url.get(hash_secret(token)) or (None, 0.0)
+        return vendor and self._with_restriction(vendor), until
+
+    def owner_of(self, vendor: VendorSource) -> Owner:
+        """Return the organization, tenant and source whose shares of a gateway the source's requests use."""
+        return self.parents.get(vendor.tenant) or vendor.tenant, vendor.tenant, vendor.name
+
+    def _with_restriction(self, vendor: VendorSource) -> VendorSource:
+        """Apply the organization's setting, which can change without the source."""
+        organization = self.parents.get(vendor.tenant) if vendor.by_customer else None
+        return vendor.restricted if organization is not None and organization in self.restricting else vendor
+
+    def authenticate(self, presented: PresentedCredentials, now: float) -> Identity | AuthFailure:
+        """Return the caller's identity, or why authentication failed. `now` is monotonic time in seconds."""
+        if user := presented.user:
+            if user.tenant not in self.tenants:
+                return _INVALID
+            return Identity(user.tenant, USER_SOURCE, USER_ACTOR_PREFIX + user.subject, effective_scopes({user.scope}))
+        if presented.vendor is not None:
+            return self._authenticate_vendor(presented.vendor)
+        if presented.bearer is not None:
+            return self._authenticate_bearer(presented.bearer, presented, now)
+        if presented.signed is not None:
+            source, _ = self._signing_secrets.get(presented.signed[1]) or (None, None)
+            failure = _UNSIGNED
+            if source is not None and source.name != presented.signed[0]:
+                return failure
+        else:
+            source, failure = self._source_by_subject(presented.subjects), _INVALID if presented.subjects else _MISSING
+        return failure if source is None else self._authenticate_source(source, None, presented, now, bearer=False)
+
+    def _authenticate_vendor(self, revision: VendorRevision) -> Identity | AuthFailure:
+        vendor = self.vendor_by_id(revision.source_id)
+        if vendor is None or vendor.revision != revision:
+            return _INVALID
+        return Identity(vendor.tenant, vendor.name, f"source:{vendor.name}", _VENDOR_SCOPES)
+
+    def _source_by_subject(self, subjects: Iterable[str]) -> Source | None:
+        """Return the source that matches these certificate names, or None unless exactly one matches."""
+        matches = [self._by_subject[subject] for subject in subjects if subject in self._by_subject]
+        return matches[0] if len(matches) == 1 else None
+
+    def _authenticate_bearer(
+        self, bearer: bytes, presented: PresentedCredentials, now: float
+    ) -> Identity | AuthFailure:
+        key = self._keys.get(bearer)
+        if key is None:
+            source, secret = self._by_secret.get(bearer) or (None, None)
+            if source is None or secret is None or not secret.is_active(now) or not source.accepts_own_bearer_secret:
+                return _INVALID
+            return self._authenticate_source(source, None, presented, now, bearer=True)
+        if key.expiry is not None and now >= key.expiry.until:
+            return _INVALID
+        if key.source is None:
+            # Reject a request that is signed by a source but carries an API key that belongs to no source.
+            return (
+                _INVALID
+                if presented.signed
+                else Identity(
+                    key.tenant, key.actor, key.actor, effective_scopes(key.scopes), None, key.expiry, key.endpoint
+                )
+            )
+        source = self.source(key.tenant, key.source)
+        return _INVALID if source is None else self._authenticate_source(source, key, presented, now, bearer=True)
+
+    def _authenticate_source(
+        self, source: Source, key: Key | None, presented: PresentedCredentials, now: float, *, bearer: bool
+    ) -> Identity | AuthFailure:
+        satisfied = {Proof.BEARER} if bearer else set()
+        if presented.signed is not None:
+            name, secret_id = presented.signed
+            signers = {each.secret_id for each in source.secrets if each.is_active(now)}
+            if name != source.name:
+                return _INVALID
+            if secret_id not in signers:
+                return _UNSIGNED
+            satisfied.add(Proof.HMAC)
+        if Proof.MTLS in source.auth and presented.subjects:
+            # Compare only with this source's subject. Otherwise, a tenant could lock this source out by registering
+            # another name from its certificate.
+            if source.certificate_subject not in presented.subjects:
+                return _INVALID
+            satisfied.add(Proof.MTLS)
+        missing = source.auth - satisfied
+        if missing:
+            return AuthFailure(AuthFailureReason.MISSING, missing)
+        actor, scopes = (f"source:{source.name}", {Scope.INGEST}) if key is None else (key.actor, key.scopes)
+        expiry = None if key is None else key.expiry
+        return Identity(source.tenant, source.name, actor, effective_scopes(scopes), source.type_from, expiry)
+
+
+class _SourceIndex:
+    """The entries that some sources have in the lookup tables of a `CredentialSet`."""
+
+    def __init__(self, found: Iterable[Source | VendorSource | None]) -> None:
+        listed = list(found)
+        sources = [each for each in listed if isinstance(each, Source)]
+        secrets = [(source, secret) for source in sources for secret in source.secrets]
+        self.by_name = {(source.tenant, source.name): source for source in sources}
+        self.vendors = {(each.tenant, each.name): each for each in listed if isinstance(each, VendorSource)}
+        self.by_subject = {source.certificate_subject: source for source in sources if Proof.MTLS in source.auth}
+        self.by_secret = {secret.sha256: (source, secret) for source, secret in secrets if secret.sha256 is not None}
+        self.signing_secrets = {each.secret_id: (source, each) for source, each in secrets if each.secret_id}
+        # The current credential comes last, so a URL that a rotation kept does not expire.
+        self.by_url = {
+            each.url_sha256: (vendor, each.until)
+            for vendor in listed
+            if isinstance(vendor, VendorSource)
+            for each in reversed(vendor.credentials)
+        }
+
+
+_K = TypeVar("_K")
+_V = TypeVar("_V")
+
+
+def _replace(table: SharedMap[_K, _V], old: Iterable[_K], new: Mapping[_K, _V]) -> SharedMap[_K, _V]:
+    return table.with_changes({**dict.fromkeys(old), **new})
