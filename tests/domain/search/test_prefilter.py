@@ -26,3 +26,25 @@ def test_other_text_is_ruled_out(text, matching, other):
 def test_every_letter_passes_for_its_folded_form():
     letters = [each for each in map(chr, range(sys.maxunicode + 1)) if each != each.casefold()]
     assert [each for each in letters if not passes(fold_case(each), each)] == []
+
+
+def test_only_escapes_of_the_texts_own_characters_count():
+    assert prefilter(needles('"a": é1')).ascii_codes == ["31", "3a", "41", "61"]
+
+
+@pytest.mark.parametrize(
+    ("text", "patterns"),
+    [
+        ("ord_1042", []),
+        ("é山", [rb"%\\345\\261\\261%", rb"%\\u5c71%"]),
+        ("🎉", [rb"%\\360\\237\\216\\211%", rb"%\\udf89%"]),
+        ("Zoé", [rb"%\\303\\251%", rb"%\\u00e9%", rb"%\\303\\211%", rb"%\\u00c9%"]),
+    ],
+)
+def test_letter_with_the_fewest_spellings_is_required(text, patterns):
+    assert prefilter(needles(text)).letter_patterns == patterns
+
+
+@pytest.mark.parametrize(("text", "count"), [("петров", 2), ("пёс", 1), ("müller", 1), (" ", 0)])
+def test_only_a_long_piece_beyond_ascii_gets_a_lead(text, count):
+    assert len(prefilter(needles(text)).regexes) == count

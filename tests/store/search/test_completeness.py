@@ -73,3 +73,32 @@ async def test_search_never_misses(harness, seed):
             or wanted.find("payload", each.payload, in_form=each.content_type == FORM)
         ]
         assert sorted(found) == sorted(expected), text
+
+
+def escape_one(rng, value):
+    """Write a JSON string in which only one character is a code point, so that no other escape lets it pass."""
+    at = rng.randrange(len(value))
+    before, after = (json.dumps(part, ensure_ascii=False)[1:-1] for part in (value[:at], value[at + 1 :]))
+    return before + code_points(value[at]) + after
+
+
+@pytest.mark.parametrize("seed", slow_after(1, range(4)))
+async def test_prefilter_keeps_every_match_of_the_unfiltered_rule(harness, seed):
+    rng = random.Random(seed)
+    values = ["".join(rng.choices([*PARTS, "é", "µ", "Сидоров", "ᲀ", "\x7f"], k=rng.randint(1, 3))) for _ in range(20)]
+    payloads = []
+    for value in values:
+        for recase in (str, str.upper, str.lower):
+            string = escape_one(rng, recase(value))
+            nested = json.dumps(string, ensure_ascii=False)[1:-1]
+            payloads += [string, rng.choice([nested, string + r"\u00e9", r"\u00e9\u0026" + string])]
+        payloads.append(json.dumps(value, ensure_ascii=False))
+    await store(harness, *(event_at(second, payload.encode()) for second, payload in enumerate(payloads)))
+    for text in [*values, *(part_of(rng, value) for value in values)]:
+        wanted, expected = SearchText(text), set()
+        for second, payload in enumerate(payloads):
+            if wanted.find("event_id", f"#{second}".encode()) or wanted.find("payload", payload.encode()):
+                expected.add(f"#{second}")
+        (found,) = await pages(harness, text, limits=SearchLimits(600), limit=len(payloads))
+        assert expected, text
+        assert set(found) == expected, text

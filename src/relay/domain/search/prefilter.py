@@ -20,10 +20,10 @@ _PIECE_LENGTH = 8
 
 _MAX_PIECES = 6
 
-_SHORT_ESCAPES = '"\\/\b\f\n\r\t'
+_LEAD_LENGTH = 3
+"""A letter beyond ASCII has a much longer expression, so a few such letters are tried before the whole piece."""
 
-_ASCII_CODE_POINT = rb"%\\u00%"
-"""An event with such an escape may spell any ASCII character that way."""
+_SHORT_ESCAPES = '"\\/\b\f\n\r\t'
 
 _CASED_CODE_POINTS = 0x20000
 """Only Unicode's first two planes have letters with case."""
@@ -32,19 +32,27 @@ _CASED_CODE_POINTS = 0x20000
 class Prefilter(NamedTuple):
     """The conditions that a matching event meets.
 
-    A form matches all of `form_regexes`. Any other event matches one of the cheaper `like_patterns`, and all `regexes`.
+    A form matches all of `form_regexes`. Any other event matches all `regexes`. They are slow, so two cheaper
+    conditions come first:
+
+    - The event matches one of `like_patterns`, or has a JSON escape that ends in one of the two-digit `ascii_codes`.
+    - It matches one of `letter_patterns`, which are the spellings of one letter beyond ASCII, if there are any.
     """
 
     like_patterns: list[bytes]
+    ascii_codes: list[str]
+    letter_patterns: list[bytes]
     regexes: list[str]
     form_regexes: list[str]
 
 
 def prefilter(needles: Sequence[bytes]) -> Prefilter:
     texts = [each.decode(errors="surrogatepass") for each in needles]
-    pieces = _common_pieces(texts)
+    pieces = _with_lead(_common_pieces(texts))
     return Prefilter(
-        [*map(_like_pattern, texts), _ASCII_CODE_POINT],
+        [_like_pattern(text) for text in texts],
+        _ascii_codes(texts),
+        _letter_patterns(pieces),
         [_regex(each, in_form=False) for each in pieces],
         [_regex(each, in_form=True) for each in pieces],
     )
@@ -63,6 +71,31 @@ def _like_pattern(needle: str) -> bytes:
     return f"%{''.join(parts)}%".encode()
 
 
+def _ascii_codes(needles: Sequence[str]) -> list[str]:
+    """Return the codes of the characters that a `_like_pattern` misses if the event escapes them."""
+    codes = set()
+    for letter in "".join(needles):
+        if letter.isascii() and letter not in f" {_SHORT_ESCAPES}":
+            codes |= {f"{ord(letter):02x}", f"{ord(letter.upper()):02x}"}
+    return sorted(codes)
+
+
+def _letter_patterns(pieces: Sequence[str]) -> list[bytes]:
+    """Match every spelling of the required letter beyond ASCII that has the fewest."""
+    required = []
+    for piece in pieces:
+        for at, letter in enumerate(piece):
+            characters, is_optional = _characters_at(piece, at)
+            if not letter.isascii() and not is_optional:
+                required.append(characters)
+    patterns = []
+    for character in min(required, key=len, default=""):
+        stored = "".join(rf"\\{byte:03o}" for byte in character.encode())
+        last_unit = character.encode("utf-16-be")[-2:].hex()
+        patterns += [f"%{stored}%".encode(), rf"%\\u{last_unit}%".encode()]
+    return patterns
+
+
 def _common_pieces(needles: Sequence[str]) -> list[str]:
     """Sample pieces that every needle has. The last comes first, because values differ more than names and prefixes."""
     text = needles[0].strip(" ")
@@ -70,6 +103,14 @@ def _common_pieces(needles: Sequence[str]) -> list[str]:
     pieces = (text[start : start + _PIECE_LENGTH].strip(" ") for start in starts)
     common = [piece for piece in pieces if all(piece in each for each in needles)]
     return common[:: 1 + len(common) // _MAX_PIECES]
+
+
+def _with_lead(pieces: list[str]) -> list[str]:
+    """Put the first letters of the first piece in front, if they are all beyond ASCII."""
+    if not pieces or len(pieces[0]) <= _LEAD_LENGTH:
+        return pieces
+    lead = pieces[0][:_LEAD_LENGTH]
+    return pieces if any(letter.isascii() for letter in lead) else [lead, *pieces]
 
 
 def _regex(piece: str, *, in_form: bool) -> str:

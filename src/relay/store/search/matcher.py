@@ -129,6 +129,8 @@ class Matcher:
             end_id=within.end,
             tenants=self.scope.tenants if receipts is None else (),
             like_patterns=self._prefilter.like_patterns,
+            ascii_codes=self._prefilter.ascii_codes,
+            letter_patterns=self._prefilter.letter_patterns,
             regexes=self._prefilter.regexes,
             form_regexes=self._prefilter.form_regexes,
             subject_hashes=self.scope.subject_hashes,

@@ -26,14 +26,14 @@ select s.ids[1] as newest, s.ids[cardinality(s.ids)] as oldest, cardinality(s.id
 ) s;
 
 -- name: search_events
--- parameters: receipts, days, first_id, end_id, tenants, like_patterns, regexes, form_regexes, subject_hashes,
---             receipt, max_bytes, small_bytes
+-- parameters: receipts, days, first_id, end_id, tenants, like_patterns, ascii_codes, letter_patterns, regexes,
+--             form_regexes, subject_hashes, receipt, max_bytes, small_bytes
 -- index: journal_pkey, receipts_pkey, event_subjects_pkey
 -- Return the events that may match, newest first, in the order of the lateral joins. Examine the given receipts, each
 -- with its day, or if they are null, the tenants' events in a range. `is_last` marks the event that reaches `max_bytes`.
 --
 -- A payload may not be valid text, so it is compared in its escaped form: see domain/search/prefilter.py.
--- Large payloads are left to the caller.
+-- `offset 0` computes that form once per event. Large payloads are left to the caller.
 with event as (
     select j.* from unnest($receipts::uuid[], $days::date[]) as w (id, day)
     cross join lateral (
@@ -61,13 +61,24 @@ select s.receipt_id, s.event_id, s.content_type, s.committed_at, s.size, s.has_s
        case when s.size <= $small_bytes::integer then s.payload end as payload,
        (select r.void_at is null from receipts r where r.id = s.receipt_id) is true as is_visible
 from (
-    select z.*, lower(encode(convert_to(z.event_id, 'UTF8') || z.payload, 'escape') collate "C") as escaped from sized z
+    select z.*, case when z.size <= $small_bytes and z.total < $max_bytes then
+        lower(encode(convert_to(z.event_id, 'UTF8') || z.payload, 'escape') collate "C")
+    end as escaped
+    from sized z offset 0
 ) s
 where case
     when s.total - s.size >= $max_bytes then false
     when s.total >= $max_bytes or s.size > $small_bytes or s.has_subject or s.receipt_id = $receipt::uuid then true
     when s.content_type collate "C" ilike 'application/x-www-form-urlencoded%' then s.escaped ~ all ($form_regexes::text[])
-    else convert_to(s.escaped, 'SQL_ASCII') like any ($like_patterns::bytea[]) and s.escaped ~ all ($regexes::text[])
+    when not convert_to(s.escaped, 'SQL_ASCII') like any ($like_patterns::bytea[]) and not (
+        -- From the cheapest test: an escape below 256, below 128, and of one of the codes. The cast keeps two digits.
+        strpos(s.escaped, '\u00') > 0
+        and '8' > any ((string_to_array(s.escaped, '\u00'))[2:])
+        and string_to_array(s.escaped, '\u00')::varchar(2)[] && $ascii_codes::varchar[]
+    ) then false
+    when cardinality($letter_patterns::bytea[]) > 0
+         and not convert_to(s.escaped, 'SQL_ASCII') like any ($letter_patterns) then false
+    else s.escaped ~ all ($regexes::text[])
 end;
 
 -- name: read_searched_payload
