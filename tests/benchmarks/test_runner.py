@@ -142,6 +142,7 @@ def test_run_writes_times_and_counts(tmp_path):
     [
         *("aged:aged", "claims:paused", "console:", "customers:mixed", "ordering:parked", "scale:keys"),
         *("neighbors:reorder", "neighbors:keys", "search:million", "preview:million", "snapshot:"),
+        "search-scan:",
     ],
 )
 async def test_scenario_with_its_own_sql_fits_the_schema(name):

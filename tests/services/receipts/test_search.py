@@ -1,5 +1,6 @@
 """Tests for searching events, endpoints and tenants, and for the filter on failed events."""
 
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from urllib.parse import urlencode
 
@@ -8,7 +9,9 @@ import pytest
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.store.auth.tenants import TenantStore
+from relay.store.search.events import EventSearch, SearchLimits
 from tests.support.asgi import call
+from tests.support.runtime import next_millisecond
 
 
 async def post(harness, event_id, body, *more_headers):
@@ -59,6 +62,22 @@ async def test_search_has_no_default_range(harness):
     assert page == {"next_cursor": None, "searched_to": None, "incomplete": False}
     assert await found(harness, search="needle", since=until) == set()
     assert await found(harness, search="needle", until="0001-01-01") == set()
+
+
+async def test_scan_that_runs_out_of_time_says_how_far_it_got(harness):
+    search = EventSearch(harness.database, SearchLimits(seconds=0, windows=(1,)))
+    harness.api.state.deps = replace(harness.api.state.deps, search=search)
+    for event_id, body in [("old", b"needle"), ("middle", b"hay"), ("new", b"hay")]:
+        await post(harness, event_id, body)
+        await next_millisecond()
+    pages = [(await harness.get("/v1/receipts?search=eedl")).json()]
+    while cursor := pages[-1]["next_cursor"]:
+        assert pages[-1]["incomplete"]
+        assert pages[-1]["searched_to"] is not None
+        pages.append((await harness.get(f"/v1/receipts?search=eedl&cursor={cursor}")).json())
+    assert pages[0]["data"] == []
+    assert not pages[-1]["incomplete"]
+    assert [receipt["event_id"] for page in pages for receipt in page["data"]] == ["old"]
 
 
 async def test_subject_and_relays_ids_match_exactly(harness):
