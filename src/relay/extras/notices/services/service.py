@@ -51,7 +51,7 @@ from relay.web.problems import ErrorCode, ProblemError, reject
 MAX_LISTED = 100
 
 _NOBODY = "Nobody would be notified if something failed, because no recipient can get notices."
-_NO_MAIL_SERVER = "Relay has no mail server. Set RELAY_SMTP_URL and RELAY_EMAIL_FROM, and restart the dispatcher."
+_NO_MAIL_SERVER = "Relay has no mail server. Set RELAY_SMTP_URL and RELAY_EMAIL_FROM, and restart Relay."
 _NOT_SENT_YET = "No dispatcher has sent the test yet."
 _BAD_TARGET = "Use a webhook URL, or an ASCII email address such as ops@example.com."
 _CHECK_IT_APPEARED = (
