@@ -24,7 +24,7 @@ from tests.gateway.api.harness import JSON
 from tests.store.timeouts import DEADLINE
 from tests.support.asgi import call
 from tests.support.credentials import bearer
-from tests.support.failing import exhaust, fail_script, succeed
+from tests.support.failing import exhaust, fail_script, succeed, sweep
 from tests.support.notices import Disk, create_notifier, pass_time
 from tests.support.organizations import UIDS, create_organization
 from tests.support.pull import Consumer
@@ -162,6 +162,26 @@ async def test_dead_letters_of_an_outage_end_as_a_loss(harness, team):
     assert [await team.hear(days * 24 * 60) for days in (87, 1, 2)] == [[], ["chat dead_letters"], []]
     await Retention(harness.database).expire_dead_letters(90, batch=10)
     assert await team.hear() == ["chat events_lost"]
+
+
+@pytest.mark.parametrize(("when_disabled", "command"), [("hold", "recover"), ("skip", "events resend --state dead")])
+async def test_recovery_is_not_suggested_for_dead_letters_that_a_user_caused(harness, team, when_disabled, command):
+    await team.subscribe()
+    path = f"/v1/endpoints/{(await harness.create(event_types=['invoice.*'], when_disabled=when_disabled))['id']}"
+    for _ in range(3):
+        await team.attempt(exhaust)
+    assert await team.hear(5) == ["chat endpoint_failing"]
+    await harness.post_event("invoice.paid")
+    await harness.send("POST", f"{path}/disable")
+    await sweep(harness)
+    await harness.send("POST", f"{path}/resume")
+    if when_disabled == "skip":  # The waiting event became a dead letter.
+        await harness.post_event("invoice.paid")
+    await succeed(harness)
+    assert await team.hear() == ["chat endpoint_recovered"]
+    assert ("relay events resend" in team.notice["text"]) == (when_disabled == "skip")
+    assert await team.hear(88 * 24 * 60) == ["chat dead_letters"]
+    assert f"  relay {command} --" in team.notice["text"]
 
 
 async def test_only_an_organizations_events_lack_a_customer(harness, team):

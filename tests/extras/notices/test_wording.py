@@ -58,6 +58,16 @@ def test_notices_at_the_end_of_an_outage_have_one_command(minutes, fields):
     assert commands[Kind.DEAD_LETTERS] == commands[Kind.ENDPOINT_RECOVERED]
 
 
+def test_dead_letters_of_a_paused_endpoints_outage_are_resent():
+    listener = Listener()
+    listener.hear(2, failing(0))
+    endpoint = replace(HEALTHY, dead_letters=letters(10), blocked_since=START)
+    assert listener.hear(30, endpoint, may_end=False) == [Kind.DEAD_LETTERS]
+    (item,) = listener.items
+    paused = item._replace(finding=replace(item.finding, subject=replace(endpoint, is_active=False)))
+    assert "  relay events resend --state dead" in write_list(TEAM, [paused], {endpoint.id: Affected(0, 1)}).text
+
+
 def test_other_dead_letters_are_resent():
     assert "  relay events resend --state dead --endpoint" in write(TEAM, Kind.DEAD_LETTERS, HEALTHY).text
 

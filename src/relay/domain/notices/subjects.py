@@ -89,6 +89,7 @@ class WatchedEndpoint:
     `fails_only_retries`, those failures are all retries of events that had failed before. With
     `fails_one_new_event`, one other event is among them. It `misses_events` if some wait,
     or if it skips them. `blocked_since` is the time of a dead letter that blocks later events.
+    `user_disabled_until` is the last time at which it skipped events because a user had disabled it.
     """
 
     id: UUID
@@ -109,6 +110,7 @@ class WatchedEndpoint:
     misses_events: bool = False
     blocked_since: datetime | None = None
     disabled_at: datetime | None = None
+    user_disabled_until: datetime | None = None
     dead_letters: DeadLetters | None = None
     failing_event: FailingEvent | None = None
     backlog: Backlog | None = None

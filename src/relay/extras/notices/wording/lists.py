@@ -137,6 +137,10 @@ _UNBLOCK = (
     "`relay dlq list` shows a blocking dead letter and its error. Fix the receiver and run the command above, or skip "
     "the event with `relay dlq discard`."
 )
+_NOT_RECOVERED = (
+    "A recovery leaves out the events that failed or were skipped because a user disabled it. "
+    "Send those with `relay events resend`."
+)
 _FAILURES = (Kind.ENDPOINT_FAILING, Kind.ENDPOINT_DISABLED)
 
 
@@ -229,8 +233,9 @@ def _endpoint_entry(reader: Reader, item: Item, endpoint: WatchedEndpoint, affec
     if kind in _FAILURES or (kind is Kind.ENDPOINT_RECOVERED and (affected.dead or was_disabled)):
         start = item.report.sent_at - MEMORY_TIME if since is None else since - _ATTEMPT_MARGIN
         command = f"recover {since_option(start)} --endpoint {reference}"
+        facts += [_NOT_RECOVERED] if _user_disabled_since(endpoint, start) and not reader.is_customer else []
         if kind is Kind.ENDPOINT_RECOVERED and not reader.is_customer:
-            advice = "Deliveries succeed again. The command resends any events that failed or were skipped."
+            advice = "Deliveries succeed again. The command resends the events that failed or that Relay skipped."
         elif kind is Kind.ENDPOINT_FAILING:
             advice = _UNSENT_ADVICE.get(endpoint.last_error, "")
             if advice == _NOT_ALLOWED and endpoint.customer is None:
@@ -238,7 +243,7 @@ def _endpoint_entry(reader: Reader, item: Item, endpoint: WatchedEndpoint, affec
             if not affected.dead and not reader.is_customer:
                 command, advice = f"endpoints show {reference}", advice or _RETRYING
     elif kind is Kind.DEAD_LETTERS:
-        command = _dead_letter_command(item, reference)
+        command = _dead_letter_command(item, endpoint, reference)
         url = reader.link("dead-letters", endpoint.tenant, consumer=endpoint.name)
     elif kind is Kind.EVENT_FAILING and endpoint.failing_event is not None:
         receipt = ids.write(ids.RECEIPT, endpoint.failing_event.receipt_id)
@@ -250,13 +255,23 @@ def _endpoint_entry(reader: Reader, item: Item, endpoint: WatchedEndpoint, affec
     return _Entry(_endpoint_name(reader, endpoint), facts, command, url, advice)
 
 
-def _dead_letter_command(item: Item, reference: str) -> str:
-    """Repeat the command of the notices about an outage if it left the dead letters, so that the team gets only one."""
-    problem = item.finding.problem
+def _dead_letter_command(item: Item, endpoint: WatchedEndpoint, reference: str) -> str:
+    """Repeat the command of the notices about an outage if it sends the dead letters, so that the team gets only one.
+
+    A recovery leaves an endpoint that a user keeps stopped, and the dead letters that a user caused by disabling it.
+    """
+    problem, resend = item.finding.problem, f"events resend --state dead --endpoint {reference}"
     if problem is None or problem.outage_since is None:
-        return f"events resend --state dead --endpoint {reference}"
+        return resend
+    is_stopped_by_user = not endpoint.is_active and endpoint.disabled_at is None
+    if is_stopped_by_user or _user_disabled_since(endpoint, problem.since):
+        return resend
     start = min(problem.outage_since, problem.since) - _ATTEMPT_MARGIN
     return f"recover {since_option(start)} --endpoint {reference}"
+
+
+def _user_disabled_since(endpoint: WatchedEndpoint, start: datetime) -> bool:
+    return endpoint.user_disabled_until is not None and endpoint.user_disabled_until >= start
 
 
 def _endpoint_facts(reader: Reader, item: Item, endpoint: WatchedEndpoint) -> Iterator[str]:
