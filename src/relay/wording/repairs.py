@@ -25,11 +25,11 @@ def repairs(receipt: Mapping[str, Any]) -> Iterator[tuple[str, ...]]:
     """Yield the arguments of each `relay` command to run, in order and without the tenant."""
     yield from _repair_deliveries(receipt)
     if skipped := receipt.get("skipped_endpoint"):
-        yield from _repair_skip(skipped, since=receipt["received_at"])
+        yield from _repair_skip(skipped)
 
 
-def _repair_skip(endpoint: Mapping[str, Any], *, since: str) -> Iterator[tuple[str, ...]]:
-    selection = ("--endpoint", endpoint["name"], "--since", since)
+def _repair_skip(endpoint: Mapping[str, Any]) -> Iterator[tuple[str, ...]]:
+    selection = ("--endpoint", endpoint["name"], "--since", endpoint["since"])
     if endpoint["remedy"] == SkipRemedy.RECOVER:
         yield "recover", *selection
         return

@@ -182,7 +182,7 @@ async def test_skip_names_only_a_remedy_that_works(harness, case):
     await case.expect("discarded", without=["Recover"])
     early = await case.post()
     receipt = await case.expect("skipped_while_disabled", "Recover", without=["Resume"])
-    selection = f"--endpoint ledger --since {receipt['received_at']}"
+    selection = f"--endpoint ledger --since {receipt['skipped_endpoint']['since']}"
     assert list(next_commands(receipt)) == [f"`relay recover {selection}`"]
     await case.act("disable")
     receipt = await case.expect("skipped_while_disabled", "Resume", without=["Recover"])
@@ -201,6 +201,21 @@ async def test_skip_names_only_a_remedy_that_works(harness, case):
     await case.edit(event_types=["order.*"])
     receipt = await case.expect("skipped_while_disabled", without=["Recover", "Resend"])
     assert "skipped_endpoint" not in receipt
+
+
+async def test_repair_of_a_skip_starts_with_its_own_period(harness, case):
+    await case.start("disable", when_disabled="skip")
+    await case.act("resume")
+    earlier = await case.expect("skipped_while_disabled")
+    await case.act("disable")
+    await case.post()
+    first = await case.expect("skipped_while_disabled")
+    await case.post()
+    second = await case.expect("skipped_while_disabled")
+    for action in ("resume", "disable"):
+        await case.act(action)
+    since = (await case.expect("skipped_while_disabled"))["skipped_endpoint"]["since"]
+    assert earlier["received_at"] < since <= first["received_at"] < second["received_at"]
 
 
 async def test_delivery_that_waits_for_the_rest_of_a_recovery(harness, case):

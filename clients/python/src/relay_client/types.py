@@ -831,6 +831,7 @@ class SkippedEndpointShown(TypedDict):
     endpoint_id: str
     name: str
     remedy: str
+    since: str
 
 
 class ReceiptDetail(TypedDict):

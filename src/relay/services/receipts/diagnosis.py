@@ -23,6 +23,7 @@ from relay.services.receipts.models import Diagnosis, SkippedEndpointShown
 from relay.services.receipts.views import WAITS_FOR_SCHEDULE, next_attempt_at, waiting_for
 from relay.store.history.evidence import DeliveryEvidence, Evidence, LastAttempt, SkippedEndpoint
 from relay.store.history.receipts import Cancellation, DeliveryView, ReceiptView
+from relay.web import timestamps
 from relay.wording import no_customer
 from relay.wording.durations import format_duration, format_timestamp, milliseconds_between
 from relay.wording.limits import describe_limit
@@ -224,7 +225,9 @@ def show_skipped(receipt: ReceiptView, evidence: Evidence) -> SkippedEndpointSho
     if remedy is None:
         return None
     endpoint_id = ids.write(ids.ENDPOINT, endpoint.endpoint_id)
-    return SkippedEndpointShown(endpoint_id=endpoint_id, name=endpoint.name, remedy=remedy)
+    # A gateway's clock gives the event its time, and the database's gives the period its start.
+    since = timestamps.write(min(receipt.received_at, endpoint.disabled_at or receipt.received_at))
+    return SkippedEndpointShown(endpoint_id=endpoint_id, name=endpoint.name, remedy=remedy, since=since)
 
 
 def explain_deliveries(receipt: ReceiptView, evidence: Evidence) -> list[tuple[DeliveryView, Explanation]]:

@@ -206,6 +206,7 @@ class SkippedEndpointShown(ResponseModel):
     remedy: str = Field(
         description="`recover`, `resend` (a replay of its missing events), or `resume_and_resend`.", examples=["resend"]
     )
+    since: Timestamp = Field(description="When it was disabled. Start there to include the earlier skipped events.")
 
 
 class ReceiptDetail(ReceiptShown):

@@ -71,6 +71,7 @@ class SkippedEndpoint(NamedTuple):
 
     Attributes:
         state: Its current state.
+        disabled_at: The start of the period in which the event skipped it, if Relay still has that period.
         is_subscribed: Whether the event also matches its current subscription, apart from a payload version.
         is_recoverable: Whether Relay had disabled it, and no person keeps it stopped now.
     """
@@ -79,6 +80,7 @@ class SkippedEndpoint(NamedTuple):
     name: str
     reason: str | None
     state: str
+    disabled_at: datetime | None
     is_subscribed: bool
     is_recoverable: bool
 

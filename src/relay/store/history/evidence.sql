@@ -36,6 +36,8 @@ select k.endpoint_id, k.filter::text, k.channels, k.event_types, k.reason, e.nam
        e.filter::text as current_filter, e.event_types as current_event_types,
        case when has_default_channels($1) then '{}' else e.channels end as current_channels,
        case when e.removed_at is null then e.status::text else 'removed' end as state,
+       (select max(p.disabled_at) from disabled_periods p
+        where p.endpoint_id = e.id and lower(p.rules_versions) <= $2) as disabled_at,
        exists (select from periods_to_recover(e.id, '-infinity') p where p.rules_versions @> $2::bigint offset 0)
            and e.status <> 'paused'
            and not exists (select from disabled_periods p

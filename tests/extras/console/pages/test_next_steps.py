@@ -73,6 +73,7 @@ async def test_skipped_event_is_listed_as_not_sent_until_its_button_sends_it(har
     await relay.post_event("invoice.paid")
     unmatched = (await relay.post_event("order.paid"))["receipt_id"]
     await relay.send("POST", f"/v1/endpoints/{endpoint['id']}/disable")
+    earlier = (await relay.post_event("invoice.paid"))["receipt_id"]
     skipped = (await relay.post_event("invoice.paid"))["receipt_id"]
     event = f"/console/receipts/{skipped}?tenant=ada"
 
@@ -82,7 +83,7 @@ async def test_skipped_event_is_listed_as_not_sent_until_its_button_sends_it(har
         assert page.markup.count('class="event-preview"') - 1 == len(listed)
         return [receipt["receipt_id"] for receipt in listed]
 
-    assert await not_sent() == [skipped, unmatched]
+    assert await not_sent() == [skipped, earlier, unmatched]
     assert links(await browser.get(event), f"{endpoint['id']}/resume")
     await relay.send("POST", f"/v1/endpoints/{endpoint['id']}/resume")
     (button,) = links(await browser.get(event), "/replays")

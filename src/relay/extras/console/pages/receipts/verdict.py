@@ -207,7 +207,7 @@ def _skip_remedies(receipt: ReceiptDetail) -> Iterator[Action]:
     elif skipped.remedy == SkipRemedy.RESUME_AND_RESEND:
         yield Action("Resume endpoint", f"{page}/resume", Scope.ADMIN, returns_to_list=False)
     else:
-        url = f"{page}/replays?{urlencode({'mode': 'missing', 'since': receipt.received_at})}"
+        url = f"{page}/replays?{urlencode({'mode': 'missing', 'since': skipped.since})}"
         yield Action("Resend missed events", url, Scope.SUPPORT, returns_to_list=False)
 
 
