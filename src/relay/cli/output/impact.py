@@ -7,7 +7,7 @@ pins. It goes ahead even if its preview fails.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from contextlib import contextmanager, nullcontext
+from contextlib import contextmanager
 from typing import Any, NamedTuple
 
 from relay.api_client import ApiClient, ApiError
@@ -48,18 +48,14 @@ def show_dry_run(relay: ApiClient, streams: Streams, path: str, body: object) ->
 
 
 @contextmanager
-def previewing(
-    relay: ApiClient, streams: Streams, path: str, body: object, tenant_path: str | None = None
-) -> Iterator[None]:
+def previewing(relay: ApiClient, streams: Streams, path: str, body: object) -> Iterator[None]:
     """Preview the change that the `with` block makes, and warn if it is harmful.
 
     A failed preview is reported only if the change succeeds, because an invalid change fails both in the same way.
-    `tenant_path` locates the tenant that changes, which may not be the selected one.
     """
     failure = None
     try:
-        with relay.acting_in(relay.call("GET", tenant_path)["id"]) if tenant_path else nullcontext():
-            warn_of_impact(streams, fetch_preview(relay, path, body).impact)
+        warn_of_impact(streams, fetch_preview(relay, path, body).impact)
     except CommandFailed as error:
         failure = str(error)
     yield

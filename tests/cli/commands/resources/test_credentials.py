@@ -94,11 +94,12 @@ def test_field_error_names_its_option(admin: Shell, arguments: tuple[str, ...], 
 
 def test_missing_operator_scope_suggests_creating_a_key(secured_relay: tuple[Service, str], admin: Shell) -> None:
     made = admin.run_json("keys", "create", "admin-alone", "--scope", "admin")
+    admin.run_json("send", "has.no.schema")  # A preview would warn of this event.
     done = Shell(RELAY_URL=secured_relay[0].url, RELAY_API_KEY=made["secret"]).run(
         "tenants", "change", "acct_default", "--strict-schemas"
     )
     assert done.returncode == 1
-    assert "`relay keys create ops --local --scope operator`" in done.stderr.decode().splitlines()[-1]
+    assert "`relay keys create ops --local --scope operator`" in only_line(done.stderr)
 
 
 def test_source_certificate_is_changed_and_removed(admin: Shell) -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, nullcontext
+from functools import partial
 from typing import Any
 from urllib.parse import quote
 
@@ -18,7 +19,7 @@ from relay.cli.input.options import example, yes_option
 from relay.cli.input.settings import read_settings
 from relay.cli.input.stdin import confirm_unless, require_terminal_unless
 from relay.cli.input.tenant_settings import FIELD_OPTIONS, HELP_SECTIONS, KINDS, settings_body, settings_options
-from relay.cli.output.impact import previewing
+from relay.cli.output.impact import fetch_preview, note_no_preview, warn_of_impact
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import repeat_in
 from relay.cli.output.summaries import default_fields, show_summary
@@ -229,15 +230,29 @@ def _update(relay: ApiClient, streams: Streams, tenant: str, options: Mapping[st
     if not body:
         raise click.UsageError("Nothing to change. Add an option such as --name or --metadata.")
     path = tenant_path(tenant)
-    preview = previewing(relay, streams, "/v1/schemas", {"strict_schemas": True}, path)
-    with preview if body.get("strict_schemas") else nullcontext(), _explain_unknown(tenant):
+    preview = _previewing_strict_schemas(relay, streams, path) if body.get("strict_schemas") else nullcontext()
+    with preview, _explain_unknown(tenant):
         changed = relay.call("PATCH", path, body=body)
-    streams.mark_done("the tenant was changed")
+        streams.mark_done("the tenant was changed")
     _print_tenant(streams, changed)
     if warnings := changed.get("warnings"):
         streams.warn(*warnings)
     elif "endpoint_defaults" in body and not streams.json:
         streams.note("The defaults apply to new endpoints. To change an existing one, use `relay endpoints update`.")
+
+
+@contextmanager
+def _previewing_strict_schemas(relay: ApiClient, streams: Streams, path: str) -> Iterator[None]:
+    """Preview the change first, but warn only once it is made, because a key that can preview it may not make it."""
+    try:
+        with relay.acting_in(relay.call("GET", path)["id"]):
+            impact = fetch_preview(relay, "/v1/schemas", {"strict_schemas": True}).impact
+    except CommandFailed as error:
+        report = partial(note_no_preview, streams, str(error))
+    else:
+        report = partial(warn_of_impact, streams, impact)
+    yield
+    report()
 
 
 def _default_hmac(relay: ApiClient, tenant: str) -> dict[str, str]:
