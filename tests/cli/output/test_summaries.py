@@ -95,6 +95,9 @@ def test_handler_fits_one_screen(request, owner, url):
     wait_for_health(shell, "ok", source["endpoint"]["id"])
     fields = screen(shell, "endpoints", "show", source["endpoint"]["id"])
     assert (fields["source"], fields["sign_as_vendor"], fields["retry_on"]) == ("code", "true", "all")
+    rules = shell.run_json("endpoints", "create", url, "--name", "beside", "--type", "beside")["vendor_rules"]
+    row = screen(shell, "endpoints", "show", "beside").get("vendor_rules", "")
+    assert (bool(row), "{" in row) == (bool(rules), False)
 
 
 def test_defaults_are_shown_when_they_explain_missing_events(operator, service):

@@ -33,7 +33,7 @@ _NOT_SETTINGS = {
     "opens_at",
     "rotation_warning",
 }
-_LONG_FIELDS = {"tls", "transformation"}
+_LONG_FIELDS = {"tls", "transformation", "vendor_rules"}
 
 _DEFAULTS = {
     "tenant": DEFAULT_TENANT,
@@ -157,6 +157,8 @@ def _readable_values(endpoint: Endpoint) -> dict[str, str]:
         values["retry"] = " ".join(f"{name}={format_value(value)}" for name, value in retry.items())
     if script := endpoint.get("transformation"):
         values["transformation"] = f"{'enabled' if script['enabled'] else 'disabled'} (--json shows the script)"
+    if endpoint.get("vendor_rules"):
+        values["vendor_rules"] = "other retries for vendors' events (see --json)"
     return values
 
 
