@@ -268,6 +268,11 @@ def test_resend_rejects_options_that_it_would_ignore(offline, line):
     assert offline.run("events", "resend", *line.split()).returncode == 2
 
 
+@pytest.mark.parametrize("line", ["--endpoint ledger", "--state dead"])
+def test_not_sent_rejects_filters_that_would_match_nothing(offline, line):
+    assert offline.run("events", "list", "--status", "not_sent", *line.split()).returncode == 2
+
+
 @pytest.mark.parametrize(
     ("status", "state", "outcomes"),
     [("pending", "open", (None, None)), ("delivered", "closed", ("closed_incomplete", "delivered"))],

@@ -106,6 +106,11 @@ def list_all(
     An organization's key includes its customers, unless --customer names one. A search lists partial matches in a
     second table.
     """
+    if status == "not_sent" and (filters["consumer"] or filters["delivery_state"]):
+        raise click.UsageError(
+            "--status not_sent lists the events that reached no endpoint, so it takes no --endpoint or --state. To "
+            "count an endpoint's missing events, use `relay events resend --status missing --dry-run`."
+        )
     include_customers(relay)
     filters |= {"consumer": endpoint_name(relay, filters["consumer"]), "state": status}
     batches = _fetch_events(relay, streams, {**filters, **relay.scope}, limit)
