@@ -89,5 +89,8 @@ def find_resource(relay: ApiClient, kind: str, id_or_name: str) -> dict[str, Any
         return dict(relay.call("GET", f"/v1/{kind}s/{id_or_name}"))  # The list omits the customers' sources and keys.
     if not matches:
         scope = " --tenant '*'" if relay.spans_tenants else ""
-        raise CommandFailed(f"No {kind} is named {id_or_name!r}. Run `relay {kind}s list{scope}` to see them.")
+        message = f"No {kind} is named {id_or_name!r}. Run `relay {kind}s list{scope}` to see them."
+        if kind == "endpoint" and not relay.spans_tenants and "relay-tenant" not in relay.http.headers:
+            message += " For a customer's endpoint, add --customer."
+        raise CommandFailed(message)
     return matches[0]
