@@ -15,7 +15,6 @@ REJECTED = [
     {"state": False},
     {"state": ["failed", "pending"]},
     {"source": '["a", "b"]'},
-    {"limit": True},
     {"limit": "all"},
     {"limit": 1.5},
     {"since": 20260101},

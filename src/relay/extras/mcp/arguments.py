@@ -59,8 +59,6 @@ def _single_value(name: str, value: object) -> object:
 
 def _normalize_value(name: str, value: object, schema: Json) -> object:
     """Return None for a value that means "not set". The SDK itself reads numbers and booleans from text."""
-    if isinstance(value, bool) and schema.get("type") == "integer":
-        raise InvalidArgument(f"{name} takes a number, not true or false.")  # The SDK would read true as 1.
     if type(value) is int and name in _NAMES and abs(value) <= _MAX_EXACT_INTEGER:
         return str(value)
     if not isinstance(value, str):
