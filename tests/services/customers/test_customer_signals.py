@@ -237,3 +237,26 @@ async def test_organization_that_cannot_be_measured_does_not_hold_up_another(har
     await eventually(is_lock_free, 30, "the failed reporter's session has ended")
     await report(harness, recorder)
     assert await measured(harness) == ["acct_org"]
+
+
+@pytest.mark.parametrize(
+    ("hours", "is_checked"),
+    [(1, False), (-1, True), (None, True)],
+    ids=["awaits a retry", "is due", "waits for its turn"],
+)
+async def test_organization_checks_a_customers_endpoint_only_for_a_backlog(harness, organization, hours, is_checked):
+    organization.act_in("ada")
+    await harness.create()
+    await harness.post_event()
+    await harness.post_event()
+    await harness.sql("update deliveries set due_at = now() + interval '2 hours'")
+    await harness.sql(
+        "update deliveries set due_at = coalesce(now() + make_interval(hours => $1), parked_at())"
+        " where id = (select id from deliveries limit 1)",
+        hours,
+    )
+
+    suspects = await harness.sql("select tenant from suspect_endpoints(now(), 'infinity')")
+    tenants = {row["tenant"] for row in suspects}
+    assert organization.customers["ada"] in tenants
+    assert (organization.id in tenants) == is_checked

@@ -18,10 +18,10 @@ returns table (tenant text, endpoint_id uuid) language sql stable as $$
         -- This lets next_backlog skip the endpoints whose deliveries are all scheduled for later.
         select endpoints_past_wait(now()) as endpoints
 
-    ), backlogs (endpoint_id) as (
-        select '00000000-0000-0000-0000-000000000000'::uuid
+    ), backlogs (endpoint_id, due_at) as (
+        select '00000000-0000-0000-0000-000000000000'::uuid, null::timestamptz
         union all
-        select n.endpoint_id from backlogs previous, past_wait w, next_backlog(previous.endpoint_id, w.endpoints) n
+        select n.endpoint_id, n.due_at from backlogs previous, past_wait w, next_backlog(previous.endpoint_id, w.endpoints) n
 
     ), symptoms (endpoint_id, symptom) as (
         select s.endpoint_id, 'failing' from endpoint_state s where s.failing_since is not null
@@ -31,7 +31,14 @@ returns table (tenant text, endpoint_id uuid) language sql stable as $$
         select d.endpoint_id, case when d.dead_at > p_dead_since then 'new_dead_letter' else 'old_dead_letter' end
         from newest_dead_letters d where d.dead_at is not null
         union all
-        select b.endpoint_id, 'old_backlog' from backlogs b
+        -- Deliveries that only await their next retry are no backlog: see endpoint_backlog.
+        select b.endpoint_id,
+               case when b.due_at <= now() then 'old_backlog'
+                    when (select true from deliveries d
+                          where d.status = 'pending' and d.endpoint_id = b.endpoint_id and d.due_at >= parked_at()
+                          order by d.due_at limit 1) then 'old_backlog'
+                    else 'old_retry' end
+        from backlogs b
         cross join lateral (select from backlog_before(b.endpoint_id, p_pending_before) limit 1) old_delivery
     )
     select recipient.tenant, e.id from symptoms x
