@@ -273,7 +273,7 @@ bench_option = $(if $($(1)),--$(2) '$($(1))')
 bench: $(if $(findstring destinations,$(ONLY))$(findstring kafka,$(ONLY))$(filter all,$(ONLY)),.tools/kafka)
 bench: setup  ## Run benchmarks; ONLY=name selects scenarios, and AGAINST=COMMIT compares with that commit
 	@$(BIN)/python -m benchmarks $(call bench_option,ONLY,only) $(call bench_option,AGAINST,against) \
-		$(call bench_option,ROUNDS,rounds) $(call bench_option,SCALE,scale) \
+		$(call bench_option,ROUNDS,rounds) $(call bench_option,SCALE,scale) $(call bench_option,SEEDS,seeds) \
 		$(call bench_option,OUTPUT,output) $(call bench_option,PAGE,page) $(if $(SINGLE_PROCESS),--single-process)
 
 .PHONY: bench-list

@@ -91,6 +91,7 @@ def parse_options(arguments: Sequence[str]) -> argparse.Namespace:
     add("--rounds", type=positive(int), default=3, metavar="N", help="timed rounds; default: %(default)s")
     add("--scale", type=positive(float), default=1.0, metavar="X", help="multiply sizes and durations by this")
     add("--no-calls", action="store_true", help="skip the extra round that counts Python calls")
+    add("--seeds", type=Path, metavar="DIR", help="keep the seeded databases in DIR, and reuse those that are there")
     add("--output", type=output_file, metavar="FILE", help="also write every round's figures as JSON")
     add("--page", type=page_file, metavar="FILE", help="run the performance page's workloads, and write them into FILE")
     options = parser.parse_args(arguments)
@@ -107,7 +108,7 @@ async def benchmark(options: argparse.Namespace) -> None:
 
     async def measure(scenario: Scenario, versions: Sequence[Version], *, count_calls: bool) -> Results:
         results[scenario.name] = measured = await run_scenario(
-            scenario, versions, rounds=options.rounds, scale=options.scale, count_calls=count_calls
+            scenario, versions, rounds=options.rounds, scale=options.scale, count_calls=count_calls, seeds=options.seeds
         )
         print(f"\n{scenario.summary}\n\n{report.tables(scenario.name, measured)}\n", flush=True)
         if options.output:

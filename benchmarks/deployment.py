@@ -132,9 +132,13 @@ class Deployment:
         process.terminate()
         await asyncio.to_thread(process.wait, TIMEOUT_SECONDS)
 
+    async def connect(self) -> asyncpg.Connection:
+        """Open another connection like `sql`."""
+        return await _connect(self.stack, self.env.dsn)
+
     async def hold_transaction(self, query: str) -> None:
         """Run a query in a transaction that keeps its snapshot and locks until the deployment stops."""
-        connection = await _connect(self.stack, self.env.dsn)
+        connection = await self.connect()
         await connection.execute("set idle_in_transaction_session_timeout = 0")
         await connection.execute(f"begin isolation level repeatable read; {query}")
 

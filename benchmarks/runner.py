@@ -5,7 +5,9 @@ from __future__ import annotations
 import functools
 import importlib
 import itertools
+import json
 import pkgutil
+import shutil
 import tempfile
 from collections.abc import AsyncIterator, Awaitable, Callable, Container, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager, ExitStack, asynccontextmanager
@@ -55,6 +57,7 @@ async def run_scenario(
     rounds: int,
     scale: float,
     count_calls: bool,
+    seeds: Path | None = None,
     deploy: Callable[..., AbstractAsyncContextManager[Deployment]] = deploy,
 ) -> Results:
     """Measure every case on every version, each time on a new deployment.
@@ -70,7 +73,7 @@ async def run_scenario(
 
     results: Results = {case: {version.name: {} for version in versions} for case in scenario.cases}
     turns = list(itertools.product(scenario.cases, versions))
-    async with _seeded(scenario, versions[0], scale) as snapshots:
+    async with _seeded(scenario, versions[0], scale, seeds) as snapshots:
         for number in range(rounds):
             for case, version in turns[:: -1 if number % 2 else 1]:
                 figures = await measure(case, version, f"round {number + 1} of {rounds}", traced=False)
@@ -86,13 +89,23 @@ async def run_scenario(
 
 
 @asynccontextmanager
-async def _seeded(scenario: Scenario, version: Version, scale: float) -> AsyncIterator[dict[str, Snapshot]]:
-    """Yield a snapshot for each case if the scenario has a `seed`, and delete them afterward."""
+async def _seeded(
+    scenario: Scenario, version: Version, scale: float, seeds: Path | None
+) -> AsyncIterator[dict[str, Snapshot]]:
+    """Yield a snapshot for each case if the scenario has a `seed`. Reuse and keep those in `seeds`, if it is given."""
     snapshots = {}
     with ExitStack() as stack:
         for case, arguments in scenario.cases.items() if scenario.seed else ():
-            data = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="relay-bench-")), "data")
-            with announced(f"{scenario.name}{case and ':'}{case}, {version.name}: seeding"):
-                seed = functools.partial(scenario.seed, **arguments)
-                snapshots[case] = await take_snapshot(version, seed, data, scale=scale)
+            parent = seeds or Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="relay-bench-")))
+            directory = parent / f"{scenario.name}-{case}-{scale:g}-{version.name}"
+            data, keys = directory / "data", directory / "keys.json"
+            if not keys.exists():
+                if directory.exists():  # An earlier run was interrupted.
+                    shutil.rmtree(directory)
+                directory.mkdir(parents=True)
+                with announced(f"{scenario.name}{case and ':'}{case}, {version.name}: seeding"):
+                    seed = functools.partial(scenario.seed, **arguments)
+                    snapshot = await take_snapshot(version, seed, data, scale=scale)
+                keys.write_text(json.dumps([snapshot.key, snapshot.encryption_key]))
+            snapshots[case] = Snapshot(data, *json.loads(keys.read_text()))
         yield snapshots

@@ -11,6 +11,8 @@ from collections.abc import Iterator
 from itertools import cycle, islice
 from uuid import UUID
 
+from asyncpg import Connection
+
 from benchmarks.deployment import Deployment
 from benchmarks.receivers import Receivers
 from benchmarks.seed import history
@@ -94,11 +96,17 @@ async def fill(relay: Deployment, receivers: Receivers) -> None:
         await history.events(sql, day, len(endpoints), payload=_PAYLOAD, endpoints=endpoints, with_attempts=True)
     await sql.execute(_DEAD, ONE_DEAD_IN)
     await sql.execute(_FAILING, ORGANIZATION, ONE_FAILING_IN)
-    await sql.execute(_ROLLUPS, ORGANIZATION, customer_id(100))
+    await add_rollups(sql)
     await sql.execute(_MERGED)
     await sql.execute(_RECENT_ATTEMPTS, list(islice(recipients, rate * 3600)), rate)
-    await sql.execute("vacuum (analyze) attempt_stats, recent_attempts, attempt_shards, endpoint_state")
+    await sql.execute("vacuum (analyze) recent_attempts, attempt_shards, endpoint_state")
     await history.finish(relay.monitor)
+
+
+async def add_rollups(sql: Connection) -> None:
+    """Store a month of the statistics behind the charts."""
+    await sql.execute(_ROLLUPS, ORGANIZATION, customer_id(100))
+    await sql.execute("vacuum (analyze) attempt_stats")
 
 
 async def _recipients(relay: Deployment) -> Iterator[UUID]:

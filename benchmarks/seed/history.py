@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from contextlib import suppress
+from collections.abc import AsyncIterator, Sequence
+from contextlib import asynccontextmanager, suppress
 from datetime import UTC, date, datetime, timedelta
 from uuid import UUID
 
@@ -11,6 +11,7 @@ from asyncpg import Connection, LockNotAvailableError
 
 TIMEOUT_SECONDS = 600.0
 _LOCK_ATTEMPTS = 300
+_OFF_WHILE_LOADING = ("fsync", "full_page_writes", "autovacuum")
 
 _PARTITION = """
 set local lock_timeout = '200ms';
@@ -115,6 +116,18 @@ async def events(
 async def deliver_staged(sql: Connection, day: date, *, with_attempts: bool) -> None:
     """Insert a successful delivery for each row of the temporary table `old_events`."""
     await sql.execute(_DELIVERIES, day, with_attempts, timeout=TIMEOUT_SECONDS)
+
+
+@asynccontextmanager
+async def bulk_loading(superuser: Connection) -> AsyncIterator[None]:
+    """Turn off durability and autovacuum for the duration of the block."""
+    for name in _OFF_WHILE_LOADING:
+        await superuser.execute(f"alter system set {name} = off")
+    await superuser.execute("select pg_reload_conf()")
+    yield
+    for name in _OFF_WHILE_LOADING:
+        await superuser.execute(f"alter system reset {name}")
+    await superuser.execute("select pg_reload_conf()")
 
 
 async def finish(superuser: Connection) -> None:

@@ -82,7 +82,7 @@ update deliveries d set status = 'dead', acked_at = null, claimed_at = d.due_at,
                         dead_reason = 'exhausted', last_error = 'http_5xx', success_at = null
 from reopened r where d.receipt_id = r.id
 """
-_RECIPIENTS = """
+RECIPIENTS = """
 select e.id, e.tenant, t.partition from endpoints e join tenants t on t.id = e.tenant
 where t.kind = 'customer' order by t.id
 """
@@ -90,7 +90,7 @@ where t.kind = 'customer' order by t.id
 
 async def fill(sql: Connection, count: int) -> None:
     """Store `count` orders and the planted events for the existing customers. All but `FAILURE` are delivered."""
-    recipients, rng = await sql.fetch(_RECIPIENTS), random.Random(1)
+    recipients, rng = await sql.fetch(RECIPIENTS), random.Random(1)
     for age in range(DAYS, 0, -1):
         day, share = history.days_ago(age), count * age // DAYS - count * (age - 1) // DAYS
         rows = _rows(rng, day, recipients, share, PLANTED if age == PLANTED_DAYS_AGO else ())

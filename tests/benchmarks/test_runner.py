@@ -137,12 +137,32 @@ def test_run_writes_times_and_counts(tmp_path):
 
 
 @pytest.mark.slow
+async def test_kept_seed_is_reused_without_the_changes_of_earlier_runs(tmp_path):
+    seeded = []
+
+    async def seed(relay):
+        seeded.append(True)
+        await relay.sql.execute("create table marks as select 1")
+
+    async def measure(relay):
+        await relay.sql.execute("insert into marks values (2)")
+        return {"marks": await relay.sql.fetchval("select count(*) from marks")}
+
+    scenario = Scenario("example", "", measure, {"": {}}, seed)
+    for _ in range(2):
+        results = await run_scenario(scenario, [WORKING_TREE], rounds=1, scale=1, count_calls=False, seeds=tmp_path)
+        assert results[""]["current"] == {"marks": [2]}
+    assert len(seeded) == 1
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "name",
     [
         *("aged:aged", "claims:paused", "console:", "customers:mixed", "ordering:parked", "scale:keys"),
         *("neighbors:reorder", "neighbors:keys", "search:million", "preview:million", "snapshot:"),
         "search-scan:",
+        "month:million",
     ],
 )
 async def test_scenario_with_its_own_sql_fits_the_schema(name):
