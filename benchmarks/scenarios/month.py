@@ -1,4 +1,4 @@
-"""Compare everyday work on a month of a million events and of ten million. It needs 45 GB of disk space.
+"""Compare everyday work on a month of a million events and of ten million. It needs 50 GB of disk space.
 
 The events belong to 1,000 uneven customers, and include dead letters and waiting deliveries. One round is enough.
 """
