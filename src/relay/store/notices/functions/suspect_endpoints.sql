@@ -1,4 +1,4 @@
--- Return the endpoints that may need a notice, with one row for each tenant that may get it. Rows can repeat.
+-- Return the endpoints that may need a notice, with one row for each tenant that may get it.
 --
 -- This only narrows the search: the caller checks each endpoint. It is unrelated to the claim's `is_suspect`.
 -- Both recursive steps skip through an index from one endpoint to the next, starting from an ID that no endpoint has.
@@ -40,21 +40,29 @@ returns table (tenant text, endpoint_id uuid) language sql stable as $$
                     else 'old_retry' end
         from backlogs b
         cross join lateral (select from backlog_before(b.endpoint_id, p_pending_before) limit 1) old_delivery
+
+    ), suspects as (
+        select x.endpoint_id, bool_or(x.symptom = 'old_backlog') as has_backlog,
+               bool_and(x.symptom = 'old_dead_letter') as has_only_old_dead_letters
+        from symptoms x group by x.endpoint_id
     )
-    select recipient.tenant, e.id from symptoms x
+    select recipient.tenant, e.id from suspects x
     cross join lateral (select * from endpoints e0 where e0.id = x.endpoint_id offset 0) e
     cross join lateral (
         select e.tenant
         union all
         -- Add a customer's organization if it may have to fix the problem: a backlog at an endpoint that is not down,
         -- a script, or a request that Relay could not build. The interval is relay.domain.notices.problems.FAILING_TIME.
-        select t.parent from tenants t cross join lateral state_of(e.id) s
-        where t.id = e.tenant and t.parent is not null
-          and ((x.symptom = 'old_backlog' and e.status = 'active'
-                and (s.failing_since is null or s.failing_since > now() - interval '2 minutes' or s.last_error = 'http_429'))
+        select t.parent from (
+            select e.tenant from state_of(e.id) s
+            where (x.has_backlog and e.status = 'active'
+                   and (s.failing_since is null or s.failing_since > now() - interval '2 minutes' or s.last_error = 'http_429'))
                or e.transformation_enabled is not null
-               or is_unsent_error(s.last_error))
+               or is_unsent_error(s.last_error)
+            offset 0
+        ) c
+        cross join lateral (select t0.parent from tenants t0 where t0.id = c.tenant and t0.parent is not null offset 0) t
     ) recipient
     where e.removed_at is null
-      and (x.symptom <> 'old_dead_letter' or not is_customer(e.tenant))  -- Only a team is warned of their expiry.
+      and (not x.has_only_old_dead_letters or not is_customer(e.tenant))  -- Only a team is warned of their expiry.
 $$;
