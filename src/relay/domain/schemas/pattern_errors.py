@@ -11,8 +11,8 @@ from collections.abc import Callable
 
 TOO_LARGE = "the pattern is too large when compiled; use maxLength instead of a large repetition count"
 
-_ESCAPES = re.compile(r"(?P<doubtful>\\[pPu]\{[^{}]*\}|\\0[0-9]+|\\[aZ])|\\.", re.DOTALL)
-"""An escape. It is doubtful if `_syntax_error` would not check it."""
+_ESCAPES = re.compile(r"(?P<unchecked>\\[pPu]\{[^{}]*\}|\\0[0-9]+|\\[aZ])|\\.", re.DOTALL)
+"""Any escape. The group `unchecked` has those that `_syntax_error` cannot check."""
 
 _LARGE_PARTS = re.compile(r"\\[pPu]\{[^{}]*\}|\\.|\{(?P<minimum>[0-9]{1,20})(?:,(?P<maximum>[0-9]{0,20}))?\}")
 
@@ -29,7 +29,7 @@ _UNKNOWN_TO_PYTHON = re.compile(
 def explain_refusal(pattern: str, compiles: Callable[[str], bool]) -> str:
     """Return the error message for a pattern that the compiler refused."""
     for escape in _ESCAPES.finditer(pattern):
-        if escape["doubtful"] and not compiles(escape[0]):
+        if escape["unchecked"] and not compiles(escape[0]):
             return f"the pattern is not valid ECMA-262: unknown escape {escape[0]} at position {escape.start()}"
     if is_too_large(pattern, compiles):
         return TOO_LARGE
