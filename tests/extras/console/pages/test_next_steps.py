@@ -91,6 +91,9 @@ async def test_skipped_event_is_listed_as_not_sent_until_its_button_sends_it(har
     await browser.post(f"/console/endpoints/{endpoint['id']}/replays?tenant=ada", form)
     await finish(relay)
     assert await not_sent() == [unmatched]
+    for narrowed in ("consumer=main", "delivery_state=dead"):
+        assert (await relay.get(f"/v1/receipts?state=not_sent&{narrowed}")).json()["code"] == "bad_filter"
+    assert (await browser.get("/console/events?state=not_sent&consumer=main")).status == 400
 
 
 async def test_event_that_relay_skipped_leads_to_a_recovery(harness, browser):
