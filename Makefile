@@ -310,6 +310,7 @@ reference: $(DEV) .tools/typescript  ## Regenerate the docs and the clients' typ
 	@$(BIN)/python -m scripts.generate_docs
 	@$(BIN)/python -m scripts.generate_typescript
 	@$(BIN)/python -m scripts.generate_python
+	@$(BIN)/python -m scripts.generate_responses
 
 .PHONY: screenshots
 screenshots: setup test-tools  ## Regenerate the screenshots in docs/images

@@ -8,6 +8,7 @@ import subprocess
 import sys
 import textwrap
 from copy import deepcopy
+from keyword import iskeyword
 from pathlib import Path
 from typing import Any
 
@@ -103,9 +104,7 @@ class Types:
         if choices := schema.get("anyOf") or schema.get("oneOf"):
             return " | ".join(dict.fromkeys(self.annotation(each, name) for each in choices))
         if "properties" in schema:
-            fields = {
-                field: self.annotation(each, name + _camel(field)) for field, each in schema["properties"].items()
-            }
+            fields = {field: self.annotation(each, name + camel(field)) for field, each in schema["properties"].items()}
             return self.declare(name, fields, schema.get("required", []))
         kind = schema.get("type")
         if kind == "array":
@@ -116,16 +115,21 @@ class Types:
         return " | ".join(_SCALARS[each] for each in ([kind] if isinstance(kind, str) else kind)) if kind else "Any"
 
     def declare(self, name: str, fields: dict[str, str], required: list[str]) -> str:
-        lines = [f"    {key}: {kind if key in required else f'NotRequired[{kind}]'}" for key, kind in fields.items()]
-        self.declarations[name] = "\n".join([f"class {name}(TypedDict):", *lines])
+        kinds = {key: kind if key in required else f"NotRequired[{kind}]" for key, kind in fields.items()}
+        if all(key.isidentifier() and not iskeyword(key) for key in kinds):
+            lines = [f"    {key}: {kind}" for key, kind in kinds.items()]
+            self.declarations[name] = "\n".join([f"class {name}(TypedDict):", *lines])
+        else:
+            entries = ", ".join(f"{key!r}: {kind}" for key, kind in kinds.items())
+            self.declarations[name] = f"{name} = TypedDict({name!r}, {{{entries}}})"
         return name
 
 
-def _camel(name: str) -> str:
+def camel(name: str) -> str:
     return name.title().replace("_", "")
 
 
-def _body(message: Schema) -> Schema | None:
+def json_body(message: Schema) -> Schema | None:
     """Return the schema of a request's or response's body, without the null that makes it optional."""
     schema = message.get("content", {}).get("application/json", {}).get("schema")
     return schema and schema.get("anyOf", [schema])[0]
@@ -139,7 +143,7 @@ def _query(types: Types, operation: Schema, fixed: dict[str, str]) -> str:
         for each in operation["parameters"]
         if each["in"] == "query" and each["name"] not in {"tenant", *fixed}
     }
-    return types.declare(_camel(operation["operationId"]) + "Query", fields, [])
+    return types.declare(camel(operation["operationId"]) + "Query", fields, [])
 
 
 def _method(types: Types, name: str, verb: str, path: str, operation: Schema, *, is_async: bool) -> str:
@@ -148,7 +152,7 @@ def _method(types: Types, name: str, verb: str, path: str, operation: Schema, *,
         argument = _ARGUMENTS[path.split("/")[2]]
         parameters[1:1] = [f"{argument}: str", "/"]
         url = "f" + re.sub(r"\{\w+\}", f"{{segment({argument})}}", url)
-    response = _body(next(iter(operation["responses"].values())))
+    response = json_body(next(iter(operation["responses"].values())))
     if response and "next_cursor" in (page := types.resolve(response)["properties"]):
         fixed = _FIXED_QUERIES.get(operation["operationId"], {})
         parameters.append(f"**query: Unpack[types.{_query(types, operation, fixed)}]")
@@ -156,7 +160,7 @@ def _method(types: Types, name: str, verb: str, path: str, operation: Schema, *,
         filters = "".join(f"{key}={value!r}, " for key, value in fixed.items())
         call = f"self._client.paginate({url}, tenant=tenant, {filters}**query)"
     else:
-        if body := _body(operation.get("requestBody", {})):
+        if body := json_body(operation.get("requestBody", {})):
             # Every call has a `tenant` argument, which replaces a body's field of that name.
             types.resolve(body)["properties"].pop("tenant", None)
             parameters.append(f"**fields: Unpack[types.{types.annotation(body)}]")
@@ -169,7 +173,7 @@ def _method(types: Types, name: str, verb: str, path: str, operation: Schema, *,
     return f'    {keyword} {name}({", ".join(parameters)}) -> {result}:\n        """{summary}"""\n        {statement}'
 
 
-def _formatted(parts: list[str]) -> str:
+def formatted(parts: list[str]) -> str:
     text = "\n\n".join(parts)
     for arguments in (["check", "--fix-only", "--quiet"], ["format"]):
         command = [sys.executable, "-m", "ruff", *arguments, "-"]
@@ -192,8 +196,8 @@ def generate(document: Schema) -> dict[Path, str]:
                 parts.append("    _manages_customers = True")
             parts += [_method(types, name, *operations[each], is_async=bool(prefix)) for name, each in methods.items()]
     return {
-        PACKAGE / "types.py": _formatted([_TYPES_HEAD, *types.declarations.values()]),
-        PACKAGE / "_typed_calls.py": _formatted(parts),
+        PACKAGE / "types.py": formatted([_TYPES_HEAD, *types.declarations.values()]),
+        PACKAGE / "_typed_calls.py": formatted(parts),
     }
 
 
