@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 import shlex
 from collections.abc import Iterable, Iterator, Mapping
-from itertools import pairwise
 from typing import Any
 
 from relay.domain.endpoints.config import OPTIONS
@@ -39,12 +38,6 @@ def flags_for(values: Mapping[str, Any]) -> Iterator[str]:
             yield from (f"--success-status={each}" for each in value)
         else:
             yield from (_FLAGS[name], _text(value))
-
-
-def options_in(command: str) -> dict[str, str]:
-    """Return the values that a suggested command gives to plain options, by the options' names."""
-    following = dict(pairwise(shlex.split(command)))
-    return {option.name: following[option.flag] for option in OPTIONS if option.flag in following}
 
 
 def shell_line(words: Iterable[str]) -> str:

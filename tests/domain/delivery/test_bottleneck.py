@@ -61,6 +61,7 @@ def test_concurrency_limit_drains_at_the_measured_rate():
 def test_receiver_with_occasional_errors_also_needs_adaptive_concurrency():
     found = find(replace(SLOW, recent_failures=10))
     assert found.command == f"{CHANGE} --max-in-flight 100 --adaptive-concurrency true"
+    assert found.suggested_options == {"max_in_flight": 100, "adaptive_concurrency": True}
 
 
 @pytest.mark.parametrize(("tokens", "limit"), [(0, RATE), (5, OWN)])
@@ -81,7 +82,8 @@ def test_notice_outlasts_noise_but_not_a_real_change():
     first = find(steady)
     assert first.command == f"{CHANGE} --rate 50 --burst 50"
     for noise in ({"due": 27 * 9}, {"recent_failures": 30}, {"newest_seconds": 2}):
-        assert find(replace(steady, **noise), previous=first).command == first.command
+        later = find(replace(steady, **noise), previous=first)
+        assert (later.command, later.suggested_options) == (first.command, {"rate_per_second": 50, "burst": 50})
     assert find(THROTTLED, previous=first).command == f"{CHANGE} --rate 200 --burst 200"
     assert find(replace(steady, recent_failures=60), previous=first) is None
 

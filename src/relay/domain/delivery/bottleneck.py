@@ -9,9 +9,12 @@ from __future__ import annotations
 import math
 import shlex
 from dataclasses import dataclass
+from typing import NamedTuple
 from uuid import UUID
 
 from relay.domain import ids
+from relay.domain.endpoints.config import OPTIONS
+from relay.domain.endpoints.options import format_value
 from relay.domain.telemetry.maintenance import BacklogLimit, BacklogLimited
 
 MIN_BACKLOG, MIN_WAIT_SECONDS = 20, 2.0
@@ -79,6 +82,13 @@ class Workers:
     leased: int
 
 
+class _Remedy(NamedTuple):
+    """A command that raises a limit, and the endpoint options that it sets."""
+
+    command: str
+    options: dict[str, int | bool]
+
+
 def find_bottleneck(backlog: Backlog, workers: Workers, previous: BacklogLimited | None) -> BacklogLimited | None:
     """Return the limit that causes the backlog, or None if it is small or has another cause.
 
@@ -105,7 +115,8 @@ def find_bottleneck(backlog: Backlog, workers: Workers, previous: BacklogLimited
     drains_soon = size / per_second < (MIN_DRAIN_SECONDS if is_growing or is_ongoing else MIN_SHRINKING_DRAIN_SECONDS)
     if is_failing or is_stalled or drains_soon:
         return None
-    commands = [_remedy(limit, backlog, workers, target=each) for each in _targets(backlog, arrivals, per_second)]
+    remedies = [_remedy(limit, backlog, workers, target=target) for target in _targets(backlog, arrivals, per_second)]
+    remedy = _choose_remedy(remedies, previous)
     return BacklogLimited(
         consumer=backlog.name,
         endpoint_id=ids.write(ids.ENDPOINT, backlog.endpoint),
@@ -114,8 +125,17 @@ def find_bottleneck(backlog: Backlog, workers: Workers, previous: BacklogLimited
         value=value,
         backlog=size,
         drain_seconds=math.ceil(size / per_second),
-        command=previous.command if previous and previous.command in commands else commands[0],
+        command=remedy.command,
+        suggested_options=remedy.options,
     )
+
+
+def _choose_remedy(remedies: list[_Remedy], previous: BacklogLimited | None) -> _Remedy:
+    """Keep the previous notice's remedy while it still fits. Otherwise return the first."""
+    for remedy in remedies:
+        if previous is not None and remedy.command == previous.command:
+            return remedy
+    return remedies[0]
 
 
 def _targets(backlog: Backlog, arrivals: float, per_second: float) -> list[float]:
@@ -156,24 +176,37 @@ def _exhausted_limit(backlog: Backlog, workers: Workers) -> BacklogLimit | None:
     return BacklogLimit.DISPATCHER_CAPACITY
 
 
-def _remedy(limit: BacklogLimit, backlog: Backlog, workers: Workers, *, target: float) -> str:
-    """Return a command that raises the limit, and any other endpoint limit that prevents `target` sends per second."""
+def _remedy(limit: BacklogLimit, backlog: Backlog, workers: Workers, *, target: float) -> _Remedy:
     if limit is BacklogLimit.DISPATCHER_CAPACITY:
-        return _capacity_remedy(backlog, workers)
-    endpoint = ids.write(ids.ENDPOINT, backlog.endpoint)
-    command = f"relay endpoints update {endpoint} --tenant {shlex.quote(backlog.tenant)}"
+        return _Remedy(_capacity_remedy(backlog, workers), options={})
+    options = _raised_options(limit, backlog, workers, target=target)
+    return _Remedy(_update_command(backlog, options), options)
+
+
+def _raised_options(limit: BacklogLimit, backlog: Backlog, workers: Workers, *, target: float) -> dict[str, int | bool]:
+    """Return the options that raise the limit, and any other endpoint limit that prevents `target` sends per second."""
+    options: dict[str, int | bool] = {}
     rate = min(_round_up(target), MAX_RATE)
     if target > backlog.rate_per_second:
-        command += f" --rate {rate} --burst {max(rate, backlog.burst)}"
+        options["rate_per_second"] = rate
+        options["burst"] = max(rate, backlog.burst)
     slots, ceiling = rate * backlog.request_seconds / workers.count, workers.slots // 2
     if limit is BacklogLimit.ENDPOINT_CONCURRENCY:
         slots = max(slots, 2 * backlog.max_in_flight)
     if min(slots, ceiling) > backlog.max_in_flight:
-        command += f" --max-in-flight {min(_round_up(slots), ceiling)}"
+        options["max_in_flight"] = min(_round_up(slots), ceiling)
         if backlog.recent_failures:
             # Otherwise each failure halves the concurrency, which then never reaches the new limit.
-            command += " --adaptive-concurrency true"
-    return command
+            options["adaptive_concurrency"] = True
+    return options
+
+
+def _update_command(backlog: Backlog, options: dict[str, int | bool]) -> str:
+    flags = {option.name: option.flag for option in OPTIONS}
+    words = ["relay", "endpoints", "update", ids.write(ids.ENDPOINT, backlog.endpoint), "--tenant", backlog.tenant]
+    for name, value in options.items():
+        words += [flags[name], format_value(value)]
+    return shlex.join(words)
 
 
 def _capacity_remedy(backlog: Backlog, workers: Workers) -> str:

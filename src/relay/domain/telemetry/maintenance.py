@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from dataclasses import field
 from enum import StrEnum
 
 from relay.domain.telemetry.declaration import DEBUG, INFO, WARNING, TelemetryEvent, telemetry_event
@@ -82,7 +83,8 @@ class BacklogLimit(StrEnum):
 class BacklogLimited(TelemetryEvent):
     """One of Relay's own limits is causing an endpoint's backlog. `command` raises the limit from its current `value`.
 
-    `drain_seconds` assumes that no more events arrive.
+    `drain_seconds` assumes that no more events arrive. `suggested_options` are the endpoint options that `command`
+    sets. There are none if it changes a setting of the dispatcher, or if a 0.6.0 dispatcher stored the notice.
     """
 
     consumer: str
@@ -93,6 +95,7 @@ class BacklogLimited(TelemetryEvent):
     backlog: int
     drain_seconds: int
     command: str
+    suggested_options: dict[str, int | bool] = field(default_factory=dict)
 
 
 # Retention events.

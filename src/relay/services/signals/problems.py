@@ -5,12 +5,14 @@ from __future__ import annotations
 from datetime import datetime
 
 from pydantic import Field
+from pydantic.json_schema import SkipJsonSchema
 
 from relay.domain.notices.problems import FAILING_TIME
 from relay.domain.notices.summary import OpenProblem
 from relay.services.fields import EXAMPLE_ENDPOINT, Timestamp
 from relay.services.response_model import ResponseModel
 from relay.web import timestamps
+from relay.wording.bottlenecks import describe_bottleneck_for_button
 from relay.wording.customers import with_uid
 from relay.wording.problems import describe_problem
 
@@ -36,10 +38,13 @@ class OpenProblemShown(ResponseModel):
     title: str = Field(examples=['The endpoint "ledger" has dead letters'])
     advice: str = Field(examples=["Resend or discard them."])
     command: str = Field(description="A shell command that shows more.", examples=["relay dlq list"])
+    # The console shows this instead of `advice` if it has a button for the advised command. The API omits it.
+    advice_for_button: SkipJsonSchema[str | None] = Field(default=None, exclude=True)
 
     @classmethod
     def of(cls, problem: OpenProblem, *, can_use_uids: bool = False) -> OpenProblemShown:
         title, advice, command = describe_problem(problem)
+        bottleneck = problem.backlog.measured if problem.backlog else None
         return cls(
             kind=problem.kind,
             since=timestamps.write(problem.since),
@@ -54,4 +59,5 @@ class OpenProblemShown(ResponseModel):
             title=title,
             advice=with_uid(advice, problem.tenant, problem.customer_uid if can_use_uids else None),
             command=command,
+            advice_for_button=describe_bottleneck_for_button(bottleneck) if bottleneck else None,
         )

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from dataclasses import asdict
 
 from pydantic import BaseModel, Field
+from pydantic.json_schema import SkipJsonSchema
 
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeadReason
@@ -24,8 +25,7 @@ from relay.store.history.signals import DeadLetterInflow, SignalsSnapshot
 from relay.store.history.workload import MAX_COUNTED, BlockedEndpoints, EndpointRef
 from relay.store.queue.limited_backlogs import LimitedBacklog
 from relay.web import timestamps
-from relay.wording.bottlenecks import describe_bottleneck, without_update_command
-from relay.wording.endpoint_flags import options_in
+from relay.wording.bottlenecks import describe_bottleneck, describe_bottleneck_for_button
 from relay.wording.limits import DISABLED
 
 PROBLEMS_SECONDS = 3.0
@@ -201,15 +201,9 @@ class LimitedBacklogShown(LaneShown):
         description="A shell command that raises the limit.",
         examples=[f"relay endpoints update {EXAMPLE_ENDPOINT} --tenant acct_default --rate 200 --burst 200"],
     )
-
-    @property
-    def suggested_options(self) -> dict[str, str]:
-        """The endpoint options that `command` sets. There are none if it changes a setting of the dispatcher."""
-        return options_in(self.command)
-
-    @property
-    def text_for_button(self) -> str:
-        return without_update_command(self.text)
+    # Only the console reads these, for its "Raise the limit" button. The API omits them.
+    suggested_options: SkipJsonSchema[dict[str, int | bool]] = Field(default={}, exclude=True)
+    text_for_button: SkipJsonSchema[str | None] = Field(default=None, exclude=True)
 
 
 def _limited_backlog(found: LimitedBacklog, *, can_use_uids: bool) -> LimitedBacklogShown:
@@ -218,6 +212,7 @@ def _limited_backlog(found: LimitedBacklog, *, can_use_uids: bool) -> LimitedBac
         tenant_name=found.tenant_name,
         tenant_uid=found.tenant_uid if can_use_uids else None,
         text=describe_bottleneck(found.notice),
+        text_for_button=describe_bottleneck_for_button(found.notice),
     )
 
 

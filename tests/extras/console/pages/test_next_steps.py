@@ -52,6 +52,18 @@ async def test_button_raises_a_customers_limit_through_the_edit_form(harness, br
     assert (await get_endpoint(harness, limited))["rate_per_second"] == float(fields["rate_per_second"]) >= 1
 
 
+async def test_api_omits_the_buttons_fields(harness, limited):
+    (backlog,) = (await harness.relay.send("GET", "/v1/signals")).json()["limited_backlogs"]
+    assert backlog.keys().isdisjoint({"suggested_options", "text_for_button"})
+
+
+async def test_backlog_measured_by_the_previous_release_shows_its_command(harness, browser, limited):
+    await harness.relay.sql("update limited_backlogs set notice = notice - 'suggested_options'")
+    overview = await browser.get("/console/")
+    assert f"relay endpoints update {limited['id']}" in overview.text
+    assert links(overview, "limits=suggested") == []
+
+
 async def test_support_key_gets_no_button(harness, organization, limited):
     browser = harness.browser()
     await browser.sign_in((await harness.relay.credentials.key("support", tenant=organization.id)).secret)

@@ -145,12 +145,14 @@ def test_forgotten_channels_are_a_warning_that_links_to_every_type():
 
 def test_backlog_alert_has_no_command():
     command = "relay endpoints update ep_1 --tenant acct_default --rate 20 --burst 20"
-    measured = BacklogLimited("ledger", "ep_1", "acct_default", BacklogLimit.RATE_LIMIT, 10, 900, 90, command)
+    options = {"rate_per_second": 20, "burst": 20}
+    measured = BacklogLimited("ledger", "ep_1", "acct_default", BacklogLimit.RATE_LIMIT, 10, 900, 90, command, options)
     backlog = Backlog(datetime.now(UTC), is_growing=True, measured=measured)
     problem = OpenProblem(Kind.BACKLOG_GROWING, backlog.since, "acct_default", "ledger", "ep_1", backlog=backlog)
     shown = OpenProblemShown.of(problem)
-    alert = view_of(signals(problems=[shown.model_dump()])).alerts[0]
+    alert = view_of(signals(problems=[shown])).alerts[0]
     assert (command in shown.advice, "900" in alert.advice, "ep_1" in alert.advice) == (True, True, False)
+    assert "advice_for_button" not in shown.model_dump()
 
 
 def test_dead_letters_that_are_no_open_problem_are_a_note() -> None:

@@ -14,7 +14,7 @@ from starlette.routing import Route
 
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
-from relay.domain.endpoints.options import SECTIONS
+from relay.domain.endpoints.options import SECTIONS, format_value
 from relay.domain.events.operational import NOTICE_TYPE
 from relay.domain.events.routing import InvalidPattern, check_pattern
 from relay.domain.vendors.option_fields import ENDPOINT_HMAC_FIELDS
@@ -116,7 +116,9 @@ async def _suggested_limits(visit: PageVisit, endpoint: EndpointShown) -> dict[s
     if visit.query(LIMITS) != "suggested":
         raise bad_filter(LIMITS, "Use `suggested`, or omit the parameter.")
     backlog = await find_limited_backlog(visit.client, endpoint.id)
-    return {} if backlog is None else backlog.suggested_options
+    if backlog is None:
+        return {}
+    return {name: format_value(value) for name, value in backlog.suggested_options.items()}
 
 
 async def change(visit: PageVisit) -> Response:

@@ -34,7 +34,6 @@ from relay.services.signals.service import CustomersShown, LimitedBacklogShown, 
 from relay.store.endpoints.health import EndpointSummary
 from relay.wording import snapshots
 from relay.wording.backups import backup_title, describe_backups
-from relay.wording.bottlenecks import without_update_command
 from relay.wording.customers import uid_or
 from relay.wording.disk import REMEDY, TITLES, format_days_left, format_space
 from relay.wording.limits import DISABLED, PAUSED
@@ -352,7 +351,7 @@ def _problem_alerts(tenant: str, signals: SignalsShown, *, has_no_customer: bool
     for problem in problems[:MAX_PROBLEMS]:
         link = _problem_link(problem)
         link = link._replace(url=tenant_url(link.url, None if problem.tenant == tenant else problem.tenant))
-        advice = without_update_command(problem.advice)
+        advice = problem.advice_for_button or problem.advice
         if has_no_customer and _is_unrouted(problem):
             advice = "The latest named no customer. If it is for one, publish it again with Relay-Tenant."
         kind = "blocked" if problem.blocks_events else problem.kind
