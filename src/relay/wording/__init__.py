@@ -1,4 +1,5 @@
-"""Explain an event's delivery history, for both the CLI and the console.
+"""Text that the CLI, the console and notices share, such as the explanation of an event's delivery history.
 
-These pure functions take the API's JSON and the current time, and report only recorded facts.
+These functions are pure. Those that describe an API response take its JSON, with the types in `relay.api_responses`.
+The server's pages convert their models with `relay.extras.ui.rendering.as_json`.
 """

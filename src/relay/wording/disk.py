@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from relay.domain.disk import MIB, DiskState
+from relay.domain.plurals import count_of
 
 TITLES = {DiskState.LOW: "Disk space is running low", DiskState.FULL: "The disk is full, so new events are rejected"}
 REMEDY = (
@@ -17,8 +18,11 @@ def format_space(size: int) -> str:
 
 
 def format_days_left(days: float | None) -> str:
+    """Say when the disk will be full. `days` is None if it never will, and 0 if it already is."""
     if days is None:
         return "Enough for the current traffic and retention"
+    if days == 0:
+        return "Deliveries continue"
     if days < 1:
-        return "Less than a day left at the current traffic" if days else "Deliveries continue"
-    return f"About {int(days):,} {'day' if days < 2 else 'days'} left at the current traffic"
+        return "Less than a day left at the current traffic"
+    return f"About {count_of(int(days), 'day')} left at the current traffic"

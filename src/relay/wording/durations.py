@@ -11,9 +11,18 @@ _SECOND, _MINUTE, _HOUR, _DAY = 1000.0, 60_000.0, 3_600_000.0, 86_400_000.0
 _AFTER_TIMESTAMP = re.compile(r"(?<=:\d\d UTC)")
 
 TICKS = (
-    *((1.0, "1 ms"), (10.0, "10 ms"), (100.0, "100 ms"), (_SECOND, "1 s"), (10 * _SECOND, "10 s")),
-    *((_MINUTE, "1 min"), (10 * _MINUTE, "10 min"), (_HOUR, "1 h"), (10 * _HOUR, "10 h")),
-    *((_DAY, "1 d"), (10 * _DAY, "10 d"), (100 * _DAY, "100 d")),
+    (1.0, "1 ms"),
+    (10.0, "10 ms"),
+    (100.0, "100 ms"),
+    (_SECOND, "1 s"),
+    (10 * _SECOND, "10 s"),
+    (_MINUTE, "1 min"),
+    (10 * _MINUTE, "10 min"),
+    (_HOUR, "1 h"),
+    (10 * _HOUR, "10 h"),
+    (_DAY, "1 d"),
+    (10 * _DAY, "10 d"),
+    (100 * _DAY, "100 d"),
 )
 """The tick marks of a logarithmic time axis. Each is a duration in milliseconds and its label."""
 
@@ -47,9 +56,15 @@ def with_countdowns(text: str, times: Iterable[str | None], now: datetime) -> It
 
     Yield the text in parts. A countdown comes with its time, and any other part with None.
     """
-    future = {format_timestamp(each): each for each in times if each and parse_timestamp(each) > now}
+    future_times = {}
+    for time in times:
+        if time and parse_timestamp(time) > now:
+            future_times[format_timestamp(time)] = time
     for part in _AFTER_TIMESTAMP.split(text):
-        due_at = next((at for formatted, at in future.items() if part.endswith(formatted)), None)
-        yield f"{part}, " if due_at else part, None
-        if due_at:
-            yield f"in {format_duration(milliseconds_between(now, parse_timestamp(due_at)))}", due_at
+        due_at = next((time for formatted, time in future_times.items() if part.endswith(formatted)), None)
+        if due_at is None:
+            yield part, None
+        else:
+            remaining = milliseconds_between(now, parse_timestamp(due_at))
+            yield f"{part}, ", None
+            yield f"in {format_duration(remaining)}", due_at

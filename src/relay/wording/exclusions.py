@@ -2,25 +2,31 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
-from typing import Any
+from collections.abc import Collection
+from typing import TYPE_CHECKING
 
 from relay.domain.events.exclusion import ExclusionReason
 from relay.domain.events.operational import OPERATIONAL_SOURCE, RESERVED_PREFIX, SVIX_PREFIX
+from relay.domain.plurals import count_of
+
+if TYPE_CHECKING:
+    from relay.api_responses import ExcludedEndpointShown
+
 
 _MAX_NAMES = 5
 _RECORDED = (ExclusionReason.TEST_EVENT, ExclusionReason.NOTICE, ExclusionReason.CREATED_AFTER_EVENT)
+"""The reasons that do not depend on the endpoint's current settings."""
 
 
 def heading(total: int) -> str:
-    return f"Not sent to {total:,} endpoint{'' if total == 1 else 's'}"
+    return f"Not sent to {count_of(total, 'endpoint')}"
 
 
-def describe_row(endpoint: Mapping[str, Any]) -> str:
+def describe_row(endpoint: ExcludedEndpointShown) -> str:
     """Return the reason of an endpoint in the API's list, with a caveat if it may not be the original reason."""
     if endpoint["changed_after_event"] and endpoint["reason"] not in _RECORDED:
         return f"{endpoint['text']} The endpoint has changed since the event."
-    return str(endpoint["text"])
+    return endpoint["text"]
 
 
 def footnote(listed: int, total: int) -> str:

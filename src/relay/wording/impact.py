@@ -1,14 +1,21 @@
-"""Describe a preview's `impact`, which the functions take in its JSON form."""
+"""Describe a preview's `impact`: how a change to an endpoint or a schema would have treated recent events."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import Any
+from typing import TYPE_CHECKING, Literal, TypeAlias
 
+from relay.domain.plurals import count_of
 from relay.wording.customers import uid_or
 
-HARMFUL = ("rejected", "removed", "failed")
+if TYPE_CHECKING:
+    from relay.api_responses import Impact, ImpactExample, ImpactPart
+
+
+Effect: TypeAlias = Literal["rejected", "removed", "failed", "added"]
+
+HARMFUL: tuple[Effect, ...] = ("rejected", "removed", "failed")
 
 _ASSUMES = "Relay assumes that"
 """Starts each assumption about a producer's pin, so that `pin_assumptions` can find it."""
@@ -17,7 +24,7 @@ ASSUMES_NO_PIN = f"{_ASSUMES} events from before 0.7.0 did not pin the newest ve
 
 _MAX_TYPES = 5
 
-_SENTENCES = {
+_SENTENCES: dict[Effect, str] = {
     "rejected": "Relay would reject {count:,} of the last {current} of type {type}",
     "removed": "{endpoint} would no longer get {count:,} of its last {current}",
     "failed": "The script of {endpoint} would fail on {count:,} of the last {checked}",
@@ -36,7 +43,7 @@ class Finding:
 
     kind: str
     text: str
-    examples: list[Mapping[str, Any]]
+    examples: list[ImpactExample]
 
     @property
     def is_harmful(self) -> bool:
@@ -47,37 +54,50 @@ class Finding:
         return self.text + (", such as:" if self.examples else ".")
 
 
-def is_harmful(impact: Mapping[str, Any]) -> bool:
-    return any(impact[kind] for kind in HARMFUL) or bool(impact.get("unreached"))
+def harm_count(impact: Impact | ImpactPart) -> int:
+    """Return the number of events that would be rejected, would no longer be sent, or would fail in a script."""
+    return sum(impact[effect] for effect in HARMFUL)
 
 
-def findings(impact: Mapping[str, Any]) -> list[Finding]:
+def is_harmful(impact: Impact) -> bool:
+    return harm_count(impact) > 0 or bool(impact.get("unreached"))
+
+
+def findings(impact: Impact) -> list[Finding]:
     """Return the effects, with the harmful ones first."""
-    counted = [_finding(impact, part, kind) for kind in _SENTENCES for part in impact["breakdown"] if part[kind]]
-    return unreached_findings(impact) + counted
+    result = unreached_findings(impact)
+    for effect in _SENTENCES:
+        for part in impact["breakdown"]:
+            if part[effect]:
+                result.append(_finding(impact, part, effect))
+    return result
 
 
-def unreached_findings(impact: Mapping[str, Any]) -> list[Finding]:
-    found = []
+def unreached_findings(impact: Impact) -> list[Finding]:
+    """Return a finding for each endpoint whose filter or channels exclude every checked event of some types."""
+    result = []
     for part in impact.get("unreached", ()):  # A server up to 0.6.0 does not report them.
         types, channels = list_names(part["types"]), " or ".join(part["channels"])
         text = _UNREACHED[part["cause"]].format(endpoint=part["endpoint"], types=types, channels=channels)
-        found.append(Finding("unreached", text, []))
-    return found
+        result.append(Finding("unreached", text, []))
+    return result
 
 
-def describe_example(example: Mapping[str, Any]) -> str:
-    """Give the time, because a producer may since have been fixed. A rejection can be any customer's."""
+def describe_example(example: ImpactExample) -> str:
+    """Describe an affected event, with its time, because its producer may since have been fixed.
+
+    A rejected event has no endpoint and can be any customer's, so its tenant is named.
+    """
     tenant = "" if example["endpoint"] else f" in {uid_or(example['tenant'], example.get('tenant_uid'))}"
     return f"{example['event_id']} ({example['type']}{tenant}, {example['received_at'][:19]}Z): {example['reason']}"
 
 
-def describe_coverage(impact: Mapping[str, Any]) -> str:
+def describe_coverage(impact: Impact) -> str:
     """Say which settings were not tried, how much was checked, and whether nothing was found."""
     return " ".join([*describe_untried(impact), _describe_sample(impact)])
 
 
-def describe_untried(impact: Mapping[str, Any]) -> list[str]:
+def describe_untried(impact: Impact) -> list[str]:
     names = impact["coverage"].get("not_tried")  # A server up to 0.6.0 does not report them.
     if not names:
         return []
@@ -87,7 +107,7 @@ def describe_untried(impact: Mapping[str, Any]) -> list[str]:
     return [text]
 
 
-def _describe_sample(impact: Mapping[str, Any]) -> str:
+def _describe_sample(impact: Impact) -> str:
     if not impact["checked"]:
         return "No events were checked, so the effect of this change is unknown."
     tenants = impact["coverage"]["tenants"]
@@ -96,11 +116,13 @@ def _describe_sample(impact: Mapping[str, Any]) -> str:
     if findings(impact):
         return checked
     subjects = {"routing or scripts" if part["endpoint"] else "schemas" for part in impact["breakdown"]}
-    found = f"Found no new problem with {', or with '.join(sorted(subjects))}"
-    return f"{checked} {found}{', but the result is incomplete' if impact['coverage']['gaps'] else ''}."
+    conclusion = f"Found no new problem with {', or with '.join(sorted(subjects))}"
+    if impact["coverage"]["gaps"]:
+        conclusion += ", but the result is incomplete"
+    return f"{checked} {conclusion}."
 
 
-def caveats(impact: Mapping[str, Any]) -> list[str]:
+def caveats(impact: Impact) -> list[str]:
     return [*_describe_unlabeled(impact), *impact["coverage"]["gaps"], *impact["assumptions"]]
 
 
@@ -111,34 +133,42 @@ def assumes_pins(source: str, event_type: str) -> str:
     )
 
 
-def pin_assumptions(impact: Mapping[str, Any]) -> list[str]:
+def pin_assumptions(impact: Impact) -> list[str]:
     """Return the assumptions that can hide rejections if they are wrong."""
     return [text for text in impact["assumptions"] if text.startswith(_ASSUMES)]
 
 
-def predates_channels(impact: Mapping[str, Any]) -> bool:
+def predates_channels(impact: Impact) -> bool:
     """Return whether the only harm is to events without channels, and newer events of each type have them."""
     if impact.get("unreached"):
         return False
-    count = sum(each["removed"] for each in impact["unlabeled"])
-    return 0 < count == sum(impact[kind] for kind in HARMFUL) and not _still_unlabeled(impact)
+    without_channels = sum(part["removed"] for part in impact["unlabeled"])
+    if without_channels == 0 or without_channels != harm_count(impact):
+        return False
+    return not _still_unlabeled(impact)
 
 
-def _still_unlabeled(impact: Mapping[str, Any]) -> list[str]:
+def _still_unlabeled(impact: Impact) -> list[str]:
     """Return the types whose newest event has no channels. A bulk preview lists a type once for each endpoint."""
-    labeled = dict(sorted((each["type"], each["last_labeled_at"] or "") for each in impact["unlabeled"]))
-    return sorted({each["type"] for each in impact["unlabeled"] if each["last_at"] >= labeled[each["type"]]})
+    last_labeled_at: dict[str, str] = {}
+    for part in impact["unlabeled"]:
+        latest_so_far = last_labeled_at.get(part["type"], "")
+        last_labeled_at[part["type"]] = max(latest_so_far, part["last_labeled_at"] or "")
+    types = {part["type"] for part in impact["unlabeled"] if part["last_at"] >= last_labeled_at[part["type"]]}
+    return sorted(types)
 
 
-def _describe_unlabeled(impact: Mapping[str, Any]) -> list[str]:
-    if not (parts := impact["unlabeled"]):
+def _describe_unlabeled(impact: Impact) -> list[str]:
+    parts = impact["unlabeled"]
+    if not parts:
         return []
-    count, last = count_events(sum(each["removed"] for each in parts)), max(each["last_at"] for each in parts)
-    found = f"The sample has {count} without channels, the newest from {last}."
-    found += " An endpoint with channels would no longer get such events."
+    count = count_events(sum(part["removed"] for part in parts))
+    newest_at = max(part["last_at"] for part in parts)
+    text = f"The sample has {count} without channels, the newest from {newest_at}."
+    text += " An endpoint with channels would no longer get such events."
     if types := _still_unlabeled(impact):
-        return [f"{found} First label the events of type {list_names(types)}."]
-    return [f"{found} Each type has newer events with channels, so this is safe if every producer now sets them."]
+        return [f"{text} First label the events of type {list_names(types)}."]
+    return [f"{text} Each type has newer events with channels, so this is safe if every producer now sets them."]
 
 
 def list_names(names: Sequence[str], limit: int = _MAX_TYPES) -> str:
@@ -147,14 +177,20 @@ def list_names(names: Sequence[str], limit: int = _MAX_TYPES) -> str:
 
 
 def count_events(count: int, adjective: str = "") -> str:
-    return f"{count:,} {adjective}event{'' if count == 1 else 's'}"
+    return count_of(count, f"{adjective}event")
 
 
-def _finding(impact: Mapping[str, Any], part: Mapping[str, Any], kind: str) -> Finding:
-    totals = {name: count_events(part[name]) for name in ("current", "checked")}
-    examples = [
-        each
-        for each in impact["examples"]
-        if (each["kind"], each["endpoint"]) == (kind, part["endpoint"]) and part["type"] in (None, each["type"])
-    ]
-    return Finding(kind, _SENTENCES[kind].format_map({**part, **totals, "count": part[kind]}), examples)
+def _finding(impact: Impact, part: ImpactPart, effect: Effect) -> Finding:
+    text = _SENTENCES[effect].format(
+        endpoint=part["endpoint"],
+        type=part["type"],
+        count=part[effect],
+        current=count_events(part["current"]),
+        checked=count_events(part["checked"]),
+    )
+    examples = []
+    for example in impact["examples"]:
+        is_of_type = part["type"] is None or part["type"] == example["type"]
+        if is_of_type and example["kind"] == effect and example["endpoint"] == part["endpoint"]:
+            examples.append(example)
+    return Finding(effect, text, examples)

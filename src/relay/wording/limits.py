@@ -2,8 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from typing import Any
+from typing import TYPE_CHECKING, TypeAlias
+
+if TYPE_CHECKING:
+    from relay.api_responses import DeliveryDetail, DeliveryShown, EndpointShown
+
+    Delivery: TypeAlias = DeliveryShown | DeliveryDetail
+
 
 PAUSED = "paused"
 """The `waiting_for` value of a delivery whose endpoint is paused or disabled."""
@@ -20,9 +25,9 @@ LIMIT_DESCRIPTIONS = {
 }
 
 
-def wait_reason(delivery: Mapping[str, Any]) -> str | None:
+def wait_reason(delivery: Delivery) -> str | None:
     """Return a delivery's `waiting_for` for display. Unlike the API's value, it is `disabled` if the endpoint is."""
-    reason: str | None = delivery.get("waiting_for")
+    reason = delivery.get("waiting_for")
     return DISABLED if reason == PAUSED and delivery.get("endpoint_state") == DISABLED else reason
 
 
@@ -35,17 +40,17 @@ def limit_name(limit: str) -> str:
     return "circuit breaker" if limit == "breaker" else limit
 
 
-def wait_label(delivery: Mapping[str, Any]) -> str | None:
+def wait_label(delivery: Delivery) -> str | None:
     """Return `wait_reason` in the words of a sentence or a table."""
     reason = wait_reason(delivery)
-    return reason and limit_name(reason)
+    return None if reason is None else limit_name(reason)
 
 
 def describe_limit(limit: str) -> str:
     return LIMIT_DESCRIPTIONS.get(limit, f"the endpoint is blocked ({limit})")
 
 
-def blocked_note(endpoint: Mapping[str, Any], resume: str) -> str | None:
+def blocked_note(endpoint: EndpointShown, resume: str) -> str | None:
     """Explain why deliveries to an endpoint are waiting, or return None. `resume` names the action that resumes it."""
     name = endpoint["name"]
     if endpoint["state"] == PAUSED:

@@ -92,19 +92,21 @@ def describe_problem(problem: OpenProblem) -> Description:
     name = problem.name
     if problem.customer is not None:
         name = f"{uid_or(problem.customer, problem.customer_uid)} / {name}"
-    title, advice, command = (
-        each.format(
-            name=name,
-            argument=shlex.quote(problem.name or ""),
-            id=problem.subject_id,
-            producer=problem.producer,
-            producer_filter=producer_filter(problem.producer) if problem.producer else "",
-            second_secret=second_secret_advice(problem.provider),
-        )
-        for each in _template(problem)
+    values = {
+        "name": name,
+        "argument": shlex.quote(problem.name or ""),
+        "id": problem.subject_id,
+        "producer": problem.producer,
+        "producer_filter": producer_filter(problem.producer) if problem.producer else "",
+        "second_secret": second_secret_advice(problem.provider),
+    }
+    template = _template(problem)
+    sentences = [*_evidence(problem), template.advice.format_map(values)]
+    return Description(
+        title=template.title.format_map(values),
+        advice=" ".join(sentence for sentence in sentences if sentence),
+        command=f"{template.command.format_map(values)} --tenant {problem.tenant}",
     )
-    advice = " ".join(filter(None, (*_evidence(problem), advice)))
-    return Description(title, advice, f"{command} --tenant {problem.tenant}")
 
 
 def producer_filter(producer: FailingProducer) -> str:
@@ -146,4 +148,6 @@ def _template(problem: OpenProblem) -> Description:
         return _NO_HANDLER
     if problem.kind is Kind.ENDPOINT_FAILING and not problem.has_dead_letters:
         return _RETRYING
-    return _MISMATCHES if problem.kind is Kind.SOURCE_REJECTING and problem.has_mismatches else _BY_KIND[problem.kind]
+    if problem.kind is Kind.SOURCE_REJECTING and problem.has_mismatches:
+        return _MISMATCHES
+    return _BY_KIND[problem.kind]

@@ -2,15 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from enum import StrEnum
-from typing import Any
+from typing import TYPE_CHECKING
 
 from relay.domain.delivery.diagnosis_codes import DiagnosisCode
 from relay.wording.limits import DISABLED, PAUSED
 from relay.wording.stages import has_no_endpoint, is_outstanding
 
-_HELD_STATES = {DiagnosisCode.PAUSED: PAUSED, DiagnosisCode.HELD_WHILE_DISABLED: DISABLED}
+if TYPE_CHECKING:
+    from relay.api_responses import DeliveryShown, ReceiptDetail, SkippedEndpointShown
+
+
+_HELD_STATES: dict[str, str] = {DiagnosisCode.PAUSED: PAUSED, DiagnosisCode.HELD_WHILE_DISABLED: DISABLED}
+"""The endpoint state behind each diagnosis of a delivery that is on hold."""
 
 
 class SkipRemedy(StrEnum):
@@ -21,14 +26,14 @@ class SkipRemedy(StrEnum):
     RESUME_AND_RESEND = "resume_and_resend"
 
 
-def repairs(receipt: Mapping[str, Any]) -> Iterator[tuple[str, ...]]:
+def repairs(receipt: ReceiptDetail) -> Iterator[tuple[str, ...]]:
     """Yield the arguments of each `relay` command to run, in order and without the tenant."""
     yield from _repair_deliveries(receipt)
     if skipped := receipt.get("skipped_endpoint"):
         yield from _repair_skip(skipped)
 
 
-def _repair_skip(endpoint: Mapping[str, Any]) -> Iterator[tuple[str, ...]]:
+def _repair_skip(endpoint: SkippedEndpointShown) -> Iterator[tuple[str, ...]]:
     selection = ("--endpoint", endpoint["name"], "--since", endpoint["since"])
     if endpoint["remedy"] == SkipRemedy.RECOVER:
         yield "recover", *selection
@@ -38,18 +43,28 @@ def _repair_skip(endpoint: Mapping[str, Any]) -> Iterator[tuple[str, ...]]:
     yield "events", "resend", "--status", "missing", *selection
 
 
-def _repair_deliveries(receipt: Mapping[str, Any]) -> Iterator[tuple[str, ...]]:
-    code = receipt["diagnosis"]["code"]
-    outstanding = list(filter(is_outstanding, receipt["deliveries"]))
+def _repair_deliveries(receipt: ReceiptDetail) -> Iterator[tuple[str, ...]]:
+    """Yield the commands for the first outstanding delivery that the diagnosis describes."""
+    code: str = receipt["diagnosis"]["code"]
     if code == DiagnosisCode.NO_ROUTE and not receipt.get("no_customer"):
         yield "events", "resend", receipt["receipt_id"]
-    elif dead := next((each for each in outstanding if each["reason"] == code), None):
-        name = dead["consumer"]
-        if dead["endpoint_state"] in _HELD_STATES.values():
-            yield "endpoints", "resume", name
-        if has_no_endpoint(dead):
-            yield "dlq", "discard", "--endpoint", name, "--reason", code
-        else:
-            yield "events", "resend", receipt["receipt_id"], "--endpoint", name
-    elif held := next((each for each in outstanding if each["endpoint_state"] == _HELD_STATES.get(code)), None):
-        yield "endpoints", "resume", held["consumer"]
+        return
+    outstanding = [delivery for delivery in receipt["deliveries"] if is_outstanding(delivery)]
+    for delivery in outstanding:
+        if delivery["reason"] == code:
+            yield from _repair_dead_letter(receipt["receipt_id"], delivery, code)
+            return
+    for delivery in outstanding:
+        if delivery["endpoint_state"] == _HELD_STATES.get(code):
+            yield "endpoints", "resume", delivery["consumer"]
+            return
+
+
+def _repair_dead_letter(receipt_id: str, delivery: DeliveryShown, reason: str) -> Iterator[tuple[str, ...]]:
+    endpoint = delivery["consumer"]
+    if delivery["endpoint_state"] in (PAUSED, DISABLED):
+        yield "endpoints", "resume", endpoint
+    if has_no_endpoint(delivery):
+        yield "dlq", "discard", "--endpoint", endpoint, "--reason", reason
+    else:
+        yield "events", "resend", receipt_id, "--endpoint", endpoint

@@ -1,16 +1,25 @@
-"""Describe a change that shortens an endpoint's retries, or that sets a number which they never reach."""
+"""Describe a change that shortens an endpoint's retries, or that sets a retry limit which is never reached."""
 
 from __future__ import annotations
 
 import json
 from collections.abc import Mapping
-from typing import Any
+from typing import Any, NamedTuple
 
 from relay.domain.endpoints.retry_changes import Advice, RetryWarning
+from relay.domain.plurals import inflect
 from relay.wording.endpoint_flags import flags_for, shell_line
 
-_UNITS = (("day", 86_400, 3), ("hour", 3_600, 2), ("minute", 60, 2), ("second", 1, 0))
-"""Each unit's name, its seconds, and the smallest amount that is written in it."""
+
+class _Unit(NamedTuple):
+    """A unit of time. A duration of less than `min_amount` of it is written in a smaller unit."""
+
+    name: str
+    seconds: int
+    min_amount: int
+
+
+_UNITS = (_Unit("day", 86_400, 3), _Unit("hour", 3_600, 2), _Unit("minute", 60, 2), _Unit("second", 1, 0))
 
 
 def describe_retries(warning: RetryWarning | None, *, with_flags: bool = False) -> list[str]:
@@ -76,9 +85,12 @@ def _instead_of(new: float, old: float) -> str:
 
 
 def _duration(seconds: float, skipped_units: int = 0) -> str:
-    unit, size, _ = next(unit for unit in _UNITS[skipped_units:] if seconds >= unit[1] * unit[2])
-    if unit == "day":
-        amount = round(seconds / size * 2) / 2
+    """Write a duration in the largest unit that suits it, apart from the `skipped_units` largest ones."""
+    unit = next(unit for unit in _UNITS[skipped_units:] if seconds >= unit.min_amount * unit.seconds)
+    if unit.name == "day":
+        amount = round(seconds / unit.seconds * 2) / 2  # The nearest half day.
+    elif seconds >= 10:
+        amount = round(seconds / unit.seconds)
     else:
-        amount = round(seconds / size) if seconds >= 10 else round(seconds, 3)
-    return f"{amount:,g} {unit}{'' if amount == 1 else 's'}"
+        amount = round(seconds, 3)
+    return f"{amount:,g} {inflect(amount, unit.name)}"

@@ -6,13 +6,16 @@ status.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
-from typing import Any
+from collections.abc import Callable
+from typing import TYPE_CHECKING, TypedDict
 
+from relay.domain.plurals import inflect
 from relay.domain.telemetry.customers import NO_RESPONSE
 from relay.wording.durations import format_duration
 
-Json = Mapping[str, Any]
+if TYPE_CHECKING:
+    from relay.api_responses import CommitShown, InflowShown, MarksShown, NormalShown
+
 
 COMMIT, OLDEST, NO_ROUTE = "Commit latency", "Oldest open receipt", "no route"
 
@@ -26,15 +29,22 @@ MIN_COMMITS = 20
 TOO_FEW_EVENTS = "too few events"
 
 
-def is_commit_inconclusive(commit: Json) -> bool:
+class Thresholds(TypedDict):
+    """The values at which a signal is a warning and critical. Without `warn`, it is critical at once."""
+
+    warn: float | None
+    page: float
+
+
+def is_commit_inconclusive(commit: CommitShown) -> bool:
     """Return whether a high commit latency rests on too few events, such as the first ones after a start."""
     return commit["verdict"] in {"warn", "page"} and commit["events"] < MIN_COMMITS
 
 
 def describe_customers(active: int, failing: int, common_error: str | None) -> str:
-    subject = f"{failing:,} of {active:,} recently active {'customer' if active == 1 else 'customers'}"
+    subject = f"{failing:,} of {active:,} recently active {inflect(active, 'customer')}"
     cause = f" (most common error: {common_error})" if common_error else ""
-    return f"{subject} {'is' if failing == 1 else 'are'} failing{cause}"
+    return f"{subject} {inflect(failing, 'is', 'are')} failing{cause}"
 
 
 def suggest_remedy(shared_symptom: str | None) -> str:
@@ -62,19 +72,21 @@ def format_dead_letters(value: float) -> str:
     return format_count(value) if value == int(value) else f"{value:.1f}"
 
 
-def normal_range(normal: Json, formatter: Callable[[float], str]) -> str:
+def normal_range(normal: NormalShown, formatter: Callable[[float], str]) -> str:
     low, high = formatter(normal["low"]), formatter(normal["high"])
     if low == high:
         return low
     return f"up to {high}" if normal["low"] == 0 else f"{low} to {high}"
 
 
-def inflow_thresholds(row: Json, marks: Json) -> Json:
+def inflow_thresholds(row: InflowShown, marks: MarksShown) -> MarksShown | Thresholds:
     """Return the warning and critical thresholds for an endpoint's count of new dead letters.
 
     `marks` has the defaults. The critical threshold drops to 1 for events that matched no endpoint. The warning
     threshold drops to 1 if the egress policy blocked a delivery.
     """
     if row["consumer"] is None:
-        return {"warn": None, "page": 1.0}
-    return {**marks, "warn": 1.0} if "refused" in row["reasons"] else marks
+        return Thresholds(warn=None, page=1.0)
+    if "refused" in row["reasons"]:
+        return Thresholds(warn=1.0, page=marks["page"])
+    return marks

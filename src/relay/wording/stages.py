@@ -1,4 +1,7 @@
-"""Determine how far an event has progressed from acceptance to acknowledgment, and the time of each stage."""
+"""Determine how far an event has progressed from acceptance to acknowledgment, and the state of each delivery.
+
+An event passes four stages, which the API calls boundaries: B1 (accepted), B2 (stored), B3 (sent) and B4 (confirmed).
+"""
 
 from __future__ import annotations
 
@@ -6,12 +9,16 @@ from collections import Counter
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from enum import Enum, auto
-from typing import Any
+from typing import TYPE_CHECKING
 
 from relay.domain.delivery.lifecycle import FAILED_STATES, OPEN_STATES, CanceledBy
+from relay.domain.plurals import count_of
 from relay.wording.durations import format_duration
 
-Json = Mapping[str, Any]
+if TYPE_CHECKING:
+    from relay.api_responses import DeliveryShown, ReceiptShown, TimelineWhat
+    from relay.wording.limits import Delivery
+
 
 MAX_TIMELINES = 12
 """Maximum number of deliveries for which a timeline is drawn."""
@@ -46,43 +53,50 @@ class Stage:
         return STAGE_NAMES[self.code]
 
 
-def stages(receipt: Json) -> tuple[Stage, ...]:
-    at = {entry["what"]: float(entry["at_ms"]) for entry in reversed(receipt["timeline"])}
-    dead = Counter(each["boundary"] for each in receipt["deliveries"] if is_dead(each))
+def stages(receipt: ReceiptShown) -> tuple[Stage, ...]:
+    times = first_times(receipt)
+    dead_by_stage = Counter(delivery["boundary"] for delivery in receipt["deliveries"] if is_dead(delivery))
     return (
-        _ingest_stage("B1", at, ("receipt_assigned", "checked")),
-        _ingest_stage("B2", at, ("confirmed", "committed")),
-        _route_stage(receipt, at, dead["B3"]),
-        _final_stage(receipt, at.get("closed"), dead["B4"]),
+        _ingest_stage("B1", times.get("receipt_assigned", times.get("checked"))),
+        _ingest_stage("B2", times.get("confirmed", times.get("committed"))),
+        _route_stage(receipt, times, dead_by_stage["B3"]),
+        _final_stage(receipt, times.get("closed"), dead_by_stage["B4"]),
     )
 
 
-def _route_stage(receipt: Json, at: Mapping[str, float], dead: int) -> Stage:
-    routed = at.get("routed")
+def first_times(receipt: ReceiptShown) -> dict[TimelineWhat, float]:
+    """Return when each kind of timeline entry first occurred, in milliseconds since the request."""
+    times: dict[TimelineWhat, float] = {}
+    for entry in receipt["timeline"]:
+        times.setdefault(entry["what"], float(entry["at_ms"]))
+    return times
+
+
+def _route_stage(receipt: ReceiptShown, times: Mapping[TimelineWhat, float], dead: int) -> Stage:
+    routed = times.get("routed")
     if receipt["outcome"] == "no_subscribers":
-        return Stage("B3", StageStatus.PASSED, "no subscribers", at.get("closed"))
+        return Stage("B3", StageStatus.PASSED, "no subscribers", times.get("closed"))
     if not receipt["deliveries"]:
-        return Stage("B3", StageStatus.STOPPED, str(receipt["reason"] or "no route"), at.get("dead_lettered"))
+        return Stage("B3", StageStatus.STOPPED, receipt["reason"] or "no route", times.get("dead_lettered"))
     if dead:
         return Stage("B3", StageStatus.STOPPED, f"{dead} dead", routed)
-    if pending := sum(each["boundary"] == "B3" and each["status"] != "delivered" for each in receipt["deliveries"]):
+    if pending := sum(map(is_at_sending_stage, receipt["deliveries"])):
         return Stage("B3", StageStatus.AHEAD, f"{pending} not delivered", routed)
     if routed is None:
-        return Stage("B3", StageStatus.PASSED, "resent", at.get("redriven"))
+        return Stage("B3", StageStatus.PASSED, "resent", times.get("redriven"))
     if _is_abandoned(receipt):
-        return Stage("B3", StageStatus.STOPPED, outcome_text(receipt), at.get("closed"))
+        return Stage("B3", StageStatus.STOPPED, outcome_text(receipt), times.get("closed"))
     sent = receipt["delivery_count"] - _count_canceled(receipt)
-    return Stage("B3", StageStatus.PASSED, f"to {sent} endpoint{'' if sent == 1 else 's'}", routed)
+    return Stage("B3", StageStatus.PASSED, f"to {count_of(sent, 'endpoint')}", routed)
 
 
-def _ingest_stage(code: str, at: Mapping[str, float], entry_types: tuple[str, ...]) -> Stage:
-    passed = next((at[what] for what in entry_types if what in at), None)
-    if passed is None:
+def _ingest_stage(code: str, passed_at_ms: float | None) -> Stage:
+    if passed_at_ms is None:
         return Stage(code, StageStatus.AHEAD, "not yet", None)
-    return Stage(code, StageStatus.PASSED, format_duration(passed), passed)
+    return Stage(code, StageStatus.PASSED, format_duration(passed_at_ms), passed_at_ms)
 
 
-def _final_stage(receipt: Json, closed: float | None, dead: int) -> Stage:
+def _final_stage(receipt: ReceiptShown, closed: float | None, dead: int) -> Stage:
     if _is_abandoned(receipt):
         return Stage("B4", StageStatus.AHEAD, "nothing acked", None)
     if receipt["state"] == "closed":
@@ -93,23 +107,24 @@ def _final_stage(receipt: Json, closed: float | None, dead: int) -> Stage:
     if not receipt["deliveries"]:
         return Stage("B4", StageStatus.AHEAD, "nothing sent", None)
     canceled = _count_canceled(receipt)
-    acked = sum(state_of(each) == "delivered" for each in receipt["deliveries"])
+    acked = sum(state_of(delivery) == "delivered" for delivery in receipt["deliveries"])
     return Stage("B4", StageStatus.AHEAD, f"{acked}/{receipt['delivery_count'] - canceled} acked", None)
 
 
-def _count_canceled(receipt: Json) -> int:
+def _count_canceled(receipt: ReceiptShown) -> int:
     return sum(map(is_unsent, receipt["deliveries"]))
 
 
-def _is_abandoned(receipt: Json) -> bool:
+def _is_abandoned(receipt: ReceiptShown) -> bool:
     """Return whether users or newer events canceled every delivery."""
-    ended = sum(map(is_withdrawn, receipt["deliveries"]))
-    return bool(0 < ended == receipt["delivery_count"])
+    withdrawn = sum(map(is_withdrawn, receipt["deliveries"]))
+    return withdrawn > 0 and withdrawn == receipt["delivery_count"]
 
 
-def outcome_text(receipt: Json) -> str:
+def outcome_text(receipt: ReceiptShown) -> str:
     """Return the outcome, or "" for an open receipt. Name its canceled and replaced deliveries."""
-    outcome, canceled = str(receipt["outcome"] or ""), _count_canceled(receipt)
+    outcome = receipt["outcome"] or ""
+    canceled = _count_canceled(receipt)
     if not outcome or not canceled:
         return outcome
     if canceled < receipt["delivery_count"]:
@@ -118,37 +133,38 @@ def outcome_text(receipt: Json) -> str:
     return labels.pop() if len(labels) == 1 else "canceled"
 
 
-def state_of(delivery: Json) -> str:
-    return str(delivery.get("state") or _state_from_older_gateway(delivery))
+def state_of(delivery: Delivery) -> str:
+    state: str = delivery.get("state", "")
+    return state or _state_from_older_gateway(delivery)
 
 
-def _state_from_older_gateway(delivery: Json) -> str:
+def _state_from_older_gateway(delivery: Delivery) -> str:
     """Approximate the state for commands that call a gateway before 0.6.0, which omits it."""
     if delivery.get("canceled"):
         return "replaced" if delivery.get("replaced_by") else "canceled"
     if delivery["status"] not in ("pending", "in_flight"):
-        return "discarded" if delivery.get("discarded_at") else str(delivery["status"])
+        return "discarded" if delivery.get("discarded_at") else delivery["status"]
     if delivery.get("waiting_for") == "scheduled":
         return "scheduled"
     return "retrying" if delivery.get("last_error") is not None and delivery["boundary"] == "B3" else "pending"
 
 
-def is_unsent(delivery: Json) -> bool:
+def is_unsent(delivery: Delivery) -> bool:
     """Return whether the delivery was canceled or replaced."""
     return state_of(delivery) in ("canceled", "replaced")
 
 
-def is_canceled_by_script(delivery: Json) -> bool:
+def is_canceled_by_script(delivery: Delivery) -> bool:
     """Return whether a script canceled the delivery. Older gateways omit `canceled_by`."""
     return is_unsent(delivery) and delivery.get("canceled_by") in (None, CanceledBy.TRANSFORMATION)
 
 
-def is_withdrawn(delivery: Json) -> bool:
+def is_withdrawn(delivery: Delivery) -> bool:
     """Return whether a user canceled the delivery, or a newer event replaced it. It is resent only by name."""
     return is_unsent(delivery) and not is_canceled_by_script(delivery)
 
 
-def state_text(delivery: Json) -> str:
+def state_text(delivery: Delivery) -> str:
     """Return a delivery's state, with a note on a script's cancellation or an unknown kind of cancellation."""
     if is_canceled_by_script(delivery):
         return "canceled, not sent"
@@ -157,46 +173,54 @@ def state_text(delivery: Json) -> str:
     return state_of(delivery)
 
 
-def entry_labels(receipt: Json) -> list[str]:
+def entry_labels(receipt: ReceiptShown) -> list[str]:
     """Return a label for each timeline entry. A script's cancellation is its delivery's last `acked` entry."""
-    entries = receipt["timeline"]
-    last_acks = {each.get("delivery_id"): index for index, each in enumerate(entries) if each["what"] == "acked"}
-    canceled = {last_acks.get(each["id"]) for each in receipt["deliveries"] if is_canceled_by_script(each)}
-    return [
-        "canceled, not sent" if index in canceled else str(each["what"]).replace("_", " ")
-        for index, each in enumerate(entries)
-    ]
+    labels = []
+    last_ack_index = {}
+    for index, entry in enumerate(receipt["timeline"]):
+        labels.append(entry["what"].replace("_", " "))
+        if entry["what"] == "acked":
+            last_ack_index[entry.get("delivery_id")] = index
+    for delivery in receipt["deliveries"]:
+        if is_canceled_by_script(delivery) and delivery["id"] in last_ack_index:
+            labels[last_ack_index[delivery["id"]]] = "canceled, not sent"
+    return labels
 
 
-def is_complete(receipt: Json) -> bool:
+def is_complete(receipt: ReceiptShown) -> bool:
     """Return whether the receipt closed with every delivery acknowledged, or with none to make."""
     return receipt["outcome"] in {"delivered", "delivered_after_redrive", "no_subscribers"}
 
 
-def is_dead(delivery: Json) -> bool:
+def is_dead(delivery: Delivery) -> bool:
     """Return whether the delivery is a dead letter that has not been discarded."""
     return state_of(delivery) == "dead"
 
 
-def is_failed(delivery: Json) -> bool:
+def is_failed(delivery: Delivery) -> bool:
     return state_of(delivery) in FAILED_STATES
 
 
-def has_no_endpoint(delivery: Json) -> bool:
-    return bool(delivery["endpoint_state"] == "removed")
+def is_at_sending_stage(delivery: Delivery) -> bool:
+    """Return whether the delivery has not got past B3, because it is waiting, failing or dead."""
+    return delivery["boundary"] == "B3" and delivery["status"] != "delivered"
 
 
-def is_outstanding(delivery: Json) -> bool:
+def has_no_endpoint(delivery: Delivery) -> bool:
+    return delivery["endpoint_state"] == "removed"
+
+
+def is_outstanding(delivery: Delivery) -> bool:
     """Return whether the delivery keeps its receipt open."""
     return state_of(delivery) in OPEN_STATES
 
 
-def timeline_deliveries(receipt: Json) -> list[Json]:
+def timeline_deliveries(receipt: ReceiptShown) -> list[DeliveryShown]:
     """Return up to `MAX_TIMELINES` deliveries to draw, unacknowledged deliveries first."""
     return outstanding_first(receipt["deliveries"])[:MAX_TIMELINES]
 
 
-def outstanding_first(deliveries: Iterable[Json]) -> list[Json]:
+def outstanding_first(deliveries: Iterable[DeliveryShown]) -> list[DeliveryShown]:
     """Sort deliveries: dead letters, then pending, then in flight, then delivered."""
     return sorted(deliveries, key=lambda delivery: status_rank(delivery["status"]))
 

@@ -5,18 +5,20 @@ Times are in milliseconds since the request reached the gateway. Steps never go 
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 from datetime import datetime
 from enum import StrEnum
-from typing import Any
+from typing import TYPE_CHECKING, NamedTuple
 
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.wording.durations import format_duration, milliseconds_between, parse_timestamp
 from relay.wording.limits import PAUSED, deferral_reason, wait_label
-from relay.wording.stages import is_canceled_by_script
+from relay.wording.stages import first_times, is_canceled_by_script
 
-Json = Mapping[str, Any]
+if TYPE_CHECKING:
+    from relay.api_responses import AttemptShown, Moment, ReceiptShown
+    from relay.wording.limits import Delivery
 
 
 class Interval(StrEnum):
@@ -59,7 +61,10 @@ _AFTER = {
     Milestone.FAILED: Interval.BACKOFF,
     Milestone.RECEIVED: Interval.AWAITING_ACK,
 }
+"""The state of a delivery after each milestone."""
 
+_PENDING_INTERVALS = {"scheduled": Interval.BACKOFF, "retry": Interval.BACKOFF, None: Interval.IN_PROGRESS}
+"""The state of a pending delivery, by its `waiting_for`. Any other value means that its endpoint is blocked."""
 
 MAX_CLOCK_SKEW_MS = 100.0
 """Maximum expected difference between the clocks of processes on one machine."""
@@ -79,74 +84,99 @@ class Step:
     """The delivery's state after the period."""
     facts: tuple[str, ...] = ()
     """Phrases that describe the step to the user."""
-    attempt: Json | None = None
+    attempt: AttemptShown | None = None
     """The attempt made during the period, if any."""
 
 
-def steps(receipt: Json, delivery: Json, attempts: Iterable[Json], now: datetime) -> list[Step]:
+class _StepInGeneration(NamedTuple):
+    """A step with its generation, which is the number of re-drives up to that step."""
+
+    generation: int
+    step: Step
+
+
+def steps(receipt: ReceiptShown, delivery: Delivery, attempts: Iterable[AttemptShown], now: datetime) -> list[Step]:
     """Return a delivery's attempts, outcomes and current wait, oldest first. Use `waits` for the gaps between them."""
     received_at = parse_timestamp(receipt["received_at"])
-    attempts = list(attempts)
-    canceled = {each["generation"] for each in attempts if is_cancellation(each)}
-    if is_canceled_by_script(delivery):
-        canceled.add(delivery["generation"])
-    attempts = [each for each in attempts if not is_cancellation(each)]
-    milestones = list(_milestones(receipt, delivery, canceled))
-    attempted = ((redrives, _clip_attempt(step, milestones)) for redrives, step in _attempts(attempts, received_at))
-    ordered = sorted((*milestones, *attempted), key=lambda each: _order(*each))
-    begun = max(_start_ms(receipt), 0.0)
-    result = [Step(begun, begun, Interval.IN_PROGRESS, None, Interval.IN_PROGRESS)]
-    for _, step in ordered:
+    start = max(_start_ms(receipt), 0.0)
+    result = [Step(start, start, Interval.IN_PROGRESS, None, Interval.IN_PROGRESS)]
+    for _, step in sorted(_past_steps(receipt, delivery, attempts, received_at), key=_order):
         if _caused_dead_letter(result[-1], step, delivery):
             # The gap is the time taken to record the dead letter, not a backoff.
             result[-1] = replace(result[-1], then=Interval.IN_PROGRESS)
         result.append(_not_before(step, result[-1].end))
-    result += _current_wait(delivery, result[-1], received_at, now)
+    if delivery["status"] in ("in_flight", "pending"):
+        result.append(_current_wait(delivery, result[-1].end, received_at, now))
     return result
 
 
-def is_cancellation(attempt: Json) -> bool:
+def _past_steps(
+    receipt: ReceiptShown, delivery: Delivery, attempts: Iterable[AttemptShown], received_at: datetime
+) -> list[_StepInGeneration]:
+    """Return the delivery's milestones, followed by its attempts and deferrals."""
+    canceled_generations = {delivery["generation"]} if is_canceled_by_script(delivery) else set()
+    real_attempts = []
+    for attempt in attempts:
+        if is_cancellation(attempt):
+            canceled_generations.add(attempt["generation"])
+        else:
+            real_attempts.append(attempt)
+    milestones = list(_milestones(receipt, delivery, canceled_generations))
+    past = list(milestones)
+    for attempt in real_attempts:
+        step = _clip_attempt(_attempt_step(attempt, received_at), milestones)
+        past.append(_StepInGeneration(attempt["generation"], step))
+    return past
+
+
+def is_cancellation(attempt: AttemptShown) -> bool:
     """Return whether an attempt only records that a script canceled the delivery."""
     run = attempt.get("transformation")
-    return bool(run and run["result"] == "canceled")
+    return run is not None and run["result"] == "canceled"
 
 
-def _caused_dead_letter(attempt: Step, step: Step, delivery: Json) -> bool:
-    """Return whether `step` is a dead letter caused by the failed `attempt`, rather than one that ended a wait."""
+def _caused_dead_letter(previous: Step, step: Step, delivery: Delivery) -> bool:
+    """Return whether `step` is a dead letter caused by the failed attempt in `previous`, and not by a wait."""
     was_waiting = delivery["reason"] in (
         DeadReason.ENDPOINT_REMOVED,
         DeadReason.SOURCE_CHANGED,
         DeadReason.ENDPOINT_DISABLED,
         DeadReason.TOO_OLD,
     )
-    return attempt.mark is Milestone.FAILED and step.mark is Milestone.DEAD and not was_waiting
+    return previous.mark is Milestone.FAILED and step.mark is Milestone.DEAD and not was_waiting
 
 
 def waits(ordered: Iterable[Step]) -> Iterator[tuple[Step, float, str]]:
     """Yield each step, the time since the previous step, and the reason for that wait ("" if there is none)."""
     before: Step | None = None
     for step in ordered:
-        gap = step.start - before.end if before else 0.0
-        why = before.then.value if before and gap > 0 and before.then in _WAITS else ""
-        yield step, gap, why
+        if before is None:
+            yield step, 0.0, ""
+        else:
+            gap = step.start - before.end
+            is_wait = gap > 0 and before.then in _WAITS
+            yield step, gap, before.then.value if is_wait else ""
         before = step
 
 
-def _order(redrives: int, step: Step) -> tuple[float, int, bool, bool]:
-    """Return a sort key that orders steps by end time. `redrives` is the number of re-drives up to the step.
+def _order(item: _StepInGeneration) -> tuple[float, int, bool, bool]:
+    """Return a sort key that orders steps by end time.
 
     Steps that end at the same time follow the order of events: a re-drive, its attempts, their outcome, and then the
     next re-drive.
     """
-    return step.end, redrives, step.mark is not Milestone.REDRIVEN, step.mark in (Milestone.ACKED, Milestone.DEAD)
+    generation, step = item
+    follows_redrive = step.mark is not Milestone.REDRIVEN
+    is_outcome = step.mark in (Milestone.ACKED, Milestone.DEAD)
+    return step.end, generation, follows_redrive, is_outcome
 
 
-def _start_ms(receipt: Json) -> float:
+def _start_ms(receipt: ReceiptShown) -> float:
     """Return when the event was routed or, if no endpoint matched it, when it was accepted."""
+    times = first_times(receipt)
     for what in ("routed", "committed", "receipt_assigned"):
-        for entry in receipt["timeline"]:
-            if entry["what"] == what:
-                return float(entry["at_ms"])
+        if what in times:
+            return times[what]
     return 0.0
 
 
@@ -154,7 +184,7 @@ def _not_before(step: Step, limit: float) -> Step:
     return replace(step, start=max(step.start, limit), end=max(step.end, limit))
 
 
-def _clip_attempt(step: Step, milestones: Iterable[tuple[int, Step]]) -> Step:
+def _clip_attempt(step: Step, milestones: Iterable[_StepInGeneration]) -> Step:
     """Correct for clock skew by shortening an attempt that appears to end after its outcome was recorded.
 
     The dispatcher's clock times the attempt, but PostgreSQL's clock timestamps the outcome.
@@ -168,25 +198,26 @@ def _clip_attempt(step: Step, milestones: Iterable[tuple[int, Step]]) -> Step:
 
 
 def _is_clipped_by(step: Step, milestone: Step) -> bool:
-    over = step.end - milestone.end
-    if (
-        milestone.mark not in (Milestone.ACKED, Milestone.DEAD)
-        or over <= 0
-        or step.start - milestone.end >= MAX_CLOCK_SKEW_MS
-    ):
+    if milestone.mark not in (Milestone.ACKED, Milestone.DEAD):
+        return False
+    overrun = step.end - milestone.end
+    started_later = step.start - milestone.end >= MAX_CLOCK_SKEW_MS
+    if overrun <= 0 or started_later:
         return False
     # An acknowledgment that precedes the attempt's end by `MAX_CLOCK_SKEW_MS` or more is not clock skew. It really
     # arrived during the attempt, so the attempt keeps its length.
-    return over < MAX_CLOCK_SKEW_MS or (milestone.mark is Milestone.DEAD and step.mark is Milestone.FAILED)
+    return overrun < MAX_CLOCK_SKEW_MS or (milestone.mark is Milestone.DEAD and step.mark is Milestone.FAILED)
 
 
-def _belongs_to(entry: Json, delivery: Json) -> bool:
+def _belongs_to(entry: Moment, delivery: Delivery) -> bool:
     """Return whether a timeline entry belongs to the delivery. Older gateways omit `delivery_id`."""
     return entry["consumer"] == delivery["consumer"] and entry.get("delivery_id") in (None, delivery["id"])
 
 
-def _milestones(receipt: Json, delivery: Json, canceled_generations: set[int]) -> Iterator[tuple[int, Step]]:
-    """Yield the delivery's acks, dead letters and re-drives, each with the number of re-drives up to that point."""
+def _milestones(
+    receipt: ReceiptShown, delivery: Delivery, canceled_generations: set[int]
+) -> Iterator[_StepInGeneration]:
+    """Yield the delivery's acknowledgments, cancellations, dead letters and re-drives."""
     generation = 0
     for entry in receipt["timeline"]:
         mark = _MARKS.get(entry["what"])
@@ -199,67 +230,74 @@ def _milestones(receipt: Json, delivery: Json, canceled_generations: set[int]) -
         text = f"resend #{generation}" if mark is Milestone.REDRIVEN else mark.value
         if entry["what"] in _CANCELLATIONS:
             text = _CANCELLATIONS[entry["what"]]
-        yield generation, Step(entry["at_ms"], entry["at_ms"], Interval.NOTHING, mark, _AFTER[mark], (text,))
+        step = Step(entry["at_ms"], entry["at_ms"], Interval.NOTHING, mark, _AFTER[mark], (text,))
+        yield _StepInGeneration(generation, step)
 
 
-def _attempts(attempts: Iterable[Json], received_at: datetime) -> Iterator[tuple[int, Step]]:
-    """Yield a step for each attempt or deferral, with the number of re-drives before it."""
-    for each in attempts:
-        at = milliseconds_between(received_at, parse_timestamp(each["at"]))
-        if each["outcome_class"] == "deferred":
-            waited = float(each["deferred_for_ms"] or 0)
-            text = (f"waited {format_duration(waited)}: {deferral_reason(each['reason'])}",)
-            yield each["generation"], Step(at - waited, at, Interval.BLOCKED, None, Interval.IN_PROGRESS, text, each)
-        else:
-            mark = Milestone.RECEIVED if each["outcome_class"] == "success" else Milestone.FAILED
-            claimed, ended = at - (each["wait_ms"] or 0.0), at + (each["total_ms"] or 0.0)
-            yield (
-                each["generation"],
-                Step(claimed, ended, Interval.IN_PROGRESS, mark, _AFTER[mark], tuple(_facts(each)), each),
-            )
+def _attempt_step(attempt: AttemptShown, received_at: datetime) -> Step:
+    """Return the step of an attempt or a deferral. `at` is when the request was sent, or when the deferral ended."""
+    at = milliseconds_between(received_at, parse_timestamp(attempt["at"]))
+    if attempt["outcome_class"] == "deferred":
+        waited = float(attempt["deferred_for_ms"] or 0)
+        text = f"waited {format_duration(waited)}: {deferral_reason(attempt['reason'] or 'unknown')}"
+        return Step(at - waited, at, Interval.BLOCKED, None, Interval.IN_PROGRESS, (text,), attempt)
+    mark = Milestone.RECEIVED if attempt["outcome_class"] == "success" else Milestone.FAILED
+    claimed = at - (attempt["wait_ms"] or 0.0)
+    ended = at + (attempt["total_ms"] or 0.0)
+    return Step(claimed, ended, Interval.IN_PROGRESS, mark, _AFTER[mark], tuple(_facts(attempt)), attempt)
 
 
-def attempt_result(attempt: Json) -> str:
+def attempt_result(attempt: AttemptShown) -> str:
     """Format an attempt's status code, error and reason, omitting any that the reason already contains."""
     if attempt["status_code"] is None and attempt["outcome_class"] == "success" and attempt["snippet"]:
         return f"confirmed: {attempt['snippet']}"
     reason = attempt["reason"] or ""
-    facts = (str(each) for each in (attempt["status_code"], attempt["error_class"]) if each is not None)
-    return ", ".join(filter(None, [*(each for each in facts if each not in reason), reason]))
+    facts = [str(fact) for fact in (attempt["status_code"], attempt["error_class"]) if fact is not None]
+    parts = [fact for fact in facts if fact not in reason]
+    if reason:
+        parts.append(reason)
+    return ", ".join(parts)
 
 
-def _facts(attempt: Json) -> Iterator[str]:
+def _facts(attempt: AttemptShown) -> Iterator[str]:
     yield f"attempt {attempt['attempt']}"
     yield attempt_result(attempt)
-    yield str(attempt["outcome_class"])
-    phases = (
-        *(("claimed for", "wait_ms"), ("connect", "connect_ms"), ("send", "send_ms")),
-        *(("first byte", "first_byte_ms"), ("total", "total_ms")),
-    )
-    for name, field in phases:
-        if attempt[field] is not None:
-            yield f"{name} {format_duration(attempt[field])}"
+    yield attempt["outcome_class"]
+    phases = {
+        "claimed for": attempt["wait_ms"],
+        "connect": attempt["connect_ms"],
+        "send": attempt["send_ms"],
+        "first byte": attempt["first_byte_ms"],
+        "total": attempt["total_ms"],
+    }
+    for name, milliseconds in phases.items():
+        if milliseconds is not None:
+            yield f"{name} {format_duration(milliseconds)}"
 
 
-def _current_wait(delivery: Json, last: Step, received_at: datetime, now: datetime) -> Iterator[Step]:
-    here = max(milliseconds_between(received_at, now), last.end)
+def _current_wait(delivery: Delivery, start: float, received_at: datetime, now: datetime) -> Step:
+    """Return the last step of an unfinished delivery. It ends at the next attempt if that has a time, or else now."""
+    waiting_for = delivery["waiting_for"]
+    now_ms = max(milliseconds_between(received_at, now), start)
     if delivery["status"] == "in_flight":
-        awaits = delivery["waiting_for"] == "ack"
-        text = "waiting for ack" if awaits else "attempt in progress"
-        line = Interval.AWAITING_ACK if awaits else Interval.IN_PROGRESS
-        yield Step(last.end, here, line, Milestone.NOW, Interval.NOTHING, (text,))
-    elif delivery["status"] == "pending":
-        lines = {"scheduled": Interval.BACKOFF, "retry": Interval.BACKOFF, None: Interval.IN_PROGRESS}
-        line = lines.get(delivery["waiting_for"], Interval.BLOCKED)
-        why = wait_label(delivery) or "due"
-        at = delivery["next_attempt_at"]
-        if at is None:
-            text = "next attempt once unblocked" if line is Interval.BLOCKED else "next attempt in its turn"
-            if delivery["waiting_for"] == PAUSED:
-                text = "on hold until resumed"
-            yield Step(last.end, here, line, Milestone.NOW, Interval.NOTHING, (f"waiting: {why}", text))
+        if waiting_for == "ack":
+            line, text = Interval.AWAITING_ACK, "waiting for ack"
         else:
-            due = max(milliseconds_between(received_at, parse_timestamp(at)), last.end)
-            yield Step(
-                last.end, due, line, Milestone.NEXT, Interval.NOTHING, (f"waiting: {why}", "next attempt at", at)
-            )
+            line, text = Interval.IN_PROGRESS, "attempt in progress"
+        return Step(start, now_ms, line, Milestone.NOW, Interval.NOTHING, (text,))
+
+    line = _PENDING_INTERVALS.get(waiting_for, Interval.BLOCKED)
+    waiting = f"waiting: {wait_label(delivery) or 'due'}"
+    next_attempt_at = delivery["next_attempt_at"]
+    if next_attempt_at is not None:
+        due_ms = max(milliseconds_between(received_at, parse_timestamp(next_attempt_at)), start)
+        facts = (waiting, "next attempt at", next_attempt_at)
+        return Step(start, due_ms, line, Milestone.NEXT, Interval.NOTHING, facts)
+
+    if waiting_for == PAUSED:
+        text = "on hold until resumed"
+    elif line is Interval.BLOCKED:
+        text = "next attempt once unblocked"
+    else:
+        text = "next attempt in its turn"
+    return Step(start, now_ms, line, Milestone.NOW, Interval.NOTHING, (waiting, text))

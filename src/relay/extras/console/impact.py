@@ -10,7 +10,7 @@ import asyncio
 import logging
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from starlette.responses import Response
 
@@ -24,6 +24,10 @@ from relay.web.outages import outage_problem
 from relay.web.problems import INTERNAL_ERROR, Problem, ProblemError
 from relay.wording.customers import uid_or
 from relay.wording.impact import is_harmful
+
+if TYPE_CHECKING:
+    from relay import api_responses
+
 
 logger = logging.getLogger(__name__)
 
@@ -41,7 +45,7 @@ Preview = Callable[[PageVisit], Awaitable[Impact | None]]
 class ImpactView:
     """An impact in its JSON form, or the `problem` that prevented the preview."""
 
-    impact: Mapping[str, Any] | None = None
+    impact: api_responses.Impact | None = None
     customers: Mapping[str, str] = field(default_factory=dict)
     """The uids or names, by id, of the examples' tenants other than the page's own."""
     problem: str = ""

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping
 from datetime import UTC, datetime
-from typing import Any
+from typing import TYPE_CHECKING, Any, overload
 
 from jinja2 import BaseLoader, ChoiceLoader, Environment, PackageLoader, StrictUndefined
 from pydantic import BaseModel
@@ -20,6 +20,14 @@ from relay.extras.ui.previews import one_line
 from relay.store.endpoints.health import MAX_COUNTED
 from relay.web.assets import Assets
 from relay.wording.signals import format_count
+
+if TYPE_CHECKING:
+    from relay import api_responses
+    from relay.services.preview.models import Impact
+    from relay.services.receipts.excluded import ExcludedEndpointShown
+    from relay.services.receipts.models import AttemptShown, DeliveryShown, ReceiptShown
+    from relay.services.signals.service import CommitShown, InflowShown, MarksShown, NormalShown
+
 
 _SHORT_ID_LENGTH = 20
 _TYPE_PREFIX = re.compile(f"[^{SEPARATORS}]+[{SEPARATORS}]")
@@ -110,6 +118,29 @@ def by_prefix(catalog: Iterable[tuple[str, str]], shared: str = "") -> list[tupl
     return sorted(groups.items())
 
 
-def as_json(model: BaseModel) -> dict[str, Any]:
-    """Convert a model to the JSON object that the API would return."""
+@overload
+def as_json(model: AttemptShown) -> api_responses.AttemptShown: ...
+@overload
+def as_json(model: CommitShown) -> api_responses.CommitShown: ...
+@overload
+def as_json(model: DeliveryShown) -> api_responses.DeliveryShown: ...
+@overload
+def as_json(model: ExcludedEndpointShown) -> api_responses.ExcludedEndpointShown: ...
+@overload
+def as_json(model: Impact) -> api_responses.Impact: ...
+@overload
+def as_json(model: InflowShown) -> api_responses.InflowShown: ...
+@overload
+def as_json(model: MarksShown) -> api_responses.MarksShown: ...
+@overload
+def as_json(model: NormalShown) -> api_responses.NormalShown: ...
+@overload
+def as_json(model: ReceiptShown) -> api_responses.ReceiptShown: ...
+@overload
+def as_json(model: BaseModel) -> Mapping[str, Any]: ...
+def as_json(model: BaseModel) -> Mapping[str, Any]:
+    """Convert a model to the JSON object that the API would return.
+
+    Each model that `relay.wording` describes has an overload, which gives the result its generated type.
+    """
     return model.model_dump(mode="json", by_alias=True)

@@ -6,15 +6,18 @@ shapes is bounded. The input is the API's JSON.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import pairwise, zip_longest
-from typing import Any
+from typing import TYPE_CHECKING
 
+from relay.domain.plurals import count_of
 from relay.extras.ui.timeline.time_scale import LEFT, TimeScale, fit_scale
 from relay.wording.durations import format_duration
 from relay.wording.stages import (
     Stage,
+    first_times,
+    is_at_sending_stage,
     is_canceled_by_script,
     is_complete,
     is_dead,
@@ -25,7 +28,9 @@ from relay.wording.stages import (
 )
 from relay.wording.timeline import Interval, Milestone, Step
 
-Json = Mapping[str, Any]
+if TYPE_CHECKING:
+    from relay.api_responses import DeliveryShown, ReceiptShown
+
 
 MIN_WIDTH = 0.4
 """Segments that fit within this width are merged."""
@@ -38,6 +43,8 @@ _LINES = {
     Interval.BLOCKED: ("blocked", "Waiting for the endpoint"),
     Interval.AWAITING_ACK: ("awaited", "Waiting for an acknowledgment"),
 }
+"""The CSS class and the label of each kind of wait."""
+
 _MARKERS = {
     Milestone.FAILED: ("failed", "Attempt failed"),
     Milestone.RECEIVED: ("received", "Received"),
@@ -47,6 +54,8 @@ _MARKERS = {
     Milestone.REDRIVEN: ("redriven", "Resent"),
     Milestone.NEXT: ("next", "Next attempt"),
 }
+"""The CSS class and the label of each kind of marker."""
+
 _RECORDING_MS = 2000.0
 """An attempt and the outcome that follows it within this time share one marker."""
 
@@ -90,15 +99,15 @@ class Swimlane:
     markers: tuple[Marker, ...]
 
 
-def stations(receipt: Json, retrying: int = 0) -> list[Station]:
+def stations(receipt: ReceiptShown, retrying: int = 0) -> list[Station]:
     """Describe the four stages. `retrying` is the number of deliveries that failed and will be retried."""
-    accept, store, route, prove = stages(receipt)
-    sent = [each for each in receipt["deliveries"] if not is_unsent(each)]
+    accepted, stored, sent, confirmed = stages(receipt)
+    deliveries = [delivery for delivery in receipt["deliveries"] if not is_unsent(delivery)]
     return [
-        Station(accept, "Accepted", accept.passage.name.lower(), _after(accept.at_ms)),
-        Station(store, "Stored", store.passage.name.lower(), _after(store.at_ms)),
-        Station(route, *_describe_sending(receipt, sent, retrying)),
-        Station(prove, "Confirmed", *_describe_confirmation(receipt, sent)),
+        Station(accepted, "Accepted", accepted.passage.name.lower(), _after(accepted.at_ms)),
+        Station(stored, "Stored", stored.passage.name.lower(), _after(stored.at_ms)),
+        _sending_station(sent, deliveries, retrying) if deliveries else _nothing_to_send_station(sent, receipt),
+        _confirmation_station(confirmed, receipt, deliveries),
     ]
 
 
@@ -106,50 +115,69 @@ def _after(milliseconds: float | None) -> str:
     return "time not recorded" if milliseconds is None else f"after {format_duration(milliseconds)}"
 
 
-def _was_requested(canceled: Json) -> bool:
+def _was_requested(canceled: DeliveryShown) -> bool:
     """Return whether a canceled delivery made a request. A script's cancellation counts as an attempt without one."""
-    return bool(canceled["attempts"] > is_canceled_by_script(canceled))
+    attempts_without_request = 1 if is_canceled_by_script(canceled) else 0
+    return canceled["attempts"] > attempts_without_request
 
 
-def _describe_sending(receipt: Json, deliveries: Sequence[Json], retrying: int) -> tuple[str, str, str]:
+def _nothing_to_send_station(stage: Stage, receipt: ReceiptShown) -> Station:
+    """Describe the sending of an event that has no deliveries, or only canceled ones."""
+    is_unrouted = receipt["state"] == "open" and receipt["reason"] is not None
+    return Station(
+        stage,
+        title="Not delivered" if any(map(_was_requested, receipt["deliveries"])) else "Not sent",
+        passage="stopped" if is_unrouted else "ahead",
+        summary="canceled" if receipt["deliveries"] else "no endpoint",
+    )
+
+
+def _sending_station(stage: Stage, deliveries: Sequence[DeliveryShown], retrying: int) -> Station:
     total = len(deliveries)
-    if not total:
-        is_unrouted = receipt["state"] == "open" and receipt["reason"]
-        label = "Not delivered" if any(map(_was_requested, receipt["deliveries"])) else "Not sent"
-        return label, "stopped" if is_unrouted else "ahead", "canceled" if receipt["deliveries"] else "no endpoint"
-    unsent = [each for each in deliveries if each["boundary"] == "B3" and each["status"] != "delivered"]
-    dead = sum(map(is_dead, unsent))
-    for passage, count, state in (
-        ("stopped", dead + retrying if dead else 0, "failed"),
-        ("retrying", retrying, "will retry"),
-        ("ahead", sum(map(is_outstanding, unsent)), "pending"),
-        ("ahead", len(unsent), "abandoned"),
-    ):
-        if count:
-            return "Sending", passage, f"{count:,} of {total:,} {state}" if total > 1 else state
-    return "Sent", "passed", f"to {total:,} endpoint{'' if total == 1 else 's'}"
+    undelivered = [delivery for delivery in deliveries if is_at_sending_stage(delivery)]
+    dead = sum(map(is_dead, undelivered))
+    outstanding = sum(map(is_outstanding, undelivered))
+    if dead:
+        passage, count, state = "stopped", dead + retrying, "failed"
+    elif retrying:
+        passage, count, state = "retrying", retrying, "will retry"
+    elif outstanding:
+        passage, count, state = "ahead", outstanding, "pending"
+    elif undelivered:
+        passage, count, state = "ahead", len(undelivered), "abandoned"
+    else:
+        return Station(stage, "Sent", "passed", f"to {count_of(total, 'endpoint')}")
+    summary = f"{count:,} of {total:,} {state}" if total > 1 else state
+    return Station(stage, "Sending", passage, summary)
 
 
-def _describe_confirmation(receipt: Json, deliveries: Sequence[Json]) -> tuple[str, str]:
+def _confirmation_station(stage: Stage, receipt: ReceiptShown, deliveries: Sequence[DeliveryShown]) -> Station:
     if deliveries and is_complete(receipt):
-        acks = (each["at_ms"] for each in receipt["timeline"] if each["what"] == "acked")
-        return "passed", _after(max(acks, default=None))
-    passage = "stopped" if any(each["boundary"] == "B4" and is_dead(each) for each in deliveries) else "ahead"
-    if acked := sum(state_of(each) == "delivered" for each in deliveries):
-        return passage, f"by {acked:,} of {len(deliveries):,}"
-    return passage, "not yet" if receipt["state"] == "open" else "by no endpoint"
+        ack_times = [entry["at_ms"] for entry in receipt["timeline"] if entry["what"] == "acked"]
+        return Station(stage, "Confirmed", "passed", _after(max(ack_times, default=None)))
+    stages_with_dead_letters = {delivery["boundary"] for delivery in deliveries if is_dead(delivery)}
+    passage = "stopped" if "B4" in stages_with_dead_letters else "ahead"
+    acked = sum(state_of(delivery) == "delivered" for delivery in deliveries)
+    if acked:
+        summary = f"by {acked:,} of {len(deliveries):,}"
+    elif receipt["state"] == "open":
+        summary = "not yet"
+    else:
+        summary = "by no endpoint"
+    return Station(stage, "Confirmed", passage, summary)
 
 
-def scale_for(receipt: Json, histories: Iterable[Sequence[Step]]) -> TimeScale:
+def scale_for(receipt: ReceiptShown, histories: Iterable[Sequence[Step]]) -> TimeScale:
     """Choose the axis that all of an event's swimlanes share."""
-    at = {entry["what"]: float(entry["at_ms"]) for entry in reversed(receipt["timeline"])}
+    times = first_times(receipt)
     last = max((steps[-1].end for steps in histories), default=0.0)
-    return fit_scale(at.get("routed", at.get("committed", 0.0)), last)
+    return fit_scale(times.get("routed", times.get("committed", 0.0)), last)
 
 
 def swimlane(steps: Sequence[Step], scale: TimeScale) -> Swimlane:
-    segments = (each for each in _segments(steps, scale) if each.end > each.x)
-    return Swimlane(tuple(_merged(segments)), tuple(_spread_out(list(_markers(steps, scale)))))
+    segments = [segment for segment in _segments(steps, scale) if segment.end > segment.x]
+    markers = list(_markers(steps, scale))
+    return Swimlane(tuple(_merged(segments)), tuple(_spread_out(markers)))
 
 
 def _segments(steps: Sequence[Step], scale: TimeScale) -> Iterator[Segment]:
@@ -180,11 +208,16 @@ def _merged(segments: Iterable[Segment]) -> list[Segment]:
 
 
 def _markers(steps: Sequence[Step], scale: TimeScale) -> Iterator[Marker]:
-    for step, after in zip_longest(steps, steps[1:]):
-        is_covered = after and (step.mark, after.mark) in _OUTCOMES and after.end - step.end < _RECORDING_MS
-        if step.mark in _MARKERS and not is_covered:
+    for step, following in zip_longest(steps, steps[1:]):
+        if following is not None and _shares_marker(step, following):
+            continue
+        if step.mark in _MARKERS:
             kind, label = _MARKERS[step.mark]
             yield Marker(scale.x(step.end), kind, f"{label} {_after(step.end)}")
+
+
+def _shares_marker(attempt: Step, outcome: Step) -> bool:
+    return (attempt.mark, outcome.mark) in _OUTCOMES and outcome.end - attempt.end < _RECORDING_MS
 
 
 def _spread_out(markers: Sequence[Marker]) -> list[Marker]:

@@ -58,7 +58,9 @@ class TimeScale:
         power = 10.0 ** floor(log10(rough))
         step = next(power * times for times in (1, 2, 5, 10) if power * times >= rough)
         for number in range(1, int(self.last / step) + 1):
-            yield number * step, f"{number * step:g} ms" if self.last < 1000 else f"{number * step / 1000:g} s"
+            at = number * step
+            label = f"{at:g} ms" if self.last < 1000 else f"{at / 1000:g} s"
+            yield at, label
 
 
 def fit_scale(begin: float, last: float) -> TimeScale:

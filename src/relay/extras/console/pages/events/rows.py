@@ -10,6 +10,7 @@ from relay.domain.delivery.lifecycle import DeliveryState
 from relay.extras.console.requests import PageVisit
 from relay.extras.ui import wording
 from relay.extras.ui.previews import PREVIEW_BYTES, previews
+from relay.extras.ui.rendering import as_json
 from relay.extras.ui.wording import Status
 from relay.services.receipts.models import DeliveryShown, ReceiptShown, SearchMatch
 from relay.services.receipts.service import get_payload_starts
@@ -93,7 +94,7 @@ async def event_rows(visit: PageVisit, receipts: Sequence[ReceiptShown], endpoin
 
 def delivery_badge(delivery: DeliveryShown) -> Status:
     """Return a delivery's status, with the reason that it failed or waits."""
-    note = wording.failure_cause(delivery) or LIMITS.get(wait_reason(dict(delivery)) or "", "")
+    note = wording.failure_cause(delivery) or LIMITS.get(wait_reason(as_json(delivery)) or "", "")
     reason = wording.error_label(delivery.reason) if delivery.reason else ""
     return wording.delivery_status(delivery)._replace(explanation=note or reason)
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING
 from urllib.parse import urlencode
 
 from relay.extras.console.links import tenant_url
@@ -12,13 +13,17 @@ from relay.extras.ui.wording import Status
 from relay.services.signals.service import CommitShown, InflowShown, NormalShown, OldestOpenShown, SignalsShown
 from relay.wording.signals import (
     NOT_KNOWN_YET,
-    Json,
+    Thresholds,
     format_dead_letters,
     format_seconds,
     inflow_thresholds,
     is_commit_inconclusive,
     normal_range,
 )
+
+if TYPE_CHECKING:
+    from relay.api_responses import MarksShown
+
 
 DEAD_LETTERS = "/console/dead-letters"
 
@@ -110,7 +115,7 @@ def dead_letters_url(endpoint: str | None) -> str:
 def _card(
     value: float | None,
     signal: CommitShown | OldestOpenShown | InflowShown,
-    marks: Json,
+    marks: MarksShown | Thresholds,
     formatter: Callable[[float], str],
     end: float,
 ) -> SignalCard:
@@ -122,7 +127,7 @@ def _card(
 def _bar(
     value: float | None,
     normal: NormalShown | None,
-    marks: Json,
+    marks: MarksShown | Thresholds,
     formatter: Callable[[float], str],
     end: float,
     shown: str,

@@ -246,7 +246,7 @@ async def confirm_ack(visit: PageVisit) -> Response:
     receipt, consumer = await _load_selection(visit)
     # A removed endpoint may have had the same name.
     named = [each for each in receipt.deliveries if each.consumer == consumer]
-    selected = sorted(named, key=lambda each: (has_no_endpoint(as_json(each)), each.status == "delivered"))[:1]
+    selected = sorted(named, key=lambda each: (each.endpoint_state == "removed", each.status == "delivered"))[:1]
     affected, unaffected = [], []
     for each in receipt.deliveries:
         if each in selected and each.status != "delivered":
@@ -268,7 +268,7 @@ async def ack(visit: PageVisit) -> Response:
 def _waiting_plan(receipt: ReceiptShown, consumer: str | None, effect: Callable[[DeliveryShown], str]) -> ActionPreview:
     """Preview an action on the pending delivery to one endpoint. A removed endpoint may have had the same name."""
     pending = [each for each in receipt.deliveries if each.consumer == consumer and each.status == "pending"]
-    selected = sorted(pending, key=lambda each: has_no_endpoint(as_json(each)))[:1]
+    selected = sorted(pending, key=lambda each: each.endpoint_state == "removed")[:1]
     unaffected = [
         DeliveryEffect(each, "not waiting" if each.status != "pending" else "not selected")
         for each in receipt.deliveries

@@ -19,6 +19,7 @@ from relay.extras.portal.requests import Visit, page
 from relay.extras.portal.services.channels import recent_channels
 from relay.extras.portal.wording import form_errors
 from relay.extras.ui import credential_fields
+from relay.extras.ui.rendering import as_json
 from relay.services.endpoints.credentials.aws import get_aws_identity
 from relay.services.endpoints.filters.models import FilterTested, FilterToTest
 from relay.services.endpoints.filters.service import try_filter
@@ -96,7 +97,7 @@ async def _channel_warnings(visit: Visit, change: EndpointChange) -> list[str]:
         if rejection.problem.code is not ErrorCode.RATE_LIMITED:
             raise
         return ["We could not check these channels against your recent events."]
-    return [finding.sentence for finding in unreached_findings(previewed.impact.model_dump())]
+    return [finding.sentence for finding in unreached_findings(as_json(previewed.impact))]
 
 
 async def _form(
