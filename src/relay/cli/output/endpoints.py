@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator, Mapping, Sequence
-from typing import Any
+from typing import TYPE_CHECKING
 
 from rich.text import Text
 
@@ -20,9 +20,11 @@ from relay.domain.endpoints.config import DEFAULT_TRANSPORT, OPTIONS
 from relay.domain.endpoints.options import format_value
 from relay.wording.durations import format_duration
 
-Endpoint = Mapping[str, Any]
+if TYPE_CHECKING:
+    from relay.api_responses import BlockedKeyShown, EndpointCreated, EndpointShown
 
-_STATES = {"active": "green", "paused": "yellow", "disabled": "red"}
+
+_STATE_STYLES = {"active": "green", "paused": "yellow", "disabled": "red"}
 _NOT_SETTINGS = {
     "updated_at",
     "warnings",
@@ -42,63 +44,93 @@ _DEFAULTS = {
     "public_only": False,
     **{option.name: option.default for option in OPTIONS},
 }
-"""Relay's own defaults. An organization's are shown, because they can change without changing existing endpoints."""
+"""Relay's own defaults, which a terminal omits. An organization's defaults are shown, because they can change later."""
 
 _FIRST_FIELDS = (
-    *("id", "name", "description", "tenant", "url", "state", "state_reason", "health", "failing_since", "last_error"),
-    *("closed_by", "opens_at", "pending", "scheduled", "dead_letters", "next_attempt_at"),
-    *("source", "event_types", "channels", "filter", "transformation"),
+    "id",
+    "name",
+    "description",
+    "tenant",
+    "url",
+    "state",
+    "state_reason",
+    "health",
+    "failing_since",
+    "last_error",
+    "closed_by",
+    "opens_at",
+    "pending",
+    "scheduled",
+    "dead_letters",
+    "next_attempt_at",
+    "source",
+    "event_types",
+    "channels",
+    "filter",
+    "transformation",
 )
 _LAST_FIELDS = ("created_at", "updated_at", "secret")
 
 
-def state_text(endpoint: Endpoint) -> Text:
+def state_text(endpoint: EndpointShown) -> Text:
     """Return an endpoint's colored state. The API calls an endpoint `active` even while it is failing."""
     if endpoint.get("closed_by") == "breaker":
         return escaped_text("circuit breaker open", "red")
     if endpoint["state"] == "active" and endpoint.get("health") == "failing":
         return escaped_text("failing", "red")
-    return escaped_text(endpoint["state"], _STATES.get(endpoint["state"], ""))
+    return escaped_text(endpoint["state"], _STATE_STYLES.get(endpoint["state"], ""))
 
 
-def show_endpoint(endpoint: Endpoint, streams: Streams) -> None:
+def show_endpoint(endpoint: EndpointShown, streams: Streams, backlog: Mapping[str, object] | None = None) -> None:
+    """Print an endpoint. The text also has the `backlog` fields, which come from the endpoint's health."""
     if streams.json:
         streams.document(endpoint)
     else:
-        _show_fields(endpoint, streams)
+        _show_fields(endpoint, streams, backlog or {})
     streams.warn(*endpoint.get("warnings", ()))
 
 
-def show_created(endpoint: Endpoint, streams: Streams) -> None:
+def show_created(endpoint: EndpointCreated, streams: Streams) -> None:
     """Print a new endpoint's essentials, its secret and the next step."""
     if streams.is_live_terminal:
-        _show_fields(endpoint, streams)
+        _show_fields(endpoint, streams, backlog={})
     else:
-        fields = {name: endpoint.get(name) for name in ("id", "name", "url", "source")} | {
+        fields = {
+            "id": endpoint["id"],
+            "name": endpoint["name"],
+            "url": endpoint["url"],
+            "source": endpoint.get("source"),
             "event types": ", ".join(endpoint["event_types"]),
-            **{name.replace("_", " "): endpoint.get(name) for name in ("signature", "public_key", "secret")},
+            "signature": endpoint.get("signature"),
+            "public key": endpoint.get("public_key"),
+            "secret": endpoint.get("secret"),
         }
         show(streams, key_values((name, value) for name, value in fields.items() if value))
-    if not endpoint["url"]:  # Only a pull endpoint has none.
-        step = "create a key for the program that pulls"
-        command = suggest("keys", "create", "--scope", "consume", "--endpoint", endpoint["name"])
-    elif endpoint.get("sign_as_vendor"):  # An endpoint's own test lacks the vendor's signature.
-        step, command = "send a test event to the source's handlers", suggest("sources", "test", endpoint["source"])
-    else:
-        step, command = "send a test event", suggest("endpoints", "test", endpoint["name"])
+    next_step = _step_after_creation(endpoint)
     streams.line("")
     if endpoint.get("sign_as_vendor"):
         streams.line("Your handler verifies these requests with the vendor's secret. It does not need the endpoint's.")
     elif endpoint.get("secret") not in (None, "***") and endpoint["url"]:
         streams.line("Copy the secret now. Your receiver verifies Relay's signature with it.")
-    streams.line(f"Next, {step}: {printable(command)}")
+    streams.line(f"Next, {printable(next_step)}")
     streams.warn(*endpoint.get("warnings", ()))
 
 
-def show_changes(before: Endpoint, after: Endpoint, sent: Endpoint, streams: Streams) -> None:
+def _step_after_creation(endpoint: EndpointShown) -> str:
+    if not endpoint["url"]:  # Only a pull endpoint has none.
+        command = suggest("keys", "create", "--scope", "consume", "--endpoint", endpoint["name"])
+        return f"create a key for the program that pulls: {command}"
+    if endpoint.get("sign_as_vendor") and endpoint["source"]:  # An endpoint's own test lacks the vendor's signature.
+        return f"send a test event to the source's handlers: {suggest('sources', 'test', endpoint['source'])}"
+    return f"send a test event: {suggest('endpoints', 'test', endpoint['name'])}"
+
+
+def show_changes(before: EndpointShown, after: EndpointShown, sent: Mapping[str, object], streams: Streams) -> None:
     """Print the old and new value of each setting that an update changed. `sent` is the request's body."""
-    names = after.keys() - _NOT_SETTINGS
-    lines = [line for name in names for line in _changes(name, before.get(name), after[name], was_sent=name in sent)]
+    lines: list[str] = []
+    for name, value in after.items():
+        if name not in _NOT_SETTINGS:
+            lines += _changes(name, before.get(name), value, was_sent=name in sent)
     streams.line(printable(f"Updated {after['name']}." if lines else f"No changes to {after['name']}."))
     for line in sorted(lines):
         streams.line(f"  {printable(line)}")
@@ -106,7 +138,7 @@ def show_changes(before: Endpoint, after: Endpoint, sent: Endpoint, streams: Str
 
 
 def _changes(name: str, before: object, after: object, *, was_sent: bool) -> Iterator[str]:
-    old, new = (json.dumps(each, ensure_ascii=False, sort_keys=True) for each in (before, after))
+    old, new = (json.dumps(value, ensure_ascii=False, sort_keys=True) for value in (before, after))
     if name in ("retry", "hmac") and isinstance(before, dict) and isinstance(after, dict):
         for key in before | after:
             yield from _changes(f"{name}.{key}", before.get(key), after.get(key), was_sent=was_sent)
@@ -116,43 +148,54 @@ def _changes(name: str, before: object, after: object, *, was_sent: bool) -> Ite
         yield f"{name}: saved (hidden values cannot be compared)"
 
 
-def _show_fields(endpoint: Endpoint, streams: Streams) -> None:
-    values = {name: _format_value(value) for name, value in endpoint.items() if name != "warnings"}
+def _show_fields(endpoint: EndpointShown, streams: Streams, backlog: Mapping[str, object]) -> None:
+    fields = {**endpoint, **backlog}
+    values = {name: _format_value(value) for name, value in fields.items() if name != "warnings"}
     if tls := endpoint.get("tls"):
         values["tls"] = f"{', '.join(name for name, value in tls.items() if value)} (--json shows the certificates)"
-    values |= {"state": state_text(endpoint), "event_types": ", ".join(endpoint["event_types"])}
+    values["state"] = state_text(endpoint)
+    values["event_types"] = ", ".join(endpoint["event_types"])
     if streams.is_live_terminal:
-        values = _in_reading_order(values | _readable_values(endpoint))
-    omitted = default_fields(endpoint, _DEFAULTS | {"updated_at": endpoint.get("created_at")})
-    show_summary(streams, values, omitted - _essential_options(endpoint))
+        values = _in_reading_order(values | _readable_numbers(fields) | _readable_values(endpoint))
+    omitted = default_fields(fields, _DEFAULTS | {"updated_at": endpoint.get("created_at")})
+    essential = _essential_options(endpoint, has_backlog=bool(backlog.get("pending")))
+    show_summary(streams, values, omitted - essential)
 
 
-def _essential_options(endpoint: Endpoint) -> set[str]:
+def _essential_options(endpoint: EndpointShown, *, has_backlog: bool) -> set[str]:
     """Return the options to show even at their defaults, such as those that now hold back or end deliveries."""
     names = {"rate_per_second", "signature"}
     if endpoint["state"] == "disabled":
         names.add("when_disabled")
     if endpoint.get("health") == "failing":
         names |= {"retry_on", "breaker_holds"}
-    if endpoint.get("closed_by") or endpoint.get("pending"):
+    if endpoint.get("closed_by") or has_backlog:
         names |= {"burst", "max_in_flight"}
     if endpoint.get("ordering", "none") != "none":
         names.add("on_dead_letter")
     return names
 
 
-def _readable_values(endpoint: Endpoint) -> dict[str, str]:
-    """Return shorter or plainer text for the fields whose JSON is hard to read."""
+def _readable_numbers(fields: Mapping[str, object]) -> dict[str, str]:
+    """Format the numeric and boolean fields. A long duration is repeated in a larger unit."""
     values = {}
-    for name, value in endpoint.items():
+    for name, value in fields.items():
         if isinstance(value, int | float):
             values[name] = format_value(value)
             if name.endswith("_seconds") and value >= 120:
                 values[name] += f" ({format_duration(value * 1000)})"
+    return values
+
+
+def _readable_values(endpoint: EndpointShown) -> dict[str, str]:
+    """Return shorter or plainer text for the fields whose JSON is hard to read."""
+    values = {}
     if channels := endpoint.get("channels"):
         values["channels"] = ", ".join(channels)
-    if (tenant := endpoint.get("tenant")) and (uid := customer_label(tenant)) != tenant:
-        values["tenant"] = f"{uid} ({tenant})"
+    if tenant := endpoint.get("tenant"):
+        label = customer_label(tenant)
+        if label != tenant:
+            values["tenant"] = f"{label} ({tenant})"
     if retry := endpoint.get("retry"):
         values["retry"] = " ".join(f"{name}={format_value(value)}" for name, value in retry.items())
     if script := endpoint.get("transformation"):
@@ -168,10 +211,10 @@ def _in_reading_order(values: Mapping[str, object]) -> dict[str, object]:
     return {name: values[name] for name in (*_FIRST_FIELDS, *others, *_LAST_FIELDS) if name in values}
 
 
-def show_blocked_keys(keys: Sequence[Mapping[str, Any]], streams: Streams) -> None:
+def show_blocked_keys(keys: Sequence[BlockedKeyShown], streams: Streams) -> None:
     rows = [
-        (each["ordering_key"] or "(all events)", each["receipt_id"], each["reason"], each["since"], each["waiting"])
-        for each in keys
+        (key["ordering_key"] or "(all events)", key["receipt_id"], key["reason"], key["since"], key["waiting"])
+        for key in keys
     ]
     columns = ("blocked key", "dead letter", "reason", "since", "waiting")
     show(streams, table(columns, rows, shorten=("blocked key",), omit=("since", "reason")))

@@ -6,9 +6,9 @@ pins. It goes ahead even if its preview fails.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from relay.api_client import ApiClient, ApiError
 from relay.cli.output.escaping import printable
@@ -24,6 +24,10 @@ from relay.wording.impact import (
     pin_assumptions,
 )
 
+if TYPE_CHECKING:
+    from relay.api_responses import Impact, Previewed
+
+
 TOO_OLD = "This Relay server cannot preview changes. Upgrade it."
 
 _NO_ROUTE = ("No such path", "Allowed methods")
@@ -33,7 +37,7 @@ _NO_ROUTE = ("No such path", "Allowed methods")
 class Preview(NamedTuple):
     """The response to a preview."""
 
-    impact: dict[str, Any]
+    impact: Impact
     warnings: list[str]
 
 
@@ -63,33 +67,35 @@ def previewing(relay: ApiClient, streams: Streams, path: str, body: object) -> I
         note_no_preview(streams, failure)
 
 
-def impact_lines(impact: Mapping[str, Any]) -> Iterator[str]:
+def impact_lines(impact: Impact) -> Iterator[str]:
     """Describe every effect, and then the sample. The caller must escape the lines."""
     for finding in findings(impact):
         yield finding.sentence
-        yield from (f"  {describe_example(each)}" for each in finding.examples)
+        for example in finding.examples:
+            yield f"  {describe_example(example)}"
     yield describe_coverage(impact)
     yield from caveats(impact)
 
 
-def warn_of_impact(streams: Streams, impact: Mapping[str, Any], *, is_dry_run: bool = False) -> None:
+def warn_of_impact(streams: Streams, impact: Impact, *, is_dry_run: bool = False) -> None:
     """Print the harmful effects on stderr. A real change says nothing if there were simply no events to check."""
     for finding in findings(impact):
         if finding.is_harmful:
             streams.warn(finding.sentence)
-            for each in finding.examples:
-                streams.note(f"  {describe_example(each)}")
-    if is_dry_run:
-        is_uncertain = not impact["checked"] or impact["coverage"]["gaps"]
-    else:
-        is_uncertain = not impact["checked"] and impact["coverage"]["gaps"]
+            for example in finding.examples:
+                streams.note(f"  {describe_example(example)}")
+    is_unchecked = impact["checked"] == 0
+    has_gaps = bool(impact["coverage"]["gaps"])
+    is_uncertain = (is_unchecked or has_gaps) if is_dry_run else (is_unchecked and has_gaps)
     if is_uncertain:
         streams.note(describe_coverage(impact))
     elif is_dry_run:
         for text in describe_untried(impact):
             streams.note(text)
-    for caveat in caveats(impact) if is_uncertain or is_harmful(impact) else pin_assumptions(impact):
-        streams.note(caveat)
+    needs_every_caveat = is_uncertain or is_harmful(impact)
+    notes = caveats(impact) if needs_every_caveat else pin_assumptions(impact)
+    for note in notes:
+        streams.note(note)
 
 
 def note_no_preview(streams: Streams, reason: str) -> None:
@@ -98,11 +104,12 @@ def note_no_preview(streams: Streams, reason: str) -> None:
 
 def fetch_preview(relay: ApiClient, path: str, body: object) -> Preview:
     try:
-        response = relay.call("POST", f"{path}/preview", body=body)
+        response: Previewed = relay.call("POST", f"{path}/preview", body=body)
     except ApiError as error:
         if str(error).startswith(_NO_ROUTE):
             raise error.with_message(TOO_OLD) from None
         raise
-    if response.get("impact") is None:
+    impact = response.get("impact")
+    if impact is None:
         raise CommandFailed(TOO_OLD)
-    return Preview(response["impact"], response.get("warnings", []))
+    return Preview(impact, response.get("warnings", []))

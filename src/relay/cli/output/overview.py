@@ -9,7 +9,7 @@ from collections import Counter, deque
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from itertools import pairwise
-from math import inf, isinf, isnan
+from math import isfinite, isinf, isnan
 
 from rich.console import RenderableType
 from rich.text import Text
@@ -19,6 +19,7 @@ from relay.observability.metrics import definitions
 from relay.observability.metrics.model import Metric
 from relay.observability.metrics.parser import MetricsSnapshot, Series, counter_increase, quantile
 from relay.wording.durations import format_duration
+from relay.wording.impact import list_names
 from relay.wording.limits import deferral_reason
 
 WINDOW_SECONDS = 20.0
@@ -36,19 +37,24 @@ class ProcessMetrics:
         self.error: str | None = "not scraped yet"
         self.new_dead_letters: Counter[str] = Counter()
         self._samples: deque[tuple[float, MetricsSnapshot]] = deque()
-        self._last: MetricsSnapshot | None = None
+        self._last: MetricsSnapshot | None = None  # Survives a failed scrape, so that no dead letter goes uncounted.
 
     @property
     def latest(self) -> MetricsSnapshot | None:
         """Return the latest sample, or None while the process is unreachable."""
         return self._samples[-1][1] if self._samples else None
 
+    def latest_series(self, metric: Metric) -> Series:
+        """Return a metric's current values by their labels. There are none while the process is unreachable."""
+        return {} if self.latest is None else self.latest.series(metric)
+
     def record_sample(self, at: float, reading: MetricsSnapshot) -> None:
         """Record a sample taken at the monotonic time `at`."""
         if self._last is not None:
             before = self._last.series(definitions.DLQ_INFLOW)
             for labels, count in counter_increase(before, reading.series(definitions.DLQ_INFLOW)).items():
-                self.new_dead_letters[labels[0]] += int(count)
+                endpoint = labels[0]
+                self.new_dead_letters[endpoint] += int(count)
         self.error, self._last = None, reading
         self._samples.append((at, reading))
         while len(self._samples) > 2 and at - self._samples[0][0] > WINDOW_SECONDS:
@@ -87,7 +93,10 @@ class DeadLetterCount:
 
 @dataclass(frozen=True)
 class Overview:
-    """The values shown by `relay top`. A value is None if no process reports it."""
+    """The values shown by `relay top`. A value is None if no process reports it.
+
+    `away` has the error of each process that could not be scraped, by its URL.
+    """
 
     accepted_per_second: float | None
     delivered_per_second: float | None
@@ -107,102 +116,108 @@ class Overview:
 
 
 def _finite(value: object) -> object:
-    return None if isinstance(value, float) and not abs(value) < inf else value
+    return None if isinstance(value, float) and not isfinite(value) else value
 
 
-def build_overview(sources: Sequence[ProcessMetrics]) -> Overview:
+def build_overview(processes: Sequence[ProcessMetrics]) -> Overview:
     return Overview(
-        accepted_per_second=_total_rate(sources, definitions.JOURNAL_COMMIT),
-        delivered_per_second=_total_rate(sources, definitions.DELIVERY),
-        ingest_p99_seconds=_p99(sources, definitions.GATEWAY_REQUEST),
-        delivery_p99_seconds=_p99(sources, definitions.DELIVERY),
-        late_seconds=_largest(sources, definitions.QUEUE_AGE),
-        oldest_open_receipt_seconds=_largest(sources, definitions.RECEIPTS_OPEN_AGE),
-        depth=_as_integers(_summed(sources, definitions.QUEUE_DEPTH)),
-        deferred_per_second=_rates(sources, definitions.DEFERRED),
-        open_breakers=_breakers(sources),
-        dead_letters=_dead_letter_counts(sources),
-        away={each.url: each.error for each in sources if each.error is not None},
+        accepted_per_second=_total_rate(processes, definitions.JOURNAL_COMMIT),
+        delivered_per_second=_total_rate(processes, definitions.DELIVERY),
+        ingest_p99_seconds=_p99(processes, definitions.GATEWAY_REQUEST),
+        delivery_p99_seconds=_p99(processes, definitions.DELIVERY),
+        late_seconds=_largest(processes, definitions.QUEUE_AGE),
+        oldest_open_receipt_seconds=_largest(processes, definitions.RECEIPTS_OPEN_AGE),
+        depth=_as_integers(_summed(processes, definitions.QUEUE_DEPTH)),
+        deferred_per_second=_rates(processes, definitions.DEFERRED),
+        open_breakers=_breakers(processes),
+        dead_letters=_dead_letter_counts(processes),
+        away={process.url: process.error for process in processes if process.error is not None},
     )
 
 
-def _reporting(sources: Iterable[ProcessMetrics], metric: Metric) -> list[ProcessMetrics]:
-    return [each for each in sources if each.latest is not None and each.latest.series(metric)]
+def _reporting(processes: Iterable[ProcessMetrics], metric: Metric) -> list[ProcessMetrics]:
+    return [process for process in processes if process.latest_series(metric)]
 
 
-def _rates(sources: Sequence[ProcessMetrics], metric: Metric) -> dict[str, float] | None:
+def _rates(processes: Sequence[ProcessMetrics], metric: Metric) -> dict[str, float] | None:
     """Return the per-second rate of each of the metric's series, keyed by the value of its first label."""
-    reporting = [each for each in _reporting(sources, metric) if each.window_seconds() > 0]
+    reporting = [process for process in _reporting(processes, metric) if process.window_seconds() > 0]
     if not reporting:
         return None
     rates: dict[str, float] = {}
-    for each in reporting:
-        for labels, count in each.growth(metric).items():
+    for process in reporting:
+        for labels, count in process.growth(metric).items():
             name = labels[0] if labels else ""
-            rates[name] = rates.get(name, 0.0) + count / each.window_seconds()
+            rates[name] = rates.get(name, 0.0) + count / process.window_seconds()
     return rates
 
 
-def _total_rate(sources: Sequence[ProcessMetrics], metric: Metric) -> float | None:
-    rates = _rates(sources, metric)
+def _total_rate(processes: Sequence[ProcessMetrics], metric: Metric) -> float | None:
+    rates = _rates(processes, metric)
     return None if rates is None else sum(rates.values())
 
 
-def _p99(sources: Sequence[ProcessMetrics], metric: Metric) -> float | None:
+def _p99(processes: Sequence[ProcessMetrics], metric: Metric) -> float | None:
     counts: Counter[float] = Counter()
-    for each in _reporting(sources, metric):
-        for labels, count in each.growth(metric, buckets=True).items():
-            counts[float(labels[-1])] += count
+    for process in _reporting(processes, metric):
+        for labels, count in process.growth(metric, buckets=True).items():
+            upper_bound = float(labels[-1])
+            counts[upper_bound] += count
     return quantile(0.99, sorted(counts.items()))
 
 
-def _largest(sources: Sequence[ProcessMetrics], metric: Metric) -> float | None:
-    values = [
-        value for each in _reporting(sources, metric) if each.latest for value in each.latest.series(metric).values()
-    ]
+def _largest(processes: Sequence[ProcessMetrics], metric: Metric) -> float | None:
+    values: list[float] = []
+    for process in processes:
+        values += process.latest_series(metric).values()
     return max((value for value in values if not isnan(value)), default=None)
 
 
-def _summed(sources: Sequence[ProcessMetrics], metric: Metric) -> dict[str, float] | None:
-    reporting = _reporting(sources, metric)
+def _summed(processes: Sequence[ProcessMetrics], metric: Metric) -> dict[str, float] | None:
+    """Add up the processes' current values, keyed by the value of the metric's first label."""
+    reporting = _reporting(processes, metric)
     if not reporting:
         return None
     total: dict[str, float] = {}
-    for each in reporting:
-        for labels, value in each.latest.series(metric).items() if each.latest else ():
+    for process in reporting:
+        for labels, value in process.latest_series(metric).items():
             total[labels[0]] = total.get(labels[0], 0.0) + value
     return total
 
 
 def _as_integers(values: Mapping[str, float] | None) -> dict[str, int] | None:
-    return None if values is None else {name: int(value) for name, value in values.items() if not isnan(value)}
+    if values is None:
+        return None
+    return {name: int(value) for name, value in values.items() if not isnan(value)}
 
 
-def _breakers(sources: Sequence[ProcessMetrics]) -> list[str] | None:
-    found = _summed(sources, definitions.BREAKER_OPEN)
-    return None if found is None else sorted(consumer for consumer, value in found.items() if value > 0)
+def _breakers(processes: Sequence[ProcessMetrics]) -> list[str] | None:
+    open_by_endpoint = _summed(processes, definitions.BREAKER_OPEN)
+    if open_by_endpoint is None:
+        return None
+    return sorted(endpoint for endpoint, count in open_by_endpoint.items() if count > 0)
 
 
-def _dead_letter_counts(sources: Sequence[ProcessMetrics]) -> list[DeadLetterCount] | None:
+def _dead_letter_counts(processes: Sequence[ProcessMetrics]) -> list[DeadLetterCount] | None:
     """Return the dead-letter counts per endpoint, sorted by the number of new dead letters in descending order."""
-    waiting = _as_integers(_summed(sources, definitions.DLQ_DEPTH))
+    waiting = _as_integers(_summed(processes, definitions.DLQ_DEPTH))
     if waiting is None:
         return None
     added: Counter[str] = Counter()
-    for each in sources:
-        added.update(each.new_dead_letters)
-    dead = [DeadLetterCount(name, waiting.get(name, 0), added[name]) for name in waiting.keys() | added.keys()]
-    return sorted(
-        (each for each in dead if each.waiting or each.came),
-        key=lambda each: (-each.came, -each.waiting, each.consumer),
-    )
+    for process in processes:
+        added.update(process.new_dead_letters)
+    counts = []
+    for endpoint in waiting.keys() | added.keys():
+        count = DeadLetterCount(endpoint, waiting.get(endpoint, 0), added[endpoint])
+        if count.waiting or count.came:
+            counts.append(count)
+    return sorted(counts, key=lambda count: (-count.came, -count.waiting, count.consumer))
 
 
 def render_overview(snapshot: Overview, *, has_customers: bool = False) -> Iterator[RenderableType]:
     """Render the metrics. With `has_customers`, the signals above already count all open circuit breakers."""
     for url, error in snapshot.away.items():
         yield escaped_text(f"! Cannot read metrics from {url}: {error}. Its values are shown as dashes.", "bold red")
-    depth = None if snapshot.depth is None else ", ".join(f"{count:,} {name}" for name, count in snapshot.depth.items())
     yield key_values(
         [
             ("accepted", _per_second(snapshot.accepted_per_second)),
@@ -213,7 +228,7 @@ def render_overview(snapshot: Overview, *, has_customers: bool = False) -> Itera
         ]
     )
     yield escaped_text("Sampled every few seconds (lag excludes waits for endpoint limits)", "bold")
-    yield key_values([("queue lag", _seconds(snapshot.late_seconds)), ("deliveries", depth)])
+    yield key_values([("queue lag", _seconds(snapshot.late_seconds)), ("deliveries", _depth(snapshot.depth))])
     yield Text("")
     yield escaped_text("Excluding customers (see relay endpoints list --tenant '*')", "bold")
     rows = [("oldest open receipt", _seconds(snapshot.oldest_open_receipt_seconds))]
@@ -225,6 +240,12 @@ def render_overview(snapshot: Overview, *, has_customers: bool = False) -> Itera
 
 def _per_second(rate: float | None) -> str | None:
     return None if rate is None else f"{rate:,.1f}/s"
+
+
+def _depth(counts: Mapping[str, int] | None) -> str | None:
+    if counts is None:
+        return None
+    return ", ".join(f"{count:,} {state}" for state, count in counts.items())
 
 
 def _seconds(seconds: float | None) -> str | None:
@@ -244,14 +265,14 @@ def _bucket(seconds: float | None, histogram: Metric) -> str | None:
 def _deferred(rates: Mapping[str, float] | None) -> str | None:
     if rates is None:
         return None
-    return ", ".join(f"{deferral_reason(name)} {rate:,.1f}/s" for name, rate in rates.items() if rate) or "nothing"
+    parts = [f"{deferral_reason(name)} {rate:,.1f}/s" for name, rate in rates.items() if rate]
+    return ", ".join(parts) or "nothing"
 
 
 def _format_consumers(consumers: Sequence[str] | None) -> str | None:
     if consumers is None:
         return None
-    rest = len(consumers) - MAX_CONSUMERS
-    return ", ".join(consumers[:MAX_CONSUMERS]) + (f" and {rest} more" if rest > 0 else "") or "none"
+    return list_names(consumers, MAX_CONSUMERS) or "none"
 
 
 def _dead_letter_table(dead: Sequence[DeadLetterCount] | None) -> Iterator[RenderableType]:
@@ -262,8 +283,8 @@ def _dead_letter_table(dead: Sequence[DeadLetterCount] | None) -> Iterator[Rende
     else:
         # No gauge reports the number of unrouted events.
         rows = [
-            (each.consumer, each.waiting, each.came) if each.consumer else ("(no route)", None, each.came)
-            for each in dead[:MAX_CONSUMERS]
+            (count.consumer, count.waiting, count.came) if count.consumer else ("(no route)", None, count.came)
+            for count in dead[:MAX_CONSUMERS]
         ]
         yield table(("endpoint", "dead letters", "new since start"), rows)
         if len(dead) > MAX_CONSUMERS:

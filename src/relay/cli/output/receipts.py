@@ -6,8 +6,8 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Iterable, Mapping
-from typing import Any
+from collections.abc import Iterable
+from typing import TYPE_CHECKING
 
 from rich.text import Text
 
@@ -16,24 +16,35 @@ from relay.domain.delivery.lifecycle import OPEN_STATES
 from relay.wording.limits import PAUSED, wait_label
 from relay.wording.stages import entry_labels, outcome_text, state_of, state_text
 
-Receipt = Mapping[str, Any]
+if TYPE_CHECKING:
+    from relay.api_responses import (
+        DeadLetterShown,
+        DeliveryDetail,
+        DeliveryShown,
+        EndpointDelivery,
+        Moment,
+        ReceiptShown,
+    )
+    from relay.wording.limits import Delivery
+
 
 _MAX_BEFORE = 10
+"""The number of characters shown before a search match."""
 
 _STYLES = {"delivered": "green", "dead": "red", "retrying": "yellow", "pending": "yellow", "closed": "green"}
 
 
-def status(delivery: Mapping[str, Any]) -> Text:
+def status(delivery: Delivery) -> Text:
     """Return a delivery's colored state."""
     return escaped_text(state_text(delivery), _STYLES.get(state_of(delivery), ""))
 
 
-def mark_test(text: Text, row: Mapping[str, Any]) -> Text:
+def mark_test(text: Text, row: ReceiptShown | EndpointDelivery | DeliveryDetail | DeadLetterShown) -> Text:
     """Mark a test event's row. Use a column that narrow terminals show in full."""
     return Text.assemble(text, " (test)") if row.get("test") else text
 
 
-def event_status(receipt: Receipt) -> Text:
+def event_status(receipt: ReceiptShown) -> Text:
     """Return an event's outcome, or else the most urgent state of its deliveries."""
     if receipt["state"] == "closed":
         if receipt["outcome"] == "closed_incomplete" and receipt.get("discarded"):
@@ -43,83 +54,85 @@ def event_status(receipt: Receipt) -> Text:
     if receipt.get("reason"):
         return escaped_text("Dead: no endpoint", "red")
     states = set(map(state_of, receipt["deliveries"]))
-    worst = next((each for each in reversed(OPEN_STATES) if each in states), "pending")
+    worst = next((state for state in reversed(OPEN_STATES) if state in states), "pending")
     return escaped_text(worst.capitalize(), _STYLES.get(worst, ""))
 
 
-def deliveries_status(deliveries: Iterable[Mapping[str, Any]]) -> Text:
+def deliveries_status(deliveries: Iterable[DeliveryShown]) -> Text:
     """Return the deliveries' distinct states, in the style of `event_status`."""
     states = dict.fromkeys(map(state_of, deliveries))
-    return Text(", ").join(escaped_text(each.capitalize(), _STYLES.get(each, "")) for each in states)
+    return Text(", ").join(escaped_text(state.capitalize(), _STYLES.get(state, "")) for state in states)
 
 
-def match_text(receipt: Receipt) -> Text:
+def match_text(receipt: ReceiptShown) -> Text:
     """Show why a search found the event. The text before the match is short, so that a narrow column shows it."""
     match = receipt.get("match")
     if not match:
         return Text()
-    before, text, after = (re.sub(r"\s+", " ", match[part]) for part in ("before", "text", "after"))
+    before, text, after = (re.sub(r"\s+", " ", part) for part in (match["before"], match["text"], match["after"]))
     label = {"event_id": "ID: ", "subject": "subject: "}.get(match["field"], "")
     return Text.assemble(
         escaped_text(label + before[-_MAX_BEFORE:], "dim"), escaped_text(text, "bold"), escaped_text(after, "dim")
     )
 
 
-def _state_text(receipt: Receipt) -> Text:
+def _state_text(receipt: ReceiptShown) -> Text:
     detail = _outcome(receipt) or receipt.get("reason")
     return escaped_text(
         f"{receipt['state']}: {detail}" if detail else receipt["state"], _STYLES.get(receipt["state"], "")
     )
 
 
-def _outcome(receipt: Receipt) -> str:
+def _outcome(receipt: ReceiptShown) -> str:
     """Return the outcome without its `closed_` prefix, or an empty string for an open receipt."""
     return outcome_text(receipt).removeprefix("closed_")
 
 
-RECEIPT_COLUMNS: Columns = {
-    "received": "received_at",
-    "receipt": "receipt_id",
-    "type": "type",
-    "deliveries": "delivery_count",
-    "state": lambda each: mark_test(_state_text(each), each),
-    "not delivered": lambda each: "" if each["state"] == "closed" else _undelivered(each),
+RECEIPT_COLUMNS: Columns[ReceiptShown] = {
+    "received": lambda receipt: receipt["received_at"],
+    "receipt": lambda receipt: receipt["receipt_id"],
+    "type": lambda receipt: receipt["type"],
+    "deliveries": lambda receipt: receipt["delivery_count"],
+    "state": lambda receipt: mark_test(_state_text(receipt), receipt),
+    "not delivered": lambda receipt: "" if receipt["state"] == "closed" else _undelivered(receipt),
 }
 
 
-def _undelivered(receipt: Receipt) -> str:
+def _undelivered(receipt: ReceiptShown) -> str:
     """Summarize a receipt's outstanding deliveries as counts by status and wait reason."""
-    kinds = Counter(_kind(each) for each in receipt["deliveries"] if state_of(each) != "delivered")
+    kinds = Counter(_kind(delivery) for delivery in receipt["deliveries"] if state_of(delivery) != "delivered")
     return ", ".join(f"{count} {kind}" for kind, count in kinds.items())
 
 
-def _kind(delivery: Mapping[str, Any]) -> str:
+def _kind(delivery: Delivery) -> str:
     if reason := wait_label(delivery):
         return f"waiting: {reason}"
     return "due" if delivery["status"] == "pending" else state_text(delivery)
 
 
-def headline(receipt: Receipt) -> Text:
+def headline(receipt: ReceiptShown) -> Text:
     """Render the receipt's ID, event type and state."""
-    outcome = _outcome(receipt)
-    state = outcome or receipt["state"]
-    if receipt.get("reason"):
-        state = f"{state} ({receipt['reason']})"
+    state: str = receipt["state"]
+    if outcome := _outcome(receipt):
+        state += f": {outcome}"
+    if reason := receipt.get("reason"):
+        state += f" ({reason})"
+    channels = receipt.get("channels")
     return Text.assemble(
         escaped_text(receipt["receipt_id"], "bold"),
         "  ",
         escaped_text(receipt["type"]),
-        escaped_text(f" (channels: {', '.join(receipt['channels'])})" if receipt.get("channels") else ""),
+        escaped_text(f" (channels: {', '.join(channels)})" if channels else ""),
         " (test)  " if receipt.get("test") else "  ",
-        escaped_text(f"{receipt['state']}: {state}" if outcome else state, _STYLES.get(receipt["state"], "")),
+        escaped_text(state, _STYLES.get(receipt["state"], "")),
     )
 
 
-def timeline_lines(receipt: Receipt) -> list[Text]:
+def timeline_lines(receipt: ReceiptShown) -> list[Text]:
     return list(map(_timeline_line, receipt["timeline"], entry_labels(receipt)))
 
 
-def _timeline_line(entry: Mapping[str, Any], label: str) -> Text:
+def _timeline_line(entry: Moment, label: str) -> Text:
     """Render a timeline entry: stage, description, milliseconds since the request arrived, and endpoint."""
     return Text.assemble(
         escaped_text(f"  {entry['boundary']}", "bold cyan"),
@@ -129,11 +142,13 @@ def _timeline_line(entry: Mapping[str, Any], label: str) -> Text:
     )
 
 
-def is_settled(receipt: Receipt) -> bool:
+def is_settled(receipt: ReceiptShown) -> bool:
     """Return whether the receipt is closed or cannot progress until an operator acts."""
     if receipt["state"] == "closed":
         return True
-    return all(
-        each["status"] in ("delivered", "dead") or (each["status"] == "pending" and each["waiting_for"] == PAUSED)
-        for each in receipt["deliveries"]
-    )
+    for delivery in receipt["deliveries"]:
+        is_finished = delivery["status"] in ("delivered", "dead")
+        is_on_hold = delivery["status"] == "pending" and delivery["waiting_for"] == PAUSED
+        if not (is_finished or is_on_hold):
+            return False
+    return True

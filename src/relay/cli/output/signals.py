@@ -9,15 +9,32 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from itertools import repeat
+from typing import TYPE_CHECKING, TypedDict, cast
 
 from rich.console import RenderableType
+from rich.text import Text
 
 from relay.api_client import ApiClient, ApiError
 from relay.cli.output.tables import ShellCommand, escaped_text, table
 from relay.command_errors import CommandFailed
 from relay.wording import signals as wording
 from relay.wording.customers import uid_or, with_uid
-from relay.wording.signals import Json
+
+if TYPE_CHECKING:
+    from relay.api_responses import (
+        CommitShown,
+        CustomersShown,
+        DeadLetterInflowShown,
+        InflowShown,
+        LimitedBacklogShown,
+        MarksShown,
+        NormalShown,
+        OldestOpenShown,
+        OpenProblemShown,
+        SignalsShown,
+        SignalVerdict,
+    )
+
 
 MAX_CONSUMERS = 5
 """The maximum number of endpoints listed with their new dead letters. The screen does not scroll."""
@@ -25,9 +42,24 @@ MAX_CONSUMERS = 5
 MAX_BACKLOGS, MAX_PROBLEMS = 2, 3
 
 _SIGNAL_NAMES = ("commit_latency", "oldest_open_receipt", "dead_letter_inflow")
+_PROBLEM_NAMES: tuple[str, ...] = ("problems", "problems_incomplete")
+_OPTIONAL_NAMES = ("customers", "customers_unmeasured", "limited_backlogs", *_PROBLEM_NAMES)
 _COLUMNS = ("signal", "status", "now", "normal", "warning", "critical")
 _STYLES = {"normal": "green", "warn": "bold yellow", "page": "bold red"}
 _INFLOW = "Dead letters, 15 min"
+
+
+class _Signals(TypedDict, total=False):
+    """The fields of the API's response that `relay top` shows. An empty field is left out."""
+
+    commit_latency: CommitShown
+    oldest_open_receipt: OldestOpenShown
+    dead_letter_inflow: DeadLetterInflowShown
+    customers: CustomersShown
+    customers_unmeasured: bool
+    limited_backlogs: list[LimitedBacklogShown]
+    problems: list[OpenProblemShown]
+    problems_incomplete: bool
 
 
 @dataclass(frozen=True)
@@ -38,14 +70,14 @@ class SignalsView:
     only its own `values`, so that a customer's failure is not reported as the organization's.
     """
 
-    values: Json | None = None
+    values: _Signals | None = None
     missing: str | None = None
-    totals: Json | None = None
+    totals: SignalsShown | None = None
 
     def document(self) -> dict[str, object]:
         # Scripts iterate over `signals`, so the problems stand beside it.
         signals = dict(self.values or {})
-        problems: Json = {name: signals.pop(name) for name in ("problems", "problems_incomplete") if name in signals}
+        problems = {name: signals.pop(name) for name in _PROBLEM_NAMES if name in signals}
         return {"signals": signals or None, "signals_missing": self.missing, **problems}
 
     def render(self) -> Iterator[RenderableType]:
@@ -59,7 +91,7 @@ class SignalsView:
                 yield escaped_text("No dispatcher has measured your customers yet.")
             if self.totals:
                 yield from _backlog(self.totals)
-            yield from _table(*(self.values[name] for name in _SIGNAL_NAMES))
+            yield from _table(self.values)
         yield escaped_text("")
 
 
@@ -70,38 +102,43 @@ def follow_signals(api: ApiClient) -> Iterator[SignalsView]:
     """
     while True:
         try:
-            view = _parse_signals(api.call("GET", "/v1/signals"))
+            response: object = api.call("GET", "/v1/signals")
+            view = _parse_signals(response)
             if view.values and "customers" in view.values:
-                view = replace(view, totals=api.call("GET", "/v1/signals?include_customers=true"))
+                totals: SignalsShown = api.call("GET", "/v1/signals?include_customers=true")
+                view = replace(view, totals=totals)
             yield view
         except CommandFailed as error:
             unavailable = SignalsView(missing=str(error))
-            yield from (
-                repeat(unavailable) if isinstance(error, ApiError) and error.status in {401, 403} else [unavailable]
-            )
+            if isinstance(error, ApiError) and error.status in {401, 403}:
+                yield from repeat(unavailable)
+            else:
+                yield unavailable
 
 
 def _parse_signals(response: object) -> SignalsView:
     if not (isinstance(response, dict) and all(name in response for name in _SIGNAL_NAMES)):
         return SignalsView(missing="Unexpected response. Check RELAY_URL.")
-    names = (*_SIGNAL_NAMES, "customers", "customers_unmeasured", "limited_backlogs", "problems", "problems_incomplete")
-    return SignalsView({name: response[name] for name in names if response.get(name)})
+    values = {name: response[name] for name in _SIGNAL_NAMES + _OPTIONAL_NAMES if response.get(name)}
+    return SignalsView(cast("_Signals", values))
 
 
-def _command(backlog: Json) -> ShellCommand:
+def _command(backlog: LimitedBacklogShown) -> ShellCommand:
     return ShellCommand(with_uid(backlog["command"], backlog["tenant"], backlog.get("tenant_uid")))
 
 
-def _problems(signals: Json) -> Iterator[RenderableType]:
+def _problems(signals: _Signals) -> Iterator[RenderableType]:
     """List the problems and the limited backlogs. A limit follows its endpoint's problem, as part of that entry."""
     problems, backlogs = signals.get("problems", []), signals.get("limited_backlogs", [])
-    limits = {backlog["endpoint_id"]: backlog for backlog in backlogs[:MAX_BACKLOGS]}
+    limits: dict[str | None, LimitedBacklogShown] = {
+        backlog["endpoint_id"]: backlog for backlog in backlogs[:MAX_BACKLOGS]
+    }
     for problem in problems[:MAX_PROBLEMS]:
         yield escaped_text(f"! {problem['title']}", "bold yellow")
         if backlog := limits.pop(problem["subject_id"], None):
             yield escaped_text(f"  {backlog['text']}")
             yield _command(backlog)
-    if problems[MAX_PROBLEMS:] or "problems_incomplete" in signals:
+    if len(problems) > MAX_PROBLEMS or "problems_incomplete" in signals:
         yield escaped_text("  Check for more problems: relay doctor")
     for backlog in limits.values():
         tenant = uid_or(backlog["tenant_name"], backlog.get("tenant_uid"))
@@ -111,57 +148,91 @@ def _problems(signals: Json) -> Iterator[RenderableType]:
         yield escaped_text(f"  and {len(backlogs) - MAX_BACKLOGS} more: relay top --json")
 
 
-def _customers(customers: Json) -> RenderableType:
+def _customers(customers: CustomersShown) -> RenderableType:
     verdict = customers["verdict"]
     summary = wording.describe_customers(customers["active"], customers["failing"], customers["common_error"])
     return escaped_text(f"{wording.VERDICTS[verdict]}: {summary}", _STYLES[verdict])
 
 
-def _backlog(totals: Json) -> Iterator[RenderableType]:
+def _backlog(totals: SignalsShown) -> Iterator[RenderableType]:
     depth = totals["depth"]
-    names = ("pending", "scheduled", "dead") if depth.get("scheduled") else ("pending", "dead")
-    counts = ", ".join(f"{depth[name]:,}{'+' * (depth[name] >= depth['counted_up_to'])} {name}" for name in names)
-    new = sum(totals["customers"]["new_dead_letters"].values())
-    yield escaped_text(f"Including customers: {counts}, {totals['open_breaker_count']:,} open circuit breakers")
-    oldest = wording.format_seconds(totals["oldest_open_receipt"]["seconds"]).replace("\N{NARROW NO-BREAK SPACE}", ",")
+    counts = [_capped_count(depth["pending"], depth["counted_up_to"], "pending")]
+    if scheduled := depth.get("scheduled"):
+        counts.append(_capped_count(scheduled, depth["counted_up_to"], "scheduled"))
+    counts.append(_capped_count(depth["dead"], depth["counted_up_to"], "dead"))
+    counts.append(f"{totals['open_breaker_count']:,} open circuit breakers")
+    yield escaped_text(f"Including customers: {', '.join(counts)}")
+    oldest = _with_commas(wording.format_seconds(totals["oldest_open_receipt"]["seconds"]))
     yield escaped_text(f"Oldest open receipt including customers: {oldest}")
-    yield escaped_text(f"Customers' dead letters in 15 min: {new:,}")
+    if customers := totals["customers"]:
+        yield escaped_text(f"Customers' dead letters in 15 min: {sum(customers['new_dead_letters'].values()):,}")
     yield escaped_text("Your organization's own signals", "bold")
 
 
-def _table(commit: Json, oldest: Json, inflow: Json) -> Iterator[RenderableType]:
-    consumers = sorted(inflow["data"], key=lambda each: (each["verdict"] != "page", each["verdict"] != "warn"))
+def _capped_count(count: int, cap: int, label: str) -> str:
+    return f"{count:,}+ {label}" if count >= cap else f"{count:,} {label}"
+
+
+def _table(signals: _Signals) -> Iterator[RenderableType]:
+    commit, oldest, inflow = signals["commit_latency"], signals["oldest_open_receipt"], signals["dead_letter_inflow"]
+    endpoints = sorted(inflow["data"], key=_most_severe_first)
+    commit_status = wording.TOO_FEW_EVENTS if wording.is_commit_inconclusive(commit) else _status(commit["verdict"])
     rows = [
-        _row(f"{wording.COMMIT} p99", commit["p99_seconds"], commit, wording.format_seconds),
-        _row(wording.OLDEST, oldest["seconds"], oldest, wording.format_seconds),
-        _row(_INFLOW, None if consumers else 0, inflow, wording.format_dead_letters),
+        (f"{wording.COMMIT} p99", commit_status, *_duration_cells(commit["p99_seconds"], commit)),
+        (wording.OLDEST, _status(oldest["verdict"]), *_duration_cells(oldest["seconds"], oldest)),
+        _inflow_heading(inflow),
     ]
-    if wording.is_commit_inconclusive(commit):
-        name, _, *values = rows[0]
-        rows[0] = (name, wording.TOO_FEW_EVENTS, *values)
-    for each in consumers[:MAX_CONSUMERS]:
-        marked = {**each, "marks": wording.inflow_thresholds(each, inflow["marks"])}
-        rows.append(
-            _row(f"  {each['consumer'] or wording.NO_ROUTE}", each["letters"], marked, wording.format_dead_letters)
-        )
+    rows += [_inflow_row(endpoint, inflow["marks"]) for endpoint in endpoints[:MAX_CONSUMERS]]
     yield table(_COLUMNS, rows)
-    if more := inflow["more"] + sum(each["letters"] > 0 for each in consumers[MAX_CONSUMERS:]):
+    unlisted = [endpoint for endpoint in endpoints[MAX_CONSUMERS:] if endpoint["letters"] > 0]
+    if more := inflow["more"] + len(unlisted):
         yield escaped_text(f"  and {more} more: relay dlq list")
     if oldest["verdict"] == "warn" and oldest["seconds"] >= oldest["marks"]["page"]:
         yield escaped_text("The oldest open receipt is a customer's, so it is at most a warning.")
 
 
-def _row(name: str, value: float | None, signal: Json, unit: Callable[[float], str]) -> tuple[object, ...]:
-    verdict, marks = signal["verdict"], signal["marks"]
-    now, warn, page = (None if each is None else unit(each) for each in (value, marks["warn"], marks["page"]))
-    cells = (now, _normal(signal, unit), warn, page)
-    # Use commas as thousands separators, because the terminal may support only ASCII.
-    plain = (cell and cell.replace("\N{NARROW NO-BREAK SPACE}", ",") for cell in cells)
-    return (name, escaped_text(wording.VERDICTS[verdict], _STYLES.get(verdict, "")), *plain)
+def _most_severe_first(endpoint: InflowShown) -> int:
+    return {"page": 0, "warn": 1}.get(endpoint["verdict"], 2)
 
 
-def _normal(signal: Json, unit: Callable[[float], str]) -> str | None:
-    """Format a health signal's normal range, or return None if the signal has no range."""
-    if "normal" not in signal:
-        return None
-    return wording.NOT_KNOWN_YET if signal["normal"] is None else wording.normal_range(signal["normal"], unit)
+def _status(verdict: SignalVerdict) -> Text:
+    return escaped_text(wording.VERDICTS[verdict], _STYLES.get(verdict, ""))
+
+
+def _duration_cells(seconds: float | None, signal: CommitShown | OldestOpenShown) -> list[str | None]:
+    normal = _normal(signal["normal"], wording.format_seconds)
+    return _number_cells(seconds, normal, signal["marks"], wording.format_seconds)
+
+
+def _inflow_heading(inflow: DeadLetterInflowShown) -> tuple[object, ...]:
+    """Return the row above the endpoints' rows. It has a value only if there are none."""
+    value = None if inflow["data"] else 0
+    cells = _number_cells(value, None, inflow["marks"], wording.format_dead_letters)
+    return (_INFLOW, _status(inflow["verdict"]), *cells)
+
+
+def _inflow_row(endpoint: InflowShown, default_marks: MarksShown) -> tuple[object, ...]:
+    marks = wording.inflow_thresholds(endpoint, default_marks)
+    normal = _normal(endpoint["normal"], wording.format_dead_letters)
+    cells = _number_cells(endpoint["letters"], normal, marks, wording.format_dead_letters)
+    return (f"  {endpoint['consumer'] or wording.NO_ROUTE}", _status(endpoint["verdict"]), *cells)
+
+
+def _number_cells(
+    value: float | None, normal: str | None, marks: MarksShown | wording.Thresholds, formatter: Callable[[float], str]
+) -> list[str | None]:
+    """Return the cells of the columns `now`, `normal`, `warning` and `critical`."""
+
+    def cell(number: float | None) -> str | None:
+        return None if number is None else _with_commas(formatter(number))
+
+    return [cell(value), normal, cell(marks["warn"]), cell(marks["page"])]
+
+
+def _normal(normal: NormalShown | None, formatter: Callable[[float], str]) -> str:
+    return wording.NOT_KNOWN_YET if normal is None else _with_commas(wording.normal_range(normal, formatter))
+
+
+def _with_commas(text: str) -> str:
+    """Use commas as thousands separators, because the terminal may support only ASCII."""
+    return text.replace("\N{NARROW NO-BREAK SPACE}", ",")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING, NamedTuple
 
 from relay.cli.output.endpoints import state_text
 from relay.cli.output.escaping import printable
@@ -15,29 +16,41 @@ from relay.domain.auth.references import DEFAULT_TENANT
 from relay.domain.endpoints.error_labels import error_label
 from relay.domain.endpoints.flow import HEARTBEAT_PREFIX
 from relay.domain.vendors.outcomes import Rejection
-from relay.domain.vendors.setup import ENDPOINTS_CHECKED, Document, Setup
+from relay.domain.vendors.setup import ENDPOINTS_CHECKED, Setup
+
+if TYPE_CHECKING:
+    from relay.api_responses import EndpointShown, RejectionShown, RejectionsNotKept, SourceLastDuplicate, SourceShown
+
 
 MAX_ENDPOINT_ROWS = 20
 
 _DEFAULTS = {"tenant": DEFAULT_TENANT, "keep_rejected": True, "by_customer": False}
 
 
-def is_healthy(endpoint: Document) -> bool:
+class EndpointRow(NamedTuple):
+    """An endpoint that a source feeds, with its numbers of pending deliveries and dead letters if they are known."""
+
+    endpoint: EndpointShown
+    pending: int | None = None
+    dead: int | None = None
+
+
+def is_healthy(endpoint: EndpointShown) -> bool:
     return state_text(endpoint).plain == "active"
 
 
-def print_sources(streams: Streams, sources: Sequence[Document], setups: Mapping[str, Setup]) -> None:
+def print_sources(streams: Streams, sources: Sequence[SourceShown], setups: Mapping[str, Setup]) -> None:
     rows = [
         (
-            each["id"],
-            each["name"],
-            each.get("provider"),
-            " and ".join(each["auth"]),
-            setups[each["id"]].status if each["id"] in setups else "",
-            each["certificate_subject"],
-            each.get("type_from"),
+            source["id"],
+            source["name"],
+            source.get("provider"),
+            " and ".join(source["auth"]),
+            setups[source["id"]].status if source["id"] in setups else "",
+            source["certificate_subject"],
+            source.get("type_from"),
         )
-        for each in sources
+        for source in sources
     ]
     details = ("certificate", "type from")
     optional = ("provider", "authentication", "status", *details)
@@ -46,11 +59,16 @@ def print_sources(streams: Streams, sources: Sequence[Document], setups: Mapping
 
 
 def print_source(
-    streams: Streams, source: Document, setup: Setup | None, endpoints: Sequence[Document] = (), *, has_rejections: bool
+    streams: Streams,
+    source: SourceShown,
+    setup: Setup | None,
+    endpoints: Sequence[EndpointRow] = (),
+    *,
+    has_rejections: bool,
 ) -> None:
     """Print a source, and the health of `endpoints`. Only a vendor source has a `setup`."""
-    fields = {**source, "auth": " and ".join(source["auth"]), "has_secret": None, "warnings": None}
-    fields["endpoints"] = ", ".join(each["name"] for each in source.get("endpoints", ()))
+    fields: dict[str, object] = {**source, "auth": " and ".join(source["auth"]), "has_secret": None, "warnings": None}
+    fields["endpoints"] = ", ".join(endpoint["name"] for endpoint in source.get("endpoints", ()))
     if setup is not None:
         summary = _summary(source, setup)
         fields = summary | {name: value for name, value in fields.items() if name not in summary}
@@ -64,30 +82,30 @@ def print_source(
             streams.line(f"\n{step}")
 
 
-def _print_health(streams: Streams, endpoints: Sequence[Document]) -> None:
-    rows = [
-        (
-            each["name"],
-            state_text(each),
-            error_label(error) if (error := each.get("last_error")) else "",
-            each["pending"],
-            each["dead"],
-        )
-        for each in endpoints[:MAX_ENDPOINT_ROWS]
-    ]
+def _print_health(streams: Streams, endpoints: Sequence[EndpointRow]) -> None:
+    rows = []
+    for endpoint, pending, dead in endpoints[:MAX_ENDPOINT_ROWS]:
+        error = endpoint.get("last_error")
+        rows.append((endpoint["name"], state_text(endpoint), error_label(error) if error else "", pending, dead))
     columns = ("endpoint", "state", "last error", "pending", "dead letters")
     streams.line("")
     show(streams, table(columns, rows, optional=("last error",), shorten=("endpoint", "last error")))
     if more := len(endpoints) - len(rows):
         streams.line(f"{more:,} more are not shown. To list all endpoints, run `{suggest('endpoints', 'list')}`.")
-    if not is_healthy(first := endpoints[0]):
+    first = endpoints[0].endpoint  # Unhealthy endpoints come first.
+    if not is_healthy(first):
         command = suggest("endpoints", "show", first["name"])
         streams.line(printable(f"{first['name']} needs attention. For the cause, run `{command}`."))
 
 
-def print_rejections(streams: Streams, source: str, kept: Sequence[Document], not_kept: Document | None) -> None:
+def print_rejections(
+    streams: Streams, source: str, kept: Sequence[RejectionShown], not_kept: RejectionsNotKept | None
+) -> None:
     if kept:
-        rows = [(each["id"], each["received_at"], each["cause"], each["body_bytes"]) for each in kept]
+        rows = [
+            (rejection["id"], rejection["received_at"], rejection["cause"], rejection["body_bytes"])
+            for rejection in kept
+        ]
         show(streams, table(("id", "received", "cause", "bytes"), rows))
         streams.line(f"\n{_rejection_remedies(source)}")
     else:
@@ -95,15 +113,15 @@ def print_rejections(streams: Streams, source: str, kept: Sequence[Document], no
     _print_not_kept(streams, not_kept)
 
 
-def _print_not_kept(streams: Streams, not_kept: Document | None) -> None:
+def _print_not_kept(streams: Streams, not_kept: RejectionsNotKept | None) -> None:
     if not_kept:
         streams.line(
-            "\nNot kept: {count}, from {since} to {until}. The source was full, or Relay was overloaded. "
-            "Resend those events from the vendor.".format_map(not_kept)
+            f"\nNot kept: {not_kept['count']}, from {not_kept['since']} to {not_kept['until']}. "
+            "The source was full, or Relay was overloaded. Resend those events from the vendor."
         )
 
 
-def print_retried(streams: Streams, source: str, counts: Mapping[str, int], not_kept: Document | None) -> None:
+def print_retried(streams: Streams, source: str, counts: Mapping[str, int], not_kept: RejectionsNotKept | None) -> None:
     show(streams, key_values((name, str(count)) for name, count in counts.items()))
     _print_not_kept(streams, not_kept)
     if counts["rejected"]:
@@ -120,32 +138,39 @@ def _rejection_remedies(source: str) -> str:
     )
 
 
-def _summary(source: Document, setup: Setup) -> dict[str, object]:
-    event, rejection = source["last_event"], source["last_rejection"]
-    if rejection and rejection["cause"] == Rejection.SECRET_MISSING and source["has_secret"]:
-        rejection = {**rejection, "detail": "The secret is set now."}
-    duplicate = source.get("last_duplicate")
-    endpoints = ", ".join(each["name"] for each in setup.subscribers) or "none"
+def _summary(source: SourceShown, setup: Setup) -> dict[str, object]:
+    """Return the fields that a vendor source shows first."""
+    event, duplicate = source["last_event"], source.get("last_duplicate")
+    endpoints = ", ".join(endpoint["name"] for endpoint in setup.subscribers) or "none"
     return {
         "name": source["name"],
         "status": setup.status,
         "ingest_url": source["ingest_url"] or "shown only to an unrestricted key with the admin scope",
         "verify_token": source["verify_token"],
-        "last_event": "{type} at {at} ({receipt_id})".format_map(event) if event else "none yet",
-        "last_duplicate": duplicate and _describe_duplicate(duplicate),
-        "last_rejection": "{cause} at {at}. {detail}".format_map(rejection) if rejection else "none",
+        "last_event": f"{event['type']} at {event['at']} ({event['receipt_id']})" if event else "none yet",
+        "last_duplicate": _describe_duplicate(duplicate) if duplicate else None,
+        "last_rejection": _describe_last_rejection(source),
         "endpoints": f"{endpoints} (of the newest {ENDPOINTS_CHECKED})" if setup.is_partial else endpoints,
         "forward_headers": ", ".join(source["forward_headers"] or ()),
-        "hmac": source["hmac"] and json.dumps(source["hmac"]),
+        "hmac": json.dumps(source["hmac"]) if source["hmac"] else None,
     }
 
 
-def _describe_duplicate(duplicate: Document) -> str:
-    described = "{type} at {at} (repeats {receipt_id})".format_map(duplicate)
+def _describe_last_rejection(source: SourceShown) -> str:
+    rejection = source["last_rejection"]
+    if rejection is None:
+        return "none"
+    is_fixed = rejection["cause"] == Rejection.SECRET_MISSING and source["has_secret"]
+    detail = "The secret is set now." if is_fixed else rejection["detail"]
+    return f"{rejection['cause']} at {rejection['at']}. {detail}"
+
+
+def _describe_duplicate(duplicate: SourceLastDuplicate) -> str:
+    described = f"{duplicate['type']} at {duplicate['at']} (repeats {duplicate['receipt_id']})"
     return f"{described}. Warning: {duplicate['warning']}" if duplicate["warning"] else described
 
 
-def _next_steps(source: Document, setup: Setup, has_rejections: bool) -> Iterator[str]:
+def _next_steps(source: SourceShown, setup: Setup, has_rejections: bool) -> Iterator[str]:
     provider = setup.provider
     if not source["last_event"]:
         yield provider.setup_help

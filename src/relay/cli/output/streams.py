@@ -79,8 +79,8 @@ class Streams:
             self.note(line)
 
     def warn(self, *warnings: str) -> None:
-        for each in warnings:
-            self.note(f"Warning: {each}")
+        for warning in warnings:
+            self.note(f"Warning: {warning}")
 
     def note(self, text: str) -> None:
         """Write an escaped line to stderr, ignoring write errors because they cannot be reported."""

@@ -17,7 +17,11 @@ from relay.domain.endpoints.selection import is_unset
 def default_fields(document: Mapping[str, object], defaults: Mapping[str, object] | None = None) -> set[str]:
     """Return the names of the fields that are empty or have their value in `defaults`."""
     defaults = defaults or {}
-    return {name for name, value in document.items() if is_unset(value) or value == defaults.get(name)}
+    names = set()
+    for name, value in document.items():
+        if is_unset(value) or value == defaults.get(name):
+            names.add(name)
+    return names
 
 
 def show_summary(streams: Streams, fields: Mapping[str, object], omitted: Collection[str], verb: str = "show") -> None:
@@ -30,6 +34,7 @@ def show_summary(streams: Streams, fields: Mapping[str, object], omitted: Collec
 
 
 def _as_typed(value: object) -> object:
+    """Format a value as a user would type it in an option."""
     if isinstance(value, list):
         return ", ".join(map(str, value))
     return format_value(value) if isinstance(value, bool | float) else value

@@ -11,7 +11,7 @@ from __future__ import annotations
 import textwrap
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, TypeAlias, TypeVar
 
 from rich import box
 from rich.console import Console, ConsoleOptions, RenderableType, RenderResult
@@ -21,7 +21,9 @@ from rich.text import Text
 from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
 
-Columns = Mapping[str, str | Callable[[Mapping[str, Any]], object]]
+Item = TypeVar("Item", bound=Mapping[str, object])
+
+Columns: TypeAlias = Mapping[str, str | Callable[[Item], object]]
 """The title of each column, with the name of a field or a function of the item."""
 
 EMPTY_CELL = "-"
@@ -33,6 +35,7 @@ FITTED_WIDTH = 100
 """The narrowest terminal in which a list's columns are shortened and omitted. A narrower one gets a block per item."""
 
 _MIN_SHORTENED = 14
+"""Columns are omitted before any is shortened to less than this width."""
 
 
 def show(streams: Streams, *renderables: RenderableType) -> None:
@@ -75,39 +78,57 @@ class ResponsiveTable:
                 yield Text("")
 
     def _fitted(self, width: int, ellipsis: str) -> ResponsiveTable:
-        """Return a table with one line per row. Omit columns until the rest can fit, then shorten the widest."""
-        cells = {name: [row[number] for row in self.rows] for number, name in enumerate(self.columns)}
-        widths = {name: max([len(name), *(cell.cell_len for cell in each)]) for name, each in cells.items()}
+        """Return a table with one line per row, whose cells are cut to the fitted widths."""
+        widths = self._fitted_widths(width)
+        rows = []
+        for row in self.rows:
+            cells = dict(zip(self.columns, row, strict=True))
+            rows.append([_shortened(cells[name], limit, ellipsis) for name, limit in widths.items()])
+        return ResponsiveTable(list(widths), rows, wrappable=(), fallback=None)
 
-        # IDs give way first, then the minor columns. Only then are names, URLs and states shortened.
-        minor = [name for name in self.omit if name in self.shorten and name in widths]
+    def _fitted_widths(self, available: int) -> dict[str, int]:
+        """Return the width of each column that is kept. Each step applies only as far as the table is too wide."""
+        widths = self._full_widths()
+        minor = [name for name in self.omit if name in self.shorten]
 
-        def excess() -> int:
-            return sum(widths.values()) + _GAP * (len(widths) - 1) - width
-
-        def slack(name: str) -> int:
-            return max(widths[name] - max(_MIN_SHORTENED, len(name)), 0)
-
+        # Drop ID columns, unless shortening the minor columns would be enough.
+        spare = sum(_spare_width(name, widths[name]) for name in minor if name in widths)
         for name in self.ids:
-            if excess() > sum(map(slack, minor)):
+            if _total_width(widths) - spare > available:
                 widths.pop(name, None)
 
-        def capped(cap: int) -> dict[str, int]:
-            return {
-                name: min(full, max(cap, len(name))) if name in self.shorten else full for name, full in widths.items()
-            }
-
-        def fits(cap: int) -> bool:
-            return sum(capped(cap).values()) + _GAP * (len(widths) - 1) <= width
-
+        # Drop the columns that may be omitted, unless shortening all columns would be enough.
         for name in self.omit:
-            if not fits(_MIN_SHORTENED):
+            if _total_width(self._capped(widths, _MIN_SHORTENED)) > available:
                 widths.pop(name, None)
-        for name in filter(widths.__contains__, minor if self.ids else ()):
-            widths[name] -= min(slack(name), max(excess(), 0))
-        final = capped(next(filter(fits, range(width, 0, -1)), _MIN_SHORTENED))
-        columns = [[_shortened(cell, limit, ellipsis) for cell in cells[name]] for name, limit in final.items()]
-        return ResponsiveTable(list(final), list(zip(*columns, strict=True)), (), None)
+
+        # A table with IDs counted on shortening its minor columns, so they go before names, URLs and states.
+        if self.ids:
+            for name in minor:
+                excess = _total_width(widths) - available
+                if name in widths and excess > 0:
+                    widths[name] -= min(_spare_width(name, widths[name]), excess)
+
+        # Shorten the widest columns.
+        for cap in range(available, 0, -1):
+            capped = self._capped(widths, cap)
+            if _total_width(capped) <= available:
+                return capped
+        return self._capped(widths, _MIN_SHORTENED)
+
+    def _full_widths(self) -> dict[str, int]:
+        widths = {}
+        for number, name in enumerate(self.columns):
+            widths[name] = max([len(name), *(row[number].cell_len for row in self.rows)])
+        return widths
+
+    def _capped(self, widths: Mapping[str, int], cap: int) -> dict[str, int]:
+        """Limit the columns that may be shortened to `cap`, or to the width of their title if that is more."""
+        capped = dict(widths)
+        for name, width in widths.items():
+            if name in self.shorten:
+                capped[name] = min(width, max(cap, len(name)))
+        return capped
 
     def _min_width(self) -> int:
         """Return the minimum width at which no value has to be split."""
@@ -127,6 +148,15 @@ class ResponsiveTable:
         for row in self.rows:
             rich_table.add_row(*(cell if cell.plain else _cell(None) for cell in row))
         return rich_table
+
+
+def _total_width(widths: Mapping[str, int]) -> int:
+    return sum(widths.values()) + _GAP * (len(widths) - 1)
+
+
+def _spare_width(title: str, width: int) -> int:
+    """Return by how much a column can be shortened."""
+    return max(width - max(_MIN_SHORTENED, len(title)), 0)
 
 
 @dataclass(frozen=True)
@@ -177,12 +207,12 @@ def table(
     To keep each row on one line, name the columns whose values may be cut in `shorten`, and the columns that may be
     left out in `omit`, least important first. The columns in `ids` are left out before any other column suffers.
     """
-    cells = [[_cell("" if value is None else value) for value in row] for row in rows]
-    kept = [
-        number
-        for number, column in enumerate(columns)
-        if column not in optional or any(row[number].plain for row in cells)
-    ]
+    cells = [_row_cells(row) for row in rows]
+    kept = []
+    for number, column in enumerate(columns):
+        has_values = any(row[number].plain for row in cells)
+        if has_values or column not in optional:
+            kept.append(number)
     return ResponsiveTable(
         [columns[number] for number in kept],
         [[row[number] for number in kept] for row in cells],
@@ -196,9 +226,9 @@ def table(
 
 def show_list(
     streams: Streams,
-    items: Sequence[Mapping[str, Any]],
+    items: Sequence[Item],
     empty: str,
-    columns: Columns,
+    columns: Columns[Item],
     **layout: Any,  # noqa: ANN401 - the options of `table`
 ) -> None:
     """Print a list as JSON, as a table, or as the line `empty`."""
@@ -207,10 +237,12 @@ def show_list(
     elif not items:
         streams.line(empty)
     else:
-        rows = [
-            [item.get(each) if isinstance(each, str) else each(item) for each in columns.values()] for item in items
-        ]
+        rows = [_row_values(item, columns) for item in items]
         show(streams, table(list(columns), rows, **layout))
+
+
+def _row_values(item: Item, columns: Columns[Item]) -> list[object]:
+    return [item.get(column) if isinstance(column, str) else column(item) for column in columns.values()]
 
 
 def show_fields(streams: Streams, document: object, fields: Mapping[str, object]) -> None:
@@ -223,6 +255,10 @@ def show_fields(streams: Streams, document: object, fields: Mapping[str, object]
 
 def key_values(pairs: Iterable[tuple[str, object]]) -> KeyValueList:
     return KeyValueList([(printable(name), _cell(None if value == "" else value)) for name, value in pairs])
+
+
+def _row_cells(row: Sequence[object]) -> list[Text]:
+    return [_cell("" if value is None else value) for value in row]
 
 
 def _cell(value: object) -> Text:

@@ -10,8 +10,9 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
+from itertools import pairwise
 from math import log10
-from typing import Any
+from typing import TYPE_CHECKING, NamedTuple
 
 from rich.console import Console, ConsoleOptions, RenderResult
 from rich.text import Text
@@ -20,6 +21,7 @@ from relay.cli.output.blocked import next_commands
 from relay.cli.output.receipts import headline, status
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import escaped_text
+from relay.domain.plurals import count_of
 from relay.wording import exclusions
 from relay.wording.disk import HISTORY_OMITTED
 from relay.wording.durations import TICKS, format_duration, milliseconds_between, parse_timestamp, with_countdowns
@@ -27,7 +29,9 @@ from relay.wording.limits import wait_label
 from relay.wording.stages import StageStatus, stages, state_of, timeline_deliveries
 from relay.wording.timeline import Interval, Milestone, Step, steps, waits
 
-Json = Mapping[str, Any]
+if TYPE_CHECKING:
+    from relay.api_responses import AttemptShown, DeliveryShown, ExcludedEndpointList, ReceiptDetail
+
 
 MAX_STEPS = 24
 _FIRST_STEPS = 6
@@ -78,10 +82,10 @@ _Cell = Interval | Milestone
 class ReceiptView:
     """A printable view of a receipt. `attempts` is keyed by delivery ID. An older server gives no `excluded`."""
 
-    receipt: Json
+    receipt: ReceiptDetail
     now: datetime
-    attempts: Mapping[str, Sequence[Json]] = field(default_factory=dict)
-    excluded: Json | None = None
+    attempts: Mapping[str, Sequence[AttemptShown]] = field(default_factory=dict)
+    excluded: ExcludedEndpointList | None = None
 
     def __rich_console__(self, _: Console, options: ConsoleOptions) -> RenderResult:
         """Yield lines that fit the terminal, and prevent the console from wrapping them."""
@@ -90,11 +94,12 @@ class ReceiptView:
             yield line
 
 
-def diagnosis_text(receipt: Json, now: datetime) -> str:
+def diagnosis_text(receipt: ReceiptDetail, now: datetime) -> str:
     """Return a receipt's diagnosis and the commands to run, or "" if the server is too old to diagnose."""
-    if "diagnosis" not in receipt:
+    is_older_server = "diagnosis" not in receipt
+    if is_older_server:
         return ""
-    times = (each["next_attempt_at"] for each in receipt["deliveries"])
+    times = (delivery["next_attempt_at"] for delivery in receipt["deliveries"])
     text = "".join(part for part, _ in with_countdowns(receipt["diagnosis"]["text"], times, now))
     commands = ", then ".join(next_commands(receipt))
     return f"{text} Run {commands}." if commands else text
@@ -115,26 +120,33 @@ def render_receipt(view: ReceiptView, width: int) -> Iterator[Text]:
     yield from _render_stages(view.receipt, width)
     deliveries = timeline_deliveries(view.receipt)
     if deliveries:
-        steps_by_delivery = {
-            each["id"]: steps(view.receipt, each, view.attempts.get(each["id"], ()), view.now) for each in deliveries
-        }
-        scale = _Scale(
-            width - _INDENT, [step.end for steps in steps_by_delivery.values() for step in steps] + _now(view)
-        )
-        yield Text("")
-        yield from _legend(
-            scale, width, {cell for steps in steps_by_delivery.values() for cell in _strip(steps, scale, view)}
-        )
-        for delivery in deliveries:
-            yield Text("")
-            yield from _render_delivery(delivery, steps_by_delivery[delivery["id"]], scale, view, width)
+        yield from _render_timelines(deliveries, view, width)
     yield from _summarize_rest(view.receipt, deliveries, width)
     if view.excluded and view.excluded["total"] and view.receipt["deliveries"]:
         yield Text("")
         yield from _render_excluded(view.excluded, width)
 
 
-def _render_excluded(excluded: Json, width: int) -> Iterator[Text]:
+def _render_timelines(deliveries: Sequence[DeliveryShown], view: ReceiptView, width: int) -> Iterator[Text]:
+    """Render a shared time axis and legend, and then each delivery's timeline."""
+    timelines = []
+    times_ms = [_elapsed_ms(view)] if view.receipt["state"] == "open" else []
+    for delivery in deliveries:
+        timeline = steps(view.receipt, delivery, view.attempts.get(delivery["id"], ()), view.now)
+        timelines.append(timeline)
+        times_ms += [step.end for step in timeline]
+    scale = _Scale(width - _INDENT, times_ms)
+    used_cells: set[_Cell] = set()
+    for timeline in timelines:
+        used_cells.update(_strip(timeline, scale, view))
+    yield Text("")
+    yield from _legend(scale, width, used_cells)
+    for delivery, timeline in zip(deliveries, timelines, strict=True):
+        yield Text("")
+        yield from _render_delivery(delivery, timeline, scale, view, width)
+
+
+def _render_excluded(excluded: ExcludedEndpointList, width: int) -> Iterator[Text]:
     """Render the endpoints that did not get the event, each with its reason."""
     endpoints, total = excluded["data"], excluded["total"]
     if total:
@@ -167,39 +179,36 @@ class _Scale:
         return line
 
 
-def _now(view: ReceiptView) -> list[float]:
-    return [_elapsed_ms(view)] if view.receipt["state"] == "open" else []
-
-
 def _elapsed_ms(view: ReceiptView) -> float:
     return milliseconds_between(parse_timestamp(view.receipt["received_at"]), view.now)
 
 
-def _render_stages(receipt: Json, width: int) -> Iterator[Text]:
+class _StageText(NamedTuple):
+    name: str
+    summary: str
+    style: str
+
+
+def _render_stages(receipt: ReceiptDetail, width: int) -> Iterator[Text]:
     """Render the event's four stages (B1 to B4), side by side if they fit."""
-    cells = [
-        (
-            f"{each.code} {each.name}",
-            f"{_STAGE_SYMBOLS[each.passage][0]} {each.summary}",
-            _STAGE_SYMBOLS[each.passage][1],
-        )
-        for each in stages(receipt)
-    ]
-    column_width = width // len(cells)
-    if max(len(text) for name, summary, _ in cells for text in (name, summary)) + 2 > column_width:
-        for name, text, style in cells:
-            yield Text.assemble(escaped_text(f"{name:<13}", "bold cyan"), escaped_text(text, style))
+    texts = []
+    for stage in stages(receipt):
+        symbol, style = _STAGE_SYMBOLS[stage.passage]
+        texts.append(_StageText(f"{stage.code} {stage.name}", f"{symbol} {stage.summary}", style))
+    column_width = width // len(texts)
+    longest = max(max(len(text.name), len(text.summary)) for text in texts)
+    if longest + 2 > column_width:
+        for name, summary, style in texts:
+            yield Text.assemble(escaped_text(f"{name:<13}", "bold cyan"), escaped_text(summary, style))
         return
-    last = cells[-1]
-    names = (
-        Text.assemble(escaped_text(name, "bold cyan"), f" {'-' * (column_width - len(name) - 2)} ")
-        for name, _, _ in cells[:-1]
-    )
-    yield Text.assemble(*names, escaped_text(last[0], "bold cyan"))
-    yield Text.assemble(
-        *(escaped_text(f"{text:<{column_width}}", style) for _, text, style in cells[:-1]),
-        escaped_text(last[1], last[2]),
-    )
+    *earlier, last = texts
+    names, summaries = Text(), Text()
+    for name, summary, style in earlier:
+        names.append(escaped_text(name, "bold cyan"))
+        names.append(f" {'-' * (column_width - len(name) - 2)} ")
+        summaries.append(escaped_text(summary.ljust(column_width), style))
+    yield names.append(escaped_text(last.name, "bold cyan"))
+    yield summaries.append(escaped_text(last.summary, last.style))
 
 
 def _legend(scale: _Scale, width: int, used_cells: set[_Cell]) -> Iterator[Text]:
@@ -207,15 +216,15 @@ def _legend(scale: _Scale, width: int, used_cells: set[_Cell]) -> Iterator[Text]
     yield escaped_text("time since the request, log scale", "dim")
     yield escaped_text(" " * _INDENT + scale.ticks(), "dim")
     pieces = [
-        Text(f"{sign} {each}", _STYLES.get(each, "dim")) for each, sign in _CHARACTERS.items() if each in used_cells
+        Text(f"{sign} {cell}", _STYLES.get(cell, "dim")) for cell, sign in _CHARACTERS.items() if cell in used_cells
     ]
     yield from _wrap(pieces, width, gap="  ", indent=_INDENT)
 
 
 def _render_delivery(
-    delivery: Json, timeline: Sequence[Step], scale: _Scale, view: ReceiptView, width: int
+    delivery: DeliveryShown, timeline: Sequence[Step], scale: _Scale, view: ReceiptView, width: int
 ) -> Iterator[Text]:
-    attempts_label = f"{delivery['attempts']} attempt{'' if delivery['attempts'] == 1 else 's'}"
+    attempts_label = count_of(delivery["attempts"], "attempt")
     heading = [escaped_text(delivery["consumer"], "bold"), status(delivery), Text(attempts_label)]
     if delivery["generation"]:
         heading.append(Text(f"resend #{delivery['generation']}"))
@@ -240,9 +249,8 @@ def _strip(timeline: Sequence[Step], scale: _Scale, view: ReceiptView) -> list[_
     shown.
     """
     cells: list[_Cell] = [Interval.NOTHING] * scale.width
-    for number, step in enumerate(timeline):
-        if number:
-            _fill(cells, scale, timeline[number - 1].end, step.start, timeline[number - 1].then)
+    for previous, step in pairwise(timeline):  # The first step has no length.
+        _fill(cells, scale, previous.end, step.start, previous.then)
         _fill(cells, scale, step.start, step.end, step.line)
     if timeline[-1].mark is Milestone.NEXT:
         cells[min(scale.column(_elapsed_ms(view)), scale.width - 1)] = Milestone.NOW
@@ -258,52 +266,57 @@ def _fill(cells: list[_Cell], scale: _Scale, start: float, end: float, line: Int
             cells[column] = line
 
 
-def _describe_steps(timeline: Sequence[Step], delivery: Json, width: int) -> Iterator[Text]:
+def _describe_steps(timeline: Sequence[Step], delivery: DeliveryShown, width: int) -> Iterator[Text]:
     """Describe each step and wait of a delivery on its own line. If there are too many lines, omit the middle ones."""
-    lines: list[tuple[str, float, tuple[str, ...], str]] = []
+    lines = []
     for step, gap, reason in waits(timeline):
         if reason and gap >= _MIN_DESCRIBED_WAIT_MS:
-            lines.append((" ", step.start, (f"after {format_duration(gap)} ({reason})",), "dim"))
+            lines.append(_step_line(" ", step.start, [f"after {format_duration(gap)} ({reason})"], "dim"))
         if step.facts:
             cell: _Cell = step.mark or step.line
-            lines.append((_CHARACTERS.get(cell, " "), step.end, step.facts, _STYLES.get(cell, "")))
+            lines.append(_step_line(_CHARACTERS.get(cell, " "), step.end, step.facts, _STYLES.get(cell, "")))
     omitted = len(lines) - MAX_STEPS
-    for number, (mark, at, facts, style) in enumerate(lines):
-        if omitted > 0 and number == _FIRST_STEPS:
-            yield from _wrap(
-                [Text(f"... {omitted} more:"), escaped_text(suggest("deliveries", "show", delivery["id"]))],
-                width,
-                " ",
-                2,
-            )
-        if omitted <= 0 or number < _FIRST_STEPS or number >= _FIRST_STEPS + omitted:
-            pieces = [
-                Text(f"{mark} {'+' + format_duration(at):<10}", style),
-                *(escaped_text(fact, style) for fact in facts if fact),
-            ]
-            yield from _wrap(pieces, width, gap="  ", indent=_INDENT)
+    if omitted <= 0:
+        yield from _wrap_steps(lines, width)
+        return
+    yield from _wrap_steps(lines[:_FIRST_STEPS], width)
+    command = escaped_text(suggest("deliveries", "show", delivery["id"]))
+    yield from _wrap([Text(f"... {omitted} more:"), command], width, gap=" ", indent=_INDENT)
+    yield from _wrap_steps(lines[_FIRST_STEPS + omitted :], width)
 
 
-def _summarize_rest(receipt: Json, deliveries: Sequence[Json], width: int) -> Iterator[Text]:
+def _step_line(symbol: str, at_ms: float, facts: Sequence[str], style: str) -> list[Text]:
+    """Return the pieces of a step's line: its symbol and time, and then its facts."""
+    time = f"+{format_duration(at_ms)}"
+    return [Text(f"{symbol} {time:<10}", style), *(escaped_text(fact, style) for fact in facts if fact)]
+
+
+def _wrap_steps(lines: Iterable[list[Text]], width: int) -> Iterator[Text]:
+    for pieces in lines:
+        yield from _wrap(pieces, width, gap="  ", indent=_INDENT)
+
+
+def _summarize_rest(receipt: ReceiptDetail, deliveries: Sequence[DeliveryShown], width: int) -> Iterator[Text]:
     """Summarize, by state, the receipt's deliveries that are not drawn with a timeline."""
-    shown = {each["id"] for each in deliveries}
-    rest = [each for each in receipt["deliveries"] if each["id"] not in shown]
-    if rest:
-        kinds = Counter((state_of(each), wait_label(each)) for each in rest)
-        text = ", ".join(
-            f"{count} {kind}" + (f" ({reason})" if reason else "") for (kind, reason), count in kinds.items()
-        )
-        yield Text("")
-        yield from _wrap(escaped_text(f"and {len(rest)} more endpoints: {text}").split(" "), width, gap=" ")
+    drawn_ids = {delivery["id"] for delivery in deliveries}
+    rest = [delivery for delivery in receipt["deliveries"] if delivery["id"] not in drawn_ids]
+    if not rest:
+        return
+    counts = Counter((state_of(delivery), wait_label(delivery)) for delivery in rest)
+    parts = []
+    for (state, reason), count in counts.items():
+        parts.append(f"{count} {state} ({reason})" if reason else f"{count} {state}")
+    yield Text("")
+    yield from _wrap(escaped_text(f"and {len(rest)} more endpoints: {', '.join(parts)}").split(" "), width, gap=" ")
 
 
 def _wrap(pieces: Iterable[Text], width: int, gap: str, indent: int = 0) -> Iterator[Text]:
     """Wrap pieces into lines without splitting any of them, and indent continuation lines."""
-    line, used = Text(" " * indent), False
+    line, has_pieces = Text(" " * indent), False
     for piece in pieces:
-        if used and line.cell_len + len(gap) + piece.cell_len > width:
+        if has_pieces and line.cell_len + len(gap) + piece.cell_len > width:
             yield line
-            line, used = Text(" " * (indent + _INDENT)), False
-        line = Text.assemble(line, gap if used else "", piece)
-        used = True
+            line, has_pieces = Text(" " * (indent + _INDENT)), False
+        line = Text.assemble(line, gap if has_pieces else "", piece)
+        has_pieces = True
     yield line

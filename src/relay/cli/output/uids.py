@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from http import HTTPStatus
-from typing import Any
+from typing import TYPE_CHECKING
 from urllib.parse import quote
 
 import click
@@ -14,6 +13,10 @@ from relay.cli.input.settings import read_settings
 from relay.command_errors import CommandFailed
 from relay.domain.auth.references import DEFAULT_TENANT, ID_PREFIX
 from relay.wording.customers import uid_or
+
+if TYPE_CHECKING:
+    from relay.api_responses import TenantShown
+
 
 _KEY = "relay.uids"
 _TIMEOUT_SECONDS = 3.0
@@ -25,42 +28,48 @@ class _Tenants:
     def __init__(self, ctx: click.Context) -> None:
         self._ctx = ctx
         self._relay: ApiClient | None = None
-        self._found: dict[str, Mapping[str, Any]] = {}
+        self._by_reference: dict[str, TenantShown | None] = {}
         self._is_unavailable = False
 
-    def selected_by(self, reference: str) -> Mapping[str, Any]:
-        """Return the tenant that `--tenant` selects with this value, or an empty mapping."""
-        if reference not in self._found and not self._is_unavailable:
+    def selected_by(self, reference: str) -> TenantShown | None:
+        """Return the tenant that `--tenant` selects with this value. After a server error, send no more requests."""
+        if reference not in self._by_reference and not self._is_unavailable:
             try:
-                self._found[reference] = self._fetch(reference)
+                self._by_reference[reference] = self._fetch(reference)
             except CommandFailed as error:
                 is_hidden = isinstance(error, ApiError) and error.status in (HTTPStatus.FORBIDDEN, HTTPStatus.NOT_FOUND)
-                self._found[reference], self._is_unavailable = {}, not is_hidden
-        return self._found.get(reference, {})
+                self._by_reference[reference] = None
+                self._is_unavailable = not is_hidden
+        return self._by_reference.get(reference)
 
-    def _fetch(self, reference: str) -> Mapping[str, Any]:
+    def _fetch(self, reference: str) -> TenantShown:
         if self._relay is None:
             self._relay = self._ctx.with_resource(connect(read_settings(), _TIMEOUT_SECONDS, tenant_header=False))
         self._relay.act_in(reference)
-        return dict(self._relay.call("GET", f"/v1/tenants/{quote(reference, safe='')}"))
+        tenant: TenantShown = self._relay.call("GET", f"/v1/tenants/{quote(reference, safe='')}")
+        return tenant
 
 
 def customer_label(tenant: str) -> str:
     """Return a customer's uid, or else the ID, for text that is about one organization."""
     if tenant == DEFAULT_TENANT or not tenant.startswith(ID_PREFIX):
         return tenant
-    return uid_or(tenant, _look_up(tenant).get("uid"))
+    customer = _look_up(tenant)
+    return tenant if customer is None else uid_or(tenant, customer.get("uid"))
 
 
 def customer_reference(tenant: str) -> str:
     """Return a customer's uid if the shell's key selects that same customer by it, or else the ID."""
     label = customer_label(tenant)
-    return label if label != tenant and _look_up(label).get("id") == tenant else tenant
+    if label == tenant:
+        return tenant
+    selected = _look_up(label)
+    return label if selected and selected["id"] == tenant else tenant
 
 
-def _look_up(reference: str) -> Mapping[str, Any]:
+def _look_up(reference: str) -> TenantShown | None:
     ctx = click.get_current_context(silent=True)
     if ctx is None:
-        return {}
+        return None
     tenants: _Tenants = ctx.meta.setdefault(_KEY, _Tenants(ctx.find_root()))
     return tenants.selected_by(reference)
