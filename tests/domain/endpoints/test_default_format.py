@@ -2,7 +2,7 @@
 
 import pytest
 
-from relay.domain.endpoints.default_format import usable_defaults
+from relay.domain.endpoints.default_format import customer_defaults, usable_defaults
 
 HMAC = {"header": "Stripe-Signature", "key_encoding": "hex"}
 DEFAULTS = {"signature": "none", "hmac": HMAC, "event_id_header": "Webhook-Id"}
@@ -31,3 +31,14 @@ def test_chosen_signature_wins(given, skipped):
 def test_queue_is_unsigned_only_if_the_defaults_sign_nothing():
     assert usable_defaults(DEFAULTS, {}, is_webhook=False) == {"signature": "standard"}
     assert usable_defaults({"signature": "none"}, {}, is_webhook=False) == {"signature": "none"}
+
+
+@pytest.mark.parametrize("customer", [None, {}])
+def test_customer_without_defaults_gets_all_of_its_organizations(customer):
+    assert customer_defaults(organization=DEFAULTS, customer=customer) == DEFAULTS
+
+
+@pytest.mark.parametrize("customer", [{"signature": "relay"}, {"event_type_header": "X-Type"}])
+def test_customers_defaults_replace_the_whole_format_and_nothing_else(customer):
+    organization = {**DEFAULTS, "timeout_seconds": 15}
+    assert customer_defaults(organization=organization, customer=customer) == {"timeout_seconds": 15, **customer}

@@ -1,4 +1,4 @@
-"""Decide which parts of a tenant's default format a new endpoint inherits.
+"""Decide which of its tenant's defaults a new endpoint inherits, including the parts of a default signature format.
 
 The endpoint's own choice of signature wins over a default that cannot work with it. A default of `signature: none`
 relies on the default `hmac`, so an endpoint without that gets the standard profile instead of no signature.
@@ -9,13 +9,31 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from relay.domain.endpoints.config import FORMAT_FIELDS, EndpointConfig, SignatureProfile
+from relay.domain.endpoints.config import FORMAT_FIELDS, OPTIONS, EndpointConfig, SignatureProfile
 from relay.domain.endpoints.format_secrets import check_imported_secret
 from relay.domain.endpoints.implied_links import SECRET_SOURCE
 from relay.domain.endpoints.own_format import check_format
 from relay.domain.endpoints.signing import InvalidSecret
 from relay.domain.endpoints.source_link import VENDOR_PROFILES
 from relay.domain.vendors.options import InvalidOption
+
+FIELDS_WITH_DEFAULTS = ("retry", "success_statuses", "hmac", "channels", *(option.name for option in OPTIONS))
+"""The endpoint fields that can have a default. The others identify one receiver or hold its credentials."""
+
+CUSTOMER_FIELDS = ("signature", *FORMAT_FIELDS)
+"""The fields for which a customer can have defaults of its own."""
+
+
+def customer_defaults(*, organization: Mapping[str, Any], customer: Mapping[str, Any] | None) -> dict[str, Any]:
+    """Combine an organization's defaults with those of one of its customers.
+
+    If the customer has any, they replace all of `CUSTOMER_FIELDS` together, so that no change by the organization can
+    conflict with them.
+    """
+    if not customer:
+        return dict(organization)
+    inherited = {name: value for name, value in organization.items() if name not in CUSTOMER_FIELDS}
+    return {**inherited, **customer}
 
 
 def usable_defaults(defaults: Mapping[str, Any], given: Mapping[str, Any], *, is_webhook: bool) -> dict[str, Any]:

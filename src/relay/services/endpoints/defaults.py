@@ -9,14 +9,18 @@ from typing import Any
 from relay.domain.auth.tenants import TenantConfig, TenantKind
 from relay.domain.endpoints.config import (
     FORMAT_FIELDS,
-    OPTIONS,
     BreakerHolds,
     EndpointConfig,
     RetryOn,
     SignatureProfile,
     WhenDisabled,
 )
-from relay.domain.endpoints.default_format import usable_defaults
+from relay.domain.endpoints.default_format import (
+    CUSTOMER_FIELDS,
+    FIELDS_WITH_DEFAULTS,
+    customer_defaults,
+    usable_defaults,
+)
 from relay.domain.endpoints.flow import Subscriber
 from relay.domain.endpoints.own_format import check_format
 from relay.domain.endpoints.pinning import can_pin
@@ -28,12 +32,6 @@ from relay.services.parsing import parse_body
 from relay.store.auth.tenants import TenantStore
 from relay.transports.registry import DRIVERS, option_errors
 from relay.web.problems import FieldError, ProblemError, invalid, pointer
-
-FIELDS = ("retry", "success_statuses", "hmac", "channels", *(option.name for option in OPTIONS))
-"""The endpoint fields that can have a default. The others identify one receiver or hold its credentials."""
-
-CUSTOMER_FIELDS = ("signature", *FORMAT_FIELDS)
-"""A customer's own defaults replace all of these together, so that no change by its organization can conflict."""
 
 _STARTING = {
     "signature": SignatureProfile.STANDARD,
@@ -56,8 +54,8 @@ def changed_defaults(
         current, change = within_limits(deps, _STARTING), change or {}
     if change is None:
         return {}
-    if unknown := [name for name in change if name not in FIELDS]:
-        detail = f"This field cannot have a default. Allowed: {', '.join(FIELDS)}."
+    if unknown := [name for name in change if name not in FIELDS_WITH_DEFAULTS]:
+        detail = f"This field cannot have a default. Allowed: {', '.join(FIELDS_WITH_DEFAULTS)}."
         if "headers" in unknown:
             detail += " For the User-Agent header, set `user_agent`."
         raise invalid(FieldError(pointer("endpoint_defaults", name), detail) for name in unknown)
@@ -95,8 +93,8 @@ async def inherited_defaults(ctx: Context) -> dict[str, Any]:
     found = await ctx.deps.store(TenantStore).endpoint_defaults(ctx.caller.organization, ctx.tenant)
     if found is None:
         return {}
-    defaults, own = _completed(ctx.deps, found[0]), found[1]
-    return {name: value for name, value in defaults.items() if name not in CUSTOMER_FIELDS} | own if own else defaults
+    organization, customer = found
+    return customer_defaults(organization=_completed(ctx.deps, organization), customer=customer)
 
 
 def defaults_of(deps: ServiceDeps, tenant: TenantConfig) -> dict[str, Any]:

@@ -7,13 +7,14 @@ from typing import Any, NamedTuple
 
 from relay.domain.auth.tenants import TenantConfig, TenantKind
 from relay.domain.endpoints.config import EndpointConfig
+from relay.domain.endpoints.default_format import CUSTOMER_FIELDS, FIELDS_WITH_DEFAULTS
 from relay.domain.endpoints.handlers import FIELDS as HANDLER_FIELDS
 from relay.domain.endpoints.retry_changes import FIELDS as RETRY_FIELDS
 from relay.domain.endpoints.selection import is_same, matches
 from relay.services.context import Context
 from relay.services.deps import ServiceDeps
 from relay.services.endpoints.default_channels import missing_channel_warnings
-from relay.services.endpoints.defaults import CUSTOMER_FIELDS, FIELDS, defaults_of
+from relay.services.endpoints.defaults import defaults_of
 from relay.services.endpoints.models import config_fields
 from relay.services.endpoints.retry_warnings import warn_of_defaults
 from relay.services.endpoints.validation import default_in_flight
@@ -77,7 +78,9 @@ async def _count_endpoints(
 def _changes(deps: ServiceDeps, before: Mapping[str, Any], after: Mapping[str, Any]) -> Iterator[_Change]:
     old, new = _new_endpoint(deps, before), _new_endpoint(deps, after)
     changed = [
-        name for name in FIELDS if before.get(name) != after.get(name) and not is_same(name, old[name], new[name])
+        name
+        for name in FIELDS_WITH_DEFAULTS
+        if before.get(name) != after.get(name) and not is_same(name, old[name], new[name])
     ]
     for names in dict.fromkeys(next((each for each in _COUPLED if name in each), (name,)) for name in changed):
         yield _Change(

@@ -6,12 +6,12 @@ from dataclasses import replace
 
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.tenants import TenantConfig
+from relay.domain.endpoints.default_format import FIELDS_WITH_DEFAULTS
 from relay.extras.config_files.services.models import Fields
 from relay.extras.config_files.services.plan import Plan, diff, differing, with_floats, without_defaults
 from relay.services.context import Context
 from relay.services.credentials.tenant_models import TenantChange, TenantShown
 from relay.services.credentials.tenants import change_tenant, require_changeable, with_fields
-from relay.services.endpoints import defaults
 from relay.services.endpoints.old_defaults import old_default_warnings
 from relay.services.parsing import invalid_field, parse_body
 from relay.store.auth.tenants import TenantRow
@@ -43,7 +43,7 @@ def _settings(tenant: TenantRow) -> Fields:
     fields = TenantShown.of(tenant).model_dump(mode="json", include=TenantChange.model_fields.keys() - _IDENTITY)
     if fields["endpoint_defaults"] is not None:
         # An omitted default would keep its value in the tenant that the export is applied to.
-        fields["endpoint_defaults"] = dict.fromkeys(defaults.FIELDS) | fields["endpoint_defaults"]
+        fields["endpoint_defaults"] = dict.fromkeys(FIELDS_WITH_DEFAULTS) | fields["endpoint_defaults"]
     return fields
 
 
