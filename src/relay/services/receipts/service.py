@@ -15,6 +15,7 @@ from relay.domain.auth.credentials import Scope
 from relay.domain.auth.portal import TEST_SOURCE
 from relay.domain.auth.tenants import AllTenants
 from relay.domain.delivery.lifecycle import OPEN_STATES, DeliveryState
+from relay.domain.events.receipt_filters import are_contradictory
 from relay.domain.events.subject import check_subject, subject_digest
 from relay.services.context import Context, command, known_consumer, query
 from relay.services.fields import (
@@ -109,7 +110,7 @@ async def list_receipts(ctx: Context, params: ReceiptQuery) -> ReceiptPage:
     if source is not None and ":" in source and ctx.is_restricted:
         # The filter would reveal the names that `_show` hides. Each has a prefix, such as `org:`.
         raise bad_filter("source", "Use the name of one of your own sources.")
-    if params.state == "not_sent" and (params.consumer or params.delivery_state):
+    if are_contradictory(params.state, params.consumer, params.delivery_state):
         raise bad_filter("state", "Events that were not sent have no delivery. Omit the endpoint and delivery filters.")
     is_open = None if params.state in (None, "not_sent") else params.state not in ("closed", "delivered")
     if is_open is None and params.delivery_state in OPEN_STATES:
