@@ -14,7 +14,7 @@ from contextlib import contextmanager, nullcontext
 from ipaddress import ip_address
 from pathlib import Path
 from types import MappingProxyType
-from typing import Any
+from typing import Any, Generic, NotRequired, TypedDict, TypeVar, cast
 from urllib.parse import urlencode, urlsplit
 
 import httpx
@@ -27,6 +27,11 @@ from relay.domain.causes import causes
 from relay.portability.tls import client_context
 from relay.settings import Settings
 from relay.settings.files import normalized_pem
+
+Response = TypeVar("Response")
+"""The type of a response, which the caller must state: `endpoint: EndpointShown = relay.call("GET", path)`."""
+
+Item = TypeVar("Item")
 
 TIMEOUT = httpx.Timeout(30.0, connect=5.0)
 
@@ -43,6 +48,15 @@ NO_FILTERS: Mapping[str, str | None] = MappingProxyType({})
 
 _TLS_HINT = "Check its logs. If it serves TLS, use https:// in RELAY_URL."
 """Advice for a connection that closed without a response, which is how a TLS server reacts to plain HTTP."""
+
+
+class Page(TypedDict, Generic[Item]):
+    """One page of any list. Only a search has the optional fields."""
+
+    data: list[Item]
+    next_cursor: str | None
+    incomplete: NotRequired[bool]
+    searched_to: NotRequired[str | None]
 
 
 class NoResponse(CommandFailed):
@@ -111,23 +125,25 @@ class ApiClient:
             is_payload = response.is_success and "content-disposition" in response.headers
             return (response if is_payload else self._require_success(response)).content
 
-    def call(self, method: str, path: str, *, body: object = None, key: str | None = None) -> Any:  # noqa: ANN401 - the result is arbitrary JSON
+    def call(self, method: str, path: str, *, body: object = None, key: str | None = None) -> Response:  # type: ignore[type-var]  # The caller names the type.
         """Send a request with an optional JSON body. Return the JSON response, or None if the response is empty.
 
         A `body` of bytes is already JSON. `key` is the idempotency key: requests that share it take effect only once.
         Raise `CommandFailed` on failure.
         """
-        content = b"" if body is None else body if isinstance(body, bytes) else json.dumps(body).encode()
-        headers = {} if body is None else {"content-type": "application/json"}
+        content, headers = b"", {}
+        if body is not None:
+            content = body if isinstance(body, bytes) else json.dumps(body).encode()
+            headers["content-type"] = "application/json"
         if key is not None:
             headers["idempotency-key"] = key
         response = self.send(method, path, content=content, headers=headers)
-        return self._decode(response.content) if response.content else None
+        return cast("Response", self._decode(response.content) if response.content else None)
 
-    def find(self, path: str) -> dict[str, Any] | None:
+    def find(self, path: str) -> Response | None:
         """Return the resource at `path`, or None if Relay has none. Raise `CommandFailed` on any other failure."""
         try:
-            return dict(self.call("GET", path))
+            return self.call("GET", path)
         except ApiError as error:
             if not error.is_not_found:
                 raise
@@ -135,7 +151,9 @@ class ApiClient:
 
     def send(self, method: str, path: str, *, content: bytes, headers: Mapping[str, str | bytes]) -> httpx.Response:
         """Send raw bytes and return the 2xx response. Raise `CommandFailed` otherwise."""
-        lines = [(name.encode(), each if isinstance(each, bytes) else each.encode()) for name, each in headers.items()]
+        lines = []
+        for name, value in headers.items():
+            lines.append((name.encode(), value if isinstance(value, bytes) else value.encode()))
         with self._network_errors():
             return self._require_success(self.http.request(method, path, content=content, headers=lines))
 
@@ -167,29 +185,32 @@ class ApiClient:
 
     def _require_success(self, response: httpx.Response) -> httpx.Response:
         if response.request.method == "DELETE" and response.status_code == httpx.codes.NO_CONTENT:
+            # There is no body to recognize. Unlike a catch-all server, Relay rejects an unknown path.
             if self.http.get(PROBE_PATH).is_error:
                 return response
         elif response.is_success and is_relays_success(response):
             return response
         problem = parse_problem(response) if response.is_error else None
-        wait = response.headers.get("retry-after", "")
+        retry_after = response.headers.get("retry-after", "")
+        retry_after_seconds = int(retry_after[:9]) if retry_after.isdecimal() else 0
         message = _error_message(response, problem, self._server)
-        raise ApiError(message, response.status_code, problem, int(wait[:9]) if wait.isdecimal() else 0)
+        raise ApiError(message, response.status_code, problem, retry_after_seconds)
 
     def pages(
         self, path: str, query: Mapping[str, str | None] = NO_FILTERS, *, size: int = PAGE_SIZE
-    ) -> Iterator[dict[str, Any]]:
+    ) -> Iterator[Item]:
         """Yield every item of a paginated list."""
-        for page in self.whole_pages(path, query, size=size):
+        pages: Iterator[Page[Item]] = self.whole_pages(path, query, size=size)
+        for page in pages:
             yield from page["data"]
 
-    def whole_pages(self, path: str, query: Mapping[str, str | None], *, size: int) -> Iterator[dict[str, Any]]:
+    def whole_pages(self, path: str, query: Mapping[str, str | None], *, size: int) -> Iterator[Response]:
         """Yield every page of a list. An empty page is not necessarily the last one."""
         params = {name: value for name, value in query.items() if value is not None}
         params["limit"] = str(min(size, PAGE_SIZE))
         while True:
-            page = self.call("GET", f"{path}?{urlencode(params)}")
-            yield page
+            page: Page[object] = self.call("GET", f"{path}?{urlencode(params)}")
+            yield cast("Response", page)
             if not page["next_cursor"]:
                 return
             params["cursor"] = page["next_cursor"]

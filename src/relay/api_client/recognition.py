@@ -47,7 +47,8 @@ def is_relays_success(response: httpx.Response) -> bool:
 
 def parse_problem(response: httpx.Response) -> dict[str, Any] | None:
     document = json_object(response) or {}
-    return document if isinstance(code := document.get("code"), str) and code.islower() else None
+    code = document.get("code")
+    return document if isinstance(code, str) and code.islower() else None
 
 
 def json_object(response: httpx.Response) -> dict[str, Any] | None:
@@ -61,5 +62,7 @@ def json_object(response: httpx.Response) -> dict[str, Any] | None:
 
 def describe(response: httpx.Response) -> str:
     """Describe an unexpected response, such as "302 Found with a redirect to /login"."""
-    location, kind = response.headers.get("location"), response.headers.get("content-type", "no content type")
-    return f"{response.status_code} {response.reason_phrase} with {f'a redirect to {location}' if location else kind}"
+    status = f"{response.status_code} {response.reason_phrase}"
+    if location := response.headers.get("location"):
+        return f"{status} with a redirect to {location}"
+    return f"{status} with {response.headers.get('content-type', 'no content type')}"

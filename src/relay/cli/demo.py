@@ -8,8 +8,9 @@ from __future__ import annotations
 import json
 import threading
 import time
+from collections.abc import Iterator
 from dataclasses import replace
-from typing import Any
+from typing import TYPE_CHECKING
 
 import httpx
 
@@ -20,6 +21,9 @@ from relay.cli.output.streams import Streams
 from relay.cli.output.tables import show
 from relay.command_errors import CommandFailed
 from relay.settings import Settings
+
+if TYPE_CHECKING:
+    from relay.api_responses import EndpointCreated, EndpointShown, EventAccepted, ReceiptDetail, SecretRotated
 
 NAME = "demo"
 EVENT_TYPE = "demo.hello"
@@ -44,7 +48,7 @@ class Demo:
         try:
             with connect(self._settings) as relay:
                 self._subscribe(relay)
-                accepted = relay.call("POST", "/v1/events", body=PAYLOAD)
+                accepted: EventAccepted = relay.call("POST", "/v1/events", body=PAYLOAD)
                 receipt = self._follow(relay, accepted["receipt_id"])
         except CommandFailed as error:
             self._fail(str(error))
@@ -58,29 +62,31 @@ class Demo:
         If the endpoint exists from an earlier run, rotate its secret, because the old one cannot be retrieved.
         """
         url = f"{self._stack.receiver}/verify/{NAME}"
-        existing = next((each for each in relay.pages("/v1/endpoints") if each["name"] == NAME), None)
+        endpoints: Iterator[EndpointShown] = relay.pages("/v1/endpoints")
+        existing = next((endpoint for endpoint in endpoints if endpoint["name"] == NAME), None)
         if existing is None:
-            endpoint = relay.call("POST", "/v1/endpoints", body={"url": url, "name": NAME})
+            created: EndpointCreated = relay.call("POST", "/v1/endpoints", body={"url": url, "name": NAME})
+            secret = created["secret"]
         else:
             path = f"/v1/endpoints/{existing['id']}"
             relay.call("PATCH", path, body={"url": url})
             relay.call("POST", f"{path}/resume")
-            endpoint = relay.call("POST", f"{path}/rotate-secret")
-        secret = str(endpoint["secret"])
+            rotated: SecretRotated = relay.call("POST", f"{path}/rotate-secret")
+            secret = rotated["secret"]
         try:
             with httpx.Client(timeout=TIMEOUT, trust_env=False) as http:
                 http.post(f"{self._stack.receiver}/secret/{NAME}", content=secret.encode()).raise_for_status()
         except httpx.HTTPError as error:
             raise CommandFailed(f"Cannot give the test receiver its secret ({error}).") from error
 
-    def _follow(self, relay: ApiClient, receipt_id: str) -> dict[str, Any]:
+    def _follow(self, relay: ApiClient, receipt_id: str) -> ReceiptDetail:
         """Print timeline entries as they appear, and return the final receipt."""
         if not self._streams.json:
             self._streams.line(f"Sent {json.dumps(PAYLOAD)}: {receipt_id}")
         deadline = time.monotonic() + TIMEOUT_SECONDS
         printed = 0
         while True:
-            receipt: dict[str, Any] = relay.call("GET", f"/v1/receipts/{receipt_id}")
+            receipt: ReceiptDetail = relay.call("GET", f"/v1/receipts/{receipt_id}")
             new_entries = timeline_lines(receipt)[printed:]
             printed += len(new_entries)
             if not self._streams.json:
@@ -94,7 +100,7 @@ class Demo:
         else:
             self._streams.note(f"The demo failed: {reason}")
 
-    def _print_result(self, receipt: dict[str, Any]) -> None:
+    def _print_result(self, receipt: ReceiptDetail) -> None:
         if self._streams.json:
             self._streams.record({"demonstration": receipt})
         else:

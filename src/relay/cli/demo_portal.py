@@ -5,13 +5,18 @@ Running it again reuses the organization and sends more events.
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import replace
+from typing import TYPE_CHECKING
 
 from relay.api_client import ApiClient, connect
 from relay.app.up import LocalStack
 from relay.cli.output.streams import Streams
 from relay.command_errors import CommandFailed
 from relay.settings import Settings
+
+if TYPE_CHECKING:
+    from relay.api_responses import EndpointShown, PortalSessionCreated, TenantShown
 
 ORGANIZATION = "acct_demo"
 SESSION_SECONDS = 24 * 3600
@@ -51,25 +56,29 @@ def show_sample_organization(stack: LocalStack, settings: Settings, streams: Str
 def _populate(settings: Settings, stack: LocalStack) -> str:
     """Create everything that is missing, send the events, and return a portal link."""
     with connect(settings) as relay:
-        if all(each["id"] != ORGANIZATION for each in relay.pages("/v1/tenants")):
+        tenants: Iterator[TenantShown] = relay.pages("/v1/tenants")
+        if all(tenant["id"] != ORGANIZATION for tenant in tenants):
             relay.call("POST", "/v1/tenants", body={"id": ORGANIZATION, "name": "Acme", "kind": "organization"})
     with connect(replace(settings, tenant=ORGANIZATION)) as relay:
         for event_type, (description, data) in CATALOG.items():
             entry = {"description": description, "example": {"type": event_type, "data": data}}
             relay.call("PUT", f"/v1/event-types/{event_type}", body=entry)
         for uid, (name, endpoints) in CUSTOMERS.items():
-            created = relay.call("PUT", f"/v1/tenants/{uid}", body={"name": name})
+            created: TenantShown = relay.call("PUT", f"/v1/tenants/{uid}", body={"name": name})
             with connect(replace(settings, tenant=created["id"])) as customer:
-                _subscribe(customer, {each: f"{stack.receiver}{path}/{each}" for each, path in endpoints.items()})
+                urls = {endpoint: f"{stack.receiver}{path}/{endpoint}" for endpoint, path in endpoints.items()}
+                _subscribe(customer, urls)
                 for event_type, (_, data) in CATALOG.items():
                     customer.call("POST", "/v1/events", body={"type": event_type, "data": data})
-        session = {"expires_in_seconds": SESSION_SECONDS}
-        return str(relay.call("POST", "/v1/tenants/cus_bakery/portal-sessions", body=session)["url"])
+        body = {"expires_in_seconds": SESSION_SECONDS}
+        session: PortalSessionCreated = relay.call("POST", "/v1/tenants/cus_bakery/portal-sessions", body=body)
+        return session["url"]
 
 
 def _subscribe(customer: ApiClient, urls: dict[str, str]) -> None:
     """Create the named endpoints, or update them, because the test receiver's port may have changed."""
-    existing = {each["name"]: each["id"] for each in customer.pages("/v1/endpoints")}
+    endpoints: Iterator[EndpointShown] = customer.pages("/v1/endpoints")
+    existing = {endpoint["name"]: endpoint["id"] for endpoint in endpoints}
     for name, url in urls.items():
         if name in existing:
             customer.call("PATCH", f"/v1/endpoints/{existing[name]}", body={"url": url})

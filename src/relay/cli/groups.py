@@ -37,8 +37,11 @@ class Group(click.Group):
         self._own_names = list(self.commands)
         self._locations = {name: entry.module for name, entry in self._entries.items()}
         prefix = "" if self.name == ROOT else self.name
-        words = ((*old.rpartition(" ")[::2], each) for old, each in OLD_SPELLINGS.items() if not old.startswith("-"))
-        self._old = {name: each for group, name, each in words if group == prefix}
+        self._old = {}
+        for spelling, replacement in OLD_SPELLINGS.items():
+            group, _, name = spelling.rpartition(" ")
+            if group == prefix and not spelling.startswith("-"):
+                self._old[name] = replacement
 
     def add_command(self, cmd: click.Command, name: str | None = None) -> None:
         super().add_command(cmd, name)
@@ -70,7 +73,7 @@ class Group(click.Group):
         try:
             name, command, rest = super().resolve_command(ctx, args)
         except click.NoSuchCommand:
-            guesses = " or ".join(f"`{each}`" for each in self._guesses(ctx, args))
+            guesses = " or ".join(f"`{guess}`" for guess in self._guesses(ctx, args))
             advice = f" Did you mean {guesses}?" if guesses else ""
             raise click.UsageError(f"No such command {args[0]!r}.{advice}", ctx) from None
         # `deliveries` is both a group and a released command, which keeps every command line that it accepts.
@@ -84,22 +87,18 @@ class Group(click.Group):
 
     def _guesses(self, ctx: click.Context, args: list[str]) -> list[str]:
         """Return the commands that an unknown first word may stand for."""
-        word, after = args[0].lower(), args[1].lower() if args[1:] else ""
+        word = args[0].lower()
+        if self.name == ROOT:
+            next_word = args[1].lower() if len(args) > 1 else ""
+            return _guess_at_root(ctx, word, next_word)
         verb = GUESSED_VERBS.get(word)
-        if self.name != ROOT:
-            similar = get_close_matches(word, self.current_names, cutoff=_SIMILARITY)
-            if verb in self.current_names:
-                return [f"{ctx.command_path} {verb}"]
-            if verb == "resend" or not similar:
-                elsewhere = _PATHS.get(word) or GUESSED_COMMANDS.get(f"{self.name} {verb}", GUESSED_COMMANDS.get(word))
-                return [f"{ROOT} {elsewhere}"] if elsewhere else []
-            return [f"{ctx.command_path} {each}" for each in similar]
-        if verb and (found := _with_verb(ctx, _guess_path(after), verb)):  # relay add endpoint
-            return [found]
-        if verb and word not in GUESSED_COMMANDS:
-            return [found for path in ("events", "endpoints") if (found := _with_verb(ctx, path, verb))]
-        path = _guess_path(word)
-        return [_with_verb(ctx, path, GUESSED_VERBS.get(after, after)) or f"{ROOT} {path}"] if path else []
+        if verb in self.current_names:
+            return [f"{ctx.command_path} {verb}"]
+        similar = get_close_matches(word, self.current_names, cutoff=_SIMILARITY)
+        if similar and verb != "resend":
+            return [f"{ctx.command_path} {name}" for name in similar]
+        elsewhere = _PATHS.get(word) or GUESSED_COMMANDS.get(f"{self.name} {verb}") or GUESSED_COMMANDS.get(word)
+        return [f"{ROOT} {elsewhere}"] if elsewhere else []
 
     def _summary(self, name: str, limit: int) -> str:
         if name in self._entries:
@@ -121,14 +120,16 @@ class Group(click.Group):
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """Omit `--help` from the root's own help, so that it fits on one screen."""
         params = self.params if self.name == ROOT else self.get_params(ctx)
+        records = [param.get_help_record(ctx) for param in params]
         with formatter.section("Options"):
-            formatter.write_dl([record for each in params if (record := each.get_help_record(ctx))])
+            formatter.write_dl([record for record in records if record])
         self.format_commands(ctx, formatter)
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:  # noqa: ARG002 - Click's signature
         width = max(map(len, self.current_names))
         is_titled = self._sections and not self.commands
-        for title, names in (self._sections if is_titled else {"Commands": self.current_names}).items():
+        sections = self._sections if is_titled else {"Commands": self.current_names}
+        for title, names in sections.items():
             with formatter.section(title):
                 formatter.write_dl([(name.ljust(width), self._summary(name, 200)) for name in names])
 
@@ -145,20 +146,21 @@ def _load(location: str) -> click.Command:
 
 
 def _with_shared_options(command: click.Command) -> click.Command:
-    for each in command.commands.values() if isinstance(command, click.Group) else [command]:
-        add_text_option(each)
-        add_tenant_option(each)
+    subcommands = command.commands.values() if isinstance(command, click.Group) else [command]
+    for subcommand in subcommands:
+        add_text_option(subcommand)
+        add_tenant_option(subcommand)
     return command
 
 
 def _find(ctx: click.Context, path: str) -> click.Command | None:
     """Return the command with this current spelling, or None if there is none."""
-    found = ctx.find_root().command
+    command = ctx.find_root().command
     for name in path.split():
-        if not isinstance(found, Group) or name not in found.current_names:
+        if not isinstance(command, Group) or name not in command.current_names:
             return None
-        found = found.current_command(name)
-    return found
+        command = command.current_command(name)
+    return command
 
 
 def _accepts(command: click.Command, parent: click.Context, args: list[str]) -> bool:
@@ -171,15 +173,36 @@ def _accepts(command: click.Command, parent: click.Context, args: list[str]) -> 
     return bool(args) and not extra and command.get_help_option(context) not in given
 
 
+def _guess_at_root(ctx: click.Context, word: str, next_word: str) -> list[str]:
+    """Return the commands that `relay WORD NEXT_WORD` may stand for."""
+    if verb := GUESSED_VERBS.get(word):
+        if guess := _with_verb(ctx, _guess_path(next_word), verb):  # relay add endpoint
+            return [guess]
+        if word not in GUESSED_COMMANDS:  # relay list
+            guesses = [_with_verb(ctx, "events", verb), _with_verb(ctx, "endpoints", verb)]
+            return [guess for guess in guesses if guess]
+    path = _guess_path(word)
+    if not path:
+        return []
+    next_verb = GUESSED_VERBS.get(next_word, next_word)  # relay webhooks add
+    return [_with_verb(ctx, path, next_verb) or f"{ROOT} {path}"]
+
+
 def _guess_path(word: str) -> str | None:
     if word in GUESSED_COMMANDS:
         return GUESSED_COMMANDS[word]
-    old = {name: each.new for name, each in OLD_SPELLINGS.items() if name.isalpha()}
+    old = {name: replacement.new for name, replacement in OLD_SPELLINGS.items() if name.isalpha()}
     known = GUESSED_COMMANDS | old | _PATHS
-    return next((known[each] for each in get_close_matches(word, known, cutoff=_SIMILARITY)), None)
+    similar = get_close_matches(word, known, cutoff=_SIMILARITY)
+    return known[similar[0]] if similar else None
 
 
 def _with_verb(ctx: click.Context, path: str | None, verb: str) -> str | None:
     """Return the command that applies a verb to the resource of `path`, if there is one."""
-    candidates = () if not (path and verb) else (f"{path} {verb}", f"{path.split()[0]} {verb}")
-    return next((f"{ROOT} {each}" for each in candidates if _find(ctx, each)), None)
+    if not (path and verb):
+        return None
+    group = path.split()[0]
+    for candidate in (f"{path} {verb}", f"{group} {verb}"):
+        if _find(ctx, candidate):
+            return f"{ROOT} {candidate}"
+    return None

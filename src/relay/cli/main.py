@@ -55,10 +55,11 @@ def _skip_unneeded_work() -> None:
 
 
 def _run(arguments: list[str], streams: Streams) -> int:
-    if (invalid := next(filter(_is_undecodable, arguments), None)) is not None:
-        message = f"Cannot decode the argument {invalid!a}. Use UTF-8 and a locale such as C.UTF-8."
-        streams.error(_hide_passwords(message, arguments))
-        return WRONG_USAGE
+    for argument in arguments:
+        if _is_undecodable(argument):
+            message = f"Cannot decode the argument {argument!a}. Use UTF-8 and a locale such as C.UTF-8."
+            streams.error(_hide_passwords(message, arguments))
+            return WRONG_USAGE
     try:
         outcome: object = relay.main(arguments, prog_name="relay", standalone_mode=False, obj=streams)
     except (click.exceptions.Abort, KeyboardInterrupt):
@@ -86,7 +87,7 @@ def _run(arguments: list[str], streams: Streams) -> int:
 
 def _is_undecodable(argument: str) -> bool:
     """Return whether an argument has bytes that the locale cannot decode. Names of existing files are exempt."""
-    return any("\ud800" <= each <= "\udfff" for each in argument) and not Path(argument).exists()
+    return any("\ud800" <= character <= "\udfff" for character in argument) and not Path(argument).exists()
 
 
 def _hide_passwords(message: str, arguments: list[str]) -> str:

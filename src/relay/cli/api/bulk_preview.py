@@ -4,21 +4,31 @@ from __future__ import annotations
 
 import json
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from http import HTTPStatus
-from typing import Any
+from typing import TYPE_CHECKING
 
 from relay.api_client import ApiError
 from relay.cli.api.bulk_update import BulkUpdate, Target
 from relay.cli.output.impact import fetch_preview
 from relay.command_errors import CommandFailed
 from relay.domain.endpoints import retry_changes
-from relay.wording.impact import HARMFUL
+from relay.wording.impact import harm_count
+
+if TYPE_CHECKING:
+    from relay.api_responses import EndpointShown, Impact, ImpactCoverage, ImpactPart
+
+    class BulkCoverage(ImpactCoverage):
+        """The coverage of several previews."""
+
+        endpoints: int
+
 
 MAX_ENDPOINTS = 50
 MAX_SECONDS = 15
 _MAX_PASSES = 10
+"""How many neighboring endpoints to try for each place in the sample, because an endpoint may have had no events."""
 
 
 @dataclass(slots=True)
@@ -26,7 +36,7 @@ class BulkPreview:
     """The results for a sample of `total` endpoints. `error` says why the preview stopped early."""
 
     total: int
-    impacts: dict[Target, dict[str, Any]] = field(default_factory=dict)
+    impacts: dict[Target, Impact] = field(default_factory=dict)
     invalid: dict[Target, str] = field(default_factory=dict)
     error: str | None = None
 
@@ -34,52 +44,78 @@ class BulkPreview:
     def coverage(self) -> str:
         return f"The preview covered {len(self.impacts):,} of {self.total:,} endpoints."
 
-    def impact(self, name_customer: Callable[[str], str] = str) -> dict[str, Any]:
+    def impact(self, name_customer: Callable[[str], str] = str) -> Impact:
         """Return one `impact`, with the most harmed endpoints first. Their names include their customers.
 
         `name_customer` turns a customer's ID into its name in text. JSON has the ID.
         """
-        impacts = self.impacts.values()
-        is_whole = len(impacts) == self.total
-        tenants = [target.tenant for target, each in self.impacts.items() if each["checked"]]
-        gaps = self._gaps(name_customer)
-        assumptions = [text for each in impacts for text in each["assumptions"]]
-        not_tried = {name for impact in impacts for name in impact["coverage"].get("not_tried", ())}
-        if 0 < len(tenants) < len(impacts):
-            gaps.insert(0, f"No events were checked for {len(impacts) - len(tenants):,} of the previewed endpoints.")
+        total: Impact = {
+            "checked": 0,
+            "added": 0,
+            "rejected": 0,
+            "removed": 0,
+            "failed": 0,
+            "examples": [],
+            "breakdown": [],
+            "unlabeled": [],
+            "unreached": [],
+            "coverage": self._total_coverage(name_customer),
+            "assumptions": self._assumptions(),
+        }
+        for target, impact in self.impacts.items():
+            for kind in ("checked", "added", "rejected", "removed", "failed"):
+                total[kind] += impact[kind]
+            total["unlabeled"] += impact["unlabeled"]
+            unreached = impact.get("unreached", [])
+            if impact["examples"] or impact["breakdown"] or unreached:  # Naming a customer can take a request.
+                name = f"{target.name} in {name_customer(target.tenant)}"
+                total["examples"] += [{**example, "endpoint": name} for example in impact["examples"]]
+                total["breakdown"] += [{**part, "endpoint": name} for part in impact["breakdown"]]
+                total["unreached"] += [{**part, "endpoint": name} for part in unreached]
+        total["breakdown"].sort(key=_severity, reverse=True)
+        return total
+
+    @property
+    def with_events(self) -> list[Target]:
+        """The previewed endpoints that had events to try the change on."""
+        return [target for target, impact in self.impacts.items() if impact["checked"]]
+
+    def _total_coverage(self, name_customer: Callable[[str], str]) -> BulkCoverage:
+        coverages = [impact["coverage"] for impact in self.impacts.values()]
+        start_times = [coverage["since"] for coverage in coverages if coverage["since"]]
+        not_tried: set[str] = set()
+        for coverage in coverages:
+            not_tried.update(coverage.get("not_tried", ()))
+        return {
+            "tenants": len({target.tenant for target in self.with_events}),
+            "endpoints": len(coverages),
+            "since": min(start_times, default=None),
+            "complete": len(coverages) == self.total and all(coverage["complete"] for coverage in coverages),
+            "gaps": self._gaps(name_customer),
+            "not_tried": sorted(not_tried),
+        }
+
+    def _assumptions(self) -> list[str]:
+        assumptions = []
+        for impact in self.impacts.values():
+            assumptions += impact["assumptions"]
+        tenants = [target.tenant for target in self.with_events]
         if len(set(tenants)) < len(tenants):
             assumptions.append("An event counts once for each endpoint that it was tried on.")
-        return {
-            **{name: sum(each[name] for each in impacts) for name in ("checked", "added", *HARMFUL)},
-            "examples": self._labeled("examples", name_customer),
-            "breakdown": sorted(self._labeled("breakdown", name_customer), key=_severity, reverse=True),
-            "unlabeled": [part for each in impacts for part in each["unlabeled"]],
-            "unreached": self._labeled("unreached", name_customer),
-            "coverage": {
-                "tenants": len(set(tenants)),
-                "endpoints": len(impacts),
-                "since": min(filter(None, (each["coverage"]["since"] for each in impacts)), default=None),
-                "complete": is_whole and all(each["coverage"]["complete"] for each in impacts),
-                "gaps": list(dict.fromkeys(gaps if is_whole else [self.coverage, *gaps])),
-                "not_tried": sorted(not_tried),
-            },
-            "assumptions": list(dict.fromkeys(assumptions)),
-        }
+        return list(dict.fromkeys(assumptions))
 
     def _gaps(self, name_customer: Callable[[str], str]) -> list[str]:
         gaps = []
+        if len(self.impacts) != self.total:
+            gaps.append(self.coverage)
+        without_events = len(self.impacts) - len(self.with_events)
+        if self.with_events and without_events:
+            gaps.append(f"No events were checked for {without_events:,} of the previewed endpoints.")
         for target, impact in self.impacts.items():
             for gap in impact["coverage"]["gaps"]:
                 names_endpoint = gap.startswith((f"{target.name} ", f"The script of {target.name} "))
                 gaps.append(f"In {name_customer(target.tenant)}: {gap}" if names_endpoint else gap)
-        return gaps
-
-    def _labeled(self, key: str, name_customer: Callable[[str], str]) -> list[dict[str, Any]]:
-        return [
-            each | {"endpoint": f"{target.name} in {name_customer(target.tenant)}"}
-            for target, impact in self.impacts.items()
-            for each in impact.get(key, ())
-        ]
+        return list(dict.fromkeys(gaps))
 
 
 @dataclass(slots=True)
@@ -88,7 +124,7 @@ class RetryGroups:
 
     groups: dict[str, list[Target]] = field(default_factory=dict)
 
-    def add(self, target: Target, endpoint: Mapping[str, Any]) -> None:
+    def add(self, target: Target, endpoint: EndpointShown) -> None:
         settings = [endpoint.get(name) for name in (*retry_changes.FIELDS, "vendor_rules", "transport")]
         key = json.dumps([*settings, bool(endpoint.get("source"))], sort_keys=True)
         self.groups.setdefault(key, []).append(target)
@@ -101,7 +137,8 @@ class RetryGroups:
             warnings = _preview_warnings(bulk, targets[0]) if time.monotonic() < deadline else None
             if warnings is None:
                 unchecked += len(targets)
-            for warning in warnings or ():
+                continue
+            for warning in warnings:
                 warned.setdefault(warning, []).extend(targets)
         return warned, unchecked
 
@@ -110,32 +147,42 @@ def _preview_warnings(bulk: BulkUpdate, target: Target) -> list[str] | None:
     """Return None if the preview fails, which must not prevent the change."""
     bulk.relay.act_in(target.tenant)
     try:
-        endpoint = bulk.relay.call("GET", target.path)
+        endpoint: EndpointShown = bulk.relay.call("GET", target.path)
         return fetch_preview(bulk.relay, target.path, bulk.edit.body_for(endpoint.copy)).warnings
     except CommandFailed:
         return None
 
 
-def _severity(part: dict[str, Any]) -> tuple[int, int]:
-    return sum(part[kind] for kind in HARMFUL), part["added"]
+def _severity(part: ImpactPart) -> tuple[int, int]:
+    return harm_count(part), part["added"]
 
 
 def preview_sample(bulk: BulkUpdate, targets: Sequence[Target], size: int = MAX_ENDPOINTS) -> BulkPreview:
     """Preview endpoints that are spread evenly from the newest to the oldest, until `size` of them had events."""
     relay, preview = bulk.relay, BulkPreview(len(targets))
     size, deadline = min(size, len(targets)), time.monotonic() + MAX_SECONDS
-    indexes = (index * len(targets) // size + offset for offset in range(_MAX_PASSES) for index in range(size))
-    for target in dict.fromkeys(targets[index % len(targets)] for index in indexes):
+    for target in _sampling_order(targets, size):
         relay.act_in(target.tenant)
         try:
-            if (endpoint := relay.find(target.path)) is not None:
+            endpoint: EndpointShown | None = relay.find(target.path)
+            if endpoint is not None:
                 preview.impacts[target] = fetch_preview(relay, target.path, bulk.edit.body_for(endpoint.copy)).impact
         except CommandFailed as error:
             if isinstance(error, ApiError) and error.status == HTTPStatus.UNPROCESSABLE_ENTITY:
                 preview.invalid[target] = str(error)
             else:
                 preview.error = str(error)
-        useful = len(preview.invalid) + sum(bool(each["checked"]) for each in preview.impacts.values())
+        useful = len(preview.invalid) + len(preview.with_events)
         if preview.error or useful == size or time.monotonic() > deadline:
             break
     return preview
+
+
+def _sampling_order(targets: Sequence[Target], size: int) -> list[Target]:
+    """Return `size` evenly spaced targets, then the one after each of those, and so on, without repeats."""
+    order = []
+    for offset in range(_MAX_PASSES):
+        for step in range(size):
+            index = step * len(targets) // size + offset
+            order.append(targets[index % len(targets)])
+    return list(dict.fromkeys(order))

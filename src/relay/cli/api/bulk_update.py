@@ -8,14 +8,15 @@ from __future__ import annotations
 
 import json
 import time
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import partial
 from http import HTTPStatus
-from typing import Any, Literal, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, Literal, NamedTuple, TypeVar
 from urllib.parse import quote, urlencode
 
 from relay.api_client import PAGE_SIZE, ApiClient, ApiError, NoResponse
+from relay.cli.api.customers import first_two_tenants
 from relay.cli.api.lookup import ENDPOINTS
 from relay.cli.input.endpoint_edit import EndpointEdit
 from relay.cli.output.uids import customer_label
@@ -25,6 +26,9 @@ from relay.domain.endpoints.flow import Producer, Subscriber
 from relay.domain.endpoints.pinning import can_pin
 from relay.domain.endpoints.selection import Condition, is_same, matches
 from relay.domain.events.routing import ALL
+
+if TYPE_CHECKING:
+    from relay.api_responses import EndpointPage, EndpointShown, SourceShown, TenantShown
 
 T = TypeVar("T")
 
@@ -55,21 +59,19 @@ class Target(NamedTuple):
 
 def find_organization(relay: ApiClient) -> str:
     """Return the ID of the organization that the command acts as. Raise `CommandFailed` if that is not certain."""
-
-    def visible(kind: str) -> list[dict[str, Any]]:
-        return list(relay.call("GET", f"/v1/tenants?kind={kind}&limit=2")["data"])
-
+    candidates: list[TenantShown]
     if selected := relay.http.headers.get("relay-tenant"):
-        found = [relay.call("GET", f"/v1/tenants/{quote(selected, safe='')}")]
+        candidates = [relay.call("GET", f"/v1/tenants/{quote(selected, safe='')}")]
     else:
-        found = visible("organization") + visible("standard")  # An operator sees all, and could belong to any.
-    if [each.get("kind") for each in found] != ["organization"]:
+        # An operator sees all, and could belong to any.
+        candidates = first_two_tenants(relay, "organization") + first_two_tenants(relay, "standard")
+    if len(candidates) != 1 or candidates[0].get("kind") != "organization":
         raise CommandFailed(
             "--all covers one organization's customers. Use the organization's key without selecting a customer, or "
             "name the organization with --tenant.",
             WRONG_USAGE,
         )
-    return str(found[0]["id"])
+    return candidates[0]["id"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,17 +85,17 @@ class BulkUpdate:
     note: Callable[[str], None]
     retry_delays: Sequence[float] = _RETRY_DELAYS
 
-    def customers_endpoints(self) -> Iterator[dict[str, Any]]:
+    def customers_endpoints(self) -> Iterator[EndpointShown]:
         query = {"tenant": ALL_TENANTS, "limit": PAGE_SIZE}
         while True:
             self.relay.act_in(self.organization)  # Otherwise, an operator would list every tenant.
-            page = self._retrying(partial(self.relay.call, "GET", f"{ENDPOINTS}?{urlencode(query)}"))
-            yield from (each for each in page["data"] if each["tenant"] != self.organization)
+            page: EndpointPage = self._retrying(partial(self.relay.call, "GET", f"{ENDPOINTS}?{urlencode(query)}"))
+            yield from (endpoint for endpoint in page["data"] if endpoint["tenant"] != self.organization)
             if not page["next_cursor"]:
                 return
             query["cursor"] = page["next_cursor"]
 
-    def can_pin(self, endpoint: Mapping[str, Any]) -> bool:
+    def can_pin(self, endpoint: EndpointShown) -> bool:
         """Return whether the endpoint wants events that can have channels."""
         subscriber = Subscriber(
             endpoint["name"], endpoint.get("source"), endpoint["event_types"], endpoint.get("filter")
@@ -102,25 +104,27 @@ class BulkUpdate:
             return True  # This saves a request for most customers.
         self.relay.act_in(endpoint["tenant"])
         try:
-            sources = self._retrying(lambda: list(self.relay.pages("/v1/sources")))
+            sources: list[SourceShown] = self._retrying(lambda: list(self.relay.pages("/v1/sources")))
         except ApiError:
             if self._is_deleted(endpoint["tenant"]):
                 return True  # The update reports it as skipped.
             raise
-        return can_pin(
-            subscriber, [Producer(each["name"], each.get("type_prefix") or each.get("provider")) for each in sources]
-        )
+        producers = []
+        for source in sources:
+            type_prefix = source.get("type_prefix") or source.get("provider")
+            producers.append(Producer(source["name"], type_prefix))
+        return can_pin(subscriber, producers)
 
-    def changed_fields(self, endpoint: Mapping[str, Any]) -> list[str]:
+    def changed_fields(self, endpoint: EndpointShown) -> list[str]:
         """Return the fields in which the endpoint differs from the requested values."""
         changed = []
-        for name, value in self.edit.body_for(lambda: endpoint).items():
-            old, new = endpoint.get(name), value
-            if name == "hmac" and new:
-                new = {part: each for part, each in new.items() if each is not None}
-            elif name == "transformation" and old and new:
-                new = old | new
-            if not is_same(name, old, new):
+        for name, requested in self.edit.body_for(lambda: endpoint).items():
+            new = requested
+            if name == "hmac" and requested:
+                new = {part: value for part, value in requested.items() if value is not None}
+            elif name == "transformation" and requested:
+                new = (endpoint.get("transformation") or {}) | requested
+            if not is_same(name, endpoint.get(name), new):
                 changed.append(name)
         return changed
 
@@ -144,11 +148,12 @@ class BulkUpdate:
     def _is_deleted(self, customer: str) -> bool:
         """Check for a deleted customer, in which an operator gets 403 instead of 404."""
         self.relay.act_in(self.organization)
-        return self._retrying(partial(self.relay.find, f"/v1/tenants/{customer}")) is None
+        tenant: TenantShown | None = self._retrying(lambda: self.relay.find(f"/v1/tenants/{customer}"))
+        return tenant is None
 
     def _update_once(self, target: Target) -> tuple[Outcome, list[str]]:
         response = self.relay.send("GET", target.path, content=b"", headers={})
-        before = response.json()
+        before: EndpointShown = response.json()
         if not self.changed_fields(before):
             return "unchanged", []
         if not matches(before, self.conditions):
@@ -158,11 +163,12 @@ class BulkUpdate:
         # A proxy that compresses a response marks its ETag as weak.
         headers = {"content-type": "application/json", "if-match": response.headers["etag"].removeprefix("W/")}
         body = json.dumps(self.edit.body_for(lambda: before)).encode()
-        after = self.relay.send("PATCH", target.path, content=body, headers=headers).json()
-        return "updated", [each for each in after.get("warnings", ()) if each not in before.get("warnings", ())]
+        after: EndpointShown = self.relay.send("PATCH", target.path, content=body, headers=headers).json()
+        old_warnings = before.get("warnings", [])
+        return "updated", [warning for warning in after.get("warnings", []) if warning not in old_warnings]
 
     def _retrying(self, request: Callable[[], T]) -> T:
-        delays = enumerate(self.retry_delays)
+        retries = 0
         while True:
             try:
                 return request()
@@ -171,12 +177,13 @@ class BulkUpdate:
                     if _affects_every_endpoint(error):
                         raise CommandFailed(str(error)) from error
                     raise
-                if (retry := next(delays, None)) is None:
+                if retries == len(self.retry_delays):
                     raise CommandFailed(str(error)) from error
-                if retry[0] == 0:
+                if retries == 0:
                     self.note(f"Waiting to retry: {error}")
-                asked = error.retry_after_seconds if isinstance(error, ApiError) else 0
-                time.sleep(max(retry[1], min(asked, _MAX_RETRY_AFTER_SECONDS)))
+                retry_after = error.retry_after_seconds if isinstance(error, ApiError) else 0
+                time.sleep(max(self.retry_delays[retries], min(retry_after, _MAX_RETRY_AFTER_SECONDS)))
+                retries += 1
 
 
 def _affects_every_endpoint(error: ApiError) -> bool:

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from http import HTTPStatus
-from typing import Any
+from typing import TYPE_CHECKING, TypeVar
 from urllib.parse import quote
 
 from relay.api_client import ApiClient, ApiError, connect
@@ -14,6 +14,22 @@ from relay.cli.output.streams import Streams
 from relay.command_errors import CommandFailed
 from relay.domain.auth.references import ALL_TENANTS
 from relay.wording import no_customer
+
+if TYPE_CHECKING:
+    from relay.api_responses import (
+        DeadLetterShown,
+        EndpointShown,
+        ReceiptDetail,
+        ReceiptShown,
+        SignalsShown,
+        TenantKind,
+        TenantPage,
+        TenantShown,
+    )
+    from relay.cli.output.tables import Columns
+
+    Resource = EndpointShown | ReceiptShown | DeadLetterShown
+    Row = TypeVar("Row", bound=Resource)
 
 MAX_NAMED = 200
 """Maximum number of customers to name. Each takes one request."""
@@ -25,49 +41,47 @@ SELECT_CUSTOMER = "To select one, use --customer."
 """The remedy for a command that covers only one tenant."""
 
 
-def with_customers(
-    relay: ApiClient, streams: Streams, rows: Sequence[Mapping[str, Any]]
-) -> Sequence[Mapping[str, Any]]:
-    """Add `customer` to each row of a table that spans tenants: its tenant's uid, or its name if it has none."""
+def tenant_columns(relay: ApiClient, streams: Streams, rows: Sequence[Row]) -> Columns[Row]:
+    """Return the first columns of a table that spans tenants. `customer` is a uid, or a name if there is no uid."""
     if streams.json or not relay.spans_tenants:
-        return rows
+        return {}
     tenants = list(dict.fromkeys(row["tenant"] for row in rows))
     names = {tenant: _name(relay, tenant) for tenant in tenants[:MAX_NAMED]}
-    return [{**row, "customer": names.get(row["tenant"], "")} for row in rows]
+    return {"customer": lambda row: names.get(row["tenant"], ""), "tenant": lambda row: row["tenant"]}
 
 
-def tenant_columns(relay: ApiClient) -> dict[str, str]:
-    """Return the first columns of a table whose rows come from `with_customers`."""
-    return {"customer": "customer", "tenant": "tenant"} if relay.spans_tenants else {}
+def first_two_tenants(relay: ApiClient, kind: TenantKind) -> list[TenantShown]:
+    """Return enough of the tenants that the key can see to tell none, one and several apart."""
+    page: TenantPage = relay.call("GET", f"/v1/tenants?kind={kind}&limit=2")
+    return page["data"]
 
 
 def include_customers(relay: ApiClient) -> None:
     """Extend a command to the customers if it acts as an organization."""
-
-    def visible(kind: str) -> list[str]:
-        return [each["id"] for each in relay.call("GET", f"/v1/tenants?kind={kind}&limit=2")["data"]]
-
+    if relay.spans_tenants:
+        return
     try:
         # An operator sees every tenant unless it selected an organization. That is so even if it selected a customer.
-        if not relay.spans_tenants and len(organizations := visible("organization")) == 1:
-            relay.spans_tenants = read_settings().tenant in (None, *organizations) and not visible("standard")
+        organizations = first_two_tenants(relay, "organization")
+        if len(organizations) == 1 and read_settings().tenant in (None, organizations[0]["id"]):
+            relay.spans_tenants = not first_two_tenants(relay, "standard")
     except ApiError as error:
         if error.status != HTTPStatus.FORBIDDEN:  # A portal token cannot list tenants, and has no customers.
             raise
 
 
-def narrow_to(relay: ApiClient, found: Mapping[str, Any]) -> None:
+def narrow_to(relay: ApiClient, resource: Resource) -> None:
     """Continue in the tenant of a resource that was found in all tenants. Suggested commands name that tenant."""
     if relay.spans_tenants:
-        relay.act_in(found["tenant"])
-        select_tenant(found["tenant"])
+        relay.act_in(resource["tenant"])
+        select_tenant(resource["tenant"])
 
 
-def name_owner(relay: ApiClient, found: Mapping[str, Any]) -> None:
+def name_owner(relay: ApiClient, resource: Resource) -> None:
     """Make suggested commands name the tenant of a resource that an organization found by ID."""
     if read_settings().tenant is None:
         include_customers(relay)
-        narrow_to(relay, found)
+        narrow_to(relay, resource)
 
 
 def note_omitted_customers(
@@ -79,10 +93,11 @@ def note_omitted_customers(
         return False
     try:
         if tenant is None:
-            signals = relay.call("GET", "/v1/signals")
+            signals: SignalsShown = relay.call("GET", "/v1/signals")
             is_organization = signals.get("customers") is not None or bool(signals.get("customers_unmeasured"))
         else:
-            is_organization = relay.call("GET", f"/v1/tenants/{quote(tenant, safe='')}").get("kind") == "organization"
+            selected: TenantShown = relay.call("GET", f"/v1/tenants/{quote(tenant, safe='')}")
+            is_organization = selected.get("kind") == "organization"
     except CommandFailed:
         return False  # A hint must not fail its command. A portal token, for example, cannot read the signals.
     if is_organization:
@@ -90,9 +105,11 @@ def note_omitted_customers(
     return is_organization
 
 
-def _name(relay: ApiClient, tenant: str) -> str:
-    found = relay.find(f"/v1/tenants/{tenant}")
-    return "(deleted)" if found is None else str(found["uid"] or found["name"])
+def _name(relay: ApiClient, tenant_id: str) -> str:
+    tenant: TenantShown | None = relay.find(f"/v1/tenants/{tenant_id}")
+    if tenant is None:
+        return "(deleted)"
+    return tenant["uid"] or tenant["name"]
 
 
 def warn_if_no_customer(streams: Streams, receipt_id: str, remedy: str) -> None:
@@ -100,7 +117,7 @@ def warn_if_no_customer(streams: Streams, receipt_id: str, remedy: str) -> None:
     settings = read_settings()
     try:
         with connect(settings, _HINT_TIMEOUT_SECONDS) as relay:
-            receipt = relay.call("GET", f"/v1/receipts/{receipt_id}")
+            receipt: ReceiptDetail = relay.call("GET", f"/v1/receipts/{receipt_id}")
     except CommandFailed:
         # The event was accepted, so the command must succeed. An `ingest` key, for example, cannot read receipts.
         if settings.tenant is None and not streams.json:

@@ -11,7 +11,7 @@ from dataclasses import replace
 from datetime import datetime
 from functools import partial
 from itertools import product
-from typing import Any, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 from uuid import UUID
 
 import httpx
@@ -32,6 +32,9 @@ from relay.domain.endpoints.signing import create_signer, signed_endpoint_id
 from relay.domain.events.envelope import JournalPosition
 from relay.domain.events.routing import subscribes
 from relay.transports.http.request import prepare
+
+if TYPE_CHECKING:
+    from relay.api_responses import ListenedEvent, ListenedEvents, ReceiptShown
 
 PATH = "/v1/listen"
 WAIT_SECONDS = 20
@@ -67,17 +70,17 @@ def from_sources(sources: Sequence[str]) -> dict[str, Sequence[str]]:
     return {"sources": sources} if sources else {}
 
 
-def stored_event(relay: ApiClient, receipt_id: str, sources: Sequence[str] = ()) -> dict[str, Any]:
+def stored_event(relay: ApiClient, receipt_id: str, sources: Sequence[str] = ()) -> ListenedEvent:
     """Fetch one event. Raise `ApiError` if it is unknown or its payload is gone."""
     body = {"receipt_id": receipt_id, **from_sources(sources)}
     try:
-        event: dict[str, Any] = relay.call("POST", PATH, body=body)["data"][0]
+        page: ListenedEvents = relay.call("POST", PATH, body=body)
     except ApiError as error:
         hint = ". For a customer's event, pass --tenant." if error.is_not_found else ""
         if not receipt_id.startswith("rcp_"):
             hint = f". If this is an event ID, find its receipt with `{suggest('events', 'show', receipt_id)}`."
         raise error.with_message(f"Cannot send {receipt_id}: {error}{hint}") from error
-    return event
+    return page["data"][0]
 
 
 def receipts_since(
@@ -93,7 +96,8 @@ def receipts_since(
     numbers: dict[str, int] = {}
     for pattern, source in product(types, sources or [""]):
         query = {"since": since, "type": pattern, "source": source or None, "deliveries": "0"}
-        for receipt in relay.pages("/v1/receipts", query):
+        receipts: Iterator[ReceiptShown] = relay.pages("/v1/receipts", query)
+        for receipt in receipts:
             number = JournalPosition.parse(receipt["journal_pos"]).number
             if number <= last and subscribes(types, receipt["type"], receipt["source"]):
                 numbers[receipt["receipt_id"]] = number
@@ -104,11 +108,11 @@ def receipts_since(
 
 def follow(
     relay: ApiClient, types: Sequence[str], sources: Sequence[str], after: int, note: Callable[[str], None]
-) -> Iterator[dict[str, Any]]:
+) -> Iterator[ListenedEvent]:
     """Yield the events after a position, forever."""
     while True:
         body = {"event_types": types, "after": after, "wait_seconds": WAIT_SECONDS, **from_sources(sources)}
-        page = despite_outages(partial(relay.call, "POST", PATH, body=body), note)
+        page: ListenedEvents = despite_outages(partial(relay.call, "POST", PATH, body=body), note)
         after = page["next_after"]
         yield from page["data"]
 
@@ -144,23 +148,27 @@ class Forwarder:
         relay = SignatureProfile.RELAY
         self._relay_signer = create_signer(relay, (secrets[relay],)) if relay in secrets else None
 
-    def profile_for(self, event: Mapping[str, Any]) -> SignatureProfile:
+    def profile_for(self, event: ListenedEvent) -> SignatureProfile:
         """Return the profile that signs an event. An older Relay names no profile."""
-        own = (each for each in self._destinations if each == event.get("signature"))
-        return next(own, next(iter(self._destinations)))
+        for profile in self._destinations:
+            if profile.value == event.get("signature"):
+                return profile
+        return next(iter(self._destinations))
 
-    def format_problem(self, event: Mapping[str, Any]) -> str | None:
+    def format_problem(self, event: ListenedEvent) -> str | None:
         """Return the reason why this run cannot sign in the format of the event's `hmac`, if there is one."""
-        if not event.get("hmac"):
+        hmac = event.get("hmac")
+        if not hmac:
             return None
-        destination, start = self._with_format(event), f"Cannot send {event['hmac']['header']}"
-        if not parse_format(event["hmac"]).can_sign(destination.secret.expose()):
-            return f"{start}, which needs a secret in {event['hmac']['key_encoding']}. Pass one with --secret-file."
+        destination = self._with_format(event)
+        start = f"Cannot send {hmac['header']}"
+        if not parse_format(hmac).can_sign(destination.secret.expose()):
+            return f"{start}, which needs a secret in {hmac['key_encoding']}. Pass one with --secret-file."
         if missing := headers_from_script(destination):
             return f"{start}, which signs {', '.join(sorted(missing))}. Pass each with --header."
         return None
 
-    def _with_format(self, event: Mapping[str, Any]) -> Destination:
+    def _with_format(self, event: ListenedEvent) -> Destination:
         destination = self._destinations[self.profile_for(event)]
         if event.get("hmac"):
             # The format needs the secret as it was given, and can sign the extra headers.
@@ -169,10 +177,12 @@ class Forwarder:
         fields: dict[str, Any] = {name: event.get(name) for name in FORMAT_FIELDS}
         return replace(destination, **fields)
 
-    def post(self, event: Mapping[str, Any], vendor: VendorParts | None, *, in_own_format: bool) -> Response:
+    def post(self, event: ListenedEvent, vendor: VendorParts | None, *, in_own_format: bool) -> Response:
         """Post an event once. Raise `httpx.HTTPError` if there is no response."""
         payload = vendor.body if vendor else b64decode(event["payload_base64"])
-        profile, delivery, now = self.profile_for(event), _as_delivery(event, payload), int(time.time())
+        profile = self.profile_for(event)
+        delivery = _as_delivery(event, payload)
+        now = int(time.time())
         destination = self._with_format(event) if in_own_format else self._destinations[profile]
         prepared = prepare(destination, user_agent=f"Relay/{__version__}", timeout_seconds=TIMEOUT_SECONDS)
         request = prepared.request(delivery, timestamp=now, entropy=os.urandom(TRACE_ENTROPY_BYTES))
@@ -204,7 +214,8 @@ def _read_failure(response: httpx.Response) -> Response:
     try:
         for piece in response.iter_bytes():
             body += piece[: MAX_BODY_BYTES + 1]
-            if is_truncated := len(body) > MAX_BODY_BYTES or time.monotonic() > deadline:
+            if len(body) > MAX_BODY_BYTES or time.monotonic() > deadline:
+                is_truncated = True
                 break
     except httpx.HTTPError:
         is_truncated = True
@@ -230,7 +241,7 @@ def _destination(url: str, signature: SignatureProfile, secret: Secret) -> Desti
     )
 
 
-def _as_delivery(event: Mapping[str, Any], payload: bytes) -> ClaimedDelivery:
+def _as_delivery(event: ListenedEvent, payload: bytes) -> ClaimedDelivery:
     receipt_id = ids.parse(ids.RECEIPT, event["receipt_id"])
     received_at = datetime.fromisoformat(event["received_at"])
     return ClaimedDelivery(

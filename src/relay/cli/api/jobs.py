@@ -4,15 +4,18 @@ from __future__ import annotations
 
 import time
 from math import inf
-from typing import Any
+from typing import TYPE_CHECKING, TypeVar, cast
 
 from relay.api_client import ApiClient
 from relay.cli.output.progress import ProgressBar
 from relay.cli.output.streams import Streams
 
+if TYPE_CHECKING:
+    from relay.api_responses import ErasureShown, RecoveryShown, ReplayShown
+
 POLL_SECONDS = 0.25
 
-Job = dict[str, Any]
+Job = TypeVar("Job", bound="ReplayShown | RecoveryShown | ErasureShown")
 
 
 def watch_job(
@@ -31,20 +34,27 @@ def watch_job(
     each new error of a step is printed on stderr.
     """
     done, total = _steps(job)
-    changed_at, reported = time.monotonic(), None
+    changed_at = time.monotonic()
+    reported_error = ""
     with ProgressBar(streams, label, total, threshold=done) as bar:
         while job["status"] == "running" and time.monotonic() - changed_at <= stalled_seconds:
-            bar.update(_steps(job)[0])
+            done, _ = _steps(job)
+            bar.update(done)
             time.sleep(POLL_SECONDS)
-            before, job = job, relay.call("GET", path)
-            if job != before:
+            latest: Job = relay.call("GET", path)
+            if latest != job:
                 changed_at = time.monotonic()
-            if notes_errors and job["last_error"] not in (None, reported):
-                reported = job["last_error"]
-                streams.note(f"A step failed and will be retried. {reported}")
+            job = latest
+            error = job["last_error"] if notes_errors else None
+            if error and error != reported_error:
+                reported_error = error
+                streams.note(f"A step failed and will be retried. {error}")
     return job
 
 
-def _steps(job: Job) -> tuple[int, int]:
+def _steps(job: ReplayShown | RecoveryShown | ErasureShown) -> tuple[int, int]:
     """Return the completed and total steps. A job that reports a fraction has 100 steps."""
-    return (int(job["progress"] * 100), 100) if "progress" in job else (job["count"], job["total"])
+    if "progress" not in job:
+        return job["count"], job["total"]
+    fraction = cast("ReplayShown | RecoveryShown", job)["progress"]
+    return int(fraction * 100), 100

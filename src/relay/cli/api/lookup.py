@@ -6,12 +6,19 @@ An ID takes precedence over a name. A name that several resources share is an er
 from __future__ import annotations
 
 import re
-from typing import Any
+from collections.abc import Iterator, Sequence
+from typing import TYPE_CHECKING, Literal, overload
 
 from relay.api_client import ApiClient
 from relay.cli.api.customers import narrow_to
 from relay.cli.output.uids import customer_reference
 from relay.command_errors import CommandFailed
+
+if TYPE_CHECKING:
+    from relay.api_responses import EndpointShown, KeyShown, SourceShown
+
+    Kind = Literal["endpoint", "source", "key"]
+    Resource = EndpointShown | SourceShown | KeyShown
 
 ENDPOINTS = "/v1/endpoints"
 
@@ -23,7 +30,8 @@ _MAX_LISTED = 10
 
 def endpoint_path(relay: ApiClient, endpoint: str) -> str:
     """Return the API path for an endpoint ID or name. Raise `CommandFailed` if the name is unknown."""
-    return f"{ENDPOINTS}/{endpoint if _ENDPOINT_ID.fullmatch(endpoint) else find_id(relay, 'endpoint', endpoint)}"
+    endpoint_id = endpoint if _ENDPOINT_ID.fullmatch(endpoint) else find_id(relay, "endpoint", endpoint)
+    return f"{ENDPOINTS}/{endpoint_id}"
 
 
 def locate_endpoint(relay: ApiClient, endpoint: str) -> str:
@@ -33,64 +41,80 @@ def locate_endpoint(relay: ApiClient, endpoint: str) -> str:
     return f"{ENDPOINTS}/{only_endpoint(relay, endpoint)['id']}"
 
 
-def only_endpoint(relay: ApiClient, endpoint: str) -> dict[str, Any]:
+def only_endpoint(relay: ApiClient, id_or_name: str) -> EndpointShown:
     """Return the one endpoint with this ID or name, and continue in its tenant."""
-    found = _endpoint_with_id(relay, endpoint) or find_resource(relay, "endpoint", endpoint)
-    narrow_to(relay, found)
-    if found["id"] == endpoint:  # The API finds a customer's endpoint by ID even if the command spans no tenants.
-        relay.act_in(found["tenant"])
-    return found
+    endpoint = _endpoint_with_id(relay, id_or_name) or find_resource(relay, "endpoint", id_or_name)
+    narrow_to(relay, endpoint)
+    if endpoint["id"] == id_or_name:  # The API finds a customer's endpoint by ID even if the command spans no tenants.
+        relay.act_in(endpoint["tenant"])
+    return endpoint
 
 
-def endpoint_name(relay: ApiClient, endpoint: str | None) -> str | None:
+def endpoint_name(relay: ApiClient, id_or_name: str | None) -> str | None:
     """Return the name by which the API filters. For an ID, the command continues in the endpoint's tenant."""
-    found = None if endpoint is None else _endpoint_with_id(relay, endpoint)
-    if found is None:
-        return endpoint
-    relay.act_in(found["tenant"])
-    return str(found["name"])
+    endpoint = None if id_or_name is None else _endpoint_with_id(relay, id_or_name)
+    if endpoint is None:
+        return id_or_name
+    relay.act_in(endpoint["tenant"])
+    return endpoint["name"]
 
 
-def _endpoint_with_id(relay: ApiClient, text: str) -> dict[str, Any] | None:
+def _endpoint_with_id(relay: ApiClient, text: str) -> EndpointShown | None:
     if not _ENDPOINT_ID.fullmatch(text):
         return None
-    if found := relay.find(f"{ENDPOINTS}/{text}"):
-        return found
+    endpoint: EndpointShown | None = relay.find(f"{ENDPOINTS}/{text}")
+    if endpoint or not relay.spans_tenants:
+        return endpoint
     # The API does not look in the customers if the request names their organization.
-    listed = relay.pages(ENDPOINTS, relay.scope) if relay.spans_tenants else ()
-    return next((each for each in listed if each["id"] == text), None)
+    candidates: Iterator[EndpointShown] = relay.pages(ENDPOINTS, relay.scope)
+    return next((candidate for candidate in candidates if candidate["id"] == text), None)
 
 
-def find_id(relay: ApiClient, kind: str, id_or_name: str) -> str:
+def find_id(relay: ApiClient, kind: Kind, id_or_name: str) -> str:
     """Return the ID of the resource with this ID or name. Raise `CommandFailed` if a name is unknown or ambiguous."""
     if kind == "key" and _SOURCE_OR_KEY_ID.fullmatch(id_or_name):
         return id_or_name  # The list omits the customers' keys.
-    found: str = find_resource(relay, kind, id_or_name)["id"]
-    return found
+    return find_resource(relay, kind, id_or_name)["id"]
 
 
-def find_resource(relay: ApiClient, kind: str, id_or_name: str) -> dict[str, Any]:
+@overload
+def find_resource(relay: ApiClient, kind: Literal["endpoint"], id_or_name: str) -> EndpointShown: ...
+@overload
+def find_resource(relay: ApiClient, kind: Literal["source"], id_or_name: str) -> SourceShown: ...
+@overload
+def find_resource(relay: ApiClient, kind: Literal["key"], id_or_name: str) -> KeyShown: ...
+def find_resource(relay: ApiClient, kind: Kind, id_or_name: str) -> Resource:
     """Return the resource with this ID or name. Raise `CommandFailed` unless exactly one resource matches."""
+    resources: Iterator[Resource] = relay.pages(f"/v1/{kind}s", relay.scope)
     matches = []
-    for each in relay.pages(f"/v1/{kind}s", relay.scope):
-        if each["id"] == id_or_name:
-            return each
-        if each["name"] == id_or_name:
-            matches.append(each)
-    if len(matches) > 1:
-        listed = []
-        for match in matches[:_MAX_LISTED]:
-            owner = f" in {customer_reference(match['tenant'])}" if relay.spans_tenants else ""
-            listed.append(match["id"] + owner)
-        match_ids = ", ".join(listed) + (", ..." if len(matches) > _MAX_LISTED else "")
-        advice = "Add --customer, or use" if relay.spans_tenants else "Use"
-        raise CommandFailed(f"{len(matches)} {kind}s are named {id_or_name!r}. {advice} one of their IDs: {match_ids}")
-    if not matches and kind in ("source", "key") and _SOURCE_OR_KEY_ID.fullmatch(id_or_name):
-        return dict(relay.call("GET", f"/v1/{kind}s/{id_or_name}"))  # The list omits the customers' sources and keys.
-    if not matches:
-        scope = " --tenant '*'" if relay.spans_tenants else ""
-        message = f"No {kind} is named {id_or_name!r}. Run `relay {kind}s list{scope}` to see them."
-        if kind == "endpoint" and not relay.spans_tenants and "relay-tenant" not in relay.http.headers:
-            message += " For a customer's endpoint, add --customer."
-        raise CommandFailed(message)
-    return matches[0]
+    for resource in resources:
+        if resource["id"] == id_or_name:
+            return resource
+        if resource["name"] == id_or_name:
+            matches.append(resource)
+    if len(matches) == 1:
+        return matches[0]
+    if matches:
+        raise CommandFailed(_ambiguous_name_message(relay, kind, id_or_name, matches))
+    if kind in ("source", "key") and _SOURCE_OR_KEY_ID.fullmatch(id_or_name):
+        return relay.call("GET", f"/v1/{kind}s/{id_or_name}")  # The list omits the customers' sources and keys.
+    raise CommandFailed(_unknown_name_message(relay, kind, id_or_name))
+
+
+def _ambiguous_name_message(relay: ApiClient, kind: Kind, name: str, matches: Sequence[Resource]) -> str:
+    listed = []
+    for match in matches[:_MAX_LISTED]:
+        owner = f" in {customer_reference(match['tenant'])}" if relay.spans_tenants else ""
+        listed.append(match["id"] + owner)
+    if len(matches) > _MAX_LISTED:
+        listed.append("...")
+    advice = "Add --customer, or use" if relay.spans_tenants else "Use"
+    return f"{len(matches)} {kind}s are named {name!r}. {advice} one of their IDs: {', '.join(listed)}"
+
+
+def _unknown_name_message(relay: ApiClient, kind: Kind, name: str) -> str:
+    scope = " --tenant '*'" if relay.spans_tenants else ""
+    message = f"No {kind} is named {name!r}. Run `relay {kind}s list{scope}` to see them."
+    if kind == "endpoint" and not relay.spans_tenants and "relay-tenant" not in relay.http.headers:
+        message += " For a customer's endpoint, add --customer."
+    return message

@@ -2,17 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from datetime import UTC, datetime
-from typing import Any
+from typing import TYPE_CHECKING
 
 from relay.cli.input.stdin import confirm, is_interactive
 from relay.cli.output.streams import Streams
 from relay.command_errors import CommandFailed
 from relay.domain.endpoints.format_secrets import rotation_warning
 
+if TYPE_CHECKING:
+    from relay.api_responses import EndpointShown, SourceShown
 
-def check_overlap(resource: Mapping[str, Any], verb: str) -> None:
+
+def check_overlap(resource: EndpointShown | SourceShown, verb: str) -> None:
     """Ask for confirmation if a rotation would expire the previous secret early.
 
     Raise `CommandFailed` unless the user confirms. `verb` completes the prompt "the previous secret ... until TIME",
@@ -28,9 +30,7 @@ def check_overlap(resource: Mapping[str, Any], verb: str) -> None:
         raise CommandFailed("Canceled. The secret was not rotated.")
 
 
-def check_single_signature(
-    endpoint: Mapping[str, Any], overlap: float | None, streams: Streams, *, force: bool
-) -> None:
+def check_single_signature(endpoint: EndpointShown, overlap: float | None, streams: Streams, *, force: bool) -> None:
     """Say what a rotation does to a format with one signature. Raise `CommandFailed` unless the user accepts that."""
     warning = endpoint.get("rotation_warning")
     if warning and overlap is not None:
@@ -47,6 +47,6 @@ def check_single_signature(
         raise CommandFailed("Canceled. The secret was not rotated.")
 
 
-def _is_overlapping(resource: Mapping[str, Any]) -> bool:
+def _is_overlapping(resource: EndpointShown | SourceShown) -> bool:
     until = resource["previous_secret_expires_at"]
     return until is not None and datetime.fromisoformat(until) > datetime.now(UTC)

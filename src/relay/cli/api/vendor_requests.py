@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import time
 from base64 import b64decode
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
-from typing import Any
+from typing import TYPE_CHECKING
 
 import httpx
 
@@ -17,6 +17,9 @@ from relay.domain.auth.secret import Secret
 from relay.domain.vendors.options import InvalidOption, parse_options
 from relay.domain.vendors.signing import CannotSign, sign_as_vendor
 from relay.domain.vendors.spelling import by_lowercase, usual_spelling
+
+if TYPE_CHECKING:
+    from relay.api_responses import EventSigned, ListenedEvent, ListenedVendor
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,7 +41,7 @@ class VendorSigner:
         url = httpx.URL(self.url)
         return str(url.copy_with(raw_path=url.raw_path, userinfo=b""))
 
-    def sign(self, event: Mapping[str, Any]) -> VendorParts | None:
+    def sign(self, event: ListenedEvent) -> VendorParts | None:
         """Return None if the event's handler gets no vendor's request, or if this run cannot sign one."""
         vendor = event.get("vendor")
         if vendor is None:
@@ -56,7 +59,7 @@ class VendorSigner:
             self.relay.call, "POST", f"{PATH}/sign", body={"receipt_id": receipt_id, "url": self._signed_url}
         )
         try:
-            signed = despite_outages(call, self.note)
+            signed: EventSigned = despite_outages(call, self.note)
         except ApiError as error:
             if error.problem is None or error.problem["code"] != "invalid":
                 raise
@@ -65,9 +68,9 @@ class VendorSigner:
         headers = {spellings.get(name) or usual_spelling(name): value for name, value in signed["headers"].items()}
         return VendorParts(signed["url"], b64decode(signed["payload_base64"]), headers)
 
-    def _locally(self, event: Mapping[str, Any], vendor: Mapping[str, Any]) -> VendorParts:
+    def _locally(self, event: ListenedEvent, vendor: ListenedVendor) -> VendorParts:
         options = parse_options(vendor["provider"], vendor["options"])
-        if options.schemes and not any(each.can_sign(self.secret.expose()) for each in options.schemes):
+        if options.schemes and not any(scheme.can_sign(self.secret.expose()) for scheme in options.schemes):
             if vendor["has_public_key"]:
                 raise CannotSign("only a key that may set the source's secret gets a public-key signature.")
             raise CannotSign(f"pass your handler's {options.provider.secret_name} with --secret-file.")

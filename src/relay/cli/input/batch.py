@@ -4,13 +4,18 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator, Sequence
-from typing import Any
+from typing import TYPE_CHECKING, cast
 
 from relay.api_client import ApiClient
 from relay.cli.api.customers import warn_if_no_customer
 from relay.cli.output.progress import ProgressBar
 from relay.cli.output.streams import Streams
 from relay.command_errors import CommandFailed
+
+if TYPE_CHECKING:
+    from relay.api_responses import EventAccepted, EventRefused, PostBatchResponse, Problem
+
+    Result = EventAccepted | EventRefused
 
 PATH = "/v1/events/batch"
 
@@ -29,7 +34,7 @@ def send_batch(relay: ApiClient, batch: Sequence[bytes], streams: Streams) -> No
         streams.warn("The input has no events, so nothing was sent.")
     requests = list(_requests(batch))
     total = sum(len(events) for events in requests)
-    results: list[dict[str, Any]] = []
+    results: list[Result] = []
     with ProgressBar(streams, "sent", total, threshold=MAX_EVENTS) as progress:
         for events in requests:
             body = b"[" + b",".join(events) + b"]"
@@ -43,15 +48,18 @@ def send_batch(relay: ApiClient, batch: Sequence[bytes], streams: Streams) -> No
                 raise CommandFailed(message) from error
             progress.update(len(results))
     for number, (event, result) in enumerate(zip(batch, results, strict=True), start=1):
-        if result.get("deliveries") == [] and "tenant" not in json.loads(event, parse_int=str):
+        if "error" in result or result.get("deliveries") != []:
+            continue
+        if "tenant" not in json.loads(event, parse_int=str):
             remedy = f'set "tenant" in event {number} and in any others without one'
             warn_if_no_customer(streams, result["receipt_id"], remedy)
             break
     _print_results(results, streams)
 
 
-def _post(relay: ApiClient, body: bytes, count: int) -> list[dict[str, Any]]:
-    results: list[dict[str, Any]] = relay.send("POST", PATH, content=body, headers=_HEADERS).json().get("data") or []
+def _post(relay: ApiClient, body: bytes, count: int) -> list[Result]:
+    response: PostBatchResponse = relay.send("POST", PATH, content=body, headers=_HEADERS).json()
+    results = response.get("data") or []
     if len(results) != count:
         raise CommandFailed("The response does not have a result for each event. Check that RELAY_URL points to Relay.")
     return results
@@ -70,8 +78,11 @@ def _requests(events: Sequence[bytes], *, max_bytes: int = MAX_BYTES) -> Iterato
         yield request
 
 
-def _print_results(results: list[dict[str, Any]], streams: Streams) -> None:
-    rejected = [(number, each["error"]) for number, each in enumerate(results, start=1) if "error" in each]
+def _print_results(results: list[Result], streams: Streams) -> None:
+    rejected = []
+    for number, result in enumerate(results, start=1):
+        if "error" in result:
+            rejected.append((number, cast("EventRefused", result)["error"]))
     accepted = len(results) - len(rejected)
     if not rejected:
         streams.mark_done(f"{accepted} events were accepted")
@@ -83,5 +94,5 @@ def _print_results(results: list[dict[str, Any]], streams: Streams) -> None:
         raise CommandFailed("\n".join(messages))
 
 
-def _describe_error(error: dict[str, Any]) -> str:
+def _describe_error(error: Problem) -> str:
     return f"{error.get('detail') or error.get('title')} ({error['code']})"

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import click
 
@@ -15,8 +15,11 @@ from relay.domain.delivery.headers import is_credential
 from relay.domain.endpoints.config import OPTIONS
 from relay.transports.registry import CREDENTIALS
 
+if TYPE_CHECKING:
+    from relay.api_responses import EndpointShown
+
 _OF_ONE_ENDPOINT = ("url", "name", "source", "sign_as_vendor", "tls", "oauth2", *CREDENTIALS)
-_DELIVERY_OPTIONS = {"retry", "success_statuses", *(each.name for each in OPTIONS)} - {"method", "when_disabled"}
+_DELIVERY_OPTIONS = {"retry", "success_statuses", *(option.name for option in OPTIONS)} - {"method", "when_disabled"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,18 +36,23 @@ class EndpointEdit:
         """Whether the change could alter which events an endpoint gets, or what its script sees."""
         return bool(self.removed_headers or self.fields.keys() - _DELIVERY_OPTIONS)
 
-    def body_for(self, current: Callable[[], Mapping[str, Any]]) -> dict[str, Any]:
+    def body_for(self, current: Callable[[], EndpointShown]) -> dict[str, Any]:
         """Return the body of the PATCH. `current` returns the endpoint, and is called only if a value needs it."""
         body = dict(self.fields)
         if self.removed_headers or "headers" in body:
             body["headers"] = changed_headers(current()["headers"], body.get("headers", {}), self.removed_headers)
-        for group in ("hmac", "tls", "oauth2", *CREDENTIALS, *(["metadata"] if self.is_bulk else [])):
-            if body.get(group) and group not in self.reset:
-                old = current().get(group) or {}
-                body[group] = old | body[group]
-                if group == "oauth2" and "params" in self.fields[group]:
-                    params = old.get("params", {}) | self.fields[group]["params"]
-                    body[group]["params"] = {name: value for name, value in params.items() if value}
+        merged_groups = ["hmac", "tls", "oauth2", *CREDENTIALS]
+        if self.is_bulk:
+            merged_groups.append("metadata")
+        for group in merged_groups:
+            if not body.get(group) or group in self.reset:
+                continue
+            endpoint: Mapping[str, Any] = current()  # The group's name is a variable, so mypy cannot check it.
+            old = endpoint.get(group) or {}
+            body[group] = old | body[group]
+            if group == "oauth2" and "params" in self.fields[group]:
+                params = old.get("params", {}) | self.fields[group]["params"]
+                body[group]["params"] = {name: value for name, value in params.items() if value}
         return body
 
 
@@ -66,11 +74,12 @@ def read_edit(given: Mapping[str, Any], streams: Streams, *, is_bulk: bool) -> E
 
 def _check_bulk(fields: Mapping[str, Any], given: Mapping[str, Any]) -> None:
     headers = dict.fromkeys(given["removed"], "") | fields.get("headers", {})
-    own = [FIELD_FLAGS.get(name, f"--{name}-*") for name in _OF_ONE_ENDPOINT if name in fields]
-    own += ["--header-file"] if given["header_files"] else []
-    own += (f"A credential such as {name}" for name, value in headers.items() if is_credential(name, value))
-    if own:
-        raise click.UsageError(f"{own[0]} belongs to one endpoint. Name the endpoint instead of using --all.")
+    unsuitable = [FIELD_FLAGS.get(name, f"--{name}-*") for name in _OF_ONE_ENDPOINT if name in fields]
+    if given["header_files"]:
+        unsuitable.append("--header-file")
+    unsuitable += (f"A credential such as {name}" for name, value in headers.items() if is_credential(name, value))
+    if unsuitable:
+        raise click.UsageError(f"{unsuitable[0]} belongs to one endpoint. Name the endpoint instead of using --all.")
     # The API checks these too, but would report the same mistake for every endpoint.
     for option in OPTIONS:
         if option.value_type in (int, float) and fields.get(option.name) is not None:

@@ -34,10 +34,14 @@ RETRY_NUMBERS: Mapping[str, Callable[[str], object]] = {
     "window_seconds": SECONDS,
 }
 
+
+def _flag_for(credential: str, field: CredentialField) -> str:
+    flag = f"--{credential}-{field.name}".replace("_", "-")
+    return f"{flag}-file" if field.is_secret else flag
+
+
 _DECLARED = {
-    f"--{name}-{field.name}{'-file' if field.is_secret else ''}".replace("_", "-"): (name, field)
-    for name, credential in CREDENTIALS.items()
-    for field in credential.fields
+    _flag_for(name, field): (name, field) for name, credential in CREDENTIALS.items() for field in credential.fields
 }
 """The credential and field that each flag such as `--login-username` sets."""
 
@@ -75,7 +79,7 @@ FIELD_FLAGS = {
 
 RESETTABLE: Mapping[str, tuple[str, object]] = {
     "retry": ("retry", None),
-    **{each.flag.removeprefix("--"): (each.name, None) for each in OPTIONS if each.nullable},
+    **{option.flag.removeprefix("--"): (option.name, None) for option in OPTIONS if option.nullable},
     "success-statuses": ("success_statuses", []),
     "metadata": ("metadata", {}),
     "source": ("source", None),
@@ -177,7 +181,8 @@ def value_type(option: Option) -> click.ParamType[Any] | type[Any]:
 
 class _Delay(WholeSeconds):
     def convert(self, value: object, param: click.Parameter | None, ctx: click.Context | None) -> int:
-        if not (seconds := super().convert(value, param, ctx)):
+        seconds = super().convert(value, param, ctx)
+        if not seconds:
             self.fail("A delay is at least 1 second. To remove one, use --reset delay.", param, ctx)
         return seconds
 
@@ -278,7 +283,7 @@ def read_body(given: Mapping[str, Any], streams: Streams) -> dict[str, Any]:
         "retry": _retry(given["preset"], given["retry"]) or None,
         "success_statuses": list(given["success_statuses"]) or None,
         "metadata": parse_pairs(given["metadata"], "=", "NAME=VALUE") or None,
-        "tls": {name: read_pem(file, streams) for name in _TLS_FIELDS if (file := given[f"tls_{name}"])} or None,
+        "tls": _tls(given, streams) or None,
         "oauth2": _oauth2(given, streams) or None,
         **_declared_credentials(given, streams),
         "secret": read_secret(given["secret_file"], streams) if given.get("secret_file") else None,
@@ -297,21 +302,32 @@ def changed_headers(current: Mapping[str, str], given: Mapping[str, str], remove
 
 def _headers(given: Mapping[str, Any], streams: Streams) -> dict[str, str]:
     files = parse_pairs(given["header_files"], "=", "NAME=FILE")
-    others = (name for name in given if name.endswith("_file") or name.startswith("tls_"))
-    if [*files.values(), *map(given.get, others)].count("-") > 1:
+    all_files = list(files.values())
+    for name, value in given.items():
+        if name.endswith("_file") or name.startswith("tls_"):
+            all_files.append(value)
+    if all_files.count("-") > 1:
         raise click.UsageError("Only one value can be read from stdin. Pass the other values in files.")
     read = {name: read_secret(file, streams) for name, file in files.items()}
     return {**parse_pairs(given["headers"], ":", "NAME:VALUE"), **read}
 
 
 def _declared_credentials(given: Mapping[str, Any], streams: Streams) -> dict[str, dict[str, object]]:
-    found: dict[str, dict[str, object]] = {}
+    credentials: dict[str, dict[str, object]] = {}
     for flag, (name, field) in _DECLARED.items():
         if value := given[flag.removeprefix("--").replace("-", "_")]:
             if field.is_secret:
                 value = read_key_file(value, streams) if field.normalize_file else read_secret(value, streams)
-            found.setdefault(name, {})[field.name] = value
-    return found
+            credentials.setdefault(name, {})[field.name] = value
+    return credentials
+
+
+def _tls(given: Mapping[str, Any], streams: Streams) -> dict[str, str]:
+    tls = {}
+    for name in _TLS_FIELDS:
+        if file := given[f"tls_{name}"]:
+            tls[name] = read_pem(file, streams)
+    return tls
 
 
 def _oauth2(given: Mapping[str, Any], streams: Streams) -> dict[str, Any]:

@@ -88,11 +88,11 @@ def keyboard(
         if keys.is_active or not allows_background:
             keys.capture()
 
-    previous_handlers = {
-        number: signal.signal(number, _interrupt if number in interrupts else take_default_action)
-        for number in (signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT, signal.SIGTSTP)
-        if signal.getsignal(number) is not signal.SIG_IGN  # `nohup` ignores SIGHUP.
-    }
+    previous_handlers = {}
+    for number in (signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT, signal.SIGTSTP):
+        if signal.getsignal(number) is not signal.SIG_IGN:  # `nohup` ignores SIGHUP.
+            new_handler = _interrupt if number in interrupts else take_default_action
+            previous_handlers[number] = signal.signal(number, new_handler)
     try:
         capture()
         yield keys

@@ -24,8 +24,10 @@ _HMAC_BLOCK_BYTES = 64
 
 def parse_address(text: str, path: str | None = None) -> str:
     """Return the URL for a port, a host or a URL, with `path` appended. Raise `click.UsageError` if it is invalid."""
-    if text and (short := _WITHOUT_HOST.fullmatch(text)):
-        text = f"localhost:{short[1] or 80}{short[2] or ''}"
+    without_host = _WITHOUT_HOST.fullmatch(text)
+    if text and without_host:
+        port, path_and_query = without_host.groups(default="")
+        text = f"localhost:{port or 80}{path_and_query}"
     try:
         url = httpx.URL(text if _SCHEME.match(text) else f"http://{text}")
         if path:
@@ -44,7 +46,7 @@ def split_lists(texts: Iterable[str], option: str) -> list[str]:
     lists = [text.replace(",", " ").split() for text in texts]
     if not all(lists):
         raise click.UsageError(f"{option} is empty. Give it a value, or omit it.")
-    return list(dict.fromkeys(item for each in lists for item in each))
+    return list(dict.fromkeys(item for items in lists for item in items))
 
 
 def with_prefixes(names: Sequence[str], prefixes: Iterable[str]) -> list[str]:
@@ -52,14 +54,18 @@ def with_prefixes(names: Sequence[str], prefixes: Iterable[str]) -> list[str]:
     patterns = list(names)
     for prefix in prefixes:
         for name in names:
-            if not name.startswith(("*", f"{prefix}.")):
-                patterns += [f"{prefix}.{name}", *([] if set(name) & set("./*") else [f"{prefix}.{name}.*"])]
+            if name.startswith(("*", f"{prefix}.")):
+                continue
+            patterns.append(f"{prefix}.{name}")
+            is_single_word = set(name).isdisjoint("./*")
+            if is_single_word:
+                patterns.append(f"{prefix}.{name}.*")
     return list(dict.fromkeys(patterns))
 
 
 def parse_headers(texts: Iterable[str]) -> dict[str, str]:
     """Parse lists such as `Host: app.test, X-Team: a`. Unlike an endpoint, a listener can set `Host`."""
-    headers = parse_pairs([each for text in texts for each in _NEXT_HEADER.split(text)], ":", "NAME:VALUE")
+    headers = parse_pairs([header for text in texts for header in _NEXT_HEADER.split(text)], ":", "NAME:VALUE")
     try:
         check_custom_headers(
             {f"x-{name}" if name.lower() == "host" else name: value for name, value in headers.items()}

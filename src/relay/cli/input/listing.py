@@ -3,20 +3,22 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping
 from datetime import UTC, datetime, timedelta
 from typing import Any, TypeVar
 
 import click
 
-from relay.api_client import PAGE_SIZE, ApiClient
+from relay.api_client import PAGE_SIZE, ApiClient, Page
 from relay.cli.output.escaping import printable
 from relay.cli.output.progress import StatusLine
 from relay.cli.output.streams import Streams
 from relay.domain.delivery.lifecycle import DeliveryState
 from relay.domain.durations import parse_duration
+from relay.domain.plurals import inflect
 
 F = TypeVar("F", bound=Callable[..., Any])
+Item = TypeVar("Item")
 
 DEFAULT_LIMIT = 50
 
@@ -57,9 +59,10 @@ def type_option(*, multiple: bool = False) -> Callable[[F], F]:
 
 def fetch_list(
     relay: ApiClient, path: str, query: Mapping[str, str | None], limit: int | None, streams: Streams
-) -> Sequence[dict[str, Any]]:
+) -> list[Item]:
     """Return up to `limit` results, with a note on stderr if there are more. Raise `CommandFailed` on failure."""
-    return [item for batch in fetch_batches(relay, path, query, limit, streams) for item in batch]
+    batches: Iterator[list[Item]] = fetch_batches(relay, path, query, limit, streams)
+    return [item for batch in batches for item in batch]
 
 
 def fetch_batches(
@@ -68,34 +71,36 @@ def fetch_batches(
     query: Mapping[str, str | None],
     limit: int | None,
     streams: Streams,
-    keep: Callable[[Mapping[str, Any]], bool] | None = None,
-) -> Iterator[list[dict[str, Any]]]:
+    keep: Callable[[Item], bool] | None = None,
+) -> Iterator[list[Item]]:
     """Yield up to `limit` results in at most two batches, and show progress in between.
 
     The first results of a long search are a batch of their own, so that they can be printed while it continues.
     `keep` applies a filter that the server does not have.
     """
-    found: list[dict[str, Any]] = []
+    items: list[Item] = []
     yielded, status = 0, StatusLine(streams)
-    pages = relay.whole_pages(path, query, size=PAGE_SIZE if limit is None or keep else limit + 1)
+    page_size = PAGE_SIZE if limit is None or keep else limit + 1  # One more shows whether the limit cuts the list.
+    pages: Iterator[Page[Item]] = relay.whole_pages(path, query, size=page_size)
     try:
         for number, page in enumerate(pages, 1):
-            found += filter(keep, page["data"]) if keep else page["data"]
+            items += filter(keep, page["data"]) if keep else page["data"]
             status.show("")
-            if limit is not None and (len(found) > limit or (len(found) == limit and page.get("incomplete"))):
-                noun = "result" if limit == 1 else "results"
-                more = "see more" if len(found) > limit else "search further"
+            if limit is not None and (len(items) > limit or (len(items) == limit and page.get("incomplete"))):
+                noun = inflect(limit, "result")
+                more = "see more" if len(items) > limit else "search further"
                 streams.note(f"Showing the first {limit} {noun}. Use --limit or --all to {more}.")
                 break
-            if found and page.get("incomplete") and not yielded:
-                yielded = len(found)
-                yield found[:]
+            if items and page.get("incomplete") and not yielded:
+                yielded = len(items)
+                yield items[:]
             if page["next_cursor"]:
-                reached = f"back to {page['searched_to'][:16]}Z" if page.get("searched_to") else f"page {number:,}"
-                status.show(printable(f"Searching: {len(found):,} found, {reached}"))
+                searched_to = page.get("searched_to")
+                reached = f"back to {searched_to[:16]}Z" if searched_to else f"page {number:,}"
+                status.show(printable(f"Searching: {len(items):,} found, {reached}"))
     finally:
         status.show("")
-    if rest := found[yielded:limit]:
+    if rest := items[yielded:limit]:
         yield rest
 
 
@@ -131,4 +136,4 @@ def _parse_time(text: str, sign: int) -> datetime:
 TIMESTAMP = TimestampType()
 TIME_FORMATS = "a UTC date such as 2026-11-30, a time such as 2026-11-30T12:00:00Z, or an age such as 15m, 2h or 3d"
 
-DELIVERY_STATE = click.Choice([each.value for each in DeliveryState])
+DELIVERY_STATE = click.Choice([state.value for state in DeliveryState])

@@ -5,7 +5,6 @@ from __future__ import annotations
 import fnmatch
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from copy import copy
-from functools import reduce
 from inspect import cleandoc
 from math import isfinite
 from pathlib import Path
@@ -129,7 +128,7 @@ def text_option(command: F) -> F:
 
 def add_text_option(command: click.Command) -> None:
     """Add `--text` to a command that has `--json`."""
-    flags = {flag for each in command.params for flag in each.opts}
+    flags = {flag for param in command.params for flag in param.opts}
     if "--json" in flags and "--text" not in flags:
         text_option(command)
 
@@ -149,7 +148,13 @@ def endpoint_option(help_text: str) -> Callable[[F], F]:
 
 def options(*decorators: Callable[[Any], Any]) -> Callable[[F], F]:
     """Combine options into one decorator. The help lists them in this order."""
-    return lambda command: reduce(lambda function, each: each(function), reversed(decorators), command)
+
+    def decorate(command: F) -> F:
+        for decorator in reversed(decorators):
+            command = decorator(command)
+        return command
+
+    return decorate
 
 
 yes_option = click.option("--yes", is_flag=True, help="Skip the confirmation prompt.")

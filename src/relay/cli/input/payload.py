@@ -39,9 +39,12 @@ def read_payload(file: str | None, content_type: str | None, streams: Streams) -
     is_leftover = file is None and is_partly_read()
     source = "-" if file is None else file
     name, data = display_name(source), read_bytes(source, streams)
+    if not data and file is None:
+        streams.warn(_EMPTY_STDIN)
+        return Payload(EMPTY_PAYLOAD, content_type or JSON)
     if not data:
-        streams.warn(_EMPTY_STDIN if file is None else f"{name} is empty, so the event has no payload.")
-        return Payload(EMPTY_PAYLOAD, content_type or JSON) if file is None else Payload(data, content_type or BINARY)
+        streams.warn(f"{name} is empty, so the event has no payload.")
+        return Payload(data, content_type or BINARY)
     payload = Payload(data, content_type) if content_type else _detect_type(data, name, streams)
     if is_leftover:
         streams.warn(f"stdin is the rest of a file that another command is reading. {_STRAY_STDIN}")

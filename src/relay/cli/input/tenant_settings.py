@@ -19,7 +19,7 @@ F = TypeVar("F", bound=Callable[..., Any])
 
 KINDS = click.Choice([kind.value for kind in TenantKind])
 
-_EVENT_HEADERS = {each.name: each for each in OPTIONS if each.name in FORMAT_FIELDS}
+_EVENT_HEADERS = {option.name: option for option in OPTIONS if option.name in FORMAT_FIELDS}
 
 _OTHER_FLAGS = {
     "id": "--id",
@@ -27,7 +27,7 @@ _OTHER_FLAGS = {
     "uid": "--uid",
     "metadata": "--metadata",
     **{f"endpoint_defaults/{name}": flag for name, flag in HMAC_FIELD_OPTIONS.items()},
-    **{f"endpoint_defaults/{name}": each.flag for name, each in _EVENT_HEADERS.items()},
+    **{f"endpoint_defaults/{name}": option.flag for name, option in _EVENT_HEADERS.items()},
     "endpoint_defaults": "--endpoint-defaults",
     "notification_emails": "--notification-email",
 }
@@ -81,7 +81,7 @@ _OPTIONS = {
             "--event-*-header flags also set these defaults.",
         ),
         *hmac_flags(),
-        *(click.option(each.flag, metavar="NAME", help=each.description) for each in _EVENT_HEADERS.values()),
+        *(click.option(option.flag, metavar="NAME", help=option.description) for option in _EVENT_HEADERS.values()),
     ),
     "notification_emails": click.option(
         "--notification-email",
@@ -101,12 +101,16 @@ _NOT_FOR_CUSTOMERS = {"kind", "operational_events", "strict_schemas"} | {
 def settings_options(*, for_customer: bool = False) -> Callable[[F], F]:
     """Add the options for a tenant's settings, in the order of `TenantConfig`."""
     names = _OPTIONS.keys() - (_NOT_FOR_CUSTOMERS if for_customer else ())
-    return options(*(_OPTIONS[each.name] for each in fields(TenantConfig) if each.name in names))
+    return options(*(_OPTIONS[field.name] for field in fields(TenantConfig) if field.name in names))
 
 
 def settings_body(given: Mapping[str, Any], current_hmac: Callable[[], dict[str, str]] = dict) -> dict[str, Any]:
     """Return the request body for the options that were given. Raise `click.BadParameter` if one is malformed."""
-    body = {name: value for name, value in given.items() if value not in (None, ()) and not name.startswith("hmac_")}
+    body = {}
+    for name, value in given.items():
+        was_given = value not in (None, ())
+        if was_given and not name.startswith("hmac_"):
+            body[name] = value
     if "metadata" in body:
         body["metadata"] = parse_pairs(body["metadata"], "=", "NAME=VALUE")
     if "endpoint_defaults" in body:
@@ -139,7 +143,10 @@ def _parse(setting: Setting, text: str) -> object:
 
 def _add_format(body: dict[str, Any], hmac: dict[str, Any], current_hmac: Callable[[], dict[str, str]]) -> None:
     """Move the flags of a signature format into the body's `endpoint_defaults`."""
-    own_format = {name: body.pop(name) or None for name in _EVENT_HEADERS if name in body}
+    own_format = {}
+    for name in _EVENT_HEADERS:
+        if name in body:
+            own_format[name] = body.pop(name) or None  # An empty value removes the default.
     if hmac:
         own_format["hmac"] = current_hmac() | hmac
     if own_format:

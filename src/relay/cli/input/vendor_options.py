@@ -24,7 +24,7 @@ from relay.domain.vendors.option_fields import (
 F = TypeVar("F", bound=Callable[..., Any])
 
 # Every kind of source has `--type-from`, so the commands declare it.
-_FIELDS = [each for each in FIELDS if each.name != "type_from"]
+_FIELDS = [field for field in FIELDS if field.name != "type_from"]
 
 
 def _flag(name: str) -> str:
@@ -41,17 +41,21 @@ def _option(field: OptionField, parent: str = "") -> Callable[[F], F]:
 
 
 def hmac_flags(fields: Iterable[OptionField] = ENDPOINT_HMAC_FIELDS) -> list[Callable[[Any], Any]]:
-    return [_option(each, "hmac_") for each in fields]
+    return [_option(field, "hmac_") for field in fields]
 
 
 def read_hmac(given: Mapping[str, Any]) -> dict[str, Any]:
     """Return the fields that the `--hmac-*` flags set. An empty value becomes None, which selects the default."""
-    values = {each.name: given.get(f"hmac_{each.name}") for each in ENDPOINT_HMAC_FIELDS}
-    return {name: value or None for name, value in values.items() if value is not None}
+    hmac = {}
+    for field in ENDPOINT_HMAC_FIELDS:
+        value = given.get(f"hmac_{field.name}")
+        if value is not None:
+            hmac[field.name] = value or None
+    return hmac
 
 
 HMAC_FIELD_OPTIONS = {
-    **{f"hmac/{each.name}": _flag(f"hmac_{each.name}") for each in ENDPOINT_HMAC_FIELDS},
+    **{f"hmac/{field.name}": _flag(f"hmac_{field.name}") for field in ENDPOINT_HMAC_FIELDS},
     "hmac": "--hmac-header",
 }
 
@@ -70,7 +74,7 @@ SOURCE_FIELD_OPTIONS = {
     "secret": "--secret-file",
     "forward_headers": "--forward-header",
     EXPECT_EVERY.name: "--expect-every",
-    **{each.name: _flag(each.name) for each in _FIELDS},
+    **{field.name: _flag(field.name) for field in _FIELDS},
     **HMAC_FIELD_OPTIONS,
 }
 
@@ -114,17 +118,18 @@ def vendor_options(command: F) -> F:
 
 def vendor_fields(given: Mapping[str, Any], streams: Streams) -> dict[str, Any]:
     """Return the request fields for the given options. An empty value becomes None, which selects the default."""
-    fields = {
-        each.name: value if each.kind is bool else each.parse(value)
-        for each in _FIELDS
-        if (value := given[each.name]) is not None
-    }
+    fields = {}
+    for field in _FIELDS:
+        value = given[field.name]
+        if value is not None:
+            fields[field.name] = value if field.kind is bool else field.parse(value)
     if given["expect_every"] is not None:
         fields[EXPECT_EVERY.name] = given["expect_every"] or None
     if given["forward_header"] and given["no_forward_headers"]:
         raise click.UsageError("--forward-header and --no-forward-headers cannot be used together.")
     if given["forward_header"]:
-        fields["forward_headers"] = [name for name in given["forward_header"] if name] or None
+        header_names = [name for name in given["forward_header"] if name]
+        fields["forward_headers"] = header_names or None
     elif given["no_forward_headers"]:
         fields["forward_headers"] = []
     if hmac := read_hmac(given):

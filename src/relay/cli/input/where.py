@@ -28,15 +28,16 @@ def _json(text: str) -> object:
 
 def _list(element: Callable[[str], object], text: str) -> list[object]:
     items: Any = _json(text) if text.startswith("[") else text.split(",")
-    return [element(str(each).strip()) for each in items]
+    return [element(str(item).strip()) for item in items]
 
 
 def _object(name: str, text: str) -> dict[str, object]:
-    if not isinstance(value := _json(text) if text.startswith("{") else None, dict):
+    value = _json(text) if text.startswith("{") else None
+    if not isinstance(value, dict):
         raise click.BadParameter("Give a JSON object, or test one part, as in retry.preset=patient.")
     if name == "filter":
         return value
-    return {part: _read_value(f"{name}.{part}", str(each)) or each for part, each in value.items()}
+    return {part: _read_value(f"{name}.{part}", str(part_value)) or part_value for part, part_value in value.items()}
 
 
 def _only_unset(_: str) -> None:
@@ -89,9 +90,8 @@ def _read_value(path: str, text: str) -> object:
     if name in ("headers", "metadata") and part:
         return text or None
     if path not in _PARSERS:
-        similar = [each for each in _PARSERS if FIELD_FLAGS.get(each) == f"--{path}"] or get_close_matches(
-            path, _PARSERS
-        )
+        with_this_flag = [option for option in _PARSERS if FIELD_FLAGS.get(option) == f"--{path}"]
+        similar = with_this_flag or get_close_matches(path, _PARSERS)
         hint = f"Did you mean {similar[0]}?" if similar else "Use a name from `relay endpoints show NAME --json`."
         raise click.BadParameter(f"Unknown option. {hint}")
     if text not in ("", "null"):

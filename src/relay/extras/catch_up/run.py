@@ -183,9 +183,10 @@ class CatchUp:
 
     def _has_repeated_ids(self) -> bool:
         """Return whether the latest events reveal a second webhook, such as an organization's beside a repository's."""
-        receipts = self._retries.read_relay(
-            lambda: next(self._relay.whole_pages("/v1/receipts", self._of_source, size=PAGE_SIZE))["data"]
+        page: Document = self._retries.read_relay(
+            lambda: next(self._relay.whole_pages("/v1/receipts", self._of_source, size=PAGE_SIZE))
         )
+        receipts = page["data"]
         ids = [each["event_id"] for each in receipts if not each.get("test")]
         return len(set(ids)) < len(ids)
 

@@ -77,7 +77,8 @@ def publish(relay: ApiClient, items: Sequence[Item]) -> list[Outcome]:
 
 
 def _post(relay: ApiClient, items: Sequence[Item]) -> list[Outcome]:
-    match relay.call("POST", "/v1/events/batch", body=b"[%b]" % b",".join(each.json for each in items)):
+    response: object = relay.call("POST", "/v1/events/batch", body=b"[%b]" % b",".join(each.json for each in items))
+    match response:
         case {"data": list(entries)} if len(entries) == len(items):
             return [_classify(each) for each in entries]
         case _:

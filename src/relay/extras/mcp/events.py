@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator
-from typing import Annotated, Literal
+from typing import TYPE_CHECKING, Annotated, Literal, cast
 
 from pydantic import Field
 
@@ -24,6 +24,9 @@ from relay.extras.mcp.responses import (
 )
 from relay.wording.repairs import repairs
 from relay.wording.stages import outstanding_first, state_of
+
+if TYPE_CHECKING:
+    from relay.api_responses import DeliveryShown, ReceiptDetail
 
 MAX_DELIVERIES = 5
 MAX_ATTEMPTS = 3
@@ -100,7 +103,7 @@ def explain_event(
     if diagnosis := receipt.get("diagnosis"):
         event["diagnosis_code"] = diagnosis["code"]
         event["untrusted"]["diagnosis"] = reader.show.diagnosis(diagnosis["text"])
-        event["commands"] = commands(reader, [*repairs(receipt), *_retries(receipt)])
+        event["commands"] = commands(reader, [*repairs(cast("ReceiptDetail", receipt)), *_retries(receipt)])
     selected = [each for each in receipt["deliveries"] if endpoint in ("", each["consumer"], each["endpoint_id"])]
     excluded = reader.excluded_endpoints(receipt["receipt_id"], endpoint)
     others, total = (excluded["data"], excluded["total"]) if excluded else ([], 0)
@@ -151,7 +154,7 @@ def _delivery(reader: Reader, delivery: Json) -> Json:
     error = error_code(delivery["last_error"])
     return {
         "delivery_id": delivery["id"],
-        "state": state_of(delivery),
+        "state": state_of(cast("DeliveryShown", delivery)),
         **pick(delivery, "endpoint_state", "reason", "canceled_by", "waiting_for", "next_attempt_at", "replaced_by"),
         "waiting_for_event": pick(delivery.get("waiting_for_event") or {}, "receipt_id"),
         "attempt_count": delivery.get("attempt_count", delivery["attempts"]),

@@ -191,7 +191,8 @@ def test_a_search_prints_its_first_matches_and_continues():
     def event(number):
         match = {"field": "payload", "before": "", "text": f"order-{number}", "after": "\x1b[2J"}
         fields = {"state": "closed", "outcome": "delivered", "deliveries": [], "match": match}
-        return {"receipt_id": f"rcp_{number}", **fields}
+        identity = {"receipt_id": f"rcp_{number}", "event_id": f"evt_{number}", "type": "a"}
+        return {**identity, "received_at": "2026-12-01T09:00:00Z", **fields}
 
     def respond(call):
         if not call.path.startswith("/v1/receipts"):

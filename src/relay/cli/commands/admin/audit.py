@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping
-from typing import Any
+from typing import TYPE_CHECKING
 
 import click
 
@@ -14,10 +13,22 @@ from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP, fetch_list, limit_o
 from relay.cli.input.options import Command, example, json_option
 from relay.cli.input.settings import read_settings
 from relay.cli.output.streams import Streams
-from relay.cli.output.tables import show_list
+from relay.cli.output.tables import Columns, show_list
 from relay.domain.auth.audit import AuditAction
 
+if TYPE_CHECKING:
+    from relay.api_responses import AuditShown
+
 PATH = "/v1/audit"
+
+_COLUMNS: Columns[AuditShown] = {
+    "at": lambda entry: entry["at"],
+    "tenant": lambda entry: entry["tenant"],
+    "actor": lambda entry: entry["actor"],
+    "action": lambda entry: entry["action"],
+    "subject": lambda entry: entry["subject"],
+    "name": lambda entry: entry["name"],
+}
 
 
 @click.command(
@@ -42,9 +53,9 @@ def command(streams: Streams, /, limit: int | None, **filters: str | None) -> No
     settings = read_settings()
     filters["tenant"] = settings.tenant
     with connect(settings, tenant_header=False) as relay:
-        entries = fetch_list(relay, PATH, filters, limit, streams)
+        entries: list[AuditShown] = fetch_list(relay, PATH, filters, limit, streams)
         note_omitted_customers(relay, streams)
-    columns = {name: name for name in ("at", "tenant", "actor", "action", "subject", "name")}
+    columns = dict(_COLUMNS)
     if not filters["tenant"]:
         del columns["tenant"]
     show_list(
@@ -59,14 +70,14 @@ def command(streams: Streams, /, limit: int | None, **filters: str | None) -> No
     )
 
 
-def _describe_changes(entry: Mapping[str, Any]) -> str:
+def _describe_changes(entry: AuditShown) -> str:
     """Describe the changed fields, with their old and new values where those were recorded."""
-    changed = [
-        each["field"]
-        if each["hidden"]
-        else f"{each['field']}: {_format_value(each['old'])} -> {_format_value(each['new'])}"
-        for each in entry["changes"]
-    ]
+    changed = []
+    for change in entry["changes"]:
+        if change["hidden"]:
+            changed.append(change["field"])
+        else:
+            changed.append(f"{change['field']}: {_format_value(change['old'])} -> {_format_value(change['new'])}")
     details = [f"{name}: {_format_value(value)}" for name, value in entry["details"].items() if value is not None]
     return "; ".join([*changed, *details])
 

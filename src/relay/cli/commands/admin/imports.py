@@ -49,7 +49,8 @@ def import_svix(streams: Streams, /, url: str, strict: bool, **flags: bool) -> N
     resume it or to copy later changes. It lists the items that it could not copy completely, and disables the
     imported endpoints that were deleted in Svix.
     """
-    if isinstance(parsed := parse_url(url), EgressRejection):
+    parsed = parse_url(url)
+    if isinstance(parsed, EgressRejection):
         raise click.BadParameter(parsed.detail, param_hint="--url")
     settings, options = read_settings(), Options(**flags)
     key = "" if settings.api_key is None else settings.api_key.expose()
@@ -67,7 +68,8 @@ def import_svix(streams: Streams, /, url: str, strict: bool, **flags: bool) -> N
     if not options.dry_run:
         streams.mark_done("the import finished")
     _show(importer.report, streams, dry_run=options.dry_run)
-    if strict and any(item.outcome == "skipped" or item.paused for item in importer.report.problems):
+    is_incomplete = any(item.outcome == "skipped" or item.paused for item in importer.report.problems)
+    if strict and is_incomplete:
         raise CommandFailed("Some items were skipped or paused. Resolve their problems, and import again.")
 
 

@@ -141,7 +141,9 @@ def bench_command(
     streams.mark_done("the measurement finished")
     streams.line(bench_report.as_json(report) if streams.json else bench_report.text(report))
     errors = [f"{report.drain.lost:,} backlog deliveries were lost"] if report.drain.lost else []
-    if errors := errors + (report.sustained.steady.errors() if report.sustained else []):
+    if report.sustained:
+        errors += report.sustained.steady.errors()
+    if errors:
         raise CommandFailed("; ".join(errors))
 
 
@@ -322,7 +324,9 @@ def sweep_command(
 
 
 def _plan(options: _SweepOptions) -> sweep.SweepPlan:
-    knobs = tuple(each for each in sweep.KNOBS if not options["knobs"] or each.name in options["knobs"])
+    knobs = tuple(sweep.KNOBS)
+    if options["knobs"]:
+        knobs = tuple(knob for knob in knobs if knob.name in options["knobs"])
     if options["values"]:
         if len(knobs) > 1:
             raise click.UsageError("--value requires exactly one --knob.")

@@ -20,6 +20,7 @@ from relay.cli.output.progress import LazyProgressBar
 from relay.cli.output.streams import Streams
 from relay.command_errors import DONE, FAILED
 from relay.domain import ids
+from relay.domain.plurals import count_of
 from relay.store.encryption.reencryption import SecretUser, StoredKey
 
 _PROGRESS_THRESHOLD = 2_000
@@ -64,22 +65,20 @@ def reencrypt_secrets(streams: Streams, give_up: bool) -> int:
         streams.note(advice)
     if result.unreadable or result.lost:
         streams.error(_unreadable_message(result))
-    return DONE if give_up or not (result.unreadable or result.lost) else FAILED
+        return DONE if give_up else FAILED
+    return DONE
 
 
 def _summary_lines(result: ReencryptionResult) -> list[str]:
     retired = [describe_key(key) for key in result.keys if key.is_retired]
     if len(result.keys) == 1 and not result.given_up:
         return ["Nothing to do: RELAY_SECRET_KEYS or the key file contains only one key."]
-    lines = [f"Re-encrypted {_count_secrets(result.reencrypted)}. All readable secrets now use the first key."]
+    lines = [f"Re-encrypted {count_of(result.reencrypted, 'secret')}. All readable secrets now use the first key."]
     if retired:
         hint = "Remove only this key from RELAY_SECRET_KEYS or the key file."
-        lines += [f"No longer needed: {each}. {hint}" for each in retired]
+        lines += [f"No longer needed: {key}. {hint}" for key in retired]
     if result.given_up:
-        lines.append(
-            f"Relay no longer requires {result.given_up} lost encryption key{'' if result.given_up == 1 else 's'} "
-            "and can now start."
-        )
+        lines.append(f"Relay no longer requires {count_of(result.given_up, 'lost encryption key')} and can now start.")
     return lines
 
 
@@ -101,13 +100,13 @@ def _document(result: ReencryptionResult) -> dict[str, Any]:
         "reencrypted": result.reencrypted,
         "unreadable": [
             {
-                "kind": each.kind,
-                "id": ids.write(_KINDS[each.kind], each.id),
-                "tenant": each.tenant,
-                "name": each.name,
-                "secret": _secret_name(each),
+                "kind": user.kind,
+                "id": ids.write(_KINDS[user.kind], user.id),
+                "tenant": user.tenant,
+                "name": user.name,
+                "secret": _secret_name(user),
             }
-            for each in result.unreadable
+            for user in result.unreadable
         ],
         "unreadable_unused": result.unused,
         "lost_keys": result.lost + result.given_up,
@@ -133,11 +132,11 @@ def _state(key: StoredKey) -> str:
 
 
 def _unreadable_message(result: ReencryptionResult) -> str:
-    users = [printable(_describe_user(each)) for each in result.unreadable[:_MAX_LISTED]]
+    users = [printable(_describe_user(user)) for user in result.unreadable[:_MAX_LISTED]]
     more = ", …" if len(result.unreadable) > _MAX_LISTED else ""
-    summary = f"No key can decrypt {_count_secrets(len(result.unreadable))} ({', '.join(users)}{more})"
+    summary = f"No key can decrypt {count_of(len(result.unreadable), 'secret')} ({', '.join(users)}{more})"
     commands = "`relay endpoints rotate-secret` or `relay sources rotate-secret`"
-    if any(each.is_config for each in result.unreadable):
+    if any(user.is_config for user in result.unreadable):
         commands += ", and enter the receivers' credentials again with `relay endpoints update`"
     if not result.lost:
         return f"{summary}. Replace each with {commands}."
@@ -148,9 +147,7 @@ def _unreadable_message(result: ReencryptionResult) -> str:
 
 
 def _describe_user(user: SecretUser) -> str:
-    which = ", receiver's credentials" if user.is_config else ", previous secret" if user.is_previous else ""
-    return f"{user.kind} {user.name} of {user.tenant}{which}"
-
-
-def _count_secrets(secrets: int) -> str:
-    return f"{secrets:,} secret{'' if secrets == 1 else 's'}"
+    owner = f"{user.kind} {user.name} of {user.tenant}"
+    if user.is_config:
+        return f"{owner}, receiver's credentials"
+    return f"{owner}, previous secret" if user.is_previous else owner

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING, Any
 from urllib.parse import quote
 
 import click
@@ -19,12 +19,23 @@ from relay.cli.output.outdated import note_maybe_outdated
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.summaries import mention_json
-from relay.cli.output.tables import show_fields, show_list
+from relay.cli.output.tables import Columns, show_fields, show_list
 from relay.command_errors import CommandFailed
 from relay.domain.delivery.replay import ReplayMode
 
+if TYPE_CHECKING:
+    from relay.api_responses import ReplayShown
+
 _FLAGS = {"since": "--since", "until": "--until", "types": "--type", "mode": "--mode"}
-_COLUMNS = ("id", "status", "mode", "dry_run", "since", "until", "count")
+_COLUMNS: Columns[ReplayShown] = {
+    "id": lambda replay: replay["id"],
+    "status": lambda replay: replay["status"],
+    "mode": lambda replay: replay["mode"],
+    "dry_run": lambda replay: replay["dry_run"],
+    "since": lambda replay: replay["since"],
+    "until": lambda replay: replay["until"],
+    "count": lambda replay: replay["count"],
+}
 
 
 @click.group("replays", Group, epilog=example("relay admin replays list ledger"))
@@ -63,7 +74,7 @@ def start(relay: ApiClient, streams: Streams, /, endpoint: str, no_wait: bool, *
 
 def run_replay(relay: ApiClient, streams: Streams, endpoint: str, body: dict[str, Any], *, no_wait: bool) -> None:
     """Start a replay for the endpoint at this API path, and show its progress."""
-    replay = relay.call("POST", f"{endpoint}/replays", body=body)
+    replay: ReplayShown = relay.call("POST", f"{endpoint}/replays", body=body)
     streams.mark_done(f"replay {replay['id']} was started")
     _note_blocked_endpoint(relay, replay, streams)
     if no_wait:
@@ -79,9 +90,8 @@ def run_replay(relay: ApiClient, streams: Streams, endpoint: str, body: dict[str
 @limit_options
 def list_all(relay: ApiClient, streams: Streams, endpoint: str, limit: int | None) -> None:
     """List an endpoint's replays, newest first."""
-    replays = fetch_list(relay, f"{endpoint_path(relay, endpoint)}/replays", {}, limit, streams)
-    columns = {name: name for name in _COLUMNS}
-    show_list(streams, replays, "This endpoint has no replays.", columns, shorten=("status",), omit=("until", "since"))
+    replays: list[ReplayShown] = fetch_list(relay, f"{endpoint_path(relay, endpoint)}/replays", {}, limit, streams)
+    show_list(streams, replays, "This endpoint has no replays.", _COLUMNS, shorten=("status",), omit=("until", "since"))
 
 
 @api_command(command, "show", "relay admin replays show rpl_019ad4e0aa107c5d8e9f0a1b2c3d4e63 --watch")
@@ -89,7 +99,7 @@ def list_all(relay: ApiClient, streams: Streams, endpoint: str, limit: int | Non
 @click.option("--watch", is_flag=True, help="Show the progress until the replay ends.")
 def show_one(relay: ApiClient, streams: Streams, replay_id: str, watch: bool) -> None:
     """Show one replay."""
-    replay = relay.call("GET", _path(replay_id))
+    replay: ReplayShown = relay.call("GET", _path(replay_id))
     _note_blocked_endpoint(relay, replay, streams)
     if watch:
         _watch(relay, replay, streams)
@@ -101,7 +111,7 @@ def show_one(relay: ApiClient, streams: Streams, replay_id: str, watch: bool) ->
 @click.argument("replay_id", metavar="ID")
 def cancel(relay: ApiClient, streams: Streams, replay_id: str) -> None:
     """Cancel a replay. Deliveries that it has already queued are still sent."""
-    replay = relay.call("DELETE", _path(replay_id))
+    replay: ReplayShown = relay.call("DELETE", _path(replay_id))
     streams.mark_done(f"the replay is {replay['status']}")
     _show(replay, streams)
 
@@ -110,17 +120,18 @@ def _path(replay_id: str) -> str:
     return f"/v1/replays/{quote(replay_id, safe='')}"
 
 
-def _note_blocked_endpoint(relay: ApiClient, replay: dict[str, Any], streams: Streams) -> None:
+def _note_blocked_endpoint(relay: ApiClient, replay: ReplayShown, streams: Streams) -> None:
     """Explain why a running replay may make no progress, for example because its endpoint is disabled."""
     if replay["status"] != "running" or replay["dry_run"]:
         return
     with best_effort(streams):
         endpoint = find_endpoint(relay, replay["endpoint_id"])
-        if endpoint is not None and (note := endpoint_note(relay, endpoint)) is not None:
+        note = None if endpoint is None else endpoint_note(relay, endpoint)
+        if note is not None:
             streams.note(note)
 
 
-def _watch(relay: ApiClient, replay: dict[str, Any], streams: Streams) -> None:
+def _watch(relay: ApiClient, replay: ReplayShown, streams: Streams) -> None:
     """Show a progress bar until the replay ends. Raise `CommandFailed` if it was canceled."""
     label = "Counting (%)" if replay["dry_run"] else "Replaying (%)"
     replay = watch_job(relay, streams, _path(replay["id"]), replay, label)
@@ -129,18 +140,20 @@ def _watch(relay: ApiClient, replay: dict[str, Any], streams: Streams) -> None:
         raise CommandFailed("The replay was canceled before it finished.")
 
 
-def _show(replay: dict[str, Any], streams: Streams) -> None:
+def _show(replay: ReplayShown, streams: Streams) -> None:
     if expired := replay.get("expired"):
         streams.note(f"Not sent because their payloads had expired or were erased: {expired:,}")
     note_maybe_outdated(streams, replay.get("maybe_outdated"))
     queued = "would be queued (dry run)" if replay["dry_run"] else "queued"
     progress = "" if replay["status"] == "done" else f" at {replay['progress']:.0%}"
-    shown = {
+    fields: dict[str, object] = {
         "deliveries": f"{replay['count']:,} {queued}",
         "status": replay["status"] + progress,
         "mode": "listed" if replay.get("as_listed") else replay["mode"],
         "types": ", ".join(replay["types"] or ["all"]),
     }
-    details = {name: replay[name] for name in ("since", "until", "endpoint_id", "id", "last_error") if replay.get(name)}
-    show_fields(streams, replay, shown | details)
+    for name in ("since", "until", "endpoint_id", "id", "last_error"):
+        if replay.get(name):
+            fields[name] = replay[name]
+    show_fields(streams, replay, fields)
     mention_json(streams)

@@ -19,6 +19,7 @@ from relay.cli.output.streams import Streams
 from relay.cli.output.tables import escaped_text, key_values, show, table
 from relay.command_errors import DONE, FAILED
 from relay.domain.events.verification import VIOLATION_DESCRIPTIONS, VerificationReport, ViolationKind, ViolationSummary
+from relay.domain.plurals import count_of
 
 _MAX_EXAMPLES = 5
 """Maximum number of examples shown for each kind of integrity violation. The JSON output includes more."""
@@ -53,7 +54,7 @@ def command(streams: Streams, data: Path | None) -> int:
     else:
         _show(report, streams)
     if not report.ok:
-        kinds = ", ".join(f"{each.kind} {each.count}" for each in report.faults)
+        kinds = ", ".join(f"{fault.kind} {fault.count}" for fault in report.faults)
         streams.error(f"Verification failed: {kinds or 'the totals do not match'}.")
     return DONE if report.ok else FAILED
 
@@ -65,14 +66,14 @@ def document(report: VerificationReport) -> dict[str, Any]:
         "events": counts.events,
         "partitions": [
             {
-                "partition": each.partition,
-                "first": each.first,
-                "last": each.last,
-                "gaps": each.gaps,
-                "missing": each.missing,
-                "pruned": each.pruned,
+                "partition": span.partition,
+                "first": span.first,
+                "last": span.last,
+                "gaps": span.gaps,
+                "missing": span.missing,
+                "pruned": span.pruned,
             }
-            for each in report.partitions
+            for span in report.partitions
         ],
         "gapless": report.gapless,
         "hash_mismatches": report.count(ViolationKind.HASH_MISMATCH),
@@ -85,8 +86,8 @@ def document(report: VerificationReport) -> dict[str, Any]:
         "discarded": counts.discarded,
         "no_route": counts.no_route,
         "void": counts.void,
-        "restores": [restore_document(each) for each in report.restores],
-        "faults": [{"fault": each.kind, "count": each.count, "first": each.first} for each in report.faults],
+        "restores": [restore_document(restore) for restore in report.restores],
+        "faults": [{"fault": fault.kind, "count": fault.count, "first": fault.first} for fault in report.faults],
     }
 
 
@@ -96,24 +97,23 @@ def _show(report: VerificationReport, streams: Streams) -> None:
     finished = f"{counts.delivered - counts.canceled:,} delivered"
     if counts.canceled:
         finished += f" + {counts.canceled:,} canceled"
-    pruned = sum(each.pruned for each in report.partitions)
+    events = f"{counts.events:,}"
+    if counts.void:
+        events += f", and {counts.void:,} void (not replicated, so never accepted)"
     rows = [
-        (
-            "events",
-            f"{counts.events:,}"
-            + (f", and {counts.void:,} void (not replicated, so never accepted)" if counts.void else ""),
-        ),
-        ("positions", _positions(report) + (f"; {pruned:,} deleted by retention or with a customer" if pruned else "")),
-        ("payloads", _pluralize(report.count(ViolationKind.HASH_MISMATCH), "hash mismatch", "hash mismatches")),
+        ("events", events),
+        ("positions", _positions(report)),
+        ("payloads", count_of(report.count(ViolationKind.HASH_MISMATCH), "hash mismatch", "hash mismatches")),
         ("deliveries", f"{counts.matched:,} = {finished} + {counts.waiting:,} waiting + {dead}"),
         ("unaccounted", f"{report.unaccounted:,}"),
-        *(("restores", describe_restore(each)) for each in report.restores),
+        *(("restores", describe_restore(restore)) for restore in report.restores),
     ]
     show(streams, key_values(rows))
     if report.faults:
         streams.line("")
         violation_rows = [
-            (each.kind, f"{each.count:,}", VIOLATION_DESCRIPTIONS[each.kind], _examples(each)) for each in report.faults
+            (fault.kind, f"{fault.count:,}", VIOLATION_DESCRIPTIONS[fault.kind], _examples(fault))
+            for fault in report.faults
         ]
         show(
             streams,
@@ -126,13 +126,14 @@ def _show(report: VerificationReport, streams: Streams) -> None:
 
 
 def _positions(report: VerificationReport) -> str:
-    spans = ", ".join(f"p{each.partition:02d}:{each.first}-{each.last}" for each in report.partitions if each.first)
-    return ("gapless" if report.gapless else "with gaps") + (f" ({spans})" if spans else "")
+    text = "gapless" if report.gapless else "with gaps"
+    spans = [f"p{span.partition:02d}:{span.first}-{span.last}" for span in report.partitions if span.first]
+    if spans:
+        text += f" ({', '.join(spans)})"
+    if pruned := sum(span.pruned for span in report.partitions):
+        text += f"; {pruned:,} deleted by retention or with a customer"
+    return text
 
 
-def _pluralize(count: int, singular: str, plural: str) -> str:
-    return f"{count:,} {singular if count == 1 else plural}"
-
-
-def _examples(each: ViolationSummary) -> str:
-    return " ".join(each.first[:_MAX_EXAMPLES]) + (" …" if each.count > _MAX_EXAMPLES else "")
+def _examples(fault: ViolationSummary) -> str:
+    return " ".join(fault.first[:_MAX_EXAMPLES]) + (" …" if fault.count > _MAX_EXAMPLES else "")

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from typing import Any
+from typing import TYPE_CHECKING
 
 import click
 from rich.console import RenderableType
@@ -28,6 +28,9 @@ from relay.wording.limits import deferral_reason, wait_reason
 from relay.wording.stages import is_unsent
 from relay.wording.timeline import is_cancellation
 
+if TYPE_CHECKING:
+    from relay.api_responses import AttemptShown, DeliveryDetail, DeliveryListed, EndpointDelivery
+
 STATUSES = ("pending", "in_flight", "delivered", "dead", "failed")
 
 _OUTCOME_STYLES = {"success": "green", "permanent": "red", "retryable": "yellow", "deferred": "dim"}
@@ -40,17 +43,17 @@ _MISSING_ARGUMENT = {
 }
 """The released command reads a verb without its argument as an endpoint's name."""
 
-_COLUMNS: Columns = {
-    "delivery": "id",
-    "receipt": "receipt_id",
-    "type": "type",
-    "event id": "event_id",
-    "state": lambda each: mark_test(status(each), each),
-    "attempts": "attempts",
+_COLUMNS: Columns[EndpointDelivery] = {
+    "delivery": lambda delivery: delivery["id"],
+    "receipt": lambda delivery: delivery["receipt_id"],
+    "type": lambda delivery: delivery.get("type"),
+    "event id": lambda delivery: delivery.get("event_id"),
+    "state": lambda delivery: mark_test(status(delivery), delivery),
+    "attempts": lambda delivery: delivery["attempts"],
     "waiting for": wait_reason,
-    "next attempt": "next_attempt_at",
-    "dead-letter reason": "reason",
-    "last error": "last_error",
+    "next attempt": lambda delivery: delivery["next_attempt_at"],
+    "dead-letter reason": lambda delivery: delivery["reason"],
+    "last error": lambda delivery: delivery["last_error"],
 }
 
 _status_option = click.option(
@@ -97,7 +100,7 @@ def show_one(relay: ApiClient, streams: Streams, delivery_id: str) -> None:
 @click.argument("delivery_id", metavar="ID")
 def cancel(relay: ApiClient, streams: Streams, delivery_id: str) -> None:
     """Cancel a waiting delivery. The next event of its ordering key can then be sent."""
-    delivery = post_idempotent(relay, f"{_path(delivery_id)}/cancel", None)
+    delivery: DeliveryListed = post_idempotent(relay, f"{_path(delivery_id)}/cancel", None)
     streams.mark_done("the delivery was canceled")
     streams.result(delivery, f"Canceled. To send it after all, run: {suggest('events', 'resend', delivery_id)}")
 
@@ -106,7 +109,7 @@ def cancel(relay: ApiClient, streams: Streams, delivery_id: str) -> None:
 @click.argument("delivery_id", metavar="ID")
 def send_now(relay: ApiClient, streams: Streams, delivery_id: str) -> None:
     """Send a waiting delivery now, before its scheduled time or its next retry."""
-    delivery = post_idempotent(relay, f"{_path(delivery_id)}/send-now", None)
+    delivery: DeliveryListed = post_idempotent(relay, f"{_path(delivery_id)}/send-now", None)
     streams.mark_done("the delivery's wait was ended")
     if awaited := delivery.get("waiting_for_event"):
         streams.note(
@@ -149,9 +152,10 @@ def list_or_show(relay: ApiClient, streams: Streams, of: str, wanted: str | None
 def _list(
     relay: ApiClient, streams: Streams, endpoint: str, query: Mapping[str, str | None], limit: int | None
 ) -> None:
+    deliveries: list[EndpointDelivery] = fetch_list(relay, f"{endpoint}/deliveries", query, limit, streams)
     show_list(
         streams,
-        fetch_list(relay, f"{endpoint}/deliveries", query, limit, streams),
+        deliveries,
         "No matching deliveries.",
         _COLUMNS,
         wrappable=("last error",),
@@ -161,26 +165,26 @@ def _list(
     )
 
 
-def _show(delivery: dict[str, Any], streams: Streams) -> None:
+def _show(delivery: DeliveryDetail, streams: Streams) -> None:
     if streams.json:
         streams.document(delivery)
         return
-    shown = {**delivery, "state": status(delivery), "waiting_for": wait_reason(delivery)}
+    fields: dict[str, object] = {**delivery, "state": status(delivery), "waiting_for": wait_reason(delivery)}
     if awaited := delivery.get("waiting_for_event"):
-        shown["waiting_for_event"] = f"{awaited['event_id']} ({awaited['receipt_id']})"
+        fields["waiting_for_event"] = f"{awaited['event_id']} ({awaited['receipt_id']})"
     if is_unsent(delivery):
-        shown["ended_at"] = shown.pop("acked_at")
-    shown["withheld_headers"] = ", ".join(delivery.get("withheld_headers", ())) or None
-    omitted = ("status", "canceled", "attempts", "incomplete", "history_omitted")
-    fields = {name: value for name, value in shown.items() if name not in omitted and value is not None}
-    show(streams, key_values(fields.items()))
+        fields["ended_at"] = fields.pop("acked_at")
+    fields["withheld_headers"] = ", ".join(delivery.get("withheld_headers", ())) or None
+    for name in ("status", "canceled", "attempts", "incomplete", "history_omitted"):
+        fields.pop(name, None)
+    show(streams, key_values((name, value) for name, value in fields.items() if value is not None))
     mention_json(streams)
     show(
         streams,
         escaped_text(""),
         *_attempts_table(delivery["attempts"], has_none_yet=not delivery.get("history_omitted")),
     )
-    if shown["withheld_headers"] and delivery["status"] != "delivered":
+    if fields["withheld_headers"] and delivery["status"] != "delivered":
         show(streams, escaped_text(_WITHHELD_ADVICE))
     if delivery.get("incomplete"):
         show(streams, escaped_text("Older attempts are not shown."))
@@ -188,17 +192,17 @@ def _show(delivery: dict[str, Any], streams: Streams) -> None:
         show(streams, escaped_text(HISTORY_OMITTED))
 
 
-def _attempts_table(attempts: list[dict[str, Any]], *, has_none_yet: bool) -> Iterator[RenderableType]:
+def _attempts_table(attempts: list[AttemptShown], *, has_none_yet: bool) -> Iterator[RenderableType]:
     if not attempts:
         yield escaped_text("No attempts yet." if has_none_yet else "No attempt is on record.")
         return
     columns = ("at", "attempt", "generation", "outcome", "status", "ms", "waited", "error", "response")
     yield table(
-        columns, [_attempt_row(each) for each in attempts], wrappable=("error", "response"), optional=columns[4:]
+        columns, [_attempt_row(attempt) for attempt in attempts], wrappable=("error", "response"), optional=columns[4:]
     )
 
 
-def _attempt_row(attempt: Mapping[str, Any]) -> tuple[object, ...]:
+def _attempt_row(attempt: AttemptShown) -> tuple[object, ...]:
     """Build the table row for an attempt or a deferral (a postponed send).
 
     A deferral has no attempt number, and its row shows the time waited instead of a request duration.

@@ -6,16 +6,16 @@ meantime is not re-driven in a loop.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from datetime import datetime, timedelta
 from itertools import islice
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 import click
 
 from relay.api_client import ApiClient
 from relay.cli.api.command import api_command
-from relay.cli.api.customers import SELECT_CUSTOMER, note_omitted_customers, tenant_columns, with_customers
+from relay.cli.api.customers import SELECT_CUSTOMER, note_omitted_customers, tenant_columns
 from relay.cli.api.idempotency import post_idempotent
 from relay.cli.api.lookup import endpoint_name
 from relay.cli.groups import Group
@@ -26,10 +26,13 @@ from relay.cli.output.outdated import note_maybe_outdated
 from relay.cli.output.progress import ProgressBar
 from relay.cli.output.receipts import mark_test
 from relay.cli.output.streams import Streams
-from relay.cli.output.tables import escaped_text, show_list
+from relay.cli.output.tables import Columns, escaped_text, show_list
 from relay.cli.output.uids import customer_reference
 from relay.command_errors import CommandFailed
 from relay.wording import no_customer
+
+if TYPE_CHECKING:
+    from relay.api_responses import DeadLettersCounted, DeadLetterShown, TenantShown
 
 PATH = "/v1/dead-letters"
 
@@ -63,6 +66,17 @@ _PAST_TENSE = {"redrive": "re-driven", "resend": "resent", "discard": "discarded
 _PROMPT_VERBS = {"redrive": "Re-drive", "resend": "Resend", "discard": "Permanently discard"}
 
 _ROUTES = {"redrive": f"{PATH}/redrive", "resend": f"{PATH}/redrive", "discard": f"{PATH}/discard"}
+
+_COLUMNS: Columns[DeadLetterShown] = {
+    "dead at": lambda letter: letter["dead_at"],
+    "receipt": lambda letter: letter["receipt_id"],
+    "delivery": lambda letter: letter["delivery_id"],
+    "endpoint": lambda letter: letter["consumer"],
+    "type": lambda letter: letter["type"],
+    "reason": lambda letter: mark_test(escaped_text(letter["reason"]), letter),
+    "attempts": lambda letter: letter["attempts"],
+    "last error": lambda letter: letter["last_error"],
+}
 
 Filters = dict[str, str | None]
 
@@ -117,24 +131,23 @@ def list_all(relay: ApiClient, streams: Streams, /, limit: int | None, **filters
     customers.
     """
     filters["consumer"] = endpoint_name(relay, filters["consumer"])
-    letters = with_customers(relay, streams, fetch_list(relay, PATH, {**filters, **relay.scope}, limit, streams))
+    letters: list[DeadLetterShown] = fetch_list(relay, PATH, {**filters, **relay.scope}, limit, streams)
     kind = "matching dead letters" if any(filters.values()) else "dead letters"
-    is_own = note_omitted_customers(relay, streams)
-    columns = {"dead at": "dead_at", "receipt": "receipt_id", "delivery": "delivery_id", "endpoint": "consumer"}
-    columns |= {"type": "type", "reason": "reason", "attempts": "attempts", "last error": "last_error"}
+    omits_customers = note_omitted_customers(relay, streams)
     show_list(
         streams,
         letters,
-        f"Your organization has no {kind} of its own." if is_own else f"No {kind}.",
-        {**tenant_columns(relay), **columns, "reason": lambda each: mark_test(escaped_text(each["reason"]), each)},
+        f"Your organization has no {kind} of its own." if omits_customers else f"No {kind}.",
+        {**tenant_columns(relay, streams, letters), **_COLUMNS},
         wrappable=("last error",),
-        optional=list(columns)[2:],
+        optional=("delivery", "endpoint", "type", "reason", "attempts", "last error"),
         shorten=("customer", "endpoint", "type", "last error"),
         omit=("attempts", "dead at", "last error", "type"),
         ids=("tenant", "delivery"),
     )
-    if unnamed := sum(each.get("no_customer", False) for each in letters):
-        streams.note(f"{unnamed} of these events named no customer. {no_customer.ADVICE}")
+    without_customer = [letter for letter in letters if letter.get("no_customer")]
+    if without_customer:
+        streams.note(f"{len(without_customer)} of these events named no customer. {no_customer.ADVICE}")
 
 
 @api_command(None, "redrive", "relay events resend --state dead --endpoint ledger --reason exhausted")
@@ -175,18 +188,18 @@ def change(
     body = {name: value for name, value in filters.items() if value is not None}
     is_spanning, done = relay.spans_tenants, _PAST_TENSE[action]
     counts = _count_by_tenant(relay, action, body, limit)
-    maybe_outdated = sum(each.maybe_outdated for each in counts.values())
+    maybe_outdated = sum(count.maybe_outdated for count in counts.values())
     note_maybe_outdated(streams, maybe_outdated)
-    held_back = {"maybe_outdated": maybe_outdated} if maybe_outdated else {}
-    counts = {tenant: each for tenant, each in counts.items() if each.known}
-    counted = CappedCount(sum(each.known for each in counts.values()), any(each.more for each in counts.values()))
-    where = f" in {len(counts)} tenants"
-    if len(counts) <= 1:
-        where = "".join(f" in {customer_reference(tenant)}" for tenant in counts if tenant)
+    outdated_field = {"maybe_outdated": maybe_outdated} if maybe_outdated else {}
+    counts = {tenant: count for tenant, count in counts.items() if count.known}
+    counted = CappedCount(
+        known=sum(count.known for count in counts.values()), more=any(count.more for count in counts.values())
+    )
+    where = _describe_tenants(list(counts))
     if dry_run:
         document = {"dry_run": True, "count": counted.known, "more": counted.more}
-        by_tenant = {"tenants": {tenant: each.known for tenant, each in counts.items()}} if is_spanning else {}
-        streams.result(document | by_tenant | held_back, f"{counted} would be {done}{where}")
+        by_tenant = {"tenants": {tenant: count.known for tenant, count in counts.items()}} if is_spanning else {}
+        streams.result(document | by_tenant | outdated_field, f"{counted} would be {done}{where}")
         return
     if counted.known > 1:
         up_to = f" (at most {limit})" if counted.more and limit is not None else ""
@@ -201,12 +214,21 @@ def change(
             changed += _change_in_batches(relay, action, body, count.capped(remaining), remaining, streams)
         except CommandFailed:
             if changed:
-                stopped_at = tenant and customer_reference(tenant)
+                stopped_at = customer_reference(tenant) if tenant else None
                 streams.note(f"Stopped at {stopped_at}. In other tenants, {changed} of {counted} were {done}.")
             raise
         if changed:
             streams.mark_done(f"{changed} dead letters were {done}")
-    streams.result({"dry_run": False, "count": changed} | held_back, f"{changed} {done}{where}")
+    streams.result({"dry_run": False, "count": changed} | outdated_field, f"{changed} {done}{where}")
+
+
+def _describe_tenants(tenants: Sequence[str | None]) -> str:
+    """Return a suffix such as " in 3 tenants", or nothing for the current tenant."""
+    if len(tenants) > 1:
+        return f" in {len(tenants)} tenants"
+    if tenants and tenants[0]:
+        return f" in {customer_reference(tenants[0])}"
+    return ""
 
 
 def _count_by_tenant(
@@ -214,8 +236,9 @@ def _count_by_tenant(
 ) -> dict[str | None, CappedCount]:
     """Count in each tenant that may have matches, because the API changes one at a time. None is the current tenant."""
     counts: dict[str | None, CappedCount] = {}
-    for tenant in _owners(relay, body) if relay.spans_tenants else [None]:
-        remaining = None if limit is None else limit - sum(each.known for each in counts.values())
+    tenants = _owners(relay, body) if relay.spans_tenants else [None]
+    for tenant in tenants:
+        remaining = None if limit is None else limit - sum(count.known for count in counts.values())
         if remaining == 0:
             break
         if tenant is not None:
@@ -226,9 +249,13 @@ def _count_by_tenant(
 
 def _owners(relay: ApiClient, body: dict[str, str]) -> list[str]:
     """Return the tenants that may have matching dead letters. A long queue is not read: every tenant may have some."""
-    newest = [each["tenant"] for each in islice(relay.pages(PATH, body | relay.scope), BATCH_SIZE)]
-    others = [each["id"] for each in relay.pages("/v1/tenants")] if len(newest) == BATCH_SIZE else []
-    return list(dict.fromkeys([*reversed(newest), *others]))
+    letters: Iterator[DeadLetterShown] = relay.pages(PATH, body | relay.scope)
+    newest = list(islice(letters, BATCH_SIZE))
+    owners = [letter["tenant"] for letter in reversed(newest)]
+    if len(newest) == BATCH_SIZE:
+        tenants: Iterator[TenantShown] = relay.pages("/v1/tenants")
+        owners += [tenant["id"] for tenant in tenants]
+    return list(dict.fromkeys(owners))
 
 
 def _count(relay: ApiClient, action: str, body: dict[str, str], limit: int | None = None) -> CappedCount:
@@ -238,9 +265,10 @@ def _count(relay: ApiClient, action: str, body: dict[str, str], limit: int | Non
     cursor: dict[str, str] = {}
     while more and count < max_count:
         request = {**body, **cursor, "limit": max_count - count, "dry_run": True}
-        response = relay.call("POST", _ROUTES[action], body=request)
-        count, next_cursor = count + int(response["count"]), response.get("next_cursor")
-        more = bool(response["more"])
+        response: DeadLettersCounted = relay.call("POST", _ROUTES[action], body=request)
+        count += response["count"]
+        more = response["more"]
+        next_cursor = response.get("next_cursor")
         maybe_outdated += response.get("maybe_outdated", 0)
         if next_cursor is None:
             break
@@ -262,7 +290,7 @@ def _change_in_batches(
             while more and changed < end and idle < MAX_IDLE_CALLS:
                 request = {**body, **cursor, "limit": min(BATCH_SIZE, end - changed)}
                 try:
-                    response = post_idempotent(relay, _ROUTES[action], request)
+                    response: DeadLettersCounted = post_idempotent(relay, _ROUTES[action], request)
                 except CommandFailed as error:
                     if not changed:
                         raise
@@ -271,7 +299,8 @@ def _change_in_batches(
                         f"continue. Error: {error}"
                     )
                     raise CommandFailed(message) from error
-                changed, more = changed + response["count"], response["more"]
+                changed += response["count"]
+                more = response["more"]
                 next_cursor = response.get("next_cursor")
                 # A call that changed nothing but advanced the cursor scanned non-matching dead letters, so it is not
                 # idle.
@@ -292,7 +321,8 @@ def _rounds(
     Only `MAX_COUNTED` dead letters are counted at a time, so a larger queue takes several rounds. Dead letters added
     after the command started are excluded.
     """
-    newest = next(relay.pages(PATH, body, size=1), None) if counted.more else None
+    letters: Iterator[DeadLetterShown] = relay.pages(PATH, body, size=1)
+    newest = next(letters, None) if counted.more else None
     if newest is None:
         yield counted.known
         return

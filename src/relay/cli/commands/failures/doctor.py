@@ -17,6 +17,7 @@ from relay.cli.output.streams import Streams
 from relay.cli.output.tables import escaped_text, show
 from relay.cli.output.uids import customer_reference
 from relay.command_errors import DONE, FAILED, CommandFailed
+from relay.domain.plurals import count_of
 from relay.settings import SettingsError, read
 from relay.wording.customers import with_uids
 
@@ -81,9 +82,11 @@ def _show(streams: Streams, report: Report) -> None:
 
 def _summary(report: Report) -> str:
     counts = Counter(entry[0].level for entry in report.entries)
-    levels = [each for each in (Level.FAULT, Level.WARNING) if counts[each]]
-    problems = [f"{counts[each]} {each}{'s' * (counts[each] > 1)}" for each in levels]
-    return f"Found {' and '.join(problems) or 'no problems'}.{' Some checks were skipped.' * (Level.SKIPPED in counts)}"
+    problems = [count_of(counts[level], level) for level in (Level.FAULT, Level.WARNING) if counts[level]]
+    summary = f"Found {' and '.join(problems) or 'no problems'}."
+    if Level.SKIPPED in counts:
+        summary += " Some checks were skipped."
+    return summary
 
 
 def _findings(endpoint: str | None) -> Findings:

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Mapping, Sequence
-from typing import Any
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
 import click
 
@@ -23,7 +23,16 @@ from relay.cli.output.tables import key_values, show, table
 from relay.command_errors import CommandFailed
 from relay.wording.signals import format_seconds
 
-Json = Mapping[str, Any]
+if TYPE_CHECKING:
+    from relay.api_responses import (
+        NoticeRecipient,
+        NoticeResponse,
+        NoticesShown,
+        NoticeTested,
+        RecipientAdded,
+        RecipientRemoved,
+    )
+
 
 PATH = "/v1/notices"
 
@@ -61,14 +70,14 @@ def add(
     """
     secret = None if secret_file is None else read_secret(secret_file, streams)
     body = {"target": target, "secret": secret, "notify_after_seconds": after}
-    added = relay.call("POST", f"{PATH}/recipients", body=body)
+    added: RecipientAdded = relay.call("POST", f"{PATH}/recipients", body=body)
     streams.mark_done(f"{added['name']} was added")
     streams.warn(*added["warnings"])
     if not streams.json:
         _show_added(added, streams)
         if after is not None:
             streams.note(f"Every recipient is now notified after {after:,} s.")
-    tested: Sequence[Json] = [added]
+    tested: Sequence[NoticeRecipient] = [added]
     try:
         tested = _test(relay, streams, added["id"], timeout)
     finally:  # The secret is shown only once, so no error may hide it.
@@ -80,22 +89,30 @@ def add(
 @api_command(command, "list", "relay notices list")
 def list_all(relay: ApiClient, streams: Streams) -> None:
     """List the recipients, and the result of each one's latest notice."""
-    notices = relay.call("GET", PATH)
+    notices: NoticesShown = relay.call("GET", PATH)
     recipients = notices["data"]
     if streams.json:
         streams.document(notices)
     elif recipients:
-        rows = [(each["name"], each["url"] or "(email)", each["state"], each["last_result"]) for each in recipients]
-        show(streams, table(("recipient", "url", "state", "last notice"), rows, shorten=("url",)))
-        for each in recipients:
-            if each["detail"]:
-                streams.line(printable(f"{each['name']}: {each['detail']}"))
-            elif (response := each.get("last_response")) and response["advice"]:
-                streams.line(printable(f"{each['name']} responded: {_describe_response(response)}"))
+        _show_recipients(recipients, streams)
         streams.line(f"A problem is reported after {format_seconds(notices['notify_after_seconds'])}.")
     else:
         streams.line(f"No recipients yet. Add one with: {suggest('notices', 'add', 'TARGET')}")
     streams.warn(*notices["warnings"])
+
+
+def _show_recipients(recipients: Sequence[NoticeRecipient], streams: Streams) -> None:
+    rows = [
+        (recipient["name"], recipient["url"] or "(email)", recipient["state"], recipient["last_result"])
+        for recipient in recipients
+    ]
+    show(streams, table(("recipient", "url", "state", "last notice"), rows, shorten=("url",)))
+    for recipient in recipients:
+        response = recipient.get("last_response")
+        if recipient["detail"]:
+            streams.line(printable(f"{recipient['name']}: {recipient['detail']}"))
+        elif response and response["advice"]:
+            streams.line(printable(f"{recipient['name']} responded: {_describe_response(response)}"))
 
 
 @api_command(command, "test", "relay notices test", fields=_FIELDS)
@@ -117,37 +134,39 @@ def remove(relay: ApiClient, streams: Streams, target: str) -> None:
 
     An endpoint keeps its other event types, and is deleted if it has none.
     """
-    removed = relay.call("POST", f"{PATH}/recipients/remove", body={"target": target})
+    removed: RecipientRemoved = relay.call("POST", f"{PATH}/recipients/remove", body={"target": target})
     streams.mark_done("the recipient was removed")
     deleted = " The endpoint was deleted." if removed["endpoint_deleted"] else ""
     streams.result(removed, printable(f"{removed['name']} gets no more notices.{deleted}"))
-    streams.warn(*relay.call("GET", PATH)["warnings"])
+    notices: NoticesShown = relay.call("GET", PATH)
+    streams.warn(*notices["warnings"])
 
 
-def _show_added(added: Json, streams: Streams) -> None:
+def _show_added(added: RecipientAdded, streams: Streams) -> None:
     streams.line(printable(f"{added['name']} is subscribed to notices."))
     if added["secret"]:
         show(streams, key_values([("id", added["endpoint_id"]), ("url", added["url"]), ("secret", added["secret"])]))
         streams.line("Copy the secret now. Your receiver verifies Relay's signature with it.")
     if gaps := added.get("not_covered"):
         streams.line("It will not hear about:")
-        for each in gaps:
-            streams.line(printable(f"  - {each}"))
+        for gap in gaps:
+            streams.line(printable(f"  - {gap}"))
 
 
-def _test(relay: ApiClient, streams: Streams, target: str | None, timeout: float) -> list[Json]:
+def _test(relay: ApiClient, streams: Streams, target: str | None, timeout: float) -> list[NoticeRecipient]:
     """Request a test, and return its recipients once each has a result or `timeout` seconds have passed."""
-    tested = relay.call("POST", f"{PATH}/test", body={"target": target})["data"]
+    response: NoticeTested = relay.call("POST", f"{PATH}/test", body={"target": target})
+    tested = response["data"]
     if not tested:
         raise CommandFailed(f"There are no recipients. Add one with `{suggest('notices', 'add', 'TARGET')}`.")
     started, progress = time.monotonic(), StatusLine(streams)
     try:
         while True:
-            notices = relay.call("GET", PATH)
-            latest = {each["id"]: each for each in notices["data"]}
-            tested = [latest.get(each["id"], each) for each in tested]
+            notices: NoticesShown = relay.call("GET", PATH)
+            latest = {recipient["id"]: recipient for recipient in notices["data"]}
+            tested = [latest.get(recipient["id"], recipient) for recipient in tested]
             waited = time.monotonic() - started
-            if waited >= timeout or not any(_result(each) == "pending" for each in tested):
+            if waited >= timeout or not any(_result(recipient) == "pending" for recipient in tested):
                 break
             progress.show(f"Waiting for the test notice ({waited:.0f} of {timeout:g} s)")
             time.sleep(_POLL_SECONDS)
@@ -157,17 +176,18 @@ def _test(relay: ApiClient, streams: Streams, target: str | None, timeout: float
     return tested
 
 
-def _result(recipient: Json) -> str:
+def _result(recipient: NoticeRecipient) -> str:
     return str(recipient["last_result"]) if recipient["state"] == "active" else "failed"
 
 
-def _describe_response(response: Json) -> str:
+def _describe_response(response: NoticeResponse) -> str:
     body = " ".join((response["snippet"] or "").split()) or "(no body)"
     return f"{response['status_code']} {body}"
 
 
-def _show_success(recipient: Json, streams: Streams) -> None:
-    if (response := recipient.get("last_response")) is None:
+def _show_success(recipient: NoticeRecipient, streams: Streams) -> None:
+    response = recipient.get("last_response")
+    if response is None:
         outcome = "was delivered to" if recipient["endpoint_id"] else "was accepted by the mail server for"
         streams.line(printable(f"The test notice {outcome} {recipient['name']}."))
         return
@@ -176,15 +196,16 @@ def _show_success(recipient: Json, streams: Streams) -> None:
         streams.line(printable(response["advice"]))
 
 
-def _report(streams: Streams, tested: Sequence[Json]) -> None:
+def _report(streams: Streams, tested: Sequence[NoticeRecipient]) -> None:
     failures = []
-    for each in tested:
-        if _result(each) != "delivered":
-            outcome = "has not reached {} yet" if _result(each) == "pending" else "did not reach {}"
-            failures.append(f"The test notice {outcome.format(each['name'])}. {each['detail'] or ''}".strip())
-            if (each.get("last_response") or {}).get("status_code") in (400, 415, 422):
+    for recipient in tested:
+        if _result(recipient) != "delivered":
+            outcome = "has not reached {} yet" if _result(recipient) == "pending" else "did not reach {}"
+            failures.append(f"The test notice {outcome.format(recipient['name'])}. {recipient['detail'] or ''}".strip())
+            response = recipient.get("last_response")
+            if response and response["status_code"] in (400, 415, 422):
                 failures.append("A chat with its own format, such as Teams, needs a transformation on this endpoint.")
         elif not streams.json:
-            _show_success(each, streams)
+            _show_success(recipient, streams)
     if failures:
         raise CommandFailed("\n".join([*failures, f"To try again, run `{suggest('notices', 'test')}`."]))

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 from urllib.parse import quote
 
 import click
@@ -16,6 +16,9 @@ from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import key_values, show
 from relay.command_errors import CommandFailed
+
+if TYPE_CHECKING:
+    from relay.api_responses import RecoveryShown
 
 PATH = "/v1/recoveries"
 
@@ -49,10 +52,14 @@ def command(
     The recovery runs on the server, so it continues if you interrupt this command.
     """
     body = {name: value for name, value in given.items() if value not in (None, False)}
-    if sum(map(bool, (body, watch, cancel))) != 1 or (body and "since" not in body):
+    actions = [action for action in (body, watch, cancel) if action]
+    if len(actions) != 1 or (body and "since" not in body):
         raise click.UsageError("Pass --since to start a recovery, or pass only --watch or --cancel.")
-    if earlier := watch or cancel:
-        recovery = relay.call("DELETE" if cancel else "GET", _path(earlier))
+    recovery: RecoveryShown
+    if watch:
+        recovery = relay.call("GET", _path(watch))
+    elif cancel:
+        recovery = relay.call("DELETE", _path(cancel))
     else:
         recovery = relay.call("POST", relay.scoped(PATH), body={**body, "include_customers": True})
     if not watch:
@@ -67,7 +74,7 @@ def _path(recovery_id: str) -> str:
     return f"{PATH}/{quote(recovery_id, safe='')}"
 
 
-def _watch(relay: ApiClient, recovery: dict[str, Any], streams: Streams) -> None:
+def _watch(relay: ApiClient, recovery: RecoveryShown, streams: Streams) -> None:
     """Show a progress bar until the recovery ends. Raise `CommandFailed` if it left work undone."""
     if recovery["status"] == "running":
         streams.note(f"Running. To cancel, run: {suggest('recover', '--cancel', recovery['id'])}")
@@ -80,23 +87,24 @@ def _watch(relay: ApiClient, recovery: dict[str, Any], streams: Streams) -> None
         raise CommandFailed("Some endpoints were disabled again, or their steps failed. Fix them and recover again.")
 
 
-def _show(recovery: dict[str, Any], streams: Streams) -> None:
+def _show(recovery: RecoveryShown, streams: Streams) -> None:
     if streams.json:
         streams.document(recovery)
         return
     endpoints = recovery["endpoints"]
     queued = "would be queued" if recovery["dry_run"] else "queued"
-    causes = "{redriven:,} dead or retrying, {replayed:,} previously skipped".format_map(recovery)
-    shown = {
+    causes = f"{recovery['redriven']:,} dead or retrying, {recovery['replayed']:,} previously skipped"
+    fields = {
         "status": recovery["status"] + (" (dry run: nothing was changed)" if recovery["dry_run"] else ""),
         "deliveries": f"{recovery['count']:,} {queued}: {causes}",
-        "endpoints": "{recovered:,} of {found:,} processed, {enabled:,} re-enabled, {probed:,} probed".format_map(
-            endpoints
+        "endpoints": (
+            f"{endpoints['recovered']:,} of {endpoints['found']:,} processed, "
+            f"{endpoints['enabled']:,} re-enabled, {endpoints['probed']:,} probed"
         ),
         "since": recovery["since"],
         "id": recovery["id"],
     }
-    show(streams, key_values(shown.items()))
+    show(streams, key_values(fields.items()))
     if expired := recovery.get("expired"):
         streams.note(f"Not sent because their payloads had expired or were erased: {expired:,}")
     note_maybe_outdated(streams, recovery.get("maybe_outdated"))

@@ -9,7 +9,7 @@ import time
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, nullcontext, suppress
 from functools import partial
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import click
 import httpx
@@ -44,11 +44,15 @@ from relay.domain.auth.secret import Secret
 from relay.domain.egress.masking import mask_url
 from relay.domain.endpoints.config import SignatureProfile
 from relay.domain.endpoints.signing import SECRET_ENTROPY_BYTES, InvalidSecret, new_secret, public_key
+from relay.domain.plurals import count_of
+
+if TYPE_CHECKING:
+    from relay.api_responses import ListenedEvent, ListenedEvents, SourceShown
 
 KEY_POLL_SECONDS = 0.1
 MAX_BODY_LINES = 40
 
-Event = Mapping[str, Any]
+
 Secrets = dict[SignatureProfile, Secret]
 
 
@@ -92,7 +96,7 @@ def _use_as_forward_to(context: click.Context, _: click.Parameter, address: str 
 @click.option("--receipt", "receipts", multiple=True, metavar="ID", help="Send only this stored event. Repeatable.")
 @click.option(
     "--signature",
-    type=click.Choice([each.value for each in SignatureProfile]),
+    type=click.Choice([profile.value for profile in SignatureProfile]),
     help="Sign in this format only. By default, each event is signed as its real deliveries are.",
 )
 @secret_option("File with your receiver's secret. By default, a new one is generated and printed.")
@@ -121,31 +125,32 @@ def command(
     """
     if receipts and (since or given["events"] or given["types"] != ("*",)):
         raise click.UsageError("--receipt cannot be combined with --since, --type or --events.")
-    url, headers, own_secret = _read_url(given), parse_headers(given["header"]), _read_secret(given, streams)
+    url = _read_url(given)
+    headers = parse_headers(given["header"])
+    given_secret = _read_secret(given, streams)
     profile = SignatureProfile(signature or SignatureProfile.RELAY)
-    secret = _signing_secret(profile, own_secret, "--secret-file" if given["secret_file"] else "--secret")
+    secret = _signing_secret(profile, given_secret, "--secret-file" if given["secret_file"] else "--secret")
     verify = not given["skip_verify"] and tls_verification(url)
     with connect(read_settings()) as relay, httpx.Client(trust_env=not is_loopback_url(url), verify=verify) as http:
-        types, sources, _ = selection = _select(relay, given, has_receipts=bool(receipts))
+        selection = _select(relay, given, has_receipts=bool(receipts))
+        types, sources = selection.types, selection.sources
         with errors_as_options({"event_types": "--type", "receipt_id": "--receipt", "sources": "--source"}):
-            start = relay.call("POST", PATH, body={"event_types": types, **from_sources(sources)})
-            chosen = [stored_event(relay, each, sources) for each in receipts]
+            start: ListenedEvents = relay.call("POST", PATH, body={"event_types": types, **from_sources(sources)})
+            chosen = [stored_event(relay, receipt_id, sources) for receipt_id in receipts]
         after, earlier = start["next_after"], []
         if since:
             earlier = despite_outages(partial(receipts_since, relay, types, since, after, sources), streams.note)
         secrets = {profile: secret} if signature else _secrets_for_all(secret, start.get("signatures", ()))
-        prefers_source = bool(sources) and not (own_secret or signature)
+        prefers_source = bool(sources) and not (given_secret or signature)
         signer = None if signature else VendorSigner(relay, url, secret, prefers_source, streams.note)
         session = _Session(relay, Forwarder(http, url, secrets, headers), streams, selection, signer)
         # If the output is piped, the keys may be meant for a pager.
         terminal = keyboard(allows_background=True, interrupts=())
         with terminal if streams.is_live_terminal else nullcontext(Keyboard(None)) as keys:
-            count = len(chosen or earlier)
-            stored = f"{count:,} stored {'event' if count == 1 else 'events'}"
-            subject = stored if receipts else f"{stored} and then new events" if since else "new events"
-            subject += f" from {', '.join(sources)}" if sources else ""
+            stored = count_of(len(chosen or earlier), "stored event")
+            subject = _subject(stored, sources, has_receipts=bool(receipts), has_since=bool(since))
             by_relay = start["signed_sources"] if prefers_source else []
-            _announce(streams, subject, url, secrets, by_relay, shows_secret=not own_secret)
+            _announce(streams, subject, url, secrets, by_relay, shows_secret=not given_secret)
             for name in start.get("scripted_endpoints", ()):
                 streams.note(f"The endpoint {name} has a script, which does not run on these copies.")
             if keys.is_active:
@@ -154,11 +159,22 @@ def command(
                 session.send_stored(earlier)
                 session.run(follow(relay, types, sources, after, streams.note), keys)
                 return
-            failures = sum(not session.send(event) for event in chosen)
+            failures = [session.send(event) for event in chosen].count(False)
             if keys.is_active:
                 session.run((), keys)
             elif failures:
                 raise CommandFailed(f"The receiver did not accept {failures:,} of {stored}.")
+
+
+def _subject(stored: str, sources: Sequence[str], *, has_receipts: bool, has_since: bool) -> str:
+    """Describe the events that will be forwarded. `stored` is a phrase such as "3 stored events"."""
+    if has_receipts:
+        events = stored
+    elif has_since:
+        events = f"{stored} and then new events"
+    else:
+        events = "new events"
+    return f"{events} from {', '.join(sources)}" if sources else events
 
 
 def _read_url(given: Mapping[str, Any]) -> str:
@@ -171,28 +187,40 @@ def _read_secret(given: Mapping[str, Any], streams: Streams) -> str | None:
     file, text = given["secret_file"], given["secret"]
     if file and text is not None:
         raise click.UsageError("--secret and --secret-file cannot be used together.")
-    secret: str | None = read_secret(file, streams) if file else text and text.strip()
-    if secret is not None and not (secret and secret.isprintable()):
+    if not file and text is None:
+        return None
+    secret: str = read_secret(file, streams) if file else text.strip()
+    if not (secret and secret.isprintable()):
         raise click.UsageError(f"{'--secret-file' if file else '--secret'}: The secret must be one line of text.")
     return secret
 
 
 def _select(relay: ApiClient, given: Mapping[str, Any], *, has_receipts: bool) -> _Selection:
-    names = split_lists([each for each in (given["source"], *given["sources"]) if each is not None], "--source")
+    names = split_lists([text for text in (given["source"], *given["sources"]) if text is not None], "--source")
     events = split_lists(given["events"], "--events")
     has_types = click.get_current_context().get_parameter_source("types") is not ParameterSource.DEFAULT
     types = split_lists(given["types"], "--type") if has_types or not events else []
     if "*" in names or (events and not names):
-        found = list(relay.pages("/v1/sources"))
+        sources: list[SourceShown] = list(relay.pages("/v1/sources"))
     else:
-        found = [find_resource(relay, "source", name) for name in names]
-    prefixes = sorted({each["type_prefix"] or each["provider"] for each in found if each.get("provider")})
+        sources = [find_resource(relay, "source", name) for name in names]
+    prefixes = _type_prefixes(sources)
     if not names:
         return _Selection([*types, *with_prefixes(events, prefixes)], [], follows_handlers=False)
-    if not found:
+    if not sources:
         raise CommandFailed("There are no sources yet. Omit the source to forward all events.")
-    sources = [each["name"] for each in found]
-    return _Selection(with_prefixes([*types, *events], prefixes), sources, not (has_types or events or has_receipts))
+    source_names = [source["name"] for source in sources]
+    follows_handlers = not (has_types or events or has_receipts)
+    return _Selection(with_prefixes([*types, *events], prefixes), source_names, follows_handlers)
+
+
+def _type_prefixes(sources: Iterable[SourceShown]) -> list[str]:
+    """Return the prefixes that vendor sources put before their event types."""
+    prefixes = set()
+    for source in sources:
+        if provider := source.get("provider"):
+            prefixes.add(source["type_prefix"] or provider)
+    return sorted(prefixes)
 
 
 def _signing_secret(profile: SignatureProfile, text: str | None, option: str) -> Secret:
@@ -258,7 +286,7 @@ class _Session:
         self._reported_profiles: set[str] = set()
         self._last_receipt: str | None = None
 
-    def run(self, events: Iterable[Event], keys: Keyboard) -> None:
+    def run(self, events: Iterable[ListenedEvent], keys: Keyboard) -> None:
         """Send events as they arrive, and the last one again whenever r is pressed. This never returns."""
         for event in _with_pauses(events):
             if event is not None:
@@ -274,7 +302,7 @@ class _Session:
                 fetch = partial(stored_event, self._relay, receipt_id, self._selection.sources)
                 self.send(despite_outages(fetch, self._streams.note))
 
-    def send(self, event: Event) -> bool:
+    def send(self, event: ListenedEvent) -> bool:
         """Post an event, print the result, and return whether the receiver accepted it."""
         if self._selection.follows_handlers and event["is_skipped"]:
             self._streams.note(
@@ -302,13 +330,24 @@ class _Session:
             error = str(failure) or type(failure).__name__
         duration_ms = round((time.monotonic() - started) * 1000)
         status, body, is_truncated, location = response or (None, None, False, None)
-        record = {name: event[name] for name in ("receipt_id", "event_id", "type")}
-        record |= {"status": status, "error": error, "duration_ms": duration_ms, "signature": profile}
-        record |= {"response_body": body, "response_truncated": is_truncated, "signed_as_vendor": bool(vendor)}
-        record["location"] = location
+        record = {
+            "receipt_id": event["receipt_id"],
+            "event_id": event["event_id"],
+            "type": event["type"],
+            "status": status,
+            "error": error,
+            "duration_ms": duration_ms,
+            "signature": profile,
+            "response_body": body,
+            "response_truncated": is_truncated,
+            "signed_as_vendor": bool(vendor),
+            "location": location,
+        }
         result = error or (f"{status} to {location}" if location else status)
         cells = (time.strftime("%H:%M:%S"), event["type"], event["receipt_id"], result, f"{duration_ms} ms")
-        lines = ["  ".join(map(str, cells)), *(_body_lines(response) if response else ())]
+        lines = ["  ".join(map(str, cells))]
+        if response:
+            lines += _body_lines(response)
         self._streams.status(record, "\n".join(map(printable, lines)))
         return status is not None and httpx.codes.is_success(status)
 
@@ -336,13 +375,14 @@ class _Session:
 def _body_lines(response: Response) -> list[str]:
     """Indent a failed response's body, so that it cannot pass for an event's line."""
     lines = [line.expandtabs(4) for line in (response.body or "").rstrip().splitlines()]
-    is_truncated = response.is_truncated or len(lines) > MAX_BODY_LINES
-    return [f"    {line}" for line in lines[:MAX_BODY_LINES] + ["[truncated]"] * is_truncated]
+    if response.is_truncated or len(lines) > MAX_BODY_LINES:
+        lines = [*lines[:MAX_BODY_LINES], "[truncated]"]
+    return [f"    {line}" for line in lines]
 
 
-def _with_pauses(events: Iterable[Event]) -> Iterator[Event | None]:
+def _with_pauses(events: Iterable[ListenedEvent]) -> Iterator[ListenedEvent | None]:
     """Yield events from a thread that waits for them, and None after each `KEY_POLL_SECONDS` without one."""
-    fetched: queue.Queue[Event | Exception] = queue.Queue(maxsize=1)
+    fetched: queue.Queue[ListenedEvent | Exception] = queue.Queue(maxsize=1)
 
     def fetch() -> None:
         try:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 from datetime import UTC, datetime, timedelta
-from typing import Any
+from typing import TYPE_CHECKING
 
 import click
 
@@ -25,6 +25,9 @@ from relay.domain.events.deliver_at import MAX_WAIT_SECONDS, InvalidDeliverAt, p
 from relay.domain.events.ordering_key import InvalidOrderingKey, check_ordering_key
 from relay.domain.events.subject import InvalidSubject, check_subject
 from relay.domain.files.json_text import decode_batch
+
+if TYPE_CHECKING:
+    from relay.api_responses import EventAccepted
 
 _MAY_BE_STORED_CODES = ("database_unavailable", "journal_quorum")
 """The error codes that Relay can return even though it stored the event."""
@@ -136,7 +139,7 @@ def command(  # noqa: PLR0913 - one parameter per option
     _print_receipt(streams, response.json(), is_duplicate="relay-idempotent-replay" in response.headers)
 
 
-def _print_receipt(streams: Streams, receipt: dict[str, Any], *, is_duplicate: bool) -> None:
+def _print_receipt(streams: Streams, receipt: EventAccepted, *, is_duplicate: bool) -> None:
     streams.mark_done(f"the event was accepted as {receipt['receipt_id']}")
     if receipt.get("deliveries") == []:
         warn_if_no_customer(streams, receipt["receipt_id"], "send it again with --customer UID")

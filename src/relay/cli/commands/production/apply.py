@@ -6,7 +6,7 @@ import json
 import os
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING
 
 import click
 import httpx
@@ -24,9 +24,13 @@ from relay.cli.output.uids import customer_label
 from relay.command_errors import CommandFailed
 from relay.domain.egress.masking import MASK
 from relay.domain.files.text import InvalidFile
+from relay.domain.plurals import count_of
 from relay.extras.config_files.parsing import openapi, yaml_text
 from relay.extras.config_files.parsing.scripts import insert_scripts
 from relay.extras.config_files.parsing.variables import Variables
+
+if TYPE_CHECKING:
+    from relay.api_responses import ConfigApplied, ConfigOmission
 
 _TIMEOUT = httpx.Timeout(600.0, connect=TIMEOUT.connect)
 _SIGNS = {"create": "+", "change": "~", "remove": "-"}
@@ -62,9 +66,9 @@ def command(streams: Streams, file: str, dry_run: bool, prune: bool, reset_omitt
     activity = "Checking" if dry_run else "Applying"
     try:
         with connect(read_settings(), _TIMEOUT) as relay, ProgressBar(streams, activity, None, threshold=0):
-            result = relay.call("POST", "/v1/config/apply?preview=true", body=body)
+            result: ConfigApplied = relay.call("POST", "/v1/config/apply?preview=true", body=body)
     except ApiError as error:
-        located = [each.describe(display_name(file)) for each in _file_errors(error, document, variables)]
+        located = [file_error.describe(display_name(file)) for file_error in _file_errors(error, document, variables)]
         raise CommandFailed("\n".join(located) or variables.redact(str(error))) from None
     if not dry_run:
         streams.mark_done("the configuration was applied")
@@ -76,17 +80,17 @@ def command(streams: Streams, file: str, dry_run: bool, prune: bool, reset_omitt
         raise CommandFailed(f"The configuration of {customer_label(result['tenant'])} differs from the file.")
 
 
-def _show_result(streams: Streams, result: dict[str, Any]) -> None:
+def _show_result(streams: Streams, result: ConfigApplied) -> None:
     impact = result.get("impact")
     preview = ["", *impact_lines(impact)] if impact and result["dry_run"] and not streams.json else []
     streams.result(result, "\n".join(map(printable, [*_diff_lines(result), *preview])))
     if impact and not preview:
         warn_of_impact(streams, impact, is_dry_run=result["dry_run"])
-    elif result["changes"] and "impact" not in result:
+    elif result["changes"] and "impact" not in set(result):  # mypy assumes that every server sends this key.
         note_no_preview(streams, TOO_OLD)
 
 
-def _omitted_lines(omitted: list[dict[str, list[str]]]) -> Iterator[str]:
+def _omitted_lines(omitted: list[ConfigOmission]) -> Iterator[str]:
     for entry in omitted:
         yield f"{' '.join(entry['path'])}: not in the file, and not at the default: {', '.join(entry['fields'])}."
     if omitted:
@@ -94,23 +98,26 @@ def _omitted_lines(omitted: list[dict[str, list[str]]]) -> Iterator[str]:
 
 
 def _file_errors(error: ApiError, document: yaml_text.Document, variables: Variables) -> Iterator[InvalidFile]:
-    for each in (error.problem or {}).get("errors", ()):
-        if each["pointer"].startswith("/config/"):
-            path = yaml_text.parse_pointer(each["pointer"])[1:]
-            detail = variables.redact(each["detail"])
-            if MASK in each["detail"] and (unset := variables.unset_in(path[:2])):
+    for field_error in (error.problem or {}).get("errors", ()):
+        if field_error["pointer"].startswith("/config/"):
+            path = yaml_text.parse_pointer(field_error["pointer"])[1:]
+            detail = variables.redact(field_error["detail"])
+            if MASK in field_error["detail"] and (unset := variables.unset_in(path[:2])):
                 detail += f" (Unset variables: {', '.join(unset)}.)"
             yield InvalidFile(f"{'.'.join(path)}: {detail}", document.line(path))
 
 
-def _hide_variables(result: dict[str, Any], variables: Variables) -> None:
-    result["warnings"] = [variables.redact(each) for each in result["warnings"]]
-    for each in (result.get("impact") or {}).get("examples", ()):
-        each["reason"] = variables.redact(each["reason"])
+def _hide_variables(result: ConfigApplied, variables: Variables) -> None:
+    result["warnings"] = [variables.redact(warning) for warning in result["warnings"]]
+    if impact := result.get("impact"):
+        for sample in impact["examples"]:
+            sample["reason"] = variables.redact(sample["reason"])
     for change in result["changes"]:
         for field in change["fields"]:
             if variables.are_used_in((*change["path"], *field["field"].split(".", 2))):
-                field.update({side: json.dumps(MASK) for side in ("old", "new") if field[side] is not None})
+                for side in ("old", "new"):
+                    if field[side] is not None:
+                        field[side] = json.dumps(MASK)
 
 
 def _field_lines(name: str, old: str | None, new: str | None) -> Iterator[str]:
@@ -119,18 +126,18 @@ def _field_lines(name: str, old: str | None, new: str | None) -> Iterator[str]:
         before, after = json.loads(old), json.loads(new)
         for key in before | after:
             if before.get(key) != after.get(key):
-                texts = (json.dumps(each.get(key), ensure_ascii=False) for each in (before, after))
+                texts = (json.dumps(side.get(key), ensure_ascii=False) for side in (before, after))
                 yield from _field_lines(f"{name}.{key}", *texts)
     else:
         yield f"    {name}: {new}" if old is None else f"    {name}: {old} -> {new}"
 
 
-def _diff_lines(result: dict[str, Any]) -> Iterator[str]:
+def _diff_lines(result: ConfigApplied) -> Iterator[str]:
     for change in result["changes"]:
         yield f"{_SIGNS[change['action']]} {' '.join(change['path'])}"
         for field in change["fields"]:
             yield from _field_lines(field["field"], field["old"], field["new"])
     count = len(result["changes"])
     verb = "Would make" if result["dry_run"] else "Made"
-    summary = f"{verb} {count:,} {'change' if count == 1 else 'changes'}" if count else "No changes"
+    summary = f"{verb} {count_of(count, 'change')}" if count else "No changes"
     yield f"{summary} in {customer_label(result['tenant'])}."

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 import click
 import msgspec
 
@@ -12,6 +14,9 @@ from relay.cli.output.streams import Streams
 from relay.domain.events.exact_json import decode_exact
 from relay.extras.config_files.parsing import variables, yaml_text
 
+if TYPE_CHECKING:
+    from relay.api_responses import Config
+
 
 @api_command(None, "export", "relay export --brief > relay.yaml", decode=decode_exact)
 @click.option("--brief", is_flag=True, help="Omit default values, and write a source's plain handler as forward_to.")
@@ -21,9 +26,8 @@ def command(relay: ApiClient, streams: Streams, brief: bool) -> None:
     It has the settings, catalog, schemas, own endpoints and sources, without secrets. `relay apply` reads it, also as
     JSON.
     """
-    config = variables.name_credentials(
-        variables.escape(relay.call("GET", "/v1/config?brief=true" if brief else "/v1/config"))
-    )
+    exported: Config = relay.call("GET", "/v1/config?brief=true" if brief else "/v1/config")
+    config = variables.name_credentials(variables.escape(exported))
     if streams.json_requested:
         streams.line(exact_json.dumps(exact_json.loads(msgspec.json.encode(config)), indent=2))
         return

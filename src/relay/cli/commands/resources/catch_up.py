@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing
 from datetime import UTC, datetime, timedelta
 from itertools import count
+from typing import TYPE_CHECKING, Any
 
 import click
 import httpx
@@ -26,12 +27,15 @@ from relay.cli.output.suggestions import suggest
 from relay.command_errors import CommandFailed
 from relay.domain.events.routing import InvalidPattern, check_pattern
 from relay.domain.files.text import decode_secret
-from relay.domain.vendors.setup import Document, review_setup
+from relay.domain.vendors.setup import review_setup
 from relay.extras.catch_up.github import API_URL, APP_HOOK, GitHub, app_tokens
 from relay.extras.catch_up.retries import Retries
 from relay.extras.catch_up.rules import GITHUB_HISTORY, Selection, deduplication_window, points_to
 from relay.extras.catch_up.run import CatchUp, Redelivery, Result, having
 from relay.wording.impact import count_events
+
+if TYPE_CHECKING:
+    from relay.api_responses import EndpointShown, SourceShown
 
 _NAME = r"\.*[A-Za-z0-9_-][A-Za-z0-9_.-]*"
 _MAX_ROWS = 50
@@ -51,7 +55,7 @@ _START_ALLOWANCE = timedelta(minutes=1)
         "GitHub": ("--app-id", "--api-url", "--timeout"),
     },
 )
-@click.argument("source", metavar="ID|NAME")
+@click.argument("id_or_name", metavar="ID|NAME")
 @click.option("--repo", metavar="OWNER/REPO", help="The repository that has the webhook.")
 @click.option("--org", metavar="ORG", help="The organization that has the webhook.")
 @click.option("--app-id", metavar="ID", help="The GitHub App that has the webhook.")
@@ -82,7 +86,7 @@ _START_ALLOWANCE = timedelta(minutes=1)
 def command(  # noqa: PLR0913 - one argument per option
     relay: ApiClient,
     streams: Streams,
-    source: str,
+    id_or_name: str,
     *,
     repo: str | None,
     org: str | None,
@@ -101,23 +105,25 @@ def command(  # noqa: PLR0913 - one argument per option
     GitHub never retries, so run this after an outage, or from a timer. It is safe to repeat, and a read key is enough.
     It requests one event a second, oldest first, and exits with 1 if any event is still missing.
     """
-    path, start, names = _hooks_path(repo, org, app_id), _start(since, after_restore), _type_names(types)
+    path = _hooks_path(repo, org, app_id)
+    start = _start(since, after_restore)
+    names = _type_names(types)
     _check_api_url(api_url)
     token = _read_credential(secret_file, app_id, streams)
     retries = Retries(streams.note)
-    found = retries.read_relay(lambda: find_resource(relay, "source", source))
-    if found.get("provider") != "github":
-        raise CommandFailed(f"{found['name']} is not a GitHub source. Resend its events from the sender.")
-    prefix = found["type_prefix"] or "github"
+    source = retries.read_relay(lambda: find_resource(relay, "source", id_or_name))
+    if source.get("provider") != "github":
+        raise CommandFailed(f"{source['name']} is not a GitHub source. Resend its events from the sender.")
+    prefix = source["type_prefix"] or "github"
     selection = Selection(start, prefix, with_prefixes(names, [prefix]), after_restore)
     with closing(GitHub(api_url, token, streams.note)) as github:
-        hooks = _find_hooks(github, path, found, streams)
-        run = CatchUp(relay, github, found, hooks, retries=retries, ignore_receipts=ignore_receipts)
+        hooks = _find_hooks(github, path, source, streams)
+        run = CatchUp(relay, github, source, hooks, retries=retries, ignore_receipts=ignore_receipts)
         missed, skipped = run.find(selection)
         if since and start < datetime.now(UTC) - GITHUB_HISTORY - _START_ALLOWANCE:
             streams.warn("GitHub lists only the last three days, or seven on Enterprise Server.")
         if total := len(having(missed, Result.NOT_REQUESTED)):
-            streams.warn(*retries.read_relay(lambda: list(_warnings(relay, found, selection))))
+            streams.warn(*retries.read_relay(lambda: list(_warnings(relay, source, selection))))
         status, numbers, errors = StatusLine(streams), count(1), []
         try:
             if not dry_run:
@@ -127,13 +133,16 @@ def command(  # noqa: PLR0913 - one argument per option
             errors.append(str(error))
         finally:
             status.show("")
-        _print(streams, found, start, missed, [each.original.guid for each in skipped], dry_run=dry_run)
-    if not dry_run and (errors := [*errors, *_failures(found, missed)]):
+        _print(streams, source, start, missed, [event.original.guid for event in skipped], dry_run=dry_run)
+    if dry_run:
+        return
+    errors += _failures(source, missed)
+    if errors:
         raise CommandFailed("\n".join(errors))
 
 
 def _hooks_path(repo: str | None, org: str | None, app_id: str | None) -> str:
-    if sum(each is not None for each in (repo, org, app_id)) != 1:
+    if len([owner for owner in (repo, org, app_id) if owner is not None]) != 1:
         raise click.UsageError("Use exactly one of --repo, --org and --app-id.")
     if repo is not None and not re.fullmatch(f"{_NAME}/{_NAME}", repo):
         raise click.UsageError("--repo: Use OWNER/REPO, such as acme/shop.")
@@ -141,7 +150,9 @@ def _hooks_path(repo: str | None, org: str | None, app_id: str | None) -> str:
         raise click.UsageError("--org: Use the organization's name, such as acme.")
     if app_id is not None and not re.fullmatch(_NAME, app_id):
         raise click.UsageError("--app-id: Use the App ID or client ID from the App's settings.")
-    return APP_HOOK if app_id else f"/repos/{repo}/hooks" if repo else f"/orgs/{org}/hooks"
+    if app_id:
+        return APP_HOOK
+    return f"/repos/{repo}/hooks" if repo else f"/orgs/{org}/hooks"
 
 
 def _start(since: str | None, after_restore: bool) -> datetime:
@@ -161,7 +172,7 @@ def _start(since: str | None, after_restore: bool) -> datetime:
 
 def _type_names(types: Sequence[str]) -> list[str]:
     try:
-        return [check_pattern(each) for each in split_lists(types, "--type")]
+        return [check_pattern(name) for name in split_lists(types, "--type")]
     except InvalidPattern as error:
         raise click.UsageError(f"--type: {error}.") from error
 
@@ -186,10 +197,11 @@ def _read_credential(file: str, app_id: str | None, streams: Streams) -> Callabl
     return lambda: token
 
 
-def _find_hooks(github: GitHub, path: str, source: Document, streams: Streams) -> list[str]:
-    if not (url := source["ingest_url"]):
+def _find_hooks(github: GitHub, path: str, source: SourceShown, streams: Streams) -> list[str]:
+    url = source["ingest_url"]
+    if not url:
         raise CommandFailed("This API key cannot see the source's URL. Use one of the organization's keys.")
-    hooks = {name: each for name, each in github.hooks(path).items() if points_to(each.config.url, url)}
+    hooks = {name: hook for name, hook in github.hooks(path).items() if points_to(hook.config.url, url)}
     if not hooks:
         show = suggest("sources", "show", source["name"])
         raise CommandFailed(f"No webhook at {path} points to {source['name']}. Give it the URL from `{show}`.")
@@ -199,10 +211,11 @@ def _find_hooks(github: GitHub, path: str, source: Document, streams: Streams) -
     return list(hooks)
 
 
-def _warnings(relay: ApiClient, source: Document, selection: Selection) -> Iterator[str]:
-    debounced = [each for each in relay.pages("/v1/endpoints") if each.get("latest_only")]
-    for each in review_setup(source, {"data": debounced, "next_cursor": None}).subscribers:
-        yield f"{each['name']} uses `latest_only`, so a recovered event can replace a newer one."
+def _warnings(relay: ApiClient, source: SourceShown, selection: Selection) -> Iterator[str]:
+    endpoints: Iterator[EndpointShown] = relay.pages("/v1/endpoints")
+    debounced = [endpoint for endpoint in endpoints if endpoint.get("latest_only")]
+    for endpoint in review_setup(source, {"data": debounced, "next_cursor": None}).subscribers:
+        yield f"{endpoint['name']} uses `latest_only`, so a recovered event can replace a newer one."
     if selection.after_restore:
         yield "Handlers may get these events again, and erased payloads come back. Repeat your erasures afterward."
         if selection.since < datetime.fromisoformat(source["created_at"]):
@@ -211,7 +224,7 @@ def _warnings(relay: ApiClient, source: Document, selection: Selection) -> Itera
 
 def _print(
     streams: Streams,
-    source: Document,
+    source: SourceShown,
     since: datetime,
     missed: Sequence[Redelivery],
     skipped: list[str],
@@ -221,11 +234,11 @@ def _print(
     events = list(map(_document, missed))
     recovered, total = len(having(missed, Result.RECOVERED)), count_events(len(missed), "missed ")
     summary = f"Found {total}" if dry_run or not missed else f"Recovered {recovered:,} of {total}"
-    rows = [
-        "  {delivered_at}  {guid}  {type}  ".format_map(each) + (each["error"] or each["result"].replace("_", " "))
-        for each in events
-        if each["result"] is not Result.RECOVERED
-    ]
+    rows = []
+    for event in events:
+        if event["result"] is not Result.RECOVERED:
+            outcome = event["error"] or event["result"].replace("_", " ")
+            rows.append(f"  {event['delivered_at']}  {event['guid']}  {event['type']}  {outcome}")
     lines = [f"{summary} since {_timestamp(since)}.", *rows[:_MAX_ROWS]]
     if len(rows) > _MAX_ROWS:
         lines.append(f"  and {len(rows) - _MAX_ROWS:,} more, which --json lists")
@@ -239,7 +252,7 @@ def _print(
     streams.result(report, "\n".join(map(printable, lines)))
 
 
-def _document(redelivery: Redelivery) -> Document:
+def _document(redelivery: Redelivery) -> dict[str, Any]:
     original = redelivery.event.original
     return {
         "id": str(original.id),  # JavaScript would round a 64-bit number.
@@ -257,7 +270,7 @@ def _timestamp(time: datetime) -> str:
     return f"{time.astimezone(UTC):%Y-%m-%dT%H:%M:%SZ}"
 
 
-def _failures(source: Document, missed: Sequence[Redelivery]) -> Iterator[str]:
+def _failures(source: SourceShown, missed: Sequence[Redelivery]) -> Iterator[str]:
     show = suggest("sources", "show", source["name"])
     advice = {
         Result.NOT_ARRIVED: f"had not arrived at the last check. See `{show}` and GitHub's Recent Deliveries.",

@@ -7,8 +7,8 @@ stdin, because other users of the machine can see command-line arguments.
 from __future__ import annotations
 
 from contextlib import nullcontext
-from functools import cache, partial
-from typing import Any
+from functools import cache
+from typing import TYPE_CHECKING, Any, cast
 
 import click
 import msgspec
@@ -45,6 +45,16 @@ from relay.command_errors import CommandFailed
 from relay.domain.endpoints.format_secrets import keeps_oldest_secret
 from relay.domain.files.json_text import decode_json
 
+if TYPE_CHECKING:
+    from relay.api_responses import (
+        EndpointCreated,
+        EndpointShown,
+        FilterTested,
+        RequestPreview,
+        SecretRotated,
+        TransformationTested,
+    )
+
 
 @api_command(
     None,
@@ -78,17 +88,19 @@ def create(
     """
     if [pull, url is not None, url_option is not None].count(True) != 1:
         raise click.UsageError("Give either one URL or --pull.")
-    body = read_body({**given, "url": url_option if url is None else url}, streams) | (
-        {"transport": "pull"} if pull else {}
-    )
-    created = relay.call("POST", ENDPOINTS, body=body)
+    body = read_body({**given, "url": url_option if url is None else url}, streams)
+    if pull:
+        body["transport"] = "pull"
+    created: EndpointCreated = relay.call("POST", ENDPOINTS, body=body)
     streams.mark_done(
         f"endpoint {created['id']} was created (to get a new secret, run `relay endpoints rotate-secret`)"
     )
     prints_every_field = streams.json or click.get_current_context().info_name == "add"  # As that spelling always did.
-    (show_endpoint if prints_every_field else show_created)(
-        _mask_given_secret(created, body.get("secret"), streams), streams
-    )
+    _mask_given_secret(created, body.get("secret"), streams)
+    if prints_every_field:
+        show_endpoint(created, streams)
+    else:
+        show_created(created, streams)
 
 
 @api_command(
@@ -154,13 +166,16 @@ def update(
 
 
 def _update_one(relay: ApiClient, streams: Streams, path: str, edit: EndpointEdit, *, dry_run: bool) -> None:
-    current = cache(partial(relay.call, "GET", path))
+    @cache
+    def current() -> EndpointShown:
+        return relay.call("GET", path)
+
     for name in edit.removed_headers:
         if name.lower() not in map(str.lower, current()["headers"]):
             raise CommandFailed(f"The endpoint has no header {name}. Run `relay endpoints show` to list its headers.")
     body = edit.body_for(current)
     if dry_run:
-        changed = current() | body
+        changed = cast("EndpointShown", {**current(), **body})  # The endpoint as the change would leave it.
         show_dry_run(relay, streams, path, body)
     else:
         before = None if streams.json else current()
@@ -172,16 +187,16 @@ def _update_one(relay: ApiClient, streams: Streams, path: str, edit: EndpointEdi
             show_endpoint(changed, streams)
         else:
             show_changes(before, changed, body, streams)
-    with best_effort(streams):
-        streams.warn(*reset_warnings(relay, edit, changed))
+    if edit.reset:
+        with best_effort(streams):
+            streams.warn(*reset_warnings(relay, edit, changed["tenant"], changed))
 
 
-def _mask_given_secret(response: dict[str, Any], given: str | None, streams: Streams) -> dict[str, Any]:
+def _mask_given_secret(response: EndpointCreated | SecretRotated, given: str | None, streams: Streams) -> None:
     """Mask a secret that the user supplied, to keep it out of terminals and logs."""
-    if given is None or response.get("public_key"):
-        return response
-    streams.note("The secret is hidden because you supplied it.")
-    return {**response, "secret": "***"}
+    if given is not None and not response.get("public_key"):
+        streams.note("The secret is hidden because you supplied it.")
+        response["secret"] = "***"  # noqa: S105 - a mask
 
 
 @api_command(None, "test-filter", "relay endpoints test-filter ledger --filter-file filter.json", fields=FIELD_FLAGS)
@@ -193,12 +208,14 @@ def test_filter(
     """Try a filter on recent events without saving it. By default, try the endpoint's current filter."""
     pattern = read_filter(filter_text, filter_file, streams)
     path = endpoint_path(relay, endpoint)
-    body = {"filter": relay.call("GET", path)["filter"] if pattern is None else pattern}
-    tested = relay.call("POST", f"{path}/filter/test", body=body)
+    if pattern is None:
+        current: EndpointShown = relay.call("GET", path)
+        pattern = current["filter"]
+    tested: FilterTested = relay.call("POST", f"{path}/filter/test", body={"filter": pattern})
     streams.result(tested, f"The filter matches {tested['matched']} of {tested['examined']} recent events.")
     streams.warn(*tested.get("warnings", ()))
     if tested["samples"] and not streams.json:
-        rows = [(each["receipt_id"], each["type"], each["received_at"]) for each in tested["samples"]]
+        rows = [(sample["receipt_id"], sample["type"], sample["received_at"]) for sample in tested["samples"]]
         show(streams, table(("receipt", "type", "received"), rows, shorten=("type",)))
 
 
@@ -228,7 +245,9 @@ def test_transformation(
     payload = msgspec.Raw(b"{}" if sample is None else read_file(sample, decode_json, streams))
     event: dict[str, object] = {"receipt_id": receipt} if receipt else {"type": event_type, "payload": payload}
     body = msgspec.json.encode({**event, "transformation": read_transformation(files, streams)})
-    tested = relay.call("POST", f"{endpoint_path(relay, endpoint)}/transformation/test", body=body)
+    tested: TransformationTested = relay.call(
+        "POST", f"{endpoint_path(relay, endpoint)}/transformation/test", body=body
+    )
     for line in tested["logs"]:
         streams.note(printable(line))
     streams.warn(*tested.get("warnings", ()))
@@ -237,15 +256,21 @@ def test_transformation(
     elif tested["canceled"]:
         streams.line("The script canceled the event, so nothing would be sent.")
     elif not tested["error"]:
-        request = tested.get("request") or tested  # Version 0.3.0 returns only the script's output.
-        headers = (f"{name}: {value}" for name, value in request["headers"].items())
-        for line in (f"{request['method']} {request['url']}", *headers, "", *request["body"].split("\n")):
-            streams.line(printable(line))
+        _print_request(tested.get("request") or tested, streams)  # Version 0.3.0 returns only the script's output.
     if error := tested["error"]:
         if not (receipt or sample):
             streams.note("The sample payload was {}. To test a real one, use --receipt or --payload-file.")
         place = f" at line {error['line']}" if error["line"] else ""
         raise CommandFailed(f"The script failed{place}: {printable(error['message'])}")
+
+
+def _print_request(request: RequestPreview | TransformationTested, streams: Streams) -> None:
+    lines = [f"{request['method']} {request['url']}"]
+    lines += [f"{name}: {value}" for name, value in request["headers"].items()]
+    lines.append("")
+    lines += (request["body"] or "").split("\n")
+    for line in lines:
+        streams.line(printable(line))
 
 
 @api_command(
@@ -280,21 +305,20 @@ def rotate_secret(
     token = read_secret(secret_file, streams) if secret_file else None
     body = {name: value for name, value in (("secret", token), ("overlap_seconds", overlap)) if value is not None}
     path = endpoint_path(relay, endpoint)
-    current = relay.call("GET", path)
+    current: EndpointShown = relay.call("GET", path)
     if not (force or keeps_oldest_secret(current["signature"], current.get("hmac"), overlap)):
         check_overlap(current, "signs")
     check_single_signature(current, overlap, streams, force=force)
-    rotated = relay.call("POST", f"{path}/rotate-secret", body=body or None)
-    streams.mark_done(
-        "the secret was replaced"
-        if rotated["previous_secret_expires_at"] is None
-        else (
-            "the secret was rotated (requests are also signed with the old one until "
-            f"{rotated['previous_secret_expires_at']}; to rotate again before then, run `relay endpoints "
-            "rotate-secret --force`)"
+    rotated: SecretRotated = relay.call("POST", f"{path}/rotate-secret", body=body or None)
+    overlap_end = rotated["previous_secret_expires_at"]
+    if overlap_end is None:
+        streams.mark_done("the secret was replaced")
+    else:
+        streams.mark_done(
+            f"the secret was rotated (requests are also signed with the old one until {overlap_end}; "
+            "to rotate again before then, run `relay endpoints rotate-secret --force`)"
         )
-    )
-    rotated = _mask_given_secret(rotated, token, streams)
+    _mask_given_secret(rotated, token, streams)
     show_fields(streams, rotated, {name: value for name, value in rotated.items() if name != "warnings"})
     if current["signature"] in ("stripe", "github"):  # The others' only warning was printed before the rotation.
         streams.warn(*rotated.get("warnings", ()))

@@ -5,11 +5,14 @@ The commands in `endpoint_settings` load every transport, so they are imported o
 
 from __future__ import annotations
 
+from collections.abc import Callable, Sequence
+from typing import TYPE_CHECKING
+
 import click
 
 from relay.api_client import ApiClient
 from relay.cli.api.command import api_command, remove
-from relay.cli.api.customers import note_omitted_customers, tenant_columns, with_customers
+from relay.cli.api.customers import note_omitted_customers, tenant_columns
 from relay.cli.api.lookup import ENDPOINTS, endpoint_path
 from relay.cli.groups import Group
 from relay.cli.input.options import example, yes_option
@@ -18,8 +21,11 @@ from relay.cli.output.blocked import best_effort, endpoint_note
 from relay.cli.output.endpoints import show_blocked_keys, show_endpoint, state_text
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
-from relay.cli.output.tables import show_list
+from relay.cli.output.tables import Columns, show_list
 from relay.wording.examples import OTHER_VERSION
+
+if TYPE_CHECKING:
+    from relay.api_responses import EndpointHealthShown, EndpointShown, EventAccepted, SecretShown
 
 endpoint_argument = click.argument("endpoint", metavar="ID|NAME")
 
@@ -33,35 +39,44 @@ def command() -> None:
 @click.option("--source", metavar="NAME", help="Only endpoints that have this source.")
 def list_all(relay: ApiClient, streams: Streams, source: str | None) -> None:
     """List all endpoints, newest first. Use --tenant '*' to include all customers."""
-    query = {**relay.scope, **({"source": source} if source else {})}
-    endpoints = with_customers(relay, streams, list(relay.pages(ENDPOINTS, query)))
-    has_channels = any(each.get("channels") for each in endpoints)
-    has_sources = any(each.get("source") for each in endpoints)
-    if_empty = (
-        "No endpoints yet. Add one with: relay endpoints create https://example.com/hooks --event-type 'invoice.*'"
-    )
-    if note_omitted_customers(relay, streams):
-        if_empty = f"Your organization has no {'matching ' if source else ''}endpoints of its own."
-    elif source:
-        if_empty = "No endpoint has this source. Run `relay sources list` to see the sources."
+    endpoints: list[EndpointShown] = list(relay.pages(ENDPOINTS, {**relay.scope, "source": source or None}))
+    columns = {**tenant_columns(relay, streams, endpoints), **_columns(endpoints)}
+    omits_customers = note_omitted_customers(relay, streams)
+    if source:
+        if_empty = f"No endpoint has the source {source}."
+    elif omits_customers:
+        if_empty = "Your organization has no endpoints of its own."
+    else:
+        if_empty = (
+            "No endpoints yet. Add one with: relay endpoints create https://example.com/hooks --event-type 'invoice.*'"
+        )
     show_list(
         streams,
         endpoints,
-        f"No endpoint has the source {source}." if source else if_empty,
-        {
-            **tenant_columns(relay),
-            "id": "id",
-            "name": "name",
-            "url": lambda each: each["url"] or "(pull)",
-            **({"source": lambda each: each["source"] or "(any)"} if has_sources else {}),
-            "events": lambda each: ", ".join(each["event_types"]),
-            **({"channels": lambda each: ", ".join(each["channels"]) or "(all)"} if has_channels else {}),
-            "state": state_text,
-        },
+        if_empty,
+        columns,
         shorten=("customer", "name", "url", "events", "channels"),
         omit=("events",),
         ids=("tenant", "id"),
     )
+
+
+def _columns(endpoints: Sequence[EndpointShown]) -> Columns[EndpointShown]:
+    """Return the list's columns. Sources and channels appear only if an endpoint has them."""
+    columns: dict[str, Callable[[EndpointShown], object]] = {
+        "id": lambda endpoint: endpoint["id"],
+        "name": lambda endpoint: endpoint["name"],
+        "url": lambda endpoint: endpoint["url"] or "(pull)",
+        "source": lambda endpoint: endpoint["source"] or "(any)",
+        "events": lambda endpoint: ", ".join(endpoint["event_types"]),
+        "channels": lambda endpoint: ", ".join(endpoint["channels"]) or "(all)",
+        "state": state_text,
+    }
+    if not any(endpoint.get("source") for endpoint in endpoints):
+        del columns["source"]
+    if not any(endpoint.get("channels") for endpoint in endpoints):
+        del columns["channels"]
+    return columns
 
 
 command.add_lazy_command("create", "resources.endpoint_settings:create")
@@ -69,37 +84,48 @@ command.add_lazy_command("update", "resources.endpoint_settings:update")
 
 
 @api_command(command, "show", "relay endpoints show ledger")
-@endpoint_argument
-def show_one(relay: ApiClient, streams: Streams, endpoint: str) -> None:
+@click.argument("id_or_name", metavar="ID|NAME")
+def show_one(relay: ApiClient, streams: Streams, id_or_name: str) -> None:
     """Show an endpoint's state, and the settings that differ from Relay's defaults.
 
     That includes the values that it got from its organization. If it is failing, stopped or ordered, you also see its
     backlog and any blocked ordering keys. --json has every setting.
     """
-    path = endpoint_path(relay, endpoint)
-    shown = relay.call("GET", path)
-    may_be_blocked = shown.get("health") == "failing" or shown.get("ordering", "none") != "none"
-    if streams.is_live_terminal and (shown["state"] != "active" or shown.get("closed_by")):
-        may_be_blocked = True
-    health = relay.call("GET", f"{path}/health") if may_be_blocked and not streams.json else {}
-    backlog = {name: health[name] for name in ("pending", "next_attempt_at") if name in health}
+    path = endpoint_path(relay, id_or_name)
+    endpoint: EndpointShown = relay.call("GET", path)
+    if streams.json or not _may_be_blocked(endpoint, streams):
+        show_endpoint(endpoint, streams)
+        return
+    health: EndpointHealthShown = relay.call("GET", f"{path}/health")
+    if detail := health.get("last_error_detail"):
+        endpoint["last_error"] = f"{health['last_error']}: {detail}"
+    show_endpoint(endpoint, streams, _backlog(health, streams))
+    if keys := health.get("blocked_keys"):
+        streams.line("")
+        show_blocked_keys(keys, streams)
+
+
+def _may_be_blocked(endpoint: EndpointShown, streams: Streams) -> bool:
+    if endpoint.get("health") == "failing" or endpoint.get("ordering", "none") != "none":
+        return True
+    return streams.is_live_terminal and (endpoint["state"] != "active" or bool(endpoint.get("closed_by")))
+
+
+def _backlog(health: EndpointHealthShown, streams: Streams) -> dict[str, object]:
+    backlog: dict[str, object] = {name: health.get(name) for name in ("pending", "next_attempt_at") if name in health}
     if health.get("scheduled"):
         backlog["scheduled"] = health["scheduled"]
     if health.get("dead") and streams.is_live_terminal:
         backlog["dead_letters"] = health["dead"]
-    if detail := health.get("last_error_detail"):
-        shown["last_error"] = f"{health['last_error']}: {detail}"
-    show_endpoint(shown | backlog, streams)
-    if keys := health.get("blocked_keys"):
-        streams.line("")
-        show_blocked_keys(keys, streams)
+    return backlog
 
 
 @api_command(command, "blocked-keys", "relay endpoints blocked-keys ledger")
 @endpoint_argument
 def blocked_keys(relay: ApiClient, streams: Streams, endpoint: str) -> None:
     """List the ordering keys that dead letters block, oldest first. At most 100 are listed."""
-    keys = relay.call("GET", f"{endpoint_path(relay, endpoint)}/health")["blocked_keys"]
+    health: EndpointHealthShown = relay.call("GET", f"{endpoint_path(relay, endpoint)}/health")
+    keys = health["blocked_keys"]
     if streams.json:
         streams.document(keys)
     elif keys:
@@ -112,7 +138,7 @@ def _state_command(action: str, state: str, help_text: str) -> None:
     @api_command(command, action, f"relay endpoints {action} ledger", help_text=help_text)
     @endpoint_argument
     def change_state(relay: ApiClient, streams: Streams, endpoint: str) -> None:
-        changed = relay.call("POST", f"{endpoint_path(relay, endpoint)}/{action}")
+        changed: EndpointShown = relay.call("POST", f"{endpoint_path(relay, endpoint)}/{action}")
         streams.mark_done(f"the endpoint is {state}")
         show_endpoint(changed, streams)
 
@@ -130,17 +156,19 @@ _state_command("resume", "active", "Resume deliveries to a paused or disabled en
 def test(relay: ApiClient, streams: Streams, endpoint: str, event_type: str | None) -> None:
     """Send a relay.test event to one endpoint, regardless of its subscriptions."""
     path = endpoint_path(relay, endpoint)
-    accepted = relay.call("POST", f"{path}/test", body=None if event_type is None else {"type": event_type})
+    body = None if event_type is None else {"type": event_type}
+    accepted: EventAccepted = relay.call("POST", f"{path}/test", body=body)
     streams.mark_done(f"the test event was accepted as {accepted['receipt_id']}")
     with best_effort(streams):
-        shown = relay.call("GET", path)
-        if event_type is not None and shown.get("channels"):
+        tested: EndpointShown = relay.call("GET", path)
+        if event_type is not None and tested.get("channels"):
             streams.warn(OTHER_VERSION)
-        if shown.get("sign_as_vendor"):
-            instead = suggest("sources", "test", shown["source"])
+        if tested.get("sign_as_vendor") and tested["source"]:
+            instead = suggest("sources", "test", tested["source"])
             streams.warn(f"This is not a vendor's event, so your handler may reject it. To send one, run `{instead}`.")
-        is_probe = shown["state"] == "active" and shown["closed_by"] == "breaker"
-        if note := "The circuit breaker is open. This test probes it." if is_probe else endpoint_note(relay, shown):
+        if tested["state"] == "active" and tested["closed_by"] == "breaker":
+            streams.note("The circuit breaker is open. This test probes it.")
+        elif note := endpoint_note(relay, tested):
             streams.note(note)
     watch = suggest("events", "show", accepted["receipt_id"], "--watch")
     streams.result(accepted, f"Test event accepted. To follow its delivery, run:\n{watch}")
@@ -154,8 +182,8 @@ command.add_lazy_command("test-transformation", "resources.endpoint_settings:tes
 @endpoint_argument
 def show_secret(relay: ApiClient, streams: Streams, endpoint: str) -> None:
     """Show the signing secret. This works only in organizations and their customers, and is audited."""
-    shown = relay.call("GET", f"{endpoint_path(relay, endpoint)}/secret")
-    streams.result(shown, shown["secret"])
+    response: SecretShown = relay.call("GET", f"{endpoint_path(relay, endpoint)}/secret")
+    streams.result(response, response["secret"])
 
 
 command.add_lazy_command("rotate-secret", "resources.endpoint_settings:rotate_secret")

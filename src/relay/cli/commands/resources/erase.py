@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
 from urllib.parse import quote
 
 import click
@@ -14,6 +15,9 @@ from relay.cli.input.options import yes_option
 from relay.cli.input.stdin import confirm_unless, require_terminal_unless
 from relay.cli.output.streams import Streams
 from relay.command_errors import WRONG_USAGE, CommandFailed
+
+if TYPE_CHECKING:
+    from relay.api_responses import ErasureShown
 
 STALLED_SECONDS = 60.0
 
@@ -50,7 +54,7 @@ def command(relay: ApiClient, streams: Streams, receipt_id: str | None, subject:
         streams.mark_done("the payload was erased")
         streams.result({"receipt_id": receipt_id, "erased": True}, "Payload erased.")
         return
-    erasure = relay.call("POST", relay.scoped("/v1/erasures"), body={"subject": subject})
+    erasure: ErasureShown = relay.call("POST", relay.scoped("/v1/erasures"), body={"subject": subject})
     streams.mark_done(f"the erasure {erasure['id']} was started")
     path = f"/v1/erasures/{erasure['id']}"
     erasure = watch_job(relay, streams, path, erasure, "Erasing", stalled_seconds=STALLED_SECONDS)

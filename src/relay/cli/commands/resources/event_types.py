@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 from urllib.parse import quote
 
 import click
@@ -23,6 +23,9 @@ from relay.command_errors import CommandFailed
 from relay.domain.files.json_text import decode_json
 from relay.domain.files.text import InvalidFile
 
+if TYPE_CHECKING:
+    from relay.api_responses import EventTypeShown, EventTypeStored
+
 PATH = "/v1/event-types"
 
 _FIELD_FLAGS = {"description": "--description", "example": "--example"}
@@ -42,13 +45,16 @@ def command() -> None:
 @limit_options
 def list_all(relay: ApiClient, streams: Streams, limit: int | None) -> None:
     """List the event types that have a catalog entry or a schema."""
-    types = fetch_list(relay, PATH, {}, limit, streams)
+    types: list[EventTypeShown] = fetch_list(relay, PATH, {}, limit, streams)
     if streams.json:
         streams.line(exact_json.dumps(types, indent=2))
     elif not types:
         streams.line("No event types yet. Add one with `relay event-types create TYPE --description TEXT`.")
     else:
-        rows = [(t["type"], t["newest"] or "", "yes" if t["archived"] else "", t["description"]) for t in types]
+        rows = []
+        for entry in types:
+            archived = "yes" if entry["archived"] else ""
+            rows.append((entry["type"], entry["newest"] or "", archived, entry["description"]))
         show(
             streams,
             table(("type", "schema", "archived", "description"), rows, shorten=("type", "schema", "description")),
@@ -76,8 +82,10 @@ def create(relay: ApiClient, streams: Streams, /, name: str, file: str | None, *
 
 def _has_entry(relay: ApiClient, name: str) -> bool:
     """Return whether replacing the type's entry could lose something. A type with only schemas has a blank entry."""
-    found = relay.find(_path(name))
-    return found is not None and bool(found["description"] or found["archived"] or found["example"] is not None)
+    entry: EventTypeShown | None = relay.find(_path(name))
+    if entry is None:
+        return False
+    return bool(entry["description"]) or entry["archived"] or entry["example"] is not None
 
 
 @api_command(
@@ -92,19 +100,22 @@ def update(relay: ApiClient, streams: Streams, /, name: str, file: str | None, *
     changes = {field: value for field, value in given.items() if value is not None}
     if not changes and file is None:
         raise click.UsageError("Nothing to change. Add an option, such as --description.")
-    current = relay.call("GET", _path(name))
-    kept = ("description", "archived", *(() if file else ("example",)))
-    _save(relay, streams, name, {field: current[field] for field in kept if current[field] is not None} | changes, file)
+    current: EventTypeShown = relay.call("GET", _path(name))
+    kept: dict[str, object] = {"description": current["description"], "archived": current["archived"]}
+    if not file and current["example"] is not None:
+        kept["example"] = current["example"]
+    _save(relay, streams, name, kept | changes, file)
 
 
 def _save(relay: ApiClient, streams: Streams, name: str, entry: dict[str, object], file: str | None) -> None:
     body = exact_json.dumps(entry).encode()
     if file is not None:
         try:
+            # Add the file's own text before the closing brace, so that its numbers stay exact.
             body = b'%b, "example": %b}' % (body[:-1], decode_json(read_bytes(file, streams)))
         except InvalidFile as error:
             raise CommandFailed(error.describe(display_name(file))) from error
-    saved = relay.call("PUT", _path(name), body=body)
+    saved: EventTypeStored = relay.call("PUT", _path(name), body=body)
     streams.mark_done("the event type was saved")
     streams.warn(*saved.pop("warnings", ()))
     _show(streams, saved)
@@ -126,7 +137,7 @@ def delete(relay: ApiClient, streams: Streams, name: str, yes: bool) -> None:
     remove(relay, streams, _path(name), "the event type was removed", type=name)
 
 
-def _show(streams: Streams, event_type: dict[str, Any]) -> None:
+def _show(streams: Streams, event_type: EventTypeShown) -> None:
     if streams.json:
         streams.line(exact_json.dumps(event_type, indent=2))
         return

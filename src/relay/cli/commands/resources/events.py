@@ -7,7 +7,7 @@ from base64 import b64encode
 from collections.abc import Iterable, Iterator, Mapping
 from http import HTTPStatus
 from itertools import chain
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import click
 from rich.text import Text
@@ -15,7 +15,7 @@ from rich.text import Text
 from relay.api_client import ApiClient, ApiError
 from relay.cli.api import exact_json
 from relay.cli.api.command import api_command
-from relay.cli.api.customers import include_customers, tenant_columns, with_customers
+from relay.cli.api.customers import include_customers, tenant_columns
 from relay.cli.api.lookup import DELIVERY_ID, ENDPOINTS, endpoint_name, only_endpoint
 from relay.cli.commands.admin import replays
 from relay.cli.commands.failures import dlq
@@ -31,17 +31,21 @@ from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import Columns, show_list
 from relay.cli.output.uids import customer_reference
 from relay.command_errors import CommandFailed
+from relay.domain.events.receipt_filters import are_contradictory
+
+if TYPE_CHECKING:
+    from relay.api_responses import DeliveryDetail, EndpointShown, ReceiptDetail, ReceiptShown, SourceShown
 
 _STATUSES = ("pending", "delivered", "failed", "open", "closed", "not_sent")
 
 _WIDER_STATES = {"pending": "open", "delivered": "closed"}
 """The state to ask for instead of one that gateways before 0.5.0 reject."""
 
-_COLUMNS: Columns = {
-    "received": "received_at",
-    "receipt": "receipt_id",
-    "type": "type",
-    "event id": "event_id",
+_COLUMNS: Columns[ReceiptShown] = {
+    "received": lambda event: event["received_at"],
+    "receipt": lambda event: event["receipt_id"],
+    "type": lambda event: event["type"],
+    "event id": lambda event: event["event_id"],
 }
 
 _REPLAYS = {
@@ -106,7 +110,7 @@ def list_all(
     An organization's key includes its customers, unless --customer names one. A search lists partial matches in a
     second table.
     """
-    if status == "not_sent" and (filters["consumer"] or filters["delivery_state"]):
+    if are_contradictory(status, filters["consumer"], filters["delivery_state"]):
         raise click.UsageError(
             "--status not_sent lists the events that reached no endpoint, so it takes no --endpoint or --state. To "
             "count an endpoint's missing events, use `relay events resend --status missing --dry-run`."
@@ -124,48 +128,62 @@ def list_all(
         _show_events(relay, streams, first, filters)
         return
     for number, (is_whole, events) in enumerate(_split_matches(chain([first], batches))):
-        if number or not is_whole:
-            streams.line(("\n" if number else "") + ("More matches" if is_whole else "Partial matches"))
+        heading = "More matches" if is_whole else "Partial matches"
+        if number > 0:
+            streams.line(f"\n{heading}")
+        elif not is_whole:
+            streams.line(heading)
         _show_events(relay, streams, events, filters)
 
 
-def _split_matches(batches: Iterable[list[dict[str, Any]]]) -> Iterator[tuple[bool, list[dict[str, Any]]]]:
+def _split_matches(batches: Iterable[list[ReceiptShown]]) -> Iterator[tuple[bool, list[ReceiptShown]]]:
     """Split each batch into its whole matches and then its partial ones. An event without a match counts as whole."""
     for batch in batches:
-        for is_whole in (True, False):
-            if events := [each for each in batch if (each.get("match") or {}).get("whole", True) is is_whole]:
-                yield is_whole, events
+        whole, partial = [], []
+        for event in batch:
+            match = event.get("match")
+            if not match or match.get("whole", True):
+                whole.append(event)
+            else:
+                partial.append(event)
+        if whole:
+            yield True, whole
+        if partial:
+            yield False, partial
 
 
 def _fetch_events(
     relay: ApiClient, streams: Streams, query: Mapping[str, str | None], limit: int | None
-) -> Iterator[list[dict[str, Any]]]:
+) -> Iterator[list[ReceiptShown]]:
     """Yield batches of events. Filter by status here if the gateway is too old to do it."""
     state, seen = query["state"] or "", set[str]()
 
-    def is_wanted(event: Mapping[str, Any]) -> bool:
+    def is_wanted(event: ReceiptShown) -> bool:
         if event["receipt_id"] in seen:  # During an upgrade, a newer gateway may have served the first pages.
             return False
         if state == "delivered":
             return str(event["outcome"]).startswith("delivered")
         deliveries = _with_all_deliveries(relay, event)["deliveries"]
-        return any(each["status"] in ("pending", "in_flight") for each in deliveries)
+        return any(delivery["status"] in ("pending", "in_flight") for delivery in deliveries)
 
     try:
-        for batch in fetch_batches(relay, receipt.PATH, query, limit, streams):
-            seen.update(each["receipt_id"] for each in batch)
+        batches: Iterator[list[ReceiptShown]] = fetch_batches(relay, receipt.PATH, query, limit, streams)
+        for batch in batches:
+            seen.update(event["receipt_id"] for event in batch)
             yield batch
     except ApiError as error:
         if state not in _WIDER_STATES or (error.problem or {}).get("code") != "bad_filter":
             raise
         wider = {**query, "state": _WIDER_STATES[state]}
-        yield from fetch_batches(relay, receipt.PATH, wider, limit and limit - len(seen), streams, is_wanted)
+        remaining = None if limit is None else limit - len(seen)
+        yield from fetch_batches(relay, receipt.PATH, wider, remaining, streams, is_wanted)
 
 
 def _show_events(
-    relay: ApiClient, streams: Streams, events: list[dict[str, Any]], filters: Mapping[str, str | None]
+    relay: ApiClient, streams: Streams, events: list[ReceiptShown], filters: Mapping[str, str | None]
 ) -> None:
-    columns = {**tenant_columns(relay), **_COLUMNS}
+    events = receipt.newest_first(events)
+    columns = {**tenant_columns(relay, streams, events), **_COLUMNS}
     columns["state"] = lambda event: mark_test(_state(relay, event, filters["consumer"]), event)
     if filters["search"]:
         del columns["event id"]
@@ -173,7 +191,7 @@ def _show_events(
     send = suggest("send", "invoice.paid")
     show_list(
         streams,
-        with_customers(relay, streams, receipt.newest_first(events)),
+        events,
         "No matching events." if any(filters.values()) else f"No events yet. Send one with `{send}`.",
         columns,
         shorten=("customer", "type", "event id", "match"),
@@ -182,38 +200,47 @@ def _show_events(
     )
 
 
-def _state(relay: ApiClient, event: Mapping[str, Any], endpoint: str | None) -> Text:
+def _state(relay: ApiClient, event: ReceiptShown, endpoint: str | None) -> Text:
     """Return the state of the event's delivery to an endpoint, or of the whole event if no endpoint is named."""
     if endpoint is None:
         return event_status(_with_all_deliveries(relay, event))
-    if all(each["consumer"] != endpoint for each in event["deliveries"]):
+    if all(delivery["consumer"] != endpoint for delivery in event["deliveries"]):
         event = _read_again(relay, event)
-    return deliveries_status(each for each in event["deliveries"] if each["consumer"] == endpoint)
+    return deliveries_status(delivery for delivery in event["deliveries"] if delivery["consumer"] == endpoint)
 
 
-def _with_all_deliveries(relay: ApiClient, event: Mapping[str, Any]) -> Mapping[str, Any]:
+def _with_all_deliveries(relay: ApiClient, event: ReceiptShown) -> ReceiptShown:
     """Read an open event again if the list left out some deliveries, because any of them can decide its status."""
     if event["outcome"] or len(event["deliveries"]) >= event["delivery_count"]:
         return event
     return _read_again(relay, event)
 
 
-def _read_again(relay: ApiClient, event: Mapping[str, Any]) -> Mapping[str, Any]:
-    return relay.find(relay.scoped(f"{receipt.PATH}/{event['receipt_id']}")) or event
+def _read_again(relay: ApiClient, event: ReceiptShown) -> ReceiptShown:
+    latest: ReceiptDetail | None = relay.find(relay.scoped(f"{receipt.PATH}/{event['receipt_id']}"))
+    return latest or event
 
 
 def _require_endpoint(relay: ApiClient, name: str | None) -> None:
     """Raise `CommandFailed` if no endpoint has this name. The API checks that only within a single tenant."""
-    if name and relay.spans_tenants and all(each["name"] != name for each in relay.pages(ENDPOINTS, relay.scope)):
+    if not (name and relay.spans_tenants):
+        return
+    endpoints: Iterator[EndpointShown] = relay.pages(ENDPOINTS, relay.scope)
+    if all(endpoint["name"] != name for endpoint in endpoints):
         raise CommandFailed(f"No endpoint is named {name!r}. Run `relay endpoints list --tenant '*'` to see them.")
 
 
 def _note_unknown_source(relay: ApiClient, streams: Streams, name: str | None) -> None:
     """Point out a likely typo. A deleted source, a customer's source and an API key are known by their events."""
-    if not name or next(relay.pages(receipt.PATH, {"source": name, "deliveries": "0", **relay.scope}, size=1), None):
+    if not name:
+        return
+    query = {"source": name, "deliveries": "0", **relay.scope}
+    events: Iterator[ReceiptShown] = relay.pages(receipt.PATH, query, size=1)
+    if any(events):
         return
     try:
-        if any(each["name"] == name for each in relay.pages("/v1/sources")):
+        sources: Iterator[SourceShown] = relay.pages("/v1/sources")
+        if any(source["name"] == name for source in sources):
             return
     except ApiError as error:
         if error.status != HTTPStatus.FORBIDDEN:
@@ -261,7 +288,7 @@ def show_one(
     elif streams.json:
         payload = {"payload": None} if event.get("erased_at") else _payload_fields(relay.read_bytes(path))
         excluded = {"excluded_endpoints": receipt.find_excluded_endpoints(relay, event)}
-        streams.line(exact_json.dumps(event | excluded | payload, indent=2))
+        streams.line(exact_json.dumps({**event, **excluded, **payload}, indent=2))
     else:
         receipt.print_receipt(relay, event, streams)
         text = "It expired or was erased." if event.get("erased_at") else _payload_text(relay.read_bytes(path), event)
@@ -270,8 +297,8 @@ def show_one(
 
 def _receipt_of_delivery(relay: ApiClient, delivery_id: str) -> str | None:
     """Return the delivery's receipt ID, or None if there is no such delivery. An event ID can be a UUID too."""
-    delivery = relay.find(relay.scoped(f"/v1/deliveries/{delivery_id}"))
-    return None if delivery is None else str(delivery["receipt_id"])
+    delivery: DeliveryDetail | None = relay.find(relay.scoped(f"/v1/deliveries/{delivery_id}"))
+    return None if delivery is None else delivery["receipt_id"]
 
 
 def _payload_fields(body: bytes) -> dict[str, Any]:
@@ -287,7 +314,7 @@ def _payload_fields(body: bytes) -> dict[str, Any]:
     return {"payload": value}
 
 
-def _payload_text(body: bytes, event: Mapping[str, Any]) -> str:
+def _payload_text(body: bytes, event: ReceiptShown) -> str:
     value = _payload_fields(body)
     if "payload" not in value:
         save = suggest("events", "show", event["receipt_id"], "--payload")
@@ -355,7 +382,8 @@ def resend(
         _reject(chosen, ("status",), "--state")
         if given["state"] != "dead":
             raise click.UsageError(_ONLY_DEAD)
-    status, yes = chosen.get("status", "failed"), yes or not is_interactive()
+    status = chosen.get("status", "failed")
+    yes = yes or not is_interactive()
     if reference is not None:
         _reject(chosen, tuple(chosen), "an ID")
         include_customers(relay)
@@ -390,7 +418,8 @@ def _resend_period(
         raise click.UsageError(f"--status {status} needs --endpoint and --since. {_ALL_ENDPOINTS}")
     include_customers(relay)
     body = {name: given[name] for name in ("since", "until", "types", "dry_run") if given[name]}
-    endpoint, (mode, events) = only_endpoint(relay, consumer), _REPLAYS[status]
+    endpoint = only_endpoint(relay, consumer)
+    mode, events = _REPLAYS[status]
     if status == "listed":
         body["as_listed"] = True
     elif status == "unsuccessful" and not streams.json:

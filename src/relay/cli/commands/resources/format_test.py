@@ -53,11 +53,15 @@ def command(streams: Streams, /, format_file: str, request_file: str, secret_fil
     captured = read_file(request_file, decode_request, streams)
     differences = compare_format(fields.hmac, named, captured, read_secret(secret_file, streams), url)
     others = other_headers(scheme, named, captured)
-    lines = [each.message for each in differences] or ["The format matches the request."]
+    lines = [difference.message for difference in differences] or ["The format matches the request."]
     if others and not differences:
         lines.append(f"Receivers may also check these headers, which the format does not set: {', '.join(others)}")
     streams.result(
-        {"matches": not differences, "differences": [each._asdict() for each in differences], "other_headers": others},
+        {
+            "matches": not differences,
+            "differences": [difference._asdict() for difference in differences],
+            "other_headers": others,
+        },
         "\n".join(map(printable, lines)),
     )
     if differences:

@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from datetime import UTC, datetime
-from typing import Any
+from typing import TYPE_CHECKING
 from uuid import uuid4
 
 import click
@@ -30,6 +29,9 @@ from relay.domain.auth.references import DEFAULT_TENANT
 from relay.domain.auth.source_names import InvalidName, check_name, check_tenant_id
 from relay.web import timestamps
 
+if TYPE_CHECKING:
+    from relay.api_responses import KeyCreated, KeyShown
+
 PATH = "/v1/keys"
 
 _NAME_SUFFIX_LENGTH = 8
@@ -45,16 +47,17 @@ def list_all(relay: ApiClient, streams: Streams) -> None:
     """List the tenant's API keys, newest first."""
     if not streams.json:
         note_omitted_customers(relay, streams, SELECT_CUSTOMER)
+    keys: list[KeyShown] = list(relay.pages(PATH))
     show_list(
         streams,
-        list(relay.pages(PATH)),
+        keys,
         f"No keys yet. Create one with `{suggest('keys', 'create', 'ops', '--scope', 'admin')}`.",
         {
-            "id": "id",
-            "name": "name",
+            "id": lambda key: key["id"],
+            "name": lambda key: key["name"],
             "scopes": lambda key: ", ".join(key["scopes"]),
-            "source": "source",
-            "expires": "expires_at",
+            "source": lambda key: key["source"],
+            "expires": lambda key: key.get("expires_at"),
             "last used": _last_used,
         },
         shorten=("name", "scopes", "source"),
@@ -69,7 +72,7 @@ def show_one(relay: ApiClient, streams: Streams, key: str) -> None:
     _show(streams, find_resource(relay, "key", key))
 
 
-def _show(streams: Streams, key: Mapping[str, Any]) -> None:
+def _show(streams: Streams, key: KeyShown) -> None:
     if streams.json:
         streams.document(key)
     else:
@@ -77,7 +80,7 @@ def _show(streams: Streams, key: Mapping[str, Any]) -> None:
         show_summary(streams, {**key, "scopes": ", ".join(key["scopes"])}, omitted)
 
 
-def _last_used(key: Mapping[str, Any]) -> str:
+def _last_used(key: KeyShown) -> str:
     """Return the UTC date of the key's last use. An older gateway does not report it."""
     at = key.get("last_used_at")
     return "" if at is None else datetime.fromisoformat(at).date().isoformat()
@@ -167,7 +170,7 @@ def create(
 
 def _create_locally(
     streams: Streams, name: str, scopes: list[Scope], tenant: str, expires_at: str | None
-) -> dict[str, Any]:
+) -> KeyCreated:
     expiry = None if expires_at is None else datetime.fromisoformat(expires_at).replace(microsecond=0)
     if expiry is not None and expiry <= datetime.now(UTC):
         raise CommandFailed("--expires-at: Use a time in the future.")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import mimetypes
 from base64 import b64encode
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import click
 
@@ -19,6 +19,9 @@ from relay.cli.output.streams import Streams
 from relay.cli.output.summaries import default_fields, show_summary
 from relay.command_errors import CommandFailed
 from relay.domain.auth.portal import DEFAULT_SESSION_SECONDS, MAX_SESSION_SECONDS
+
+if TYPE_CHECKING:
+    from relay.api_responses import PortalSessionCreated, TenantShown
 
 _SETTINGS = {
     "frame_ancestors": "--frame-ancestor",
@@ -53,8 +56,10 @@ def session(
 ) -> None:
     """Create a session, and show its one-time link and its token. CUSTOMER is an ID or a uid."""
     path = f"{tenant_path(customer)}/portal-sessions"
-    body = {"expires_in_seconds": expires_in, "read_only": read_only, **({} if actor is None else {"actor": actor})}
-    created = relay.call("POST", path, body=body)
+    body: dict[str, object] = {"expires_in_seconds": expires_in, "read_only": read_only}
+    if actor is not None:
+        body["actor"] = actor
+    created: PortalSessionCreated = relay.call("POST", path, body=body)
     streams.mark_done("the session was created")
     # A table would wrap the link.
     streams.result(created, "\n".join(f"{name:<12}{value}" for name, value in created.items()))
@@ -99,8 +104,10 @@ def settings(relay: ApiClient, streams: Streams, /, organization: str, reset: tu
     given = {name: value for name, value in options.items() if value not in (None, ())}
     if "logo" in given:
         given["logo"] = _logo_url(given["logo"], streams)
-    path, change = tenant_path(organization), dict.fromkeys(reset) | given
-    portal = (relay.call("PATCH", path, body={"portal": change}) if change else relay.call("GET", path))["portal"]
+    path = tenant_path(organization)
+    change = dict.fromkeys(reset) | given
+    tenant: TenantShown = relay.call("PATCH", path, body={"portal": change}) if change else relay.call("GET", path)
+    portal = tenant["portal"]
     if portal is None:
         raise CommandFailed("The tenant is not an organization, so it has no portal.")
     if change:
@@ -108,7 +115,10 @@ def settings(relay: ApiClient, streams: Streams, /, organization: str, reset: tu
     if streams.json:
         streams.document(portal)
         return
-    fields = {**portal, "logo": portal.get("logo") and portal["logo"].partition(";base64,")[0]}
+    logo = portal.get("logo")
+    if logo:
+        logo = logo.partition(";base64,")[0]  # Show an embedded image's type, not its data.
+    fields = {**portal, "logo": logo}
     show_summary(
         streams, fields, default_fields(portal, {"transformations": False}) - {"frame_ancestors"}, verb="settings"
     )

@@ -10,14 +10,14 @@ import time
 from collections.abc import Iterable, Iterator
 from datetime import UTC, datetime
 from itertools import islice
-from typing import Any
+from typing import TYPE_CHECKING
 from urllib.parse import quote
 
 import click
 
 from relay.api_client import ApiClient, ApiError
 from relay.cli.api.command import api_command
-from relay.cli.api.customers import name_owner, narrow_to, note_omitted_customers, tenant_columns, with_customers
+from relay.cli.api.customers import name_owner, narrow_to, note_omitted_customers, tenant_columns
 from relay.cli.api.lookup import endpoint_name
 from relay.cli.input.durations import Seconds
 from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP, fetch_list, limit_options, type_option
@@ -31,6 +31,9 @@ from relay.cli.output.timeline import ReceiptView, diagnosis_text
 from relay.command_errors import CommandFailed
 from relay.wording import no_customer
 from relay.wording.stages import is_dead, timeline_deliveries
+
+if TYPE_CHECKING:
+    from relay.api_responses import AttemptShown, DeliveryDetail, ExcludedEndpointList, ReceiptDetail, ReceiptShown
 
 PATH = "/v1/receipts"
 
@@ -91,7 +94,7 @@ def command(
         print_receipt(relay, find_receipt(relay, receipt_id, streams), streams)
 
 
-def find_receipt(relay: ApiClient, reference: str, streams: Streams, *, must_be_unique: bool = False) -> dict[str, Any]:
+def find_receipt(relay: ApiClient, reference: str, streams: Streams, *, must_be_unique: bool = False) -> ReceiptDetail:
     """Return the receipt with this ID, or else that of the newest event with this ID. Continue in its tenant."""
     if reference.startswith("rcp_") and "/" in reference:
         raise click.UsageError("A receipt ID cannot contain a slash. Pass only the ID, or use --event-id.")
@@ -100,77 +103,78 @@ def find_receipt(relay: ApiClient, reference: str, streams: Streams, *, must_be_
     return receipt
 
 
-def _find(relay: ApiClient, reference: str, streams: Streams, *, must_be_unique: bool) -> dict[str, Any]:
-    if _RECEIPT_ID.fullmatch(reference) and (receipt := relay.find(relay.scoped(f"{PATH}/{reference}"))):
-        return receipt
+def _find(relay: ApiClient, reference: str, streams: Streams, *, must_be_unique: bool) -> ReceiptDetail:
+    if _RECEIPT_ID.fullmatch(reference):
+        receipt: ReceiptDetail | None = relay.find(relay.scoped(f"{PATH}/{reference}"))
+        if receipt:
+            return receipt
     is_event_id = 0 < len(reference) <= _MAX_EVENT_ID and reference.isprintable()
     query = {"event_id": reference, "deliveries": "0", **relay.scope}
-    found = list(islice(relay.pages(PATH, query, size=2), 2)) if is_event_id else []
-    if len(found) > 1 and must_be_unique:
+    matches: list[ReceiptShown] = list(islice(relay.pages(PATH, query, size=2), 2)) if is_event_id else []
+    if len(matches) > 1 and must_be_unique:
         listing = suggest("events", "list", "--event-id", reference)
         raise CommandFailed(f"Several events have this ID. Use a receipt ID from `{listing}`.")
-    if len(found) > 1:
+    if len(matches) > 1:
         streams.note("Several events have this ID. This is the newest. List them with `relay events list --event-id`.")
-    if not found and "/" in reference:  # Even when encoded, a slash would select a different route.
+    if not matches and "/" in reference:  # Even when encoded, a slash would select a different route.
         raise click.UsageError("No event has this ID, and a receipt ID cannot contain a slash. Pass only the ID.")
-    if not found:
+    if not matches:
         note_omitted_customers(relay, streams)
     # Without a match, the API reports that the receipt was not found.
-    receipt_id = found[0]["receipt_id"] if found else reference
-    return dict(relay.call("GET", relay.scoped(f"{PATH}/{quote(receipt_id, safe='')}")))
+    receipt_id = matches[0]["receipt_id"] if matches else reference
+    return relay.call("GET", relay.scoped(f"{PATH}/{quote(receipt_id, safe='')}"))
 
 
-def newest_first(receipts: Iterable[dict[str, Any]]) -> list[dict[str, Any]]:
+def newest_first(receipts: Iterable[ReceiptShown]) -> list[ReceiptShown]:
     """Sort the results of several pages, because a search returns whole words before partial matches."""
-    return sorted(receipts, key=lambda each: each["receipt_id"], reverse=True)
+    return sorted(receipts, key=lambda receipt: receipt["receipt_id"], reverse=True)
 
 
 def _list(relay: ApiClient, streams: Streams, limit: int | None, filters: dict[str, str | None]) -> None:
     filters["consumer"] = endpoint_name(relay, filters["consumer"])
-    found = fetch_list(relay, PATH, {**filters, **relay.scope}, limit, streams)
-    receipts = with_customers(relay, streams, newest_first(found))
-    is_own = note_omitted_customers(relay, streams)
+    receipts = newest_first(fetch_list(relay, PATH, {**filters, **relay.scope}, limit, streams))
+    omits_customers = note_omitted_customers(relay, streams)
     send = suggest("send", "invoice.paid")
     empty = "No matching receipts." if any(filters.values()) else f"No receipts yet. Send an event with `{send}`."
     show_list(
         streams,
         receipts,
-        "Your organization has no matching receipts of its own." if is_own else empty,
-        {**tenant_columns(relay), **RECEIPT_COLUMNS},
+        "Your organization has no matching receipts of its own." if omits_customers else empty,
+        {**tenant_columns(relay, streams, receipts), **RECEIPT_COLUMNS},
         optional=("not delivered",),
         shorten=("type", "state", "not delivered"),
         omit=("deliveries", "received"),
     )
 
 
-def print_receipt(relay: ApiClient, receipt: dict[str, Any], streams: Streams) -> None:
+def print_receipt(relay: ApiClient, receipt: ReceiptDetail, streams: Streams) -> None:
     if streams.json:
         streams.document(receipt)
     else:
         if receipt["state"] != "closed":
             name_owner(relay, receipt)
-        show(streams, _load_story(relay, receipt))
+        show(streams, _fetch_view(relay, receipt))
 
 
-def _load_story(relay: ApiClient, receipt: dict[str, Any]) -> ReceiptView:
+def _fetch_view(relay: ApiClient, receipt: ReceiptDetail) -> ReceiptView:
     """Fetch the attempts and endpoints that are needed to display a receipt."""
     deliveries = timeline_deliveries(receipt)
-    attempts = {each["id"]: _attempts(relay, each["id"]) for each in deliveries}
+    attempts = {delivery["id"]: _attempts(relay, delivery["id"]) for delivery in deliveries}
     return ReceiptView(receipt, datetime.now(UTC), attempts, find_excluded_endpoints(relay, receipt))
 
 
-def find_excluded_endpoints(relay: ApiClient, receipt: dict[str, Any]) -> dict[str, Any] | None:
+def find_excluded_endpoints(relay: ApiClient, receipt: ReceiptDetail) -> ExcludedEndpointList | None:
     """Return the endpoints that did not get the event, or None if the server is older than 0.7.0."""
     return relay.find(f"{PATH}/{receipt['receipt_id']}/excluded-endpoints")
 
 
-def _attempts(relay: ApiClient, delivery_id: str) -> list[dict[str, Any]]:
+def _attempts(relay: ApiClient, delivery_id: str) -> list[AttemptShown]:
     """Return a delivery's attempts, or an empty list if the delivery was deleted after its receipt was read."""
-    delivery = relay.find(f"/v1/deliveries/{quote(delivery_id, safe='')}")
-    return [] if delivery is None else list(delivery["attempts"])
+    delivery: DeliveryDetail | None = relay.find(f"/v1/deliveries/{quote(delivery_id, safe='')}")
+    return [] if delivery is None else delivery["attempts"]
 
 
-def watch_receipt(relay: ApiClient, receipt: dict[str, Any], streams: Streams, timeout: float) -> None:
+def watch_receipt(relay: ApiClient, receipt: ReceiptDetail, streams: Streams, timeout: float) -> None:
     """Print a receipt's progress until it closes. Raise `CommandFailed` on timeout, or if an operator must act."""
     deadline = time.monotonic() + timeout
     path = f"{PATH}/{receipt['receipt_id']}"
@@ -191,21 +195,23 @@ def watch_receipt(relay: ApiClient, receipt: dict[str, Any], streams: Streams, t
         receipt = _wait_for_close(relay, path, min(wait, remaining))
     print_receipt(relay, receipt, streams)
     if receipt["state"] != "closed":
-        notes = [] if not is_settled(receipt) else list(blocked_notes(relay, receipt["deliveries"]))
+        notes = list(blocked_notes(relay, receipt["deliveries"])) if is_settled(receipt) else []
         raise CommandFailed("\n".join([*_why_open(receipt, timeout), *notes]))
 
 
-def _blockers(receipt: dict[str, Any]) -> set[tuple[str, int, str]]:
+def _blockers(receipt: ReceiptDetail) -> set[tuple[str, int, str]]:
     """Return the ID, attempt count and wait reason of each waiting delivery."""
     return {
-        (each["id"], each["attempts"], each["waiting_for"]) for each in receipt["deliveries"] if each["waiting_for"]
+        (delivery["id"], delivery["attempts"], delivery["waiting_for"])
+        for delivery in receipt["deliveries"]
+        if delivery["waiting_for"]
     }
 
 
-def _wait_for_close(relay: ApiClient, path: str, seconds: float) -> dict[str, Any]:
+def _wait_for_close(relay: ApiClient, path: str, seconds: float) -> ReceiptDetail:
     """Return the receipt as soon as it closes, or its current state after `seconds`."""
     try:
-        receipt: dict[str, Any] = relay.call("GET", f"{path}/wait?timeout={seconds:.3f}")
+        receipt: ReceiptDetail = relay.call("GET", f"{path}/wait?timeout={seconds:.3f}")
     except ApiError as error:
         if error.status != OVERLOADED:
             raise
@@ -214,7 +220,7 @@ def _wait_for_close(relay: ApiClient, path: str, seconds: float) -> dict[str, An
     return receipt
 
 
-def _why_open(receipt: dict[str, Any], timeout: float) -> Iterator[str]:
+def _why_open(receipt: ReceiptDetail, timeout: float) -> Iterator[str]:
     """Yield the reasons that the receipt is still open, other than paused or disabled endpoints."""
     if not is_settled(receipt):
         yield f"The receipt is still open after {timeout:g} s. The status of each delivery shows why."

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from datetime import UTC, datetime
-from typing import Any
+from typing import TYPE_CHECKING
 from urllib.parse import quote
 
 import click
@@ -25,6 +25,9 @@ from relay.command_errors import CommandFailed
 from relay.wording import no_customer
 from relay.wording.stages import is_canceled_by_script, is_withdrawn, state_of
 
+if TYPE_CHECKING:
+    from relay.api_responses import DeliveryListed, DeliveryShown, ReceiptDetail, ReceiptRedriven, RedrivenShown
+
 
 @api_command(None, "redrive", "relay events resend rcp_0198c0de4b5e7a3c9f10d2b4a6c8e0f1 --endpoint ledger")
 @click.argument("which", metavar="RECEIPT_ID|DELIVERY_ID")
@@ -40,26 +43,30 @@ def command(relay: ApiClient, streams: Streams, which: str, consumer: str | None
         _retry_event(relay, streams, which, endpoint_name(relay, consumer), "re-driven")
 
 
-def resend_event(relay: ApiClient, streams: Streams, receipt: dict[str, Any], consumer: str | None) -> None:
+def resend_event(relay: ApiClient, streams: Streams, receipt: ReceiptDetail, consumer: str | None) -> None:
     """Resend an event to the endpoints that have not received it, or to all of them if they have.
 
     A canceled or replaced delivery is resent only if `consumer` names its endpoint.
     """
-    named = [each for each in receipt["deliveries"] if consumer in (None, each["consumer"])]
-    withdrawn = [each for each in named if consumer is None and is_withdrawn(each)]
-    deliveries = [each for each in named if each not in withdrawn]
-    if not deliveries or any(each["status"] != "delivered" for each in deliveries):
+    deliveries, withdrawn = [], []
+    for delivery in receipt["deliveries"]:
+        if consumer is None and is_withdrawn(delivery):
+            withdrawn.append(delivery)
+        elif consumer in (None, delivery["consumer"]):
+            deliveries.append(delivery)
+    if not deliveries or any(delivery["status"] != "delivered" for delivery in deliveries):
         _retry_event(relay, streams, receipt["receipt_id"], consumer, "resent")
         return
-    resent, refusals = [], []
-    for each in deliveries:
+    resent: list[DeliveryListed] = []
+    refusals = []
+    for delivery in deliveries:
         try:
-            resent.append(post_idempotent(relay, f"/v1/deliveries/{each['id']}/redrive", None))
+            resent.append(post_idempotent(relay, f"/v1/deliveries/{delivery['id']}/redrive", None))
         except ApiError as error:  # One removed endpoint must not keep the event from the others.
-            refusals.append(f"{each['consumer']}: {error}")
+            refusals.append(f"{delivery['consumer']}: {error}")
     if resent:
         streams.mark_done(f"{len(resent)} deliveries were resent")
-        rows = [{name: each[name] for name in ("id", "endpoint_id", "consumer", "generation")} for each in resent]
+        rows = [_as_redriven(delivery) for delivery in resent]
         _print_receipt({"receipt_id": receipt["receipt_id"], "redriven": rows}, streams, "resent")
         _note_skipped(withdrawn, streams)
         _note_waits(relay, resent, streams)
@@ -67,9 +74,19 @@ def resend_event(relay: ApiClient, streams: Streams, receipt: dict[str, Any], co
         raise CommandFailed("\n".join(refusals))
 
 
+def _as_redriven(delivery: DeliveryListed) -> RedrivenShown:
+    return {
+        "id": delivery["id"],
+        "endpoint_id": delivery["endpoint_id"],
+        "consumer": delivery["consumer"],
+        "generation": delivery["generation"],
+    }
+
+
 def _retry_event(relay: ApiClient, streams: Streams, receipt_id: str, consumer: str | None, verb: str) -> None:
     path = f"/v1/receipts/{quote(receipt_id, safe='')}"
-    response = post_idempotent(relay, f"{path}/redrive", {} if consumer is None else {"consumer": consumer})
+    body = {} if consumer is None else {"consumer": consumer}
+    response: ReceiptRedriven = post_idempotent(relay, f"{path}/redrive", body)
     streams.mark_done(f"{len(response['redriven'])} deliveries were {verb}")
     _print_receipt(response, streams, verb)
     with best_effort(streams):
@@ -77,7 +94,7 @@ def _retry_event(relay: ApiClient, streams: Streams, receipt_id: str, consumer: 
 
 
 def resend_delivery(relay: ApiClient, streams: Streams, delivery_id: str) -> None:
-    delivery = post_idempotent(relay, f"/v1/deliveries/{delivery_id}/redrive", None)
+    delivery: DeliveryListed = post_idempotent(relay, f"/v1/deliveries/{delivery_id}/redrive", None)
     streams.mark_done("the delivery was resent")
     _note_waits(relay, [delivery], streams)
     watch_command = suggest("events", "show", delivery["receipt_id"], "--watch")
@@ -87,36 +104,37 @@ def resend_delivery(relay: ApiClient, streams: Streams, delivery_id: str) -> Non
     )
 
 
-def _note_waits(relay: ApiClient, resent: Sequence[Mapping[str, Any]], streams: Streams) -> None:
+def _note_waits(relay: ApiClient, resent: Sequence[DeliveryShown], streams: Streams) -> None:
     """Explain why resent deliveries are not sent at once."""
-    for each in resent:
-        if (at := each.get("scheduled_for")) and datetime.fromisoformat(at) > datetime.now(UTC):
-            send_now = suggest("deliveries", "send-now", each["id"])
-            streams.note(f"{each['consumer']}: still scheduled for {at}. To end the wait, run `{send_now}`.")
+    for delivery in resent:
+        at = delivery.get("scheduled_for")
+        if at and datetime.fromisoformat(at) > datetime.now(UTC):
+            send_now = suggest("deliveries", "send-now", delivery["id"])
+            streams.note(f"{delivery['consumer']}: still scheduled for {at}. To end the wait, run `{send_now}`.")
     with best_effort(streams):
         for note in blocked_notes(relay, resent):
             streams.note(note)
 
 
-def _print_receipt(response: dict[str, Any], streams: Streams, verb: str) -> None:
+def _print_receipt(response: ReceiptRedriven, streams: Streams, verb: str) -> None:
     redriven = response["redriven"]
     if streams.json:
         streams.document(response)
     elif not redriven:
         streams.line(f"Nothing was {verb}.")
     else:
-        rows = [(each["id"], each["consumer"], each["generation"]) for each in redriven]
+        rows = [(delivery["id"], delivery["consumer"], delivery["generation"]) for delivery in redriven]
         name = "endpoint" if verb == "resent" else "consumer"
         show(streams, table((verb, name, "generation"), rows, shorten=(name,)))
         streams.line(suggest("events", "show", response["receipt_id"], "--watch"))
 
 
 def _print_notes(
-    relay: ApiClient, receipt: dict[str, Any], response: dict[str, Any], consumer: str | None, streams: Streams
+    relay: ApiClient, receipt: ReceiptDetail, response: ReceiptRedriven, consumer: str | None, streams: Streams
 ) -> None:
     """Explain why some deliveries were not re-driven, and why pending deliveries cannot be sent yet."""
-    deliveries = [each for each in receipt["deliveries"] if consumer in (None, each["consumer"])]
-    redriven = {each["id"] for each in response["redriven"]}
+    deliveries = [delivery for delivery in receipt["deliveries"] if consumer in (None, delivery["consumer"])]
+    redriven = {delivery["id"] for delivery in response["redriven"]}
     if receipt.get("no_customer") and not redriven:
         streams.note(f"{no_customer.CAUSE} {no_customer.ADVICE}")
     elif not deliveries and consumer is None:
@@ -128,22 +146,26 @@ def _print_notes(
             f"This {receipt['type']} event has no delivery to {consumer}. Check the endpoint's event types, channels, "
             "source and filter. Once they match, `relay events resend --status missing` sends it."
         )
-    _note_skipped([each for each in deliveries if each["id"] not in redriven], streams)
+    _note_skipped([delivery for delivery in deliveries if delivery["id"] not in redriven], streams)
     for note in blocked_notes(relay, deliveries):
         streams.note(note)
 
 
-def _note_skipped(skipped: Sequence[Mapping[str, Any]], streams: Streams) -> None:
+def _note_skipped(skipped: Sequence[DeliveryShown], streams: Streams) -> None:
     for text, applies in _SKIP_REASONS.items():
-        if names := dict.fromkeys(each["consumer"] for each in skipped if applies(each)):
+        if names := dict.fromkeys(delivery["consumer"] for delivery in skipped if applies(delivery)):
             streams.note(f"{', '.join(names)}: {text}")
 
 
-_SKIP_REASONS: Mapping[str, Callable[[Mapping[str, Any]], bool]] = {
+_SKIP_REASONS: Mapping[str, Callable[[DeliveryShown], bool]] = {
     "canceled by its script, not sent. To run it again, pass its delivery ID.": is_canceled_by_script,
     "canceled or replaced. To send it after all, pass its delivery ID.": is_withdrawn,
-    "already acknowledged. To resend it, pass its delivery ID.": lambda each: state_of(each) == "delivered",
-    "already in progress.": lambda each: each["status"] == "in_flight",
-    "already queued for its first attempt.": lambda each: each["status"] == "pending" and not each["attempts"],
-    "the endpoint was removed. Discard the delivery with `relay dlq discard`.": (lambda each: each["status"] == "dead"),
+    "already acknowledged. To resend it, pass its delivery ID.": lambda delivery: state_of(delivery) == "delivered",
+    "already in progress.": lambda delivery: delivery["status"] == "in_flight",
+    "already queued for its first attempt.": lambda delivery: (
+        delivery["status"] == "pending" and not delivery["attempts"]
+    ),
+    "the endpoint was removed. Discard the delivery with `relay dlq discard`.": lambda delivery: (
+        delivery["status"] == "dead"
+    ),
 }

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from typing import TYPE_CHECKING, Final
 
 import click
 
@@ -13,7 +14,10 @@ from relay.cli.input.stdin import confirm_unless, require_terminal_unless
 from relay.cli.output.sources import print_rejections, print_retried
 from relay.cli.output.streams import Streams
 
-_COUNTS = ("accepted", "duplicates", "handshakes", "rejected")
+if TYPE_CHECKING:
+    from relay.api_responses import RejectionPage, RejectionShown, RejectionsNotKept, RejectionsRetried
+
+_COUNTS: Final = ("accepted", "duplicates", "handshakes", "rejected")
 
 
 @api_command(None, "rejections", "relay sources rejections code", "relay sources rejections code --retry")
@@ -39,25 +43,31 @@ def command(relay: ApiClient, streams: Streams, source: str, *, retry: bool, dis
         )
         remove(relay, streams, path, "the rejections were discarded", id=source_id)
     else:
-        listed = {"data": list(relay.pages(path)), "not_kept": relay.call("GET", f"{path}?limit=1")["not_kept"]}
+        kept: list[RejectionShown] = list(relay.pages(path))
+        not_kept = _fetch_not_kept(relay, path)
         if streams.json:
-            streams.document(listed)
+            streams.document({"data": kept, "not_kept": not_kept})
         else:
-            print_rejections(streams, source, listed["data"], listed["not_kept"])
+            print_rejections(streams, source, kept, not_kept)
+
+
+def _fetch_not_kept(relay: ApiClient, path: str) -> RejectionsNotKept | None:
+    page: RejectionPage = relay.call("GET", f"{path}?limit=1")
+    return page["not_kept"]
 
 
 def _retry(streams: Streams, relay: ApiClient, source: str, path: str) -> None:
     totals: Counter[str] = Counter()
     query = ""
     while True:
-        step = relay.call("POST", f"{path}/retry{query}")
+        step: RejectionsRetried = relay.call("POST", f"{path}/retry{query}")
         totals.update({name: step[name] for name in _COUNTS})
         streams.mark_done(f"{totals['accepted']} rejections became events")
         if step["next_cursor"] is None:
             break
         query = f"?cursor={step['next_cursor']}"
-    # A 0.4.0 server reports this only in the list.
-    not_kept = (step if "not_kept" in step else relay.call("GET", f"{path}?limit=1"))["not_kept"]
+    # A 0.4.0 server reports this only in the list. Without `set`, mypy assumes that the key is always there.
+    not_kept = step["not_kept"] if "not_kept" in set(step) else _fetch_not_kept(relay, path)
     if streams.json:
         streams.document({"id": step["id"], **totals, "not_kept": not_kept})
     else:

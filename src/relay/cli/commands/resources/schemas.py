@@ -5,6 +5,8 @@ The gateway validates schemas. This command converts them to UTF-8 and changes n
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from typing import TYPE_CHECKING
 from urllib.parse import quote
 
 import click
@@ -21,10 +23,13 @@ from relay.cli.output.escaping import printable
 from relay.cli.output.impact import previewing, show_dry_run
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
-from relay.cli.output.tables import show_list
+from relay.cli.output.tables import Columns, show_list
 from relay.command_errors import CommandFailed
 from relay.domain.files.json_text import decode_json
 from relay.domain.files.text import InvalidFile
+
+if TYPE_CHECKING:
+    from relay.api_responses import SchemaShown, SchemaStored
 
 PATH = "/v1/schemas"
 
@@ -43,10 +48,15 @@ def list_all(relay: ApiClient, streams: Streams, limit: int | None, event_type: 
     An event is validated against the highest schema version for its type, unless the sender specifies another.
     Events from vendor sources are not validated.
     """
-    schemas = fetch_list(relay, PATH, {"type": event_type}, limit, streams)
+    schemas: list[SchemaShown] = fetch_list(relay, PATH, {"type": event_type}, limit, streams)
     upload = suggest("schemas", "create", "TYPE/vN", "FILE")
     empty = "No matching schemas." if event_type else f"No schemas yet. Upload one with `{upload}`."
-    columns = {"schema": "name", "bytes": "size_bytes", "sha256": "sha256", "created at": "created_at"}
+    columns: Columns[SchemaShown] = {
+        "schema": lambda schema: schema["name"],
+        "bytes": lambda schema: schema["size_bytes"],
+        "sha256": lambda schema: schema["sha256"],
+        "created at": lambda schema: schema["created_at"],
+    }
     show_list(streams, schemas, empty, columns, shorten=("schema", "sha256"))
 
 
@@ -71,7 +81,7 @@ def create(relay: ApiClient, streams: Streams, name: str, file: str, dry_run: bo
         return
     with previewing(relay, streams, path, text):
         response = relay.send("PUT", path, content=text, headers={"content-type": "application/json"})
-    schema = response.json()
+    schema: SchemaStored = response.json()
     is_new = response.status_code == 201
     streams.mark_done(f"the schema was saved as {schema['name']}")
     streams.warn(*schema.get("warnings", ()))
@@ -88,14 +98,12 @@ def create(relay: ApiClient, streams: Streams, name: str, file: str, dry_run: bo
 def _default_version_note(name: str, relay: ApiClient) -> str:
     """Return a clause that says which version applies when the sender does not specify one."""
     event_type, _, version = name.rpartition("/")
-    newest = max(
-        (each["name"].rpartition("/")[2] for each in relay.pages(PATH, {"type": event_type})), key=_version_number
-    )
-    return (
-        " and is the default version"
-        if newest == version
-        else f"; {newest} applies unless the sender specifies {version}"
-    )
+    schemas: Iterator[SchemaShown] = relay.pages(PATH, {"type": event_type})
+    versions = [schema["name"].rpartition("/")[2] for schema in schemas]
+    newest = max(versions, key=_version_number)
+    if newest == version:
+        return " and is the default version"
+    return f"; {newest} applies unless the sender specifies {version}"
 
 
 def _version_number(version: str) -> int:

@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Mapping
-from typing import Any
+from typing import TYPE_CHECKING, TypedDict
 
 import click
 
@@ -20,10 +19,23 @@ from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.domain.files.text import decode_text
 
-Json = Mapping[str, Any]
+if TYPE_CHECKING:
+    from relay.api_responses import DeliveryDetail, SourceTested
+
 
 _POLL_SECONDS = 0.1
 _MAX_BODY_LENGTH = 200
+
+
+class _Result(TypedDict):
+    """What one handler did with the test."""
+
+    delivery_id: str
+    consumer: str
+    result: str
+    status_code: int | None
+    snippet: str | None
+    error: str | None
 
 
 @api_command(
@@ -69,35 +81,35 @@ def command(
         "headers": parse_pairs(headers, ":", "NAME:VALUE"),
         "query": query,
     }
-    tested = relay.call("POST", f"/v1/sources/{find_id(relay, 'source', source)}/test", body=body)
+    tested: SourceTested = relay.call("POST", f"/v1/sources/{find_id(relay, 'source', source)}/test", body=body)
     streams.mark_done(f"the test event was accepted as {tested['receipt_id']}")
     results = None
     with best_effort(streams):
         deadline = time.monotonic() + timeout
-        results = [_wait_for_result(relay, each["id"], deadline) for each in tested["deliveries"]]
+        results = [_wait_for_result(relay, delivery["id"], deadline) for delivery in tested["deliveries"]]
     streams.result({**tested, "results": results}, "\n".join(map(printable, _report(tested, results))))
 
 
-def _wait_for_result(relay: ApiClient, delivery_id: str, deadline: float) -> Json:
+def _wait_for_result(relay: ApiClient, delivery_id: str, deadline: float) -> _Result:
     """Return a delivery's result once it has one, or at the deadline. A stopped endpoint is not waited for."""
     while True:
-        delivery = relay.call("GET", f"/v1/deliveries/{delivery_id}")
+        delivery: DeliveryDetail = relay.call("GET", f"/v1/deliveries/{delivery_id}")
         result = _result(delivery)
         if result != "pending" or delivery["endpoint_state"] != "active" or time.monotonic() >= deadline:
             break
         time.sleep(_POLL_SECONDS)
-    attempt: Json = next((each for each in delivery["attempts"][::-1] if each["outcome_class"] != "deferred"), {})
+    sent = [attempt for attempt in delivery["attempts"] if attempt["outcome_class"] != "deferred"]
     return {
         "delivery_id": delivery_id,
         "consumer": delivery["consumer"],
         "result": result,
-        "status_code": attempt.get("status_code"),
-        "snippet": attempt.get("snippet"),
+        "status_code": sent[-1]["status_code"] if sent else None,
+        "snippet": sent[-1]["snippet"] if sent else None,
         "error": delivery["last_error"] if result in ("failed", "pending") else None,
     }
 
 
-def _result(delivery: Json) -> str:
+def _result(delivery: DeliveryDetail) -> str:
     if delivery.get("canceled"):
         return "canceled"
     if delivery["status"] == "delivered" or delivery["waiting_for"] == "ack":
@@ -105,13 +117,13 @@ def _result(delivery: Json) -> str:
     return "failed" if delivery["status"] == "dead" else "pending"
 
 
-def _report(tested: Json, results: list[Json] | None) -> list[str]:
+def _report(tested: SourceTested, results: list[_Result] | None) -> list[str]:
     receipt = tested["receipt_id"]
     stored = f"Stored a test {tested['type']} as {receipt}."
     if not tested["deliveries"]:
         return [f"{stored} No endpoint gets it.", *tested["notes"]]
     lines = [*map(_describe, results or ()), f"{stored} Handlers take it for a real event.", *tested["notes"]]
-    kinds = {each["result"] for each in results} if results else {"pending"}
+    kinds = {result["result"] for result in results} if results else {"pending"}
     if "failed" in kinds:
         lines += ["", "Relay does not retry a test. To resend it, run:", suggest("events", "resend", receipt)]
     if "pending" in kinds:
@@ -119,7 +131,7 @@ def _report(tested: Json, results: list[Json] | None) -> list[str]:
     return lines
 
 
-def _describe(result: Json) -> str:
+def _describe(result: _Result) -> str:
     summary = {
         "accepted": "{} accepted the test",
         "failed": "The test failed at {}",

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from datetime import UTC, datetime
+from typing import TYPE_CHECKING, cast
 
 import click
 
@@ -27,14 +28,27 @@ from relay.cli.input.vendor_options import (
     vendor_options,
 )
 from relay.cli.output.escaping import printable
-from relay.cli.output.sources import MAX_ENDPOINT_ROWS, is_healthy, print_source, print_sources
+from relay.cli.output.sources import MAX_ENDPOINT_ROWS, EndpointRow, is_healthy, print_source, print_sources
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import show_fields
 from relay.domain.auth.credentials import Proof
 from relay.domain.vendors.options import InvalidOption, find_provider
 from relay.domain.vendors.providers import PROVIDERS
-from relay.domain.vendors.setup import ENDPOINTS_CHECKED, Document, Setup, review_setup
+from relay.domain.vendors.setup import ENDPOINTS_CHECKED, Setup, review_setup
+
+if TYPE_CHECKING:
+    from relay.api_responses import (
+        EndpointHealthShown,
+        EndpointPage,
+        EndpointShown,
+        RejectionPage,
+        SourceChanged,
+        SourceCreated,
+        SourceEndpoint,
+        SourceRotated,
+        SourceShown,
+    )
 
 PATH = "/v1/sources"
 
@@ -44,7 +58,7 @@ _SECRET_USAGE = {
 }
 """How a sender uses the secret with each authentication method."""
 
-source_argument = click.argument("source", metavar="ID|NAME")
+source_argument = click.argument("id_or_name", metavar="ID|NAME")
 type_from_option = click.option(
     "--type-from",
     metavar="header:NAME|body:FIELD",
@@ -72,12 +86,13 @@ def list_all(relay: ApiClient, streams: Streams) -> None:
     """List the tenant's sources, newest first."""
     if not streams.json:
         note_omitted_customers(relay, streams, SELECT_CUSTOMER)
-    sources = list(relay.pages(PATH))
+    sources: list[SourceShown] = list(relay.pages(PATH))
     if streams.json:
         streams.document(sources)
     elif sources:
         print_sources(streams, sources, _review(relay, sources))
-        streams.warn(*(text for each in sources for text in each.get("warnings", ())))
+        for source in sources:
+            streams.warn(*source.get("warnings", ()))
     else:
         create_command = suggest("sources", "create", "billing", "--auth", "hmac")
         streams.line(f"No sources yet. Create one with `{create_command}`, or with --provider for a vendor.")
@@ -85,46 +100,58 @@ def list_all(relay: ApiClient, streams: Streams) -> None:
 
 @api_command(command, "show", "relay sources show billing")
 @source_argument
-def show_one(relay: ApiClient, streams: Streams, source: str) -> None:
+def show_one(relay: ApiClient, streams: Streams, id_or_name: str) -> None:
     """Show a source, its endpoints' health, and a vendor's URL, last event, last rejection and remaining steps."""
-    found = find_resource(relay, "source", source)
+    source = find_resource(relay, "source", id_or_name)
     if streams.json:
-        _print(streams, relay, found)
+        _print(streams, relay, source)
         return
-    setup = _review(relay, [found]).get(found["id"])
+    setup = _review(relay, [source]).get(source["id"])
     print_source(
-        streams, found, setup, _read_endpoints(relay, found, setup), has_rejections=_has_rejections(relay, found)
+        streams, source, setup, _read_endpoints(relay, source, setup), has_rejections=_has_rejections(relay, source)
     )
-    streams.warn(*found.get("warnings", ()))
+    streams.warn(*source.get("warnings", ()))
 
 
-def _read_endpoints(relay: ApiClient, source: Document, setup: Setup | None) -> list[Document]:
+def _read_endpoints(relay: ApiClient, source: SourceShown, setup: Setup | None) -> list[EndpointRow]:
     """Return the endpoints that a source feeds, unhealthy ones first. The first ones also have their backlog."""
-    # Earlier releases list no `endpoints`, and reject the filter.
-    linked = relay.pages("/v1/endpoints", {"source": source["name"]}) if source.get("endpoints") else ()
-    by_id = {each["id"]: each for each in (*linked, *(setup.subscribers if setup else ()))}
-    endpoints = sorted(by_id.values(), key=lambda each: (is_healthy(each), each["name"]))
-    for index, each in enumerate(endpoints[:MAX_ENDPOINT_ROWS]):
-        health = relay.find(f"/v1/endpoints/{each['id']}/health") or {}  # The endpoint may have just been deleted.
-        endpoints[index] = {**each, "pending": health.get("pending"), "dead": health.get("dead")}
-    return endpoints
+    endpoints: list[EndpointShown] = []
+    if source.get("endpoints"):  # Earlier releases list no `endpoints`, and reject the filter.
+        endpoints.extend(relay.pages("/v1/endpoints", {"source": source["name"]}))
+    if setup:
+        endpoints.extend(cast("list[EndpointShown]", setup.subscribers))  # The domain takes any mapping.
+    by_id = {endpoint["id"]: endpoint for endpoint in endpoints}
+    endpoints = sorted(by_id.values(), key=lambda endpoint: (is_healthy(endpoint), endpoint["name"]))
+    rows = [_with_backlog(relay, endpoint) for endpoint in endpoints[:MAX_ENDPOINT_ROWS]]
+    return rows + [EndpointRow(endpoint) for endpoint in endpoints[MAX_ENDPOINT_ROWS:]]
 
 
-def _has_rejections(relay: ApiClient, source: Document) -> bool:
+def _with_backlog(relay: ApiClient, endpoint: EndpointShown) -> EndpointRow:
+    health: EndpointHealthShown | None = relay.find(f"/v1/endpoints/{endpoint['id']}/health")
+    if health is None:  # The endpoint was just deleted.
+        return EndpointRow(endpoint)
+    return EndpointRow(endpoint, health["pending"], health["dead"])
+
+
+def _has_rejections(relay: ApiClient, source: SourceShown) -> bool:
     """Return whether the source has kept rejections. Its `last_rejection` outlasts them, and may not have been kept."""
     if not source.get("last_rejection"):
         return False
-    page = relay.find(f"{PATH}/{source['id']}/rejections?limit=1")  # Earlier releases lack the route.
+    # Earlier releases lack the route.
+    page: RejectionPage | None = relay.find(f"{PATH}/{source['id']}/rejections?limit=1")
     return bool(page and page["data"])
 
 
-def _review(relay: ApiClient, sources: Sequence[Document]) -> dict[str, Setup]:
-    vendors = [each for each in sources if each.get("provider") in PROVIDERS]
-    endpoints = relay.call("GET", f"/v1/endpoints?limit={ENDPOINTS_CHECKED}") if vendors else {}
-    return {each["id"]: review_setup(each, endpoints, datetime.now(UTC)) for each in vendors}
+def _review(relay: ApiClient, sources: Sequence[SourceShown]) -> dict[str, Setup]:
+    """Return the state of each vendor source's setup, by the source's ID."""
+    vendors = [source for source in sources if source.get("provider") in PROVIDERS]
+    if not vendors:
+        return {}
+    endpoints: EndpointPage = relay.call("GET", f"/v1/endpoints?limit={ENDPOINTS_CHECKED}")
+    return {source["id"]: review_setup(source, endpoints, datetime.now(UTC)) for source in vendors}
 
 
-def _print(streams: Streams, relay: ApiClient, source: Document) -> None:
+def _print(streams: Streams, relay: ApiClient, source: SourceShown) -> None:
     if streams.json:
         streams.document(source)
     else:
@@ -202,7 +229,8 @@ def create(
         connect(settings, tenant_header=bool(forward_to)) as relay,
         errors_as_options(SOURCE_FIELD_OPTIONS | {"forward_to": "--forward-to"}),
     ):
-        created = relay.call("POST", PATH, body={field: value for field, value in body.items() if value is not None})
+        body = {field: value for field, value in body.items() if value is not None}
+        created: SourceCreated = relay.call("POST", PATH, body=body)
     action, purpose = ("show", "see its URL") if provider else ("rotate-secret", "get a new secret")
     streams.mark_done(f"source {created['id']} was created (run `{suggest('sources', action, name)}` to {purpose})")
     endpoint = None if streams.json else created.pop("endpoint", None)
@@ -214,8 +242,9 @@ def create(
         _print_secret_usage(streams, created["auth"])
 
 
-def _print_verification(streams: Streams, endpoint: Document) -> None:
-    if (conflicts := endpoint.get("conflicts")) and not endpoint["sign_as_vendor"]:
+def _print_verification(streams: Streams, endpoint: SourceEndpoint) -> None:
+    conflicts = endpoint.get("conflicts")
+    if conflicts and not endpoint["sign_as_vendor"]:
         streams.line("\nThe requests lack the vendor's signature, so verify Relay's.")
         streams.line(printable(f"With the vendor's signature, {', and '.join(conflicts)}."))
     elif endpoint.get("sign_as_vendor") or endpoint["secret"] is None:
@@ -228,8 +257,8 @@ def _print_verification(streams: Streams, endpoint: Document) -> None:
         streams.line(endpoint["secret"])
 
 
-def _print_secret_usage(streams: Streams, auth: list[str]) -> None:
-    uses = [_SECRET_USAGE[Proof(each)] for each in auth if Proof(each) in _SECRET_USAGE]
+def _print_secret_usage(streams: Streams, auth: Sequence[str]) -> None:
+    uses = [_SECRET_USAGE[Proof(method)] for method in auth if Proof(method) in _SECRET_USAGE]
     if uses:
         streams.line(f"\nThe secret is shown only once. To send events, {' and '.join(uses)}.")
 
@@ -261,7 +290,7 @@ def update(  # noqa: PLR0913 - one argument per option
     relay: ApiClient,
     streams: Streams,
     /,
-    source: str,
+    id_or_name: str,
     *,
     forward_to: str | None,
     auth: tuple[str, ...],
@@ -294,11 +323,11 @@ def update(  # noqa: PLR0913 - one argument per option
         raise click.UsageError("Nothing to change. Add an option, such as --auth, --type-from or --secret-file.")
     if no_certificate and not auth:
         raise click.UsageError("--no-certificate requires --auth with the remaining authentication methods.")
-    found = find_resource(relay, "source", source)
-    is_takeover = "secret" in body and found.get("takeover_requires")
+    source = find_resource(relay, "source", id_or_name)
+    is_takeover = "secret" in body and source.get("takeover_requires")
     if "hmac" in body and not is_takeover:
-        body["hmac"] = (found.get("hmac") or {}) | body["hmac"]
-    changed = relay.call("PATCH", f"{PATH}/{found['id']}", body=body)
+        body["hmac"] = (source.get("hmac") or {}) | body["hmac"]
+    changed: SourceChanged = relay.call("PATCH", f"{PATH}/{source['id']}", body=body)
     streams.mark_done("the source was changed")
     endpoint = None if streams.json else changed.pop("endpoint", None)
     _print(streams, relay, changed)
@@ -312,7 +341,7 @@ def update(  # noqa: PLR0913 - one argument per option
 @source_argument
 @secret_file_option
 @click.option("--force", is_flag=True, help="Rotate even if the previous secret would expire early.")
-def rotate(relay: ApiClient, streams: Streams, source: str, secret_file: str | None, force: bool) -> None:
+def rotate(relay: ApiClient, streams: Streams, id_or_name: str, secret_file: str | None, force: bool) -> None:
     """Rotate a source's secret. A generated secret is shown only once.
 
     For a vendor, pass its new secret with --secret-file. The provider token gets a new URL instead.
@@ -322,19 +351,21 @@ def rotate(relay: ApiClient, streams: Streams, source: str, secret_file: str | N
     there is no terminal.
     """
     body = secret_field(secret_file, streams)
-    found = find_resource(relay, "source", source)
-    if body and not found.get("provider"):
+    source = find_resource(relay, "source", id_or_name)
+    if body and not source.get("provider"):
         raise click.UsageError("Omit --secret-file: Relay generates the secret of a source without a provider.")
     if not force:
-        check_overlap(found, "is valid")
-    rotated = relay.call("POST", f"{PATH}/{found['id']}/rotate", body=body or None)
+        check_overlap(source, "is valid")
+    rotated: SourceRotated = relay.call("POST", f"{PATH}/{source['id']}/rotate", body=body or None)
     streams.mark_done(f"the secret was rotated (the old one is valid until {rotated['previous_secret_expires_at']})")
-    show_fields(streams, rotated, {name: value for name, value in rotated.items() if value and name != "warnings"})
+    fields = {name: value for name, value in rotated.items() if value}
+    fields.pop("warnings", None)
+    show_fields(streams, rotated, fields)
     streams.warn(*rotated.get("warnings", ()))
-    if not streams.json and rotated.get("ingest_url") != found.get("ingest_url"):
+    if not streams.json and rotated.get("ingest_url") != source.get("ingest_url"):
         streams.line("\nThe URL has changed. Paste it at the vendor before the previous one expires.")
     elif not streams.json and body:
-        handlers = suggest("endpoints", "list", "--source", found["name"])
+        handlers = suggest("endpoints", "list", "--source", source["name"])
         streams.line("\nGive your handlers the new secret now.")
         streams.line("The old one also signs during the overlap if the vendor's format lists several signatures.")
         streams.line(printable(f"To list the handlers, run `{handlers}`."))
@@ -343,12 +374,14 @@ def rotate(relay: ApiClient, streams: Streams, source: str, secret_file: str | N
 @api_command(command, "delete", "relay sources delete billing --yes")
 @source_argument
 @yes_option
-def delete(relay: ApiClient, streams: Streams, source: str, yes: bool) -> None:
+def delete(relay: ApiClient, streams: Streams, id_or_name: str, yes: bool) -> None:
     """Delete a source and its API keys. Its next request is rejected."""
     require_terminal_unless(yes)
-    found = find_id(relay, "source", source)
-    confirm_unless(yes, f"Remove {source}? Its next request will be rejected.", "Canceled. The source was not removed.")
-    remove(relay, streams, f"{PATH}/{found}", "the source was removed", id=found)
+    source_id = find_id(relay, "source", id_or_name)
+    confirm_unless(
+        yes, f"Remove {id_or_name}? Its next request will be rejected.", "Canceled. The source was not removed."
+    )
+    remove(relay, streams, f"{PATH}/{source_id}", "the source was removed", id=source_id)
 
 
 command.add_lazy_command("catch-up", "resources.catch_up")

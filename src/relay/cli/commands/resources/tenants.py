@@ -6,7 +6,7 @@ import json
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, nullcontext
 from functools import partial
-from typing import Any
+from typing import TYPE_CHECKING
 from urllib.parse import quote
 
 import click
@@ -29,9 +29,12 @@ from relay.domain.auth.references import ID_PREFIX, check_reference
 from relay.domain.auth.source_names import InvalidName
 from relay.domain.auth.tenants import SETTINGS
 
+if TYPE_CHECKING:
+    from relay.api_responses import TenantPage, TenantShown
+
 PATH = "/v1/tenants"
 
-_RETENTION = "payload_retention_seconds"
+
 _STRICT_LABEL = "types without a schema"
 
 # The default of `unrouted` depends on the kind of tenant, so it is always shown.
@@ -60,20 +63,21 @@ def customers() -> None:
 @click.option("--kind", type=KINDS, help="Filter by kind.")
 def list_all(relay: ApiClient, streams: Streams, kind: str | None) -> None:
     """List tenants by ID. Without an operator key, lists only your own tenant and its customers."""
-    columns: Columns = {
-        "id": "id",
-        "name": "name",
-        "kind": "kind",
-        "uid": "uid",
+    columns: Columns[TenantShown] = {
+        "id": lambda tenant: tenant["id"],
+        "name": lambda tenant: tenant["name"],
+        "kind": lambda tenant: tenant.get("kind"),
+        "uid": lambda tenant: tenant.get("uid"),
         _STRICT_LABEL: _mode,
-        "created at": "created_at",
+        "created at": lambda tenant: tenant["created_at"],
     }
+    tenants: list[TenantShown] = list(relay.pages(PATH, {"kind": kind}))
     show_list(
         streams,
-        list(relay.pages(PATH, {"kind": kind})),
+        tenants,
         "No matching tenants.",
         columns,
-        optional=list(columns)[2:],
+        optional=("kind", "uid", _STRICT_LABEL, "created at"),
         shorten=("name", "uid"),
         omit=("created at", _STRICT_LABEL, "kind", "uid"),
     )
@@ -84,14 +88,19 @@ def list_all(relay: ApiClient, streams: Streams, kind: str | None) -> None:
 @limit_options
 def list_customers(relay: ApiClient, streams: Streams, search: str | None, limit: int | None) -> None:
     """List your customers."""
-    found = fetch_list(relay, PATH, {"kind": "customer", "search": search}, limit, streams)
+    tenants: list[TenantShown] = fetch_list(relay, PATH, {"kind": "customer", "search": search}, limit, streams)
     empty = (
         "No matching customers."
         if search
         else "No customers yet. Add one with `relay customers create NAME --uid UID`."
     )
-    columns = {"uid": "uid", "name": "name", "id": "id", "created at": "created_at"}
-    show_list(streams, found, empty, columns, shorten=("name",), omit=("created at",))
+    columns: Columns[TenantShown] = {
+        "uid": lambda customer: customer["uid"],
+        "name": lambda customer: customer["name"],
+        "id": lambda customer: customer["id"],
+        "created at": lambda customer: customer["created_at"],
+    }
+    show_list(streams, tenants, empty, columns, shorten=("name",), omit=("created at",))
 
 
 @api_command(
@@ -138,7 +147,7 @@ def update_customer(relay: ApiClient, streams: Streams, /, tenant: str, **option
 def delete_customer(relay: ApiClient, streams: Streams, tenant: str, yes: bool) -> None:
     """Delete a customer with all its data."""
     require_terminal_unless(yes)
-    if relay.call("GET", tenant_path(tenant))["kind"] != "customer":
+    if _fetch(relay, tenant)["kind"] != "customer":
         raise CommandFailed(f"{tenant} is not a customer. To delete it, use `relay admin tenants delete`.")
     _delete(relay, streams, tenant, yes=yes)
 
@@ -150,21 +159,25 @@ def show_one(relay: ApiClient, streams: Streams, tenant: str) -> None:
     _show(relay, streams, tenant)
 
 
-def _show(relay: ApiClient, streams: Streams, tenant: str) -> None:
-    path = tenant_path(tenant)
-    with _explain_unknown(tenant):
-        shown = relay.call("GET", path)
-        if not streams.json and shown["parent"] and shown.get(_RETENTION) is None:
-            shown[_RETENTION] = _inherited_retention(relay, shown["parent"])
-    _print_tenant(streams, shown)
+def _fetch(relay: ApiClient, id_or_uid: str) -> TenantShown:
+    return relay.call("GET", tenant_path(id_or_uid))
 
 
-def _inherited_retention(relay: ApiClient, organization: str) -> str | None:
-    found = relay.find(tenant_path(organization))
-    if found is None:
-        return f"inherited from {organization}"  # A customer cannot read its organization.
-    seconds = found.get(_RETENTION)
-    return None if seconds is None else f"{seconds} (inherited from {organization})"
+def _show(relay: ApiClient, streams: Streams, id_or_uid: str) -> None:
+    inherited = {}
+    with _explain_unknown(id_or_uid):
+        tenant = _fetch(relay, id_or_uid)
+        if not streams.json and tenant["parent"] and tenant.get("payload_retention_seconds") is None:
+            inherited["payload_retention_seconds"] = _inherited_retention(relay, tenant["parent"])
+    _print_tenant(streams, tenant, inherited)
+
+
+def _inherited_retention(relay: ApiClient, organization_id: str) -> str | None:
+    organization: TenantShown | None = relay.find(tenant_path(organization_id))
+    if organization is None:
+        return f"inherited from {organization_id}"  # A customer cannot read its organization.
+    seconds = organization.get("payload_retention_seconds")
+    return None if seconds is None else f"{seconds} (inherited from {organization_id})"
 
 
 @api_command(
@@ -193,12 +206,13 @@ def _create(relay: ApiClient, streams: Streams, options: Mapping[str, object]) -
         if options.get("kind") != "customer" and options.get("uid") is None:
             return {}
         # A caller that can create a customer sees only one organization.
-        organizations = relay.call("GET", f"{PATH}?kind=organization&limit=1")["data"]
+        page: TenantPage = relay.call("GET", f"{PATH}?kind=organization&limit=1")
+        organizations = page["data"]
         return _default_hmac(relay, organizations[0]["id"]) if organizations else {}
 
     body = settings_body(options, inherited_hmac)
     with _explain_missing_organization():
-        created = relay.call("POST", PATH, body=body)
+        created: TenantShown = relay.call("POST", PATH, body=body)
     streams.mark_done(f"tenant {created['id']} was created")
     _print_tenant(streams, created)
     streams.warn(*created.get("warnings", ()))
@@ -232,7 +246,7 @@ def _update(relay: ApiClient, streams: Streams, tenant: str, options: Mapping[st
     path = tenant_path(tenant)
     preview = _previewing_strict_schemas(relay, streams, path) if body.get("strict_schemas") else nullcontext()
     with preview, _explain_unknown(tenant):
-        changed = relay.call("PATCH", path, body=body)
+        changed: TenantShown = relay.call("PATCH", path, body=body)
         streams.mark_done("the tenant was changed")
     _print_tenant(streams, changed)
     if warnings := changed.get("warnings"):
@@ -245,7 +259,8 @@ def _update(relay: ApiClient, streams: Streams, tenant: str, options: Mapping[st
 def _previewing_strict_schemas(relay: ApiClient, streams: Streams, path: str) -> Iterator[None]:
     """Preview the change first, but warn only once it is made, because a key that can preview it may not make it."""
     try:
-        with relay.acting_in(relay.call("GET", path)["id"]):
+        tenant: TenantShown = relay.call("GET", path)
+        with relay.acting_in(tenant["id"]):
             impact = fetch_preview(relay, "/v1/schemas", {"strict_schemas": True}).impact
     except CommandFailed as error:
         report = partial(note_no_preview, streams, str(error))
@@ -255,13 +270,13 @@ def _previewing_strict_schemas(relay: ApiClient, streams: Streams, path: str) ->
     report()
 
 
-def _default_hmac(relay: ApiClient, tenant: str) -> dict[str, str]:
+def _default_hmac(relay: ApiClient, id_or_uid: str) -> dict[str, str]:
     """Return the `hmac` that a tenant's new endpoints get."""
-    with _explain_unknown(tenant):
-        shown = relay.call("GET", tenant_path(tenant))
-    if shown["endpoint_defaults"] is None and shown["parent"]:
-        return _default_hmac(relay, shown["parent"])
-    return dict((shown["endpoint_defaults"] or {}).get("hmac", {}))
+    with _explain_unknown(id_or_uid):
+        tenant = _fetch(relay, id_or_uid)
+    if tenant["endpoint_defaults"] is None and tenant["parent"]:
+        return _default_hmac(relay, tenant["parent"])
+    return dict((tenant["endpoint_defaults"] or {}).get("hmac", {}))
 
 
 @api_command(command, "delete", "relay admin tenants delete acct_acme --yes")
@@ -318,22 +333,23 @@ def _explain_missing_organization() -> Iterator[None]:
         yield
     except ApiError as error:
         if organizations := (error.problem or {}).get("organizations"):
-            commands = " or ".join(f"`{repeat_in(each)}`" for each in organizations)
+            commands = " or ".join(f"`{repeat_in(organization)}`" for organization in organizations)
             raise error.with_message(f"Name the customer's organization. For example, run {commands}.") from error
         if click.get_current_context().params.get("kind") is None:
             raise error.with_message(str(error).replace("/kind: ", "", 1)) from error
         raise
 
 
-def _mode(tenant: Mapping[str, Any]) -> str:
+def _mode(tenant: TenantShown) -> str:
     return "rejected" if tenant["strict_schemas"] else "accepted"
 
 
-def _print_tenant(streams: Streams, tenant: dict[str, Any]) -> None:
+def _print_tenant(streams: Streams, tenant: TenantShown, inherited: Mapping[str, object] | None = None) -> None:
+    """Print a tenant. In text, `inherited` describes the fields that a customer gets from its organization."""
     if streams.json:
         streams.document(tenant)
     else:
-        fields = {**tenant, **tenant["limits"], _STRICT_LABEL: _mode(tenant)}
+        fields: dict[str, object] = {**tenant, **(inherited or {}), **tenant["limits"], _STRICT_LABEL: _mode(tenant)}
         del fields["limits"], fields["strict_schemas"]
         fields.pop("warnings", None)
         fields.pop("portal", None)  # `relay portal settings` shows it.

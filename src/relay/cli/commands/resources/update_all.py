@@ -1,11 +1,19 @@
-"""`relay endpoints update --all`: count the endpoints, preview the change, ask, and report the progress."""
+"""`relay endpoints update --all`: make one change to the endpoints of an organization's customers.
+
+The command takes these steps. A dry run stops after the second.
+
+1. Select the endpoints that match `--where` and do not have the new values yet.
+2. Warn of side effects, and try the change on the recent events of a sample of those endpoints.
+3. Ask for confirmation.
+4. Update the endpoints one at a time. If Relay rejects the change to one, continue with the others.
+"""
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, field
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from relay.api_client import ApiClient, ApiError
 from relay.cli.api.bulk_preview import BulkPreview, RetryGroups, preview_sample
@@ -24,11 +32,17 @@ from relay.command_errors import CommandFailed
 from relay.domain.endpoints import retry_changes
 from relay.domain.endpoints.operational import wants_only_notices
 from relay.domain.endpoints.selection import Condition, matches
+from relay.domain.plurals import count_of
 from relay.wording.impact import caveats, describe_coverage, describe_untried, is_harmful, predates_channels
 
-_REPLACED = ("event_types", "channels", "filter", "transformation", "retry", "success_statuses")
-_LOG_EVERY = 500
-_DESCRIBED_ENDPOINTS = 5
+if TYPE_CHECKING:
+    from relay.api_responses import EndpointShown, Impact
+
+_REPLACED_WHOLE = ("event_types", "channels", "filter", "transformation", "retry", "success_statuses")
+"""The fields whose new value replaces an endpoint's old one entirely, instead of being merged with it."""
+
+_PROGRESS_EVERY = 500
+_MAX_DESCRIBED_ENDPOINTS = 5
 _MAX_DISTINCT_WARNINGS = 20
 
 _NEW_SIGNATURE = (
@@ -38,7 +52,7 @@ _NEW_SIGNATURE = (
 
 @dataclass(slots=True)
 class _Run:
-    """The selected endpoints and their outcomes."""
+    """The selected endpoints and their outcomes. `targets` are those of the `matched` ones that need the change."""
 
     organization: str
     matched: int = 0
@@ -59,14 +73,25 @@ class _Run:
         return {"organization": self.organization, "matched": self.matched, **self.counts, "failures": failures}
 
 
+@dataclass(slots=True)
+class _SpecialCases:
+    """Counts of the matching endpoints on which the change may not do what the user expects."""
+
+    excluded_by_reason: Counter[str] = field(default_factory=Counter)
+    overwritten_by_field: Counter[str] = field(default_factory=Counter)
+    with_user_agent_header: int = 0
+
+
 def update_all(
     relay: ApiClient, streams: Streams, edit: EndpointEdit, conditions: Sequence[Condition], *, dry_run: bool, yes: bool
 ) -> None:
     bulk = BulkUpdate(relay, find_organization(relay), conditions, edit, streams.note)
-    resets = reset_warnings(relay, edit, {"tenant": bulk.organization})
+    warnings = reset_warnings(relay, edit, bulk.organization, values={})
+    if "signature" in edit.fields or "hmac" in edit.fields:
+        warnings.append(_NEW_SIGNATURE)
     run = _select(bulk, streams)
     if run.targets:
-        streams.warn(*resets, *([_NEW_SIGNATURE] if edit.fields.keys() & {"signature", "hmac"} else []))
+        streams.warn(*warnings)
     _warn_of_retries(bulk, run, streams)
     if dry_run:
         _show_dry_run(run, preview_sample(bulk, run.targets), streams)
@@ -83,69 +108,100 @@ def update_all(
         raise CommandFailed(f"{_endpoints(len(run.failures))} failed. Fix the errors above, or narrow --where.")
 
 
-def _overrides_user_agent(edit: EndpointEdit, endpoint: Mapping[str, Any]) -> bool:
-    if not edit.fields.get("user_agent"):
-        return False
-    return not matches({**endpoint, **edit.body_for(lambda: endpoint)}, [("headers.user-agent", None)])
-
-
 def _select(bulk: BulkUpdate, streams: Streams) -> _Run:
-    run, status, listed = _Run(bulk.organization), StatusLine(streams), 0
-    excluded, replaced, overridden = Counter[str](), Counter[str](), 0
-    untested = set(_REPLACED) - {path.partition(".")[0] for path, _ in bulk.conditions}
-    for listed, endpoint in enumerate(bulk.customers_endpoints(), 1):
-        if listed % _LOG_EVERY == 0:
+    """Find the endpoints to update. Print their number, and any special cases."""
+    run = _Run(bulk.organization)
+    status = StatusLine(streams)
+    special = _SpecialCases()
+    listed = 0
+    for endpoint in bulk.customers_endpoints():
+        listed += 1
+        if listed % _PROGRESS_EVERY == 0:
             status.show(f"Listed {listed:,} endpoints")
         if not matches(endpoint, bulk.conditions):
             continue
-        if reason := _exclusion(bulk, endpoint):
-            excluded[reason] += 1
+        if reason := _reason_to_exclude(bulk, endpoint):
+            special.excluded_by_reason[reason] += 1
             continue
+
         run.matched += 1
-        overridden += _overrides_user_agent(bulk.edit, endpoint)
-        if changed := bulk.changed_fields(endpoint):
-            run.targets.append(Target(endpoint["id"], endpoint["tenant"], endpoint["name"]))
-            if any(name in changed for name in retry_changes.FIELDS):
-                run.retries.add(run.targets[-1], endpoint)
-            replaced.update(name for name in changed if name in untested and endpoint.get(name))
-        else:
+        if _header_overrides_user_agent(bulk.edit, endpoint):
+            special.with_user_agent_header += 1
+        changed_fields = bulk.changed_fields(endpoint)
+        if not changed_fields:
             run.outcomes["unchanged"] += 1
+            continue
+
+        target = Target(endpoint["id"], endpoint["tenant"], endpoint["name"])
+        run.targets.append(target)
+        if any(name in changed_fields for name in retry_changes.FIELDS):
+            run.retries.add(target, endpoint)
+        special.overwritten_by_field.update(_overwritten_fields(endpoint, changed_fields, bulk.conditions))
     status.show("")
+
     streams.note(
         f"Matched {run.matched:,} of {_endpoints(listed)} in the customers of {bulk.organization}: "
         f"{len(run.targets):,} to update."
     )
-    for reason, count in excluded.items():
+    _report_special_cases(special, streams)
+    return run
+
+
+def _report_special_cases(special: _SpecialCases, streams: Streams) -> None:
+    for reason, count in special.excluded_by_reason.items():
         streams.note(f"Left out {_endpoints(count)} {reason}.")
-    if overridden:
+    if special.with_user_agent_header:
         streams.warn(
-            f"A custom header overrides --user-agent on {_endpoints(overridden)}. "
+            f"A custom header overrides --user-agent on {_endpoints(special.with_user_agent_header)}. "
             "To remove it, use --remove-header User-Agent."
         )
-    for name, count in replaced.items():
+    for name, count in special.overwritten_by_field.items():
         streams.warn(
             f"This replaces the whole `{name}` of {_endpoints(count)}. "
             "To skip endpoints with their own value, add a --where condition on it."
         )
-    return run
 
 
-def _exclusion(bulk: BulkUpdate, endpoint: Mapping[str, Any]) -> str | None:
+def _reason_to_exclude(bulk: BulkUpdate, endpoint: EndpointShown) -> str | None:
+    """Return the end of the sentence "Left out 3 endpoints ...", or None if the change suits the endpoint."""
     if wants_only_notices(endpoint["event_types"]):
         return "subscribed only to notices"
     if bulk.edit.fields.get("channels") and not bulk.can_pin(endpoint):
         return "for vendors' or Relay's own events, which have no channels"
-    hmac = bulk.edit.fields.get("hmac")
-    return "without `hmac`" if hmac and "header" not in hmac and not endpoint.get("hmac") else None
+    new_hmac = bulk.edit.fields.get("hmac")
+    needs_existing_hmac = new_hmac and "header" not in new_hmac
+    if needs_existing_hmac and not endpoint.get("hmac"):
+        return "without `hmac`"
+    return None
+
+
+def _header_overrides_user_agent(edit: EndpointEdit, endpoint: EndpointShown) -> bool:
+    """Return whether the edit sets a user agent, but leaves a custom User-Agent header in place."""
+    if not edit.fields.get("user_agent"):
+        return False
+    edited = {**endpoint, **edit.body_for(lambda: endpoint)}
+    header_is_unset: Condition = ("headers.user-agent", None)
+    return not matches(edited, [header_is_unset])
+
+
+def _overwritten_fields(
+    endpoint: EndpointShown, changed_fields: Sequence[str], conditions: Sequence[Condition]
+) -> list[str]:
+    """Return the fields in which the endpoint loses a value that the user did not check with `--where`."""
+    checked_fields = {path.partition(".")[0] for path, _ in conditions}
+    unchecked_fields = set(_REPLACED_WHOLE) - checked_fields
+    fields_with_value = [name for name in changed_fields if endpoint.get(name)]
+    return [name for name in fields_with_value if name in unchecked_fields]
 
 
 def _warn_of_retries(bulk: BulkUpdate, run: _Run, streams: Streams) -> None:
-    warned, unchecked = run.retries.preview(bulk)
-    run.retry_warnings = list(warned)
-    for warning, targets in warned.items():
+    """Warn where the change shortens the retries. Remember those warnings, so that the updates do not repeat them."""
+    targets_by_warning, unchecked = run.retries.preview(bulk)
+    run.retry_warnings = list(targets_by_warning)
+    for warning, targets in targets_by_warning.items():
         others = f" and {len(targets) - 1:,} more" if len(targets) > 1 else ""
         streams.warn(f"{targets[0]}{others}: {warning}")
-    if warned and len(run.retries.groups) > 1:
+    if targets_by_warning and len(run.retries.groups) > 1:
         streams.note("These endpoints have different retries now. Follow the advice for each group, with --where.")
     if unchecked:
         streams.note(f"Could not check in advance whether this shortens the retries of {_endpoints(unchecked)}.")
@@ -167,77 +223,104 @@ def _warn_of_preview(preview: BulkPreview, streams: Streams) -> None:
 def _warn_of_totals(preview: BulkPreview, streams: Streams) -> None:
     for target, error in preview.invalid.items():
         streams.warn(f"Relay would reject the change to {target}: {error}")
-    harmed = sum(map(is_harmful, preview.impacts.values()))
+    harmed = len([impact for impact in preview.impacts.values() if is_harmful(impact)])
     if harmed and not predates_channels(preview.impact()):
         streams.warn(f"{harmed:,} of the {_endpoints(len(preview.impacts))} in the preview would miss events.")
     if preview.error and preview.impacts:
         streams.note(f"The preview stopped early. {preview.error}")
 
 
-def _describe_limitations(impact: Mapping[str, Any]) -> list[str]:
-    return [*caveats(impact), *describe_untried(impact)]
+def _shortened(impact: Impact) -> Impact:
+    """Return a copy that describes only the first few endpoints."""
+    coverage = impact["coverage"]
+    return {
+        **impact,
+        "breakdown": impact["breakdown"][:_MAX_DESCRIBED_ENDPOINTS],
+        "unreached": impact["unreached"][:_MAX_DESCRIBED_ENDPOINTS],
+        "coverage": {**coverage, "gaps": coverage["gaps"][:_MAX_DESCRIBED_ENDPOINTS]},
+    }
 
 
-def _shortened(impact: dict[str, Any]) -> dict[str, Any]:
-    coverage = impact["coverage"] | {"gaps": impact["coverage"]["gaps"][:_DESCRIBED_ENDPOINTS]}
-    parts = {name: impact[name][:_DESCRIBED_ENDPOINTS] for name in ("breakdown", "unreached")}
-    return impact | parts | {"coverage": coverage}
+def _describe_impact(impact: Impact) -> list[str]:
+    shortened = _shortened(impact)
+    if predates_channels(impact):  # The sampled events had no channels yet, so the counts would mislead.
+        return [*caveats(shortened), *describe_untried(shortened)]
+    return list(impact_lines(shortened))
 
 
 def _show_dry_run(run: _Run, preview: BulkPreview, streams: Streams) -> None:
     if preview.error and not preview.impacts:
         raise CommandFailed(preview.error)
     _warn_of_totals(preview, streams)
-    impact, run.failures = preview.impact(customer_label), preview.invalid
-    describe = _describe_limitations if predates_channels(impact) else impact_lines
-    lines = [*(describe(_shortened(impact)) if run.targets else ()), "Nothing was changed."]
+    run.failures = preview.invalid
+    impact = preview.impact(customer_label)
+    lines = _describe_impact(impact) if run.targets else []
+    lines.append("Nothing was changed.")
     document = {"dry_run": True, **run.document(), "impact": preview.impact(), "warnings": run.retry_warnings}
     streams.result(document, "\n".join(map(printable, lines)))
-    if streams.json and predates_channels(impact):
-        streams.note(" ".join(caveats(_shortened(impact))))
-    elif streams.json and run.targets:
-        warn_of_impact(streams, _shortened(impact), is_dry_run=True)
+    if streams.json:  # The lines were not printed, so put their warnings on stderr.
+        if predates_channels(impact):
+            streams.note(" ".join(caveats(_shortened(impact))))
+        elif run.targets:
+            warn_of_impact(streams, _shortened(impact), is_dry_run=True)
     if run.failures:
         raise CommandFailed(f"The change is invalid for {_endpoints(len(run.failures))} in the preview.")
 
 
 def _update_each(bulk: BulkUpdate, run: _Run, streams: Streams) -> None:
-    status, warned = StatusLine(streams), Counter[str]()
+    status = StatusLine(streams)
+    warning_counts = Counter[str]()
     try:
-        for done, target in enumerate(run.targets, 1):
-            try:
-                with errors_as_options(FIELD_FLAGS):
-                    outcome, warnings = bulk.update(target)
-                run.outcomes[outcome] += 1
-                warnings = [warning for warning in warnings if warning not in run.retry_warnings]
-                notes = [f"Warning: {target}: {each}" for each in warnings if each not in warned]
-                warned.update(each for each in warnings if each in warned or len(warned) < _MAX_DISTINCT_WARNINGS)
-                if outcome == "skipped":
-                    notes.append(f"Skipped {target}: it was deleted, or no longer matches.")
-            except ApiError as error:
-                run.failures[target] = str(error)
-                notes = [f"Could not update {target}: {error}"]
-            progress = f"Processed {done:,} of {len(run.targets):,}"
-            if done % _LOG_EVERY == 0 and streams.progress_stream() is None:
-                notes.append(progress)
-            for each in notes:
+        for processed, target in enumerate(run.targets, start=1):
+            notes = _update_one(bulk, run, target, warning_counts)
+            progress = f"Processed {processed:,} of {len(run.targets):,}"
+            if processed % _PROGRESS_EVERY == 0 and streams.progress_stream() is None:
+                notes.append(progress)  # A log file gets no status line.
+            for note in notes:
                 status.show("")
-                streams.note(each)
+                streams.note(note)
             status.show(progress)
     finally:
         status.show("")
-        streams.warn(*(f"{_endpoints(count)} in all: {text}" for text, count in warned.items() if count > 1))
+        for warning, count in warning_counts.items():
+            if count > 1:
+                streams.warn(f"{_endpoints(count)} in all: {warning}")
+
+
+def _update_one(bulk: BulkUpdate, run: _Run, target: Target, warning_counts: Counter[str]) -> list[str]:
+    """Update an endpoint, record the outcome, and return the lines to print. A repeated warning is only counted."""
+    try:
+        with errors_as_options(FIELD_FLAGS):
+            outcome, warnings = bulk.update(target)
+    except ApiError as error:
+        run.failures[target] = str(error)
+        return [f"Could not update {target}: {error}"]
+
+    run.outcomes[outcome] += 1
+    notes = []
+    for warning in warnings:
+        if warning in run.retry_warnings:
+            continue  # It was printed before the confirmation.
+        is_new = warning not in warning_counts
+        if is_new:
+            notes.append(f"Warning: {target}: {warning}")
+        if not is_new or len(warning_counts) < _MAX_DISTINCT_WARNINGS:
+            warning_counts[warning] += 1
+    if outcome == "skipped":
+        notes.append(f"Skipped {target}: it was deleted, or no longer matches.")
+    return notes
 
 
 def _show_result(run: _Run, streams: Streams) -> None:
     counts = run.counts
-    others = ", ".join(f"{count:,} {name}" for name, count in counts.items() if count and name != "updated")
-    streams.mark_done(f"the command updated {_endpoints(counts['updated'])}")
-    text = f"Updated {_endpoints(counts['updated'])}{f' ({others})' if others else ''}."
+    updated = _endpoints(counts.pop("updated"))
+    streams.mark_done(f"the command updated {updated}")
+    others = [f"{count:,} {outcome}" for outcome, count in counts.items() if count]
+    text = f"Updated {updated} ({', '.join(others)})." if others else f"Updated {updated}."
     streams.result({"dry_run": False, **run.document()}, text)
     if counts["remaining"]:
         streams.note("Stopped early. The last request may also have succeeded. To finish, run the same command again.")
 
 
 def _endpoints(count: int) -> str:
-    return f"{count:,} endpoint{'' if count == 1 else 's'}"
+    return count_of(count, "endpoint")
