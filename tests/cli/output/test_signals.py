@@ -107,6 +107,17 @@ def test_organization_sees_totals_with_its_customers_and_json_keeps_its_own():
     assert view.document()["signals"]["oldest_open_receipt"] == EXAMPLE["oldest_open_receipt"]
 
 
+def test_totals_are_shown_if_the_customers_became_unmeasured_between_the_two_requests():
+    customers = {"active": 35, "failing": 35, "common_error": None, "verdict": "page", "new_dead_letters": {}}
+    totals = EXAMPLE | {
+        "customers": None,
+        "customers_unmeasured": True,
+        "depth": EXAMPLE["depth"] | {"pending": 458, "dead": 38},
+        "open_breaker_count": 32,
+    }
+    assert numbers(lines(EXAMPLE | {"customers": customers}, totals)[1]) == [458, 38, 32]
+
+
 @pytest.mark.parametrize(("seconds", "verdict", "notes"), [(1140, "warn", 1), (1140, "page", 0), (600, "warn", 0)])
 def test_warning_above_the_critical_threshold_is_explained(seconds, verdict, notes):
     oldest = EXAMPLE["oldest_open_receipt"] | {"seconds": seconds, "verdict": verdict}
