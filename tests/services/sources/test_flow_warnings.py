@@ -4,7 +4,7 @@ import httpx
 import pytest
 
 from relay.admin.doctor import sources as doctor
-from relay.admin.doctor.api import ApiReader
+from relay.admin.doctor.api import ApiReader, CheckedTenant
 from tests.extras.config_files.test_config import URL
 from tests.services.sources.test_source_changes import authenticate, create_source, patch
 
@@ -22,7 +22,7 @@ async def diagnose(harness):
         transport=transport, base_url="http://127.0.0.1", headers=harness.default_headers
     ) as http:
         api = ApiReader(http, None, 60)
-        remote = await doctor.diagnose_flows_through_api(api, [{"id": None}])
+        remote = await doctor.diagnose_flows_through_api(api, [CheckedTenant(None)])
         remote += doctor.subscription_findings((await api.endpoints()).items)
     assert await doctor.diagnose_flows(harness.database) == remote
     return remote

@@ -52,8 +52,22 @@ from relay.store.encryption.vault import Vault
 __all__ = ["Finding", "Findings", "Level", "failure", "run_checks"]
 
 _DATABASE_CHECKS = (
-    *("database", "role", "database clock", "connections", "schema", "keys", "quorum", "locks"),
-    *("size", "backups", "snapshots", "retention", "jobs", "sources", "email", "service settings"),
+    "database",
+    "role",
+    "database clock",
+    "connections",
+    "schema",
+    "keys",
+    "quorum",
+    "locks",
+    "size",
+    "backups",
+    "snapshots",
+    "retention",
+    "jobs",
+    "sources",
+    "email",
+    "service settings",
 )
 
 
@@ -73,7 +87,8 @@ async def run_checks(
     findings = await _check_with_database(settings, gateway, endpoint)
     if is_local or settings.database_url is not None:
         return findings
-    return tuple(dict.fromkeys((*findings, *await _check_remote_too(settings, await gateway, api, endpoint))))
+    findings += await _check_remote_too(settings, await gateway, api, endpoint)
+    return tuple(dict.fromkeys(findings))  # Both installations may be the same one, with the same findings.
 
 
 async def _check_remote_too(
@@ -84,10 +99,15 @@ async def _check_remote_too(
         f"The database checks describe the embedded server in {settings.data_dir}, which may not be the Relay at "
         f"{settings.url}. To check only that Relay, set RELAY_DATA_DIR to an empty directory."
     )
-    found = await remote.diagnose_through_api(api, endpoint) if gateway.readiness.get("database") == "ok" else ()
-    # A server that is addressed by its public name needs no key, because its database was checked.
-    problems = (replace(each, level=Level.WARNING) if each.check == remote.API else each for each in found)
-    return (warning("installation", text), *(each for each in problems if each.level is not Level.OK))
+    findings = [warning("installation", text)]
+    if gateway.readiness.get("database") == "ok":
+        for finding in await remote.diagnose_through_api(api, endpoint):
+            if finding.check == remote.API:
+                # A server that is addressed by its public name needs no key, because its database was checked.
+                findings.append(replace(finding, level=Level.WARNING))
+            elif finding.level is not Level.OK:
+                findings.append(finding)
+    return tuple(findings)
 
 
 async def _lacks_database(settings: Settings) -> bool:
@@ -120,12 +140,13 @@ async def _check_without_database(
         local += [_diagnose_disk(settings), *_port_checks(settings)]
     else:
         binds = (settings.bind, settings.metrics_bind, settings.testkit_bind)
-        not_run = (*not_run, "disk", *(f"port {each.port}" for each in binds))
+        not_run = (*not_run, "disk", *(f"port {bind.port}" for bind in binds))
     deliveries, *groups = await asyncio.gather(_api_checks(gateway, api, endpoint), *local)
-    found = [each for findings in groups for each in findings]
-    problems = [each for each in found if each.level is not Level.OK]
-    reported = {each.check for each in problems}
-    names = dict.fromkeys((*not_run, *(each.check for each in found if each.check not in reported)))
+    local_findings = [finding for group in groups for finding in group]
+    problems = [finding for finding in local_findings if finding.level is not Level.OK]
+    reported = {finding.check for finding in problems}
+    inconclusive = [finding.check for finding in local_findings if finding.check not in reported]
+    names = dict.fromkeys((*not_run, *inconclusive))
     reason = f"Not checked, because this shell lacks the service's settings. {SERVICE_SETTINGS_ADVICE}"
     return (*gateway.findings, *deliveries, *problems, *(skipped(name, reason) for name in names))
 
@@ -177,8 +198,8 @@ class _InstallationChecks:
         self._pending_deliveries = 0
 
     async def settings(self) -> Findings:
-        found = await self._running
-        return (*await _in_thread("settings", lambda: machine.diagnose_settings(found.settings)), *found.findings)
+        running = await self._running
+        return (*await _in_thread("settings", lambda: machine.diagnose_settings(running.settings)), *running.findings)
 
     async def tls(self) -> Findings:
         # This shell's RELAY_CA_FILE may be valid although the dispatchers run without it.

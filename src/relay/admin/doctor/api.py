@@ -10,7 +10,7 @@ import ssl
 from collections.abc import AsyncIterator, Mapping, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
-from typing import Any
+from typing import TYPE_CHECKING, Any, Generic, NamedTuple, TypeVar
 
 import httpx
 
@@ -21,7 +21,21 @@ from relay.domain.auth.tenants import TenantKind
 from relay.settings import Settings
 from relay.wording.customers import uid_or
 
-Json = Mapping[str, Any]
+if TYPE_CHECKING:
+    from relay.api_responses import (
+        EndpointPage,
+        EndpointShown,
+        NoticesShown,
+        SignalsShown,
+        SourcePage,
+        SourceShown,
+        TenantPage,
+        TenantShown,
+    )
+
+
+Item = TypeVar("Item")
+Query = Mapping[str, str | int]
 
 REQUEST_SECONDS = 10.0
 MAX_TENANTS = 20
@@ -38,11 +52,18 @@ class ApiFailed(Exception):
         self.status = status
 
 
+class CheckedTenant(NamedTuple):
+    """A tenant to check. An `id` of None stands for the key's own. Only a listed tenant's `kind` is known."""
+
+    id: str | None
+    kind: str | None = None
+
+
 @dataclass(frozen=True, slots=True)
-class Listing:
+class Listing(Generic[Item]):
     """The items that were read, and whether the list has no others."""
 
-    items: Sequence[Json]
+    items: Sequence[Item]
     is_complete: bool
 
 
@@ -54,56 +75,71 @@ class ApiReader:
         self._tenant = tenant
         self._within = within
 
-    async def tenants(self) -> Listing:
-        """List the organizations and standard tenants to check. An `id` of None stands for the key's own tenant."""
+    async def tenants(self) -> Listing[CheckedTenant]:
+        """List the organizations and standard tenants to check."""
         if self._tenant is not None:
-            return Listing([{"id": self._tenant}], is_complete=True)
-        kinds = (TenantKind.ORGANIZATION, TenantKind.STANDARD)
-        pages = [await self._get_if_allowed("/v1/tenants", {"kind": each, "limit": MAX_TENANTS + 1}) for each in kinds]
-        found = [tenant for page in pages if page for tenant in page["data"]]
-        return Listing(found[:MAX_TENANTS] or [{"id": None}], is_complete=len(found) <= MAX_TENANTS)
+            return Listing([CheckedTenant(self._tenant)], is_complete=True)
+        tenants = []
+        for kind in (TenantKind.ORGANIZATION, TenantKind.STANDARD):
+            query: Query = {"kind": kind, "limit": MAX_TENANTS + 1}
+            page: TenantPage | None = await self._get_if_allowed("/v1/tenants", query)
+            if page:
+                tenants += [CheckedTenant(tenant["id"], tenant.get("kind")) for tenant in page["data"]]
+        if not tenants:
+            return Listing([CheckedTenant(None)], is_complete=True)
+        return Listing(tenants[:MAX_TENANTS], is_complete=len(tenants) <= MAX_TENANTS)
 
-    async def signals(self, tenant: str | None) -> Json:
-        return await self._get("/v1/signals", {"include_customers": "true"}, tenant)
+    async def signals(self, tenant: str | None) -> SignalsShown:
+        signals: SignalsShown = await self._get("/v1/signals", {"include_customers": "true"}, tenant)
+        return signals
 
-    async def tenant_name(self, tenant: str) -> str:
-        found = await self._get_if_allowed(f"/v1/tenants/{tenant}", {})
-        return tenant if found is None else uid_or(found["name"], found["uid"])
+    async def tenant_name(self, tenant_id: str) -> str:
+        tenant: TenantShown | None = await self._get_if_allowed(f"/v1/tenants/{tenant_id}", {})
+        return tenant_id if tenant is None else uid_or(tenant["name"], tenant["uid"])
 
-    async def endpoint(self, endpoint_id: str, tenant: str | None = None) -> Json | None:
+    async def endpoint(self, endpoint_id: str, tenant: str | None = None) -> EndpointShown | None:
         try:
             ids.parse(ids.ENDPOINT, endpoint_id)
         except ids.InvalidId:
             return None
-        return await self._get_if_allowed(f"/v1/endpoints/{endpoint_id}", {}, tenant)
+        endpoint: EndpointShown | None = await self._get_if_allowed(f"/v1/endpoints/{endpoint_id}", {}, tenant)
+        return endpoint
 
-    async def endpoints(self, search: str | None = None) -> Listing:
+    async def endpoints(self, search: str | None = None) -> Listing[EndpointShown]:
         """List the newest endpoints of the key's tenant, then those of the other tenants that it can see."""
-        query = {"limit": _PAGE_SIZE, **({} if search is None else {"search": search})}
-        own = await self._list_endpoints(query, await self._get("/v1/endpoints", query))
+        query: dict[str, str | int] = {"limit": _PAGE_SIZE}
+        if search is not None:
+            query["search"] = search
+        in_own_tenant = await self._list_endpoints(query, await self._get("/v1/endpoints", query))
         if self._tenant is not None and not await self._is_organization(self._tenant):
-            return own  # For an operator, `*` would ignore the selected tenant.
+            return in_own_tenant  # For an operator, `*` would ignore the selected tenant.
         query["tenant"] = ALL_TENANTS
-        if (first := await self._get_if_allowed("/v1/endpoints", query)) is None:
-            return own
-        others = await self._list_endpoints(query, first)
-        return Listing([*{each["id"]: each for each in (*own.items, *others.items)}.values()], others.is_complete)
+        first_page: EndpointPage | None = await self._get_if_allowed("/v1/endpoints", query)
+        if first_page is None:
+            return in_own_tenant
+        in_all_tenants = await self._list_endpoints(query, first_page)
+        by_id = {endpoint["id"]: endpoint for endpoint in (*in_own_tenant.items, *in_all_tenants.items)}
+        return Listing(list(by_id.values()), in_all_tenants.is_complete)
 
-    async def sources(self, tenant: str | None) -> Listing:
-        page = await self._get("/v1/sources", {"limit": _PAGE_SIZE}, tenant)
+    async def sources(self, tenant: str | None) -> Listing[SourceShown]:
+        page: SourcePage = await self._get("/v1/sources", {"limit": _PAGE_SIZE}, tenant)
         return Listing(page["data"], is_complete=not page["next_cursor"])
 
-    async def notices(self, tenant: str | None) -> Json | None:
+    async def notices(self, tenant: str | None) -> NoticesShown | None:
         """Return the recipients of notices, or None if the server is too old to have any."""
-        return await self._get_if_allowed("/v1/notices", {}, tenant)
+        notices: NoticesShown | None = await self._get_if_allowed("/v1/notices", {}, tenant)
+        return notices
 
     async def has_endpoints(self, tenant: str | None) -> bool:
-        return bool((await self._get("/v1/endpoints", {"limit": 1}, tenant))["data"])
+        page: EndpointPage = await self._get("/v1/endpoints", {"limit": 1}, tenant)
+        return bool(page["data"])
 
-    async def _is_organization(self, tenant: str) -> bool:
-        return bool((await self._get(f"/v1/tenants/{tenant}", {}))["kind"] == TenantKind.ORGANIZATION)
+    async def _is_organization(self, tenant_id: str) -> bool:
+        tenant: TenantShown = await self._get(f"/v1/tenants/{tenant_id}", {})
+        return tenant["kind"] == TenantKind.ORGANIZATION.value
 
-    async def _list_endpoints(self, query: Json, page: Json) -> Listing:
+    async def _list_endpoints(self, query: Query, page: EndpointPage) -> Listing[EndpointShown]:
+        """Read the pages that follow `page`, up to `MAX_PAGES` in all."""
         items = [*page["data"]]
         for _ in range(MAX_PAGES - 1):
             if not page["next_cursor"]:
@@ -112,7 +148,7 @@ class ApiReader:
             items += page["data"]
         return Listing(items, is_complete=not page["next_cursor"])
 
-    async def _get_if_allowed(self, path: str, query: Json, tenant: str | None = None) -> Json | None:
+    async def _get_if_allowed(self, path: str, query: Query, tenant: str | None = None) -> Any:  # noqa: ANN401 - the caller names the type
         try:
             return await self._get(path, query, tenant)
         except ApiFailed as error:
@@ -120,7 +156,7 @@ class ApiReader:
                 return None
             raise
 
-    async def _get(self, path: str, query: Json, tenant: str | None = None) -> Json:
+    async def _get(self, path: str, query: Query, tenant: str | None = None) -> Any:  # noqa: ANN401 - the caller names the type
         selected = tenant or self._tenant
         headers = {} if selected is None else {b"relay-tenant": selected.encode()}
         try:
@@ -136,7 +172,8 @@ class ApiReader:
             document = response.json()
         except ValueError:
             document = None
-        if not isinstance(document, dict) or not (response.is_success or "code" in document):
+        is_from_relay = isinstance(document, dict) and (response.is_success or "code" in document)
+        if not is_from_relay:
             raise ApiFailed(f"The response to {path} is not Relay's (status {response.status_code}). Check the proxy.")
         if not response.is_success:
             detail = document.get("detail") or document["code"]

@@ -28,13 +28,16 @@ async def diagnose_customers(database: Database) -> Findings:
 
 def customer_findings(organizations: Mapping[str, CustomerActivity], total: CustomerActivity | None = None) -> Findings:
     """Report each organization that has failing customers. `total` covers all organizations, if it is known."""
-    affected = [(name, each) for name, each in organizations.items() if each.failing]
+    affected = [name for name, activity in organizations.items() if activity.failing]
     if not affected:
-        active = sum(each.active for each in organizations.values())
+        active = sum(activity.active for activity in organizations.values())
         return (ok(CHECK, describe_customers(active, 0, None)),) if active else ()
-    affected.sort(key=lambda pair: (not pair[1].is_widespread, -pair[1].failing))
-    overall = [("all organizations", total)] if total is not None and len(affected) > 1 else []
-    return tuple(_finding(*each) for each in (*overall, *affected[:MAX_LISTED]))
+    affected.sort(key=lambda name: (organizations[name].is_widespread, organizations[name].failing), reverse=True)
+    findings = []
+    if total is not None and len(affected) > 1:
+        findings.append(_finding("all organizations", total))
+    findings += [_finding(name, organizations[name]) for name in affected[:MAX_LISTED]]
+    return tuple(findings)
 
 
 def is_widespread(findings: Findings) -> bool:

@@ -153,11 +153,11 @@ def _first_few(names: tuple[str, ...]) -> str:
 
 async def _privileges(database: Database) -> Findings:
     exposure = await describe_web_access(database)
-    findings = (warning("privileges", exposure),) if exposure else ()
-    if not (roles := ", ".join(await DatabaseInspector(database).other_writers())):
-        return findings
-    advice = "Revoke their privileges, including default privileges and membership in pg_write_all_data."
-    return (*findings, warning("privileges", f"Other roles can write Relay's tables: {roles}. {advice}"))
+    findings = [warning("privileges", exposure)] if exposure else []
+    if roles := await DatabaseInspector(database).other_writers():
+        advice = "Revoke their privileges, including default privileges and membership in pg_write_all_data."
+        findings.append(warning("privileges", f"Other roles can write Relay's tables: {', '.join(roles)}. {advice}"))
+    return tuple(findings)
 
 
 async def _upgrade(database: Database) -> Findings:

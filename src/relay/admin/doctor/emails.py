@@ -19,8 +19,8 @@ async def diagnose_emails(database: Database) -> Findings:
     return tuple(
         warning(
             "email",
-            f"{each.emails:,} not sent, including one for tenant {each.tenant}: {each.error.rstrip('.')}. Relay "
+            f"{unsent.emails:,} not sent, including one for tenant {unsent.tenant}: {unsent.error.rstrip('.')}. Relay "
             "keeps retrying. Check RELAY_SMTP_URL and the tenant's notification_emails.",
         )
-        for each in failing
+        for unsent in failing
     )

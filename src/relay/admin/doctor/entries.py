@@ -25,7 +25,7 @@ def without_notes(findings: Findings) -> Findings:
 def arrange(findings: Findings) -> Report:
     report = Report([], [])
     by_subjects: dict[frozenset[Subject], list[Finding]] = {}
-    for finding in sorted(findings, key=lambda found: (found.note is not None, _WORST_FIRST.index(found.level))):
+    for finding in sorted(findings, key=_worst_first_and_notes_last):
         if finding.subjects in by_subjects:
             by_subjects[finding.subjects].append(finding)
         elif finding.note is not None:
@@ -35,3 +35,7 @@ def arrange(findings: Findings) -> Report:
             if finding.subjects:
                 by_subjects[finding.subjects] = report.entries[-1]
     return report
+
+
+def _worst_first_and_notes_last(finding: Finding) -> tuple[bool, int]:
+    return finding.note is not None, _WORST_FIRST.index(finding.level)

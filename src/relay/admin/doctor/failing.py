@@ -9,6 +9,7 @@ from relay.admin.doctor.findings import Finding, Findings, Subject, warning
 from relay.domain import ids
 from relay.domain.delivery.request import ErrorClass
 from relay.domain.endpoints.error_labels import error_label
+from relay.domain.plurals import count_of
 from relay.store.db.inspection import FailingEndpoint
 
 CHECK = "failing endpoints"
@@ -41,8 +42,8 @@ def describe_error(error: str | None) -> str:
 def group_by_cause(endpoints: Sequence[FailingEndpoint]) -> list[list[FailingEndpoint]]:
     """Group the endpoints by their last error, largest group first."""
     groups = defaultdict(list)
-    for each in endpoints:
-        groups[each.last_error].append(each)
+    for endpoint in endpoints:
+        groups[endpoint.last_error].append(endpoint)
     return sorted(groups.values(), key=len, reverse=True)
 
 
@@ -64,7 +65,7 @@ def _finding(text: str, endpoints: Sequence[FailingEndpoint]) -> Finding:
 
 
 def _describe(group: Sequence[FailingEndpoint], *, is_complete: bool) -> str:
-    names = ", ".join(f"{each.tenant_name} / {each.name}" for each in group[:MAX_NAMED])
-    count = f"{len(group):,}{'' if is_complete else '+'} endpoint{'s' if len(group) > 1 or not is_complete else ''}"
+    names = ", ".join(f"{endpoint.tenant_name} / {endpoint.name}" for endpoint in group[:MAX_NAMED])
+    count = count_of(len(group), "endpoint") if is_complete else f"{len(group):,}+ endpoints"
     more = ", …" if len(group) > MAX_NAMED else ""
     return f"{describe_error(group[0].last_error)} at {count}: {names}{more}. {next_step(group[0])}"

@@ -89,10 +89,13 @@ def _readiness_findings(url: str, checks: Mapping[str, str]) -> Findings:
         return (ok("gateway", f"Relay at {url} is ready"),)
     if "database" in failing:  # A database failure causes the other failures, so report only that one.
         return (failure("gateway", f"database: {failing['database']}"),)
-    # The doctor's own disk check decides whether a full disk is a failure.
-    return tuple(
-        (warning if name == "disk" else failure)("gateway", f"{name}: {status}") for name, status in failing.items()
-    )
+    findings = []
+    for name, status in failing.items():
+        if name == "disk":  # The doctor's own disk check decides whether a full disk is a failure.
+            findings.append(warning("gateway", f"{name}: {status}"))
+        else:
+            findings.append(failure("gateway", f"{name}: {status}"))
+    return tuple(findings)
 
 
 def _clock(response: httpx.Response, sent_at: datetime, received_at: datetime) -> tuple[Finding, ...]:

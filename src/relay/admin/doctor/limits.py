@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import NamedTuple
 
 from relay.admin.doctor.backlog import MAX_LISTED
 from relay.admin.doctor.findings import Findings, Subject, failure, warning
@@ -16,23 +17,30 @@ from relay.wording.customers import uid_or
 CHECK = "backlog"
 
 
+class LimitedEndpoint(NamedTuple):
+    """An endpoint whose backlog a limit causes, with an explanation and the command to run."""
+
+    endpoint: Subject
+    tenant_name: str
+    text: str
+    command: str
+
+
 async def diagnose_limits(database: Database, endpoint: str | None) -> Findings:
     """Check the endpoint with this ID or name, or all endpoints."""
     try:
         limited = await EndpointHealthReader(database).limited_backlogs(None)
     except StoreUnavailable as error:
         return (failure(CHECK, one_line(error)),)
-    return limit_findings(
-        [
-            (Subject(notice.tenant, notice.consumer), uid_or(name, uid), describe_bottleneck(notice), notice.command)
-            for notice, name, uid in limited
-            if endpoint in (None, notice.endpoint_id, notice.consumer)
-        ]
-    )
+    selected = []
+    for backlog, tenant_name, tenant_uid in limited:
+        if endpoint in (None, backlog.endpoint_id, backlog.consumer):
+            subject, text = Subject(backlog.tenant, backlog.consumer), describe_bottleneck(backlog)
+            selected.append(LimitedEndpoint(subject, uid_or(tenant_name, tenant_uid), text, backlog.command))
+    return limit_findings(selected)
 
 
-def limit_findings(backlogs: Sequence[tuple[Subject, str, str, str]]) -> Findings:
-    """Report backlogs, given their endpoints, their tenants' names, their explanations and the commands to run."""
+def limit_findings(backlogs: Sequence[LimitedEndpoint]) -> Findings:
     findings = [
         warning(CHECK, f"{tenant} / {endpoint.name}: {text} `{command}`", endpoint)
         for endpoint, tenant, text, command in backlogs

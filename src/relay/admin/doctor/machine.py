@@ -44,8 +44,8 @@ def diagnose_settings(settings: Settings) -> Findings:
     except SettingsError as error:
         return tuple(failure("settings", line) for line in str(error).splitlines())
     warnings = [
-        warning("settings", each)
-        for each in (*security_warnings(settings), *memory_warnings(settings), *variable_warnings(os.environ))
+        warning("settings", text)
+        for text in (*security_warnings(settings), *memory_warnings(settings), *variable_warnings(os.environ))
     ]
     return tuple(warnings) or (ok("settings", "All valid. See `relay admin config`."),)
 
@@ -87,7 +87,7 @@ def diagnose_certificate(settings: Settings) -> Findings:
 def _client_ca_finding(context: ssl.SSLContext, path: Path) -> Finding:
     """Warn if any CA certificate that is used to verify client certificates has expired."""
     count, now = context.cert_store_stats()["x509"], time.time()
-    expired = sum(ssl.cert_time_to_seconds(str(each["notAfter"])) < now for each in context.get_ca_certs())
+    expired = sum(ssl.cert_time_to_seconds(str(cert["notAfter"])) < now for cert in context.get_ca_certs())
     if expired:
         return warning(
             "client authorities",
@@ -105,7 +105,7 @@ def diagnose_disk(settings: Settings, pending_deliveries: int = 0) -> Findings:
         return ()
     directory = settings.data_dir.expanduser().absolute()
     try:
-        existing = next(each for each in (directory / "pg", directory, *directory.parents) if each.exists())
+        existing = next(path for path in (directory / "pg", directory, *directory.parents) if path.exists())
         space = replace(Volume(existing).measure(), pending_deliveries=pending_deliveries)
         usage = shutil.disk_usage(existing)
     except OSError as error:

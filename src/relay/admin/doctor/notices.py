@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Sequence
 
-from relay.admin.doctor.api import ApiFailed, ApiReader, Json
+from relay.admin.doctor.api import ApiFailed, ApiReader, CheckedTenant
 from relay.admin.doctor.findings import CHECK_TIMEOUT_SECONDS, Findings, warning
 from relay.app.installation import one_line
 from relay.domain.auth.tenants import TenantKind
@@ -27,28 +27,28 @@ async def diagnose_notices(database: Database) -> Findings:
         return (warning(CHECK, f"Not checked. {one_line(error)}"),)
 
 
-async def diagnose_notices_through_api(api: ApiReader, tenants: Sequence[Json]) -> Findings:
+async def diagnose_notices_through_api(api: ApiReader, tenants: Sequence[CheckedTenant]) -> Findings:
     try:
         async with asyncio.timeout(CHECK_TIMEOUT_SECONDS):
-            return _findings([each["id"] for each in tenants if await _is_unnotified(api, each)])
+            return _findings([tenant.id for tenant in tenants if await _is_unnotified(api, tenant)])
     except (ApiFailed, TimeoutError) as error:
         return (warning(CHECK, f"Not checked. {one_line(error) or 'The API is slow.'}"),)
 
 
-async def _is_unnotified(api: ApiReader, tenant: Json) -> bool:
-    notices = await api.notices(tenant["id"])
-    if notices is None or any(each["state"] == "active" for each in notices["data"]):
+async def _is_unnotified(api: ApiReader, tenant: CheckedTenant) -> bool:
+    notices = await api.notices(tenant.id)
+    if notices is None or any(recipient["state"] == "active" for recipient in notices["data"]):
         return False
-    return tenant.get("kind") == TenantKind.ORGANIZATION or await api.has_endpoints(tenant["id"])
+    return tenant.kind == TenantKind.ORGANIZATION or await api.has_endpoints(tenant.id)
 
 
 def _findings(tenants: Sequence[str | None]) -> Findings:
-    """None stands for the key's own tenant."""
+    """Warn about these tenants. None stands for the key's own tenant."""
     if not tenants:
         return ()
-    names = ", ".join(each or "your tenant" for each in tenants[:_MAX_NAMED]) + " and more" * (
-        len(tenants) > _MAX_NAMED
-    )
+    names = ", ".join(tenant or "your tenant" for tenant in tenants[:_MAX_NAMED])
+    if len(tenants) > _MAX_NAMED:
+        names += " and more"
     option = f" --tenant {tenants[0]}" if tenants[0] else ""
     text = (
         f"Nobody would be notified of a failure in {names}. Run `relay notices add TARGET{option}` with a Slack or "

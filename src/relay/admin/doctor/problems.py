@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime
+from typing import TYPE_CHECKING
 
 from relay.admin.doctor import failing, limits
-from relay.admin.doctor.api import Json
 from relay.admin.doctor.backlog import DEAD_LETTERS, MAX_LISTED
 from relay.admin.doctor.findings import Findings, Subject, warning
 from relay.domain import ids
@@ -15,9 +15,13 @@ from relay.domain.notices.notice import Kind
 from relay.services.signals.problems import has_failed_long_enough
 from relay.store.db.inspection import FailingEndpoint
 
+if TYPE_CHECKING:
+    from relay.api_responses import OpenProblemShown
+
+
 CHECK = "problems"
 
-_CHECKS = {
+_CHECKS: dict[str, str] = {
     Kind.SOURCE_REJECTING: "sources",
     Kind.SOURCE_SILENT: "sources",
     Kind.PRODUCER_FAILING: "producers",
@@ -30,7 +34,7 @@ _CHECKS = {
 class ProblemList:
     """The open problems at one time, in the API's form. `is_widespread` says whether many customers are failing."""
 
-    problems: Sequence[Json]
+    problems: Sequence[OpenProblemShown]
     is_complete: bool
     at: datetime
     is_widespread: bool
@@ -38,7 +42,8 @@ class ProblemList:
     def select_failing(self, endpoints: Sequence[FailingEndpoint]) -> list[FailingEndpoint]:
         """Of the endpoints whose last request failed, return those that are a problem.
 
-        The list decides. It lacks customers' failures, and may be cut short, so their duration decides for those.
+        An endpoint is a problem if the list names it. But the list omits customers' endpoints, and may be incomplete.
+        An endpoint that it cannot vouch for is a problem if it has failed for long, or if the failure is widespread.
         """
         listed = {_subject(problem) for problem in self.problems if problem["kind"] == Kind.ENDPOINT_FAILING}
         selected = []
@@ -67,7 +72,7 @@ def problem_findings(listed: ProblemList, others: Findings) -> Findings:
     return tuple(findings)
 
 
-def _check(problem: Json) -> str:
+def _check(problem: OpenProblemShown) -> str:
     if problem["blocks_events"]:
         return CHECK
     if problem["kind"] == Kind.ENDPOINT_DISABLED:
@@ -75,7 +80,7 @@ def _check(problem: Json) -> str:
     return _CHECKS.get(problem["kind"], CHECK)
 
 
-def _subject(problem: Json) -> Subject | None:
+def _subject(problem: OpenProblemShown) -> Subject | None:
     if problem["subject_id"] is None:
         return None
-    return Subject(problem["tenant"], problem["name"], is_source=problem["subject_id"].startswith(ids.SOURCE))
+    return Subject(problem["tenant"], problem["name"] or "", is_source=problem["subject_id"].startswith(ids.SOURCE))

@@ -23,6 +23,7 @@ from relay.domain.egress.url import parse_url
 from relay.domain.endpoints.config import TlsOptions
 from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.health import RecentAttempt
+from relay.domain.plurals import count_of
 from relay.domain.telemetry.events import Process
 from relay.net import CaBundleNotFound
 from relay.net.probe import ConnectivityProbe
@@ -36,7 +37,6 @@ from relay.store.encryption.vault import Vault
 from relay.store.endpoints.destinations import Destinations
 from relay.store.endpoints.health import EndpointHealthReader
 from relay.store.maintenance.service_settings import running_service_settings
-from relay.transports.interface import Platforms
 from relay.transports.registry import DRIVERS
 
 PROBE_TIMEOUT_SECONDS = 4.0
@@ -76,29 +76,25 @@ async def diagnose_receivers(
     try:
         settings = await _with_dispatcher_binds(database, settings)
         if endpoint is None:
-            found = await inspector.endpoints(MAX_ENDPOINTS + 1)
+            addresses = await inspector.endpoints(MAX_ENDPOINTS + 1)
         else:
-            found = await inspector.find_endpoints(endpoint, _parse_id(endpoint))
-        tls = {} if vault is None else await _tls_options(database, vault, settings, found)
-        urls = {each: _request_url(each, platform_settings(settings)) for each in found[:MAX_ENDPOINTS]}
-        queues = await _diagnose_queues(database, [each for each, url in urls.items() if url is None])
+            addresses = await inspector.find_endpoints(endpoint, _parse_id(endpoint))
+        tls = {} if vault is None else await _tls_options(database, vault, settings, addresses)
+        urls, queues = _split_urls_and_queues(addresses[:MAX_ENDPOINTS], settings)
+        about_queues = await _diagnose_queues(database, queues)
     except StoreUnavailable as error:
         return (failure("endpoints", one_line(error)),)
-    if not found:
+    if not addresses:
         return (_no_endpoints(endpoint),)
-    selected = {each: url for each, url in urls.items() if url is not None}
     # A Relay that has not published its settings may have looser ones than this shell's defaults. Endpoints that
     # only the defaults reject therefore get one warning instead of failures.
-    rejected = (
-        await asyncio.to_thread(_rejected_by_policy, selected, settings)
-        if _has_default_egress(settings) and await is_relay_running()
-        else ()
-    )
-    probed = await _probe_all(
-        {each: url for each, url in selected.items() if each not in rejected}, tls, settings, within
-    )
-    findings = [*_egress_mismatch(rejected), *probed, *queues]
-    if len(found) > MAX_ENDPOINTS:
+    rejected: tuple[EndpointAddress, ...] = ()
+    if _has_default_egress(settings) and await is_relay_running():
+        rejected = await asyncio.to_thread(_rejected_by_policy, urls, settings)
+    allowed = {address: url for address, url in urls.items() if address not in rejected}
+    probed = await _probe_all(allowed, tls, settings, within)
+    findings = [*_egress_mismatch(rejected), *probed, *about_queues]
+    if len(addresses) > MAX_ENDPOINTS:
         findings.append(
             warning("endpoints", f"Only {MAX_ENDPOINTS} endpoints were checked. Use --endpoint to check another.")
         )
@@ -117,8 +113,13 @@ async def _tls_options(
     database: Database, vault: Vault, settings: Settings, endpoints: tuple[EndpointAddress, ...]
 ) -> dict[UUID, TlsOptions]:
     """Return the TLS options by endpoint. Those that cannot be decrypted are left to the `keys` check."""
-    loaded = await Destinations(database, vault, default_retry=settings.retry).read([each.id for each in endpoints])
-    return {key: each.tls for key, each in loaded.items() if isinstance(each, Destination) and each.tls is not None}
+    destinations = Destinations(database, vault, default_retry=settings.retry)
+    loaded = await destinations.read([endpoint.id for endpoint in endpoints])
+    options = {}
+    for endpoint_id, destination in loaded.items():
+        if isinstance(destination, Destination) and destination.tls is not None:
+            options[endpoint_id] = destination.tls
+    return options
 
 
 def _has_default_egress(settings: Settings) -> bool:
@@ -128,15 +129,16 @@ def _has_default_egress(settings: Settings) -> bool:
 def _rejected_by_policy(urls: Mapping[EndpointAddress, str], settings: Settings) -> tuple[EndpointAddress, ...]:
     """Return the endpoints whose URLs the egress policy rejects before DNS resolution."""
     policy = egress_policy(settings)
-    return tuple(each for each, url in urls.items() if isinstance(check_url(policy, url), EgressRejection))
+    return tuple(endpoint for endpoint, url in urls.items() if isinstance(check_url(policy, url), EgressRejection))
 
 
 def _egress_mismatch(rejected: tuple[EndpointAddress, ...]) -> Findings:
     if not rejected:
         return ()
-    subject = f"{len(rejected)} active endpoint{'s' if len(rejected) > 1 else ''} ({rejected[0].name}"
+    count = count_of(len(rejected), "active endpoint")
+    example = rejected[0].name if len(rejected) == 1 else f"{rejected[0].name}, …"
     text = (
-        f"{subject}{', …' if len(rejected) > 1 else ''}) would be blocked by the outbound network settings in "
+        f"{count} ({example}) would be blocked by the outbound network settings in "
         "this shell. If Relay runs with the same settings, deliveries to blocked endpoints are `refused`. "
         "If Relay runs with other settings (as with `relay up --dev`), "
         f"export its values of {', '.join(_EGRESS_SETTINGS)} and run this check again."
@@ -171,14 +173,24 @@ async def _probe_all(
     except (CaBundleNotFound, CannotRun):
         return ()  # The `authorities` check reports this.
     try:
-        probes = (_probe_endpoint(probe, each, url, tls.get(each.id)) for each, url in urls.items())
+        probes = (_probe_endpoint(probe, endpoint, url, tls.get(endpoint.id)) for endpoint, url in urls.items())
         return tuple(await asyncio.gather(*probes))
     finally:
         probe.close()
 
 
-def _request_url(endpoint: EndpointAddress, platforms: Platforms) -> str | None:
-    return DRIVERS[endpoint.transport].server_url(endpoint.url, platforms)
+def _split_urls_and_queues(
+    endpoints: Sequence[EndpointAddress], settings: Settings
+) -> tuple[dict[EndpointAddress, str], list[EndpointAddress]]:
+    """Return the URLs to probe, and the endpoints that have none, such as queues and buckets."""
+    urls, queues = {}, []
+    for endpoint in endpoints:
+        url = DRIVERS[endpoint.transport].server_url(endpoint.url, platform_settings(settings))
+        if url is None:
+            queues.append(endpoint)
+        else:
+            urls[endpoint] = url
+    return urls, queues
 
 
 async def _probe_endpoint(
@@ -207,15 +219,14 @@ def _host_and_port(url: str) -> str:
 async def _diagnose_queues(database: Database, endpoints: Sequence[EndpointAddress]) -> Findings:
     """Report the latest attempts to queues and buckets, which cannot be probed without sending them a message."""
     by_tenant = defaultdict(list)
-    for each in endpoints:
-        by_tenant[each.tenant].append(each.id)
-    latest = {
-        health.queue.endpoint_id: health.attempts[0]
-        for tenant, ids in by_tenant.items()
-        for health in await EndpointHealthReader(database).get_many(tenant, ids)
-        if health.attempts
-    }
-    return tuple(_queue_finding(each, latest.get(each.id)) for each in endpoints)
+    for endpoint in endpoints:
+        by_tenant[endpoint.tenant].append(endpoint.id)
+    latest = {}
+    for tenant, endpoint_ids in by_tenant.items():
+        for health in await EndpointHealthReader(database).get_many(tenant, endpoint_ids):
+            if health.attempts:
+                latest[health.queue.endpoint_id] = health.attempts[0]
+    return tuple(_queue_finding(endpoint, latest.get(endpoint.id)) for endpoint in endpoints)
 
 
 def _queue_finding(endpoint: EndpointAddress, latest: RecentAttempt | None) -> Finding:

@@ -1,4 +1,8 @@
-"""Check deliveries with data from the API. The findings are those of the database checks, where both have the data."""
+"""Check deliveries through the API, for a shell without database access.
+
+Where the API has the same data as the database, the findings are the same. In this module, `signals` holds the response
+to `GET /v1/signals` of each checked tenant.
+"""
 
 from __future__ import annotations
 
@@ -6,21 +10,34 @@ from collections.abc import Coroutine, Iterator, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager
 from dataclasses import replace
 from datetime import datetime
+from typing import TYPE_CHECKING, Literal
 
 import httpx
 
 from relay.admin.doctor import backlog, customers, failing, notices, sources
-from relay.admin.doctor.api import MAX_TENANTS, ApiFailed, ApiReader, Json
+from relay.admin.doctor.api import MAX_TENANTS, ApiFailed, ApiReader
 from relay.admin.doctor.backlog import MAX_LISTED
 from relay.admin.doctor.entries import without_notes
 from relay.admin.doctor.findings import Finding, Findings, Subject, failure, ok, skipped, warning, with_timeout
-from relay.admin.doctor.limits import limit_findings
+from relay.admin.doctor.limits import LimitedEndpoint, limit_findings
 from relay.admin.doctor.problems import ProblemList, problem_findings
 from relay.domain import ids
 from relay.domain.telemetry.customers import CustomerActivity
 from relay.store.db.inspection import FailingEndpoint
 from relay.wording import signals as wording
 from relay.wording.customers import uid_or
+
+if TYPE_CHECKING:
+    from relay.api_responses import (
+        CommitShown,
+        CustomersShown,
+        DeadLetterInflowShown,
+        EndpointShown,
+        InflowShown,
+        OldestOpenShown,
+        SignalsShown,
+    )
+
 
 CHECKS = ("customers", "endpoints", "backlog", "dead letters", notices.CHECK)
 """The checks to list as skipped if the API cannot be read."""
@@ -59,181 +76,214 @@ async def _run_check(check: Coroutine[None, None, Findings], within: float) -> F
 
 async def _diagnose_all(api: ApiReader) -> Findings:
     tenants = await api.tenants()
-    signals = {each["id"] or "your tenant": await api.signals(each["id"]) for each in tenants.items}
-    about_customers = tuple(_customer_findings(signals))
-    listed = _read_problems([*signals.values()], is_widespread=customers.is_widespread(about_customers))
+    by_tenant = {tenant.id or "your tenant": await api.signals(tenant.id) for tenant in tenants.items}
+    signals = list(by_tenant.values())
+    about_customers = tuple(_customer_findings(by_tenant))
+    problems = _read_problems(signals, is_widespread=customers.is_widespread(about_customers))
     # The requests have their own timeouts, so that a slow list cannot hide an outage that the signals show.
-    endpoints = await _run_check(_diagnose_endpoints(api, signals, listed), _ENDPOINTS_SECONDS)
-    backlogs = tuple(_backlog_findings([*signals.values()]))
-    has_list = all("problems" in shown for shown in signals.values())  # Servers before 0.6.0 have none.
-    findings = [
-        *about_customers,
-        *endpoints,
-        *(problem_findings(listed, (*endpoints, *backlogs)) if has_list else ()),
-        *await _run_check(_diagnose_breakers(api, [*signals.values()]), _BREAKERS_SECONDS),
-        *await _run_check(sources.diagnose_flows_through_api(api, tenants.items), _SOURCES_SECONDS),
-        *await notices.diagnose_notices_through_api(api, tenants.items),
-        *backlogs,
-        *_signal_findings(signals),
-    ]
+    about_endpoints = await _run_check(_diagnose_endpoints(api, by_tenant, problems), _ENDPOINTS_SECONDS)
+    about_backlogs = tuple(_backlog_findings(signals))
+    lists_problems = all("problems" in response for response in signals)  # Servers before 0.6.0 do not.
+
+    findings = [*about_customers, *about_endpoints]
+    if lists_problems:
+        findings += problem_findings(problems, about_endpoints + about_backlogs)
+    findings += await _run_check(_diagnose_breakers(api, signals), _BREAKERS_SECONDS)
+    findings += await _run_check(sources.diagnose_flows_through_api(api, tenants.items), _SOURCES_SECONDS)
+    findings += await notices.diagnose_notices_through_api(api, tenants.items)
+    findings += about_backlogs
+    findings += _signal_findings(by_tenant)
     if not tenants.is_complete:
         text = f"The signals of only {MAX_TENANTS} tenants were checked. Set RELAY_TENANT to check another."
         findings.append(warning("tenants", text))
-    return tuple(findings) if has_list else without_notes(tuple(findings))
+    return tuple(findings) if lists_problems else without_notes(tuple(findings))
 
 
-def _read_problems(signals: Sequence[Json], *, is_widespread: bool) -> ProblemList:
-    problems = [problem for shown in signals for problem in shown.get("problems", ())]
-    is_complete = not any(shown.get("problems_incomplete", True) for shown in signals)
+def _read_problems(signals: Sequence[SignalsShown], *, is_widespread: bool) -> ProblemList:
+    problems = [problem for response in signals for problem in response.get("problems", ())]
+    is_complete = not any(response.get("problems_incomplete", True) for response in signals)
     return ProblemList(problems, is_complete, datetime.fromisoformat(signals[-1]["at"]), is_widespread)
 
 
-def _customer_findings(signals: Mapping[str, Json]) -> Iterator[Finding]:
-    yield from customers.customer_findings(
-        {tenant: _activity(each["customers"]) for tenant, each in signals.items() if each["customers"]}
-    )
-    for tenant, each in signals.items():
-        if each.get("customers_unmeasured"):
+def _customer_findings(signals: Mapping[str, SignalsShown]) -> Iterator[Finding]:
+    activity_by_organization = {}
+    for tenant, response in signals.items():
+        if response["customers"]:
+            activity_by_organization[tenant] = _activity(response["customers"])
+    yield from customers.customer_findings(activity_by_organization)
+    for tenant, response in signals.items():
+        if response.get("customers_unmeasured"):
             yield warning(customers.CHECK, f"No dispatcher has counted the customers of {tenant}. Check that one runs.")
 
 
-def _is_organization(signals: Json) -> bool:
-    return bool(signals["customers"] or signals.get("customers_unmeasured"))
+def _is_organization(response: SignalsShown) -> bool:
+    return bool(response["customers"] or response.get("customers_unmeasured"))
 
 
-def _activity(shown: Json) -> CustomerActivity:
-    counts = {name: shown[name] for name in ("active", "failing", "common_error", "window_seconds")}
-    return CustomerActivity(**counts, shared_symptom=shown.get("shared_symptom"))
+def _activity(counts: CustomersShown) -> CustomerActivity:
+    return CustomerActivity(
+        active=counts["active"],
+        failing=counts["failing"],
+        common_error=counts["common_error"],
+        window_seconds=counts["window_seconds"],
+        shared_symptom=counts.get("shared_symptom"),
+    )
 
 
-async def _diagnose_breakers(api: ApiReader, signals: Sequence[Json]) -> Findings:
-    found = [(one["consumer"], one["tenant"]) for each in signals for one in each["open_breakers"]]
-    names = {tenant: await api.tenant_name(tenant) for _, tenant in found[: backlog.MAX_BREAKERS]}
-    return backlog.breaker_findings([(name, tenant, names.get(tenant, tenant)) for name, tenant in found])
+async def _diagnose_breakers(api: ApiReader, signals: Sequence[SignalsShown]) -> Findings:
+    breakers = [(queue["consumer"], queue["tenant"]) for response in signals for queue in response["open_breakers"]]
+    names = {tenant: await api.tenant_name(tenant) for _, tenant in breakers[: backlog.MAX_BREAKERS]}
+    return backlog.breaker_findings([(endpoint, tenant, names.get(tenant, tenant)) for endpoint, tenant in breakers])
 
 
-def _backlog_findings(signals: Sequence[Json]) -> Iterator[Finding]:
-    limited = [one for each in signals for one in each["limited_backlogs"]]
-    described = []
-    for shown in limited:
-        tenant_name = uid_or(shown["tenant_name"], shown.get("tenant_uid"))
-        described.append((Subject(shown["tenant"], shown["consumer"]), tenant_name, shown["text"], shown["command"]))
-    yield from limit_findings(described)
-    if any(each["depth"]["dead"] for each in signals):
+def _backlog_findings(signals: Sequence[SignalsShown]) -> Iterator[Finding]:
+    limited = []
+    for response in signals:
+        for entry in response["limited_backlogs"]:
+            endpoint = Subject(entry["tenant"], entry["consumer"])
+            tenant_name = uid_or(entry["tenant_name"], entry.get("tenant_uid"))
+            limited.append(LimitedEndpoint(endpoint, tenant_name, entry["text"], entry["command"]))
+    yield from limit_findings(limited)
+    if any(response["depth"]["dead"] for response in signals):
         spans_tenants = len(signals) > 1 or any(map(_is_organization, signals))
         yield backlog.dead_letter_finding(_count(signals, "dead"), " --tenant '*'" if spans_tenants else "")
     pending = f"Pending deliveries: {_count(signals, 'pending')}"
-    if blocked := sorted({cause for each in signals for cause in each["closed_lanes"]}):
-        causes = ", ".join(blocked)
+    block_causes = {cause for response in signals for cause in response["closed_lanes"]}
+    if block_causes:
+        causes = ", ".join(sorted(block_causes))
         text = f"{pending}. Some are blocked ({causes}). See `relay top`."
         yield warning("backlog", text, note=f"{pending}, some blocked ({causes})")
     elif not limited:
         yield ok("backlog", pending)
 
 
-def _count(signals: Sequence[Json], status: str) -> str:
-    depths = [each["depth"] for each in signals]
+def _count(signals: Sequence[SignalsShown], status: Literal["pending", "dead"]) -> str:
+    """Return the tenants' total number of deliveries with this status, with a "+" if the server stopped counting."""
+    depths = [response["depth"] for response in signals]
+    total = sum(depth[status] for depth in depths)
     is_capped = any(depth[status] >= depth["counted_up_to"] for depth in depths)
-    return f"{sum(depth[status] for depth in depths)}{'+' if is_capped else ''}"
+    return f"{total}+" if is_capped else str(total)
 
 
-def _signal_findings(signals: Mapping[str, Json]) -> Findings:
+def _signal_findings(signals: Mapping[str, SignalsShown]) -> Findings:
     findings = []
     commit = next(iter(signals.values()))["commit_latency"]  # All tenants share it.
-    if _is_abnormal(commit) and not wording.is_commit_inconclusive(commit):
+    if commit["p99_seconds"] is not None and _is_abnormal(commit) and not wording.is_commit_inconclusive(commit):
         latency = wording.format_seconds(commit["p99_seconds"])
         findings.append(warning("signals", f"Commits are slow (p99 {latency}). Check the database's disk and load."))
-    for tenant, shown in signals.items():
-        if _is_abnormal(oldest := shown["oldest_open_receipt"]):
+    for tenant, response in signals.items():
+        oldest, inflow = response["oldest_open_receipt"], response["dead_letter_inflow"]
+        if _is_abnormal(oldest):
             note = f"An event has waited {wording.format_seconds(oldest['seconds'])}"
             command = f"relay events show {oldest['receipt_id']} --tenant {oldest['tenant']}"
             findings.append(warning("signals", f"{note}. See `{command}`.", note=note))
-        if _is_abnormal(inflow := shown["dead_letter_inflow"]):
-            names = [row["consumer"] or wording.NO_ROUTE for row in inflow["data"] if _is_abnormal(row)]
-            note = f"In {tenant}, dead letters are rising: {', '.join(names[: failing.MAX_NAMED])}"
+        if _is_abnormal(inflow):
+            rising = [row for row in inflow["data"] if _is_abnormal(row)]
+            names = [row["consumer"] or wording.NO_ROUTE for row in rising[: failing.MAX_NAMED]]
+            note = f"In {tenant}, dead letters are rising: {', '.join(names)}"
             findings.append(warning("signals", f"{note}. See `relay dlq list --since 15m`.", note=note))
     return tuple(findings) or (ok("signals", "None is above its threshold"),)
 
 
-def _is_abnormal(signal: Json) -> bool:
+def _is_abnormal(signal: CommitShown | OldestOpenShown | DeadLetterInflowShown | InflowShown) -> bool:
     return signal["verdict"] in ("warn", "page")
 
 
-async def _diagnose_endpoints(api: ApiReader, signals: Mapping[str, Json], listed: ProblemList) -> Findings:
+async def _diagnose_endpoints(api: ApiReader, signals: Mapping[str, SignalsShown], problems: ProblemList) -> Findings:
     listing = await api.endpoints()
-    endpoints = [*listing.items]
+    endpoints = list(listing.items)
     if not listing.is_complete:
-        endpoints += await _read_blocked(api, [*signals.values()], {each["id"] for each in endpoints})
+        endpoints += await _read_blocked(api, list(signals.values()), {endpoint["id"] for endpoint in endpoints})
     has_customers = any(map(_is_organization, signals.values()))
-    # A single tenant may be known only by its key or uid.
-    has_only_own = len(signals) == 1 and not has_customers
-    unhealthy = [
-        _failing_endpoint(shown, is_outside_list=not (has_only_own or shown["tenant"] in signals))
-        for shown in endpoints
-        if shown["health"] == "failing"
-    ]
-    found = listed.select_failing(unhealthy)
-    named = {
-        each.tenant
-        for group in failing.group_by_cause(found)[: failing.MAX_CAUSES]
-        for each in group[: failing.MAX_NAMED]
-    }
-    names = {tenant: await api.tenant_name(tenant) for tenant in named}
-    found = [replace(each, tenant_name=names.get(each.tenant, each.tenant)) for each in found]
-    disabled = [
-        (each["name"], each["tenant"], each["state_reason"])
-        for each in endpoints
-        if each["state"] == "disabled" and (each["tenant"] in signals or not has_customers)
-    ]
-    findings = [*failing.failing_findings(found, is_complete=listing.is_complete), *backlog.disabled_findings(disabled)]
+    # A single tenant may be known only by its key or uid, so its endpoints' `tenant` may not be in `signals`.
+    is_single_tenant = len(signals) == 1 and not has_customers
+
+    unhealthy, disabled = [], []
+    for endpoint in endpoints:
+        is_in_checked_tenant = is_single_tenant or endpoint["tenant"] in signals
+        if failing_endpoint := _as_failing(endpoint, is_outside_list=not is_in_checked_tenant):
+            unhealthy.append(failing_endpoint)
+        may_be_customers = has_customers and not is_in_checked_tenant
+        if endpoint["state"] == "disabled" and not may_be_customers:
+            disabled.append((endpoint["name"], endpoint["tenant"], endpoint["state_reason"]))
+
+    to_report = await _with_tenant_names(api, problems.select_failing(unhealthy))
+    findings = list(failing.failing_findings(to_report, is_complete=listing.is_complete))
+    findings += backlog.disabled_findings(disabled)
     if not listing.is_complete:
         advice = "The console's Customers page lists every failing customer."
         findings.append(skipped("endpoints", f"Only {len(endpoints):,} endpoints were read. {advice}"))
-    findings = findings or [ok("endpoints", f"None of {len(endpoints):,} is failing")]
+    if not findings:
+        findings.append(ok("endpoints", f"None of {len(endpoints):,} is failing"))
     return (*findings, *sources.subscription_findings(endpoints))
 
 
-async def _read_blocked(api: ApiReader, signals: Sequence[Json], known: set[str]) -> list[Json]:
+async def _with_tenant_names(api: ApiReader, endpoints: Sequence[FailingEndpoint]) -> list[FailingEndpoint]:
+    """Look up the tenants' names, but only for the endpoints that the findings will name."""
+    tenants: set[str] = set()
+    for group in failing.group_by_cause(endpoints)[: failing.MAX_CAUSES]:
+        tenants.update(endpoint.tenant for endpoint in group[: failing.MAX_NAMED])
+    names = {tenant: await api.tenant_name(tenant) for tenant in tenants}
+    return [replace(endpoint, tenant_name=names.get(endpoint.tenant, endpoint.tenant)) for endpoint in endpoints]
+
+
+async def _read_blocked(api: ApiReader, signals: Sequence[SignalsShown], known_ids: set[str]) -> list[EndpointShown]:
     """Read some of the other endpoints that the signals name, because an old endpoint can fail too."""
-    blocked = {
-        endpoint["endpoint_id"]: endpoint["tenant"]
-        for each in signals
-        for endpoint in (*each["open_breakers"], *each["closed_lanes"].get("disabled", {}).get("first", ()))
-        if endpoint["endpoint_id"] not in known
-    }
-    found = [await api.endpoint(*each) for each in [*blocked.items()][:MAX_LISTED]]
-    return [each for each in found if each is not None]
+    tenant_by_endpoint = {}
+    for response in signals:
+        queues = list(response["open_breakers"])
+        if disabled := response["closed_lanes"].get("disabled"):
+            queues += disabled["first"]
+        for queue in queues:
+            if queue["endpoint_id"] not in known_ids:
+                tenant_by_endpoint[queue["endpoint_id"]] = queue["tenant"]
+    endpoints = []
+    for endpoint_id, tenant in list(tenant_by_endpoint.items())[:MAX_LISTED]:
+        endpoint = await api.endpoint(endpoint_id, tenant)
+        if endpoint is not None:
+            endpoints.append(endpoint)
+    return endpoints
 
 
-def _failing_endpoint(shown: Json, *, is_outside_list: bool = True) -> FailingEndpoint:
-    endpoint_id, tenant = ids.parse(ids.ENDPOINT, shown["id"]), shown["tenant"]
-    since = datetime.fromisoformat(shown["failing_since"])
-    return FailingEndpoint(endpoint_id, shown["name"], tenant, tenant, shown["last_error"], since, is_outside_list)
+def _as_failing(endpoint: EndpointShown, *, is_outside_list: bool = True) -> FailingEndpoint | None:
+    """Return the endpoint in the form that the database checks use, or None if it is not failing."""
+    if endpoint["health"] != "failing" or endpoint["failing_since"] is None:
+        return None
+    return FailingEndpoint(
+        id=ids.parse(ids.ENDPOINT, endpoint["id"]),
+        name=endpoint["name"],
+        tenant=endpoint["tenant"],
+        tenant_name=endpoint["tenant"],
+        last_error=endpoint["last_error"],
+        failing_since=datetime.fromisoformat(endpoint["failing_since"]),
+        is_outside_list=is_outside_list,
+    )
 
 
-async def _diagnose_one(api: ApiReader, wanted: str) -> Findings:
-    if (found := await api.endpoint(wanted)) is not None:
-        return (_endpoint_finding(found),)
-    listing = await api.endpoints(search=wanted)
-    matches = [each for each in listing.items if wanted in (each["id"], each["name"])]
-    matches.sort(key=lambda each: each["health"] != "failing")
-    findings = [*map(_endpoint_finding, matches[:MAX_LISTED])]
+async def _diagnose_one(api: ApiReader, id_or_name: str) -> Findings:
+    if endpoint_with_id := await api.endpoint(id_or_name):
+        return (_endpoint_finding(endpoint_with_id),)
+    listing = await api.endpoints(search=id_or_name)
+    matches = [endpoint for endpoint in listing.items if id_or_name in (endpoint["id"], endpoint["name"])]
+    matches.sort(key=lambda endpoint: endpoint["health"] != "failing")  # Failing ones come first.
+    findings = [_endpoint_finding(endpoint) for endpoint in matches[:MAX_LISTED]]
+    if not matches:
+        findings.append(failure("endpoints", f"No endpoint is named {id_or_name!r}. See `relay endpoints list`."))
     if len(matches) > MAX_LISTED or not listing.is_complete:
         findings.append(warning("endpoints", "More endpoints may match. Set RELAY_TENANT to check one tenant's."))
-    if not matches:
-        findings.insert(0, failure("endpoints", f"No endpoint is named {wanted!r}. See `relay endpoints list`."))
     return tuple(findings)
 
 
-def _endpoint_finding(shown: Json) -> Finding:
-    check, tenant = f"endpoint {shown['name']}", f"(tenant {shown['tenant']})"
-    if shown["health"] == "failing":
-        cause = failing.describe_error(shown["last_error"])
-        return failure(check, f"{cause} {tenant}. {failing.next_step(_failing_endpoint(shown))}")
-    if shown["state"] == "disabled":
-        return backlog.disabled_findings([(shown["name"], shown["tenant"], shown["state_reason"])])[0]
-    if shown["state"] == "paused":
-        return warning(check, f"Paused. Run `relay endpoints resume {shown['id']} --tenant {shown['tenant']}`.")
-    if shown["health"] == "ok":
-        return ok(check, f"The latest attempt succeeded {tenant}")
-    return skipped(check, f"It has had no delivery yet {tenant}. Send it a test event.")
+def _endpoint_finding(endpoint: EndpointShown) -> Finding:
+    name, tenant = endpoint["name"], endpoint["tenant"]
+    check = f"endpoint {name}"
+    if failing_endpoint := _as_failing(endpoint):
+        cause = failing.describe_error(endpoint["last_error"])
+        return failure(check, f"{cause} (tenant {tenant}). {failing.next_step(failing_endpoint)}")
+    if endpoint["state"] == "disabled":
+        return backlog.disabled_findings([(name, tenant, endpoint["state_reason"])])[0]
+    if endpoint["state"] == "paused":
+        return warning(check, f"Paused. Run `relay endpoints resume {endpoint['id']} --tenant {tenant}`.")
+    if endpoint["health"] == "ok":
+        return ok(check, f"The latest attempt succeeded (tenant {tenant})")
+    return skipped(check, f"It has had no delivery yet (tenant {tenant}). Send it a test event.")

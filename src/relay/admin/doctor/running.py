@@ -51,13 +51,17 @@ def merge_settings(shell: Settings, services: Mapping[str, Mapping[str, str]]) -
     """Override the shell's settings with those that each kind of service published."""
     if not services:
         return RunningSettings(shell)
-    gateway, dispatcher = (services.get(each.value, {}) for each in (Process.GATEWAY, Process.DISPATCHER))
-    published = {**gateway, **dispatcher, **{name: text for name, text in gateway.items() if name in GATEWAY_SETTINGS}}
-    own = published_settings(shell)
+    gateway = services.get(Process.GATEWAY.value, {})
+    dispatcher = services.get(Process.DISPATCHER.value, {})
+    # The dispatcher's value wins, unless the setting is one that the gateway acts on.
+    gateway_only = {name: text for name, text in gateway.items() if name in GATEWAY_SETTINGS}
+    published = {**gateway, **dispatcher, **gateway_only}
+    in_shell = published_settings(shell)
     values: dict[str, Any] = {}
     adopted, problems = [], []
     for row in setting_definitions():
-        if row.name not in own or (text := published.get(row.name, own[row.name])) == own[row.name]:
+        text = published.get(row.name)
+        if text is None or row.name not in in_shell or text == in_shell[row.name]:
             continue
         try:
             values[row.field] = _parse(row, text)
@@ -72,7 +76,8 @@ def merge_settings(shell: Settings, services: Mapping[str, Mapping[str, str]]) -
         problems.append(f"The gateway and the dispatcher differ in {_QUORUM}. Give them the same value.")
     summary = f"Using the running service's {', '.join(adopted)}" if adopted else _SAME
     findings = [ok(_CHECK, summary)] if adopted or not problems else []
-    return RunningSettings(replace(shell, **values), True, (*findings, *(warning(_CHECK, each) for each in problems)))
+    findings += [warning(_CHECK, problem) for problem in problems]
+    return RunningSettings(replace(shell, **values), is_known=True, findings=tuple(findings))
 
 
 def _parse(row: SettingDefinition, text: str) -> object:

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterator, Sequence
+from typing import TYPE_CHECKING
 
-from relay.admin.doctor.api import ApiReader, Json
+from relay.admin.doctor.api import ApiReader, CheckedTenant
 from relay.admin.doctor.backlog import MAX_LISTED
 from relay.admin.doctor.findings import Finding, Findings, Subject, failure, skipped, warning
 from relay.app.installation import one_line
@@ -17,6 +18,10 @@ from relay.store.db.errors import StoreUnavailable
 from relay.store.encryption.vault import Vault
 from relay.store.endpoints.flow import FlowReader
 from relay.store.endpoints.secret_copies import SecretCopies
+
+if TYPE_CHECKING:
+    from relay.api_responses import EndpointShown
+
 
 _CHECK = "sources"
 _MAX_TENANTS = 200
@@ -58,11 +63,11 @@ async def diagnose_secret_copies(database: Database, vault: Vault | None) -> Fin
     return _shortened(findings)
 
 
-async def diagnose_flows_through_api(api: ApiReader, tenants: Sequence[Json]) -> Findings:
+async def diagnose_flows_through_api(api: ApiReader, tenants: Sequence[CheckedTenant]) -> Findings:
     """Report the warnings of the tenants' sources, which cover the endpoints that name them."""
     findings: list[Finding] = []
     for tenant in tenants:
-        sources = await api.sources(tenant["id"])
+        sources = await api.sources(tenant.id)
         for source in sources.items:
             findings += _source_findings(source["tenant"], source["name"], source.get("warnings", ()))
         if not sources.is_complete:
@@ -70,16 +75,13 @@ async def diagnose_flows_through_api(api: ApiReader, tenants: Sequence[Json]) ->
     return _shortened(findings)
 
 
-def subscription_findings(endpoints: Sequence[Json]) -> Findings:
+def subscription_findings(endpoints: Sequence[EndpointShown]) -> Findings:
     """Report the warnings of the API's endpoints that no source's warnings cover, such as a deleted source."""
-    return _shortened(
-        [
-            _finding(each["tenant"], f"{each['name']}: {text}")
-            for each in endpoints
-            for text in _possible_warnings(read_subscriber(each))
-            if text in each["warnings"]
-        ]
-    )
+    findings = []
+    for endpoint in endpoints:
+        texts = [text for text in _possible_warnings(read_subscriber(endpoint)) if text in endpoint["warnings"]]
+        findings += [_finding(endpoint["tenant"], f"{endpoint['name']}: {text}") for text in texts]
+    return _shortened(findings)
 
 
 def _possible_warnings(endpoint: Subscriber) -> list[str]:
