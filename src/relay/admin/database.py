@@ -86,6 +86,7 @@ def _running_dsn(settings: Settings, directory: Path) -> Secret | None:
 def count_replicas(directory: Path) -> int:
     """Return the number of embedded PostgreSQL servers in the data directory, or 1 if there are none yet."""
     servers_dir = directory / "pg"
-    return (
-        max(1, sum(1 for each in servers_dir.iterdir() if _REPLICA.fullmatch(each.name))) if servers_dir.is_dir() else 1
-    )
+    if not servers_dir.is_dir():
+        return 1
+    replicas = [path for path in servers_dir.iterdir() if _REPLICA.fullmatch(path.name)]
+    return max(1, len(replicas))

@@ -72,9 +72,8 @@ async def reencrypt(
             await check_migrated(database)
             await reject_later_schema(database)
             lost = await _register_keys(installation, database, give_up=give_up)
-            return await Reencryptor(Reencryption(database, installation.vault()), lost, on_progress).run(
-                give_up=give_up
-            )
+            store = Reencryption(database, installation.vault())
+            return await Reencryptor(store, lost, on_progress).run(give_up=give_up)
 
 
 async def _register_keys(installation: Installation, database: Database, *, give_up: bool) -> list[KeyMarker]:
@@ -84,9 +83,8 @@ async def _register_keys(installation: Installation, database: Database, *, give
     Raise `CannotRun` if a running gateway or dispatcher may lack the newest key.
     """
     vault = installation.vault()
-    if vault.newest not in await registered_keys(database, vault) and await Reencryption(database, vault).sessions(
-        SERVICES
-    ):
+    is_new_key = vault.newest not in await registered_keys(database, vault)
+    if is_new_key and await Reencryption(database, vault).sessions(SERVICES):
         raise CannotRun(
             "The running gateways and dispatchers do not have the newest key, so they could not decrypt "
             "re-encrypted secrets. Restart all of them with the new key listed last in RELAY_SECRET_KEYS. "
@@ -119,9 +117,9 @@ class Reencryptor:
             given_up = self._lost if give_up or not users else []
             if await self._store.retire(unreadable, given_up):
                 return ReencryptionResult(
-                    self._reencrypted,
-                    users,
-                    len(unreadable) - len(users),
+                    reencrypted=self._reencrypted,
+                    unreadable=users,
+                    unused=len(unreadable) - len(users),
                     lost=len(self._lost) - len(given_up),
                     keys=await self._store.keys(),
                     given_up=len(given_up),

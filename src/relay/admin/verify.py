@@ -113,7 +113,7 @@ class Verifier:
         await self._verify_records(extent, progress)
         await self._verify_keys()
         # A restore also moves the heads of partitions that never had an event.
-        used = [each for each in partitions if each != PartitionSummary(each.partition)]
+        used = [summary for summary in partitions if summary != PartitionSummary(summary.partition)]
         return replace(self._builder.build(used), restores=await self._store.restores())
 
     async def _verify_partition(self, partition: int, below: int, progress: _Progress) -> PartitionSummary:
@@ -141,12 +141,17 @@ class Verifier:
 
     async def _verify_records(self, extent: JournalExtent, progress: _Progress) -> None:
         """Check that events, receipts and deliveries match. Skip events that were added after the scan began."""
-        day: date | None = date.min
-        while day is not None and (day := await self._store.next_day(day)) is not None:
+        day = await self._store.next_day(date.min)
+        while day is not None:
             strays = await _confirmed(partial(self._store.events_of_other_days, day))
             self._builder.add(strays.faults)
-            await self._verify_day(day, min(ids.last_of(day), extent.last_id or ids.last_of(day)), progress)
-            day = day + timedelta(days=1) if day < date.max else None
+            last_id = ids.last_of(day)
+            if extent.last_id is not None:
+                last_id = min(last_id, extent.last_id)
+            await self._verify_day(day, last_id, progress)
+            if day == date.max:
+                return
+            day = await self._store.next_day(day + timedelta(days=1))
 
     async def _verify_day(self, day: date, last: UUID, progress: _Progress) -> None:
         first = ids.first_of(day)

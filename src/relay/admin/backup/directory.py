@@ -23,7 +23,7 @@ def is_on_database_disk(directory: Path, settings: Settings) -> bool:
     if settings.database_url is not None:
         return False
     clusters = Volume(settings.data_dir.expanduser() / "pg").clusters()
-    return any(each.stat().st_dev == directory.stat().st_dev for each in clusters)
+    return any(cluster.stat().st_dev == directory.stat().st_dev for cluster in clusters)
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,12 +43,18 @@ class SeriesDirectory:
 
     def backups(self) -> list[BackupFile]:
         """List the recorded files. Each is as old as its name or its modification time says, whichever is earlier."""
-        return [
-            replace(file, at=min(file.at, datetime.fromtimestamp(status.st_mtime, UTC)))
-            for path in self.path.iterdir()
-            if path.name in self.series.files and (file := backups.parse_file(self.series.id, path.name))
-            if path.is_file() and (status := path.stat()).st_size
-        ]
+        files = []
+        for path in self.path.iterdir():
+            if path.name not in self.series.files:
+                continue
+            file = backups.parse_file(self.series.id, path.name)
+            if file is None or not path.is_file():
+                continue
+            status = path.stat()
+            if status.st_size > 0:
+                modified_at = datetime.fromtimestamp(status.st_mtime, UTC)
+                files.append(replace(file, at=min(file.at, modified_at)))
+        return files
 
     def prepare(self) -> None:
         """Create the directory. Report one that is read-only now, not when the next backup is due."""
@@ -59,7 +65,7 @@ class SeriesDirectory:
 
     def read_claim(self) -> Claim | None:
         try:
-            at, started = (datetime.strptime(each, _CLAIM_FORMAT) for each in self._claim_file.read_text().split())  # noqa: DTZ007 - The format has a zone.
+            at, started = (datetime.strptime(word, _CLAIM_FORMAT) for word in self._claim_file.read_text().split())  # noqa: DTZ007 - The format has a zone.
         except FileNotFoundError:
             return None
         except ValueError:  # A damaged claim may be anyone's, so it takes precedence.
@@ -75,5 +81,5 @@ class SeriesDirectory:
             leftover.unlink(missing_ok=True)
 
     def rotate(self) -> None:
-        for each in backups.expired_files(self.backups()):
-            (self.path / each.name).unlink(missing_ok=True)
+        for file in backups.expired_files(self.backups()):
+            (self.path / file.name).unlink(missing_ok=True)

@@ -87,7 +87,8 @@ async def _manual_dump(
     """Start the database if needed, and show progress. Record the backup if the block succeeds."""
     async with existing_database(settings, log, programs) as dsn:
         pg_dump = pg_dump or configured_program(settings, "pg_dump")
-        dump, started = Dump(Installation(dsn, ()), log, pg_dump), time.monotonic()
+        dump = Dump(Installation(dsn, ()), log, pg_dump)
+        started = time.monotonic()
         async with show_progress(log, lambda: f"Writing {name}: {dump.describe_progress()}"):
             yield dump
         try:
@@ -170,7 +171,7 @@ class Dump:
         async with self._open() as (database, scope):
             with private_directory() as directory:
                 outline = Path(directory, "outline.dump")
-                await self._run(database, scope, lambda each: each.wait(), "--schema-only", f"--file={outline}")
+                await self._run(database, scope, lambda process: process.wait(), "--schema-only", f"--file={outline}")
                 obstacles = await self._find_obstacles(database, scope, outline, has_rows=False)
             await self._run(database, scope, copy_output)
         return obstacles
@@ -242,7 +243,8 @@ class Dump:
                     await attend(process)
             except ProgramFailed as error:
                 # The server may report the timeout in any language.
-                if self.size or "LOCK TABLE" not in str(error) or time.monotonic() - started < self.lock_seconds:
+                is_lock_timeout = "LOCK TABLE" in str(error) and time.monotonic() - started >= self.lock_seconds
+                if self.size or not is_lock_timeout:
                     raise
             else:
                 return
@@ -257,7 +259,7 @@ class Dump:
             # The checks below would mistake that version's objects for another application's.
             self.warn("Warning: a later version of Relay has migrated the database. Restore this backup with that one.")
             return []
-        if tables := [str(each) for each in selection.others if each.kind == "table"]:
+        if tables := [str(entry) for entry in selection.others if entry.kind == "table"]:
             self.warn(
                 f"Warning: a restore skips these if the target lacks something that they need: {summarize(tables)}"
             )
@@ -287,4 +289,7 @@ async def _has_later_schema(database: Database) -> bool:
 
 
 def _pg_restore_beside(pg_dump: Path | None) -> Path | None:
-    return path if pg_dump is not None and (path := pg_dump.with_name("pg_restore")).exists() else None
+    if pg_dump is None:
+        return None
+    path = pg_dump.with_name("pg_restore")
+    return path if path.exists() else None

@@ -38,7 +38,7 @@ class Headroom:
     def check(self, directory: Path) -> None:
         """Raise `CannotRun` if writing to the directory would use this space. May raise `OSError`."""
         # Device numbers would miss subvolumes and overlays that share their free space.
-        if max(Volume(each).measure().free for each in (directory, self.data_dir)) < self.size:
+        if max(Volume(path).measure().free for path in (directory, self.data_dir)) < self.size:
             raise CannotRun(
                 f"A backup in {directory} would leave the database less than {format_size(self.size)} of free space. "
                 "Write backups to another volume, or enlarge this one."

@@ -36,7 +36,7 @@ def make_portable(script: str) -> str:
 
     def replace(match: re.Match[str]) -> str:
         if match["column"]:
-            options = [each for each in match["options"].split(", ") if each.startswith(_PORTABLE_OPTIONS)]
+            options = [option for option in match["options"].split(", ") if option.startswith(_PORTABLE_OPTIONS)]
             return f"{match['column']} ({', '.join(options)});" if options else ""
         if match["compression"]:  # A server without this method uses its default.
             return f"DO $relay$ BEGIN {match[0]} EXCEPTION WHEN feature_not_supported THEN NULL; END $relay$;"

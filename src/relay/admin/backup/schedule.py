@@ -63,7 +63,8 @@ class Schedule:
         while True:
             started = runtime.monotonic()
             try:
-                delay, retry = await self.check(runtime.now()), CHECK_SECONDS
+                delay = await self.check(runtime.now())
+                retry = CHECK_SECONDS
             except CannotRun as error:
                 self.warn(f"The daily backup failed and will be retried. {error}")
                 # Retention waits for a backup's locks, so a long attempt gets a long pause.
@@ -107,11 +108,14 @@ class Schedule:
 
     async def _claim(self, store: BackupStore, now: datetime) -> SeriesDirectory:
         """Renew the claim on the series, or start a new series if another copy of this installation has it."""
-        files, mine = SeriesDirectory(self.directory, await store.series()), Claim(now, self.started)
+        files = SeriesDirectory(self.directory, await store.series())
+        new_claim = Claim(now, self.started)
         await in_thread(files.prepare)
-        if (claim := backups.renew_claim(files.series, await in_thread(files.read_claim), mine)) is None:
+        claim = backups.renew_claim(files.series, await in_thread(files.read_claim), new_claim)
+        if claim is None:
             inherited = files.series.id
-            files, claim = SeriesDirectory(self.directory, await store.start_series()), mine
+            files = SeriesDirectory(self.directory, await store.start_series())
+            claim = new_claim
             self.warn(
                 f"Another copy of this installation has used {self.directory}, so this one's backups now have the ID "
                 f"{files.series.id}. If that copy is gone, delete the files with the ID {inherited} when you no longer "
@@ -127,9 +131,10 @@ class Schedule:
         """Store which backups exist, and return the newest."""
         present = await in_thread(files.backups)
         shares_disk = await in_thread(partial(is_on_database_disk, self.directory, self.settings))
-        found = Inventory(str(self.directory), sorted(each.name for each in present), not shares_disk)
+        on_disk = Inventory(str(self.directory), sorted(file.name for file in present), not shares_disk)
         known = await store.inventory(files.series.id)
-        if (inventory := backups.update_inventory(known, found, now)) != known:
+        inventory = backups.update_inventory(known, on_disk, now)
+        if inventory != known:
             await store.record_inventory(files.series.id, inventory)
             if inventory.missing_since is not None:
                 self.warn(f"The earlier backups have vanished from {self.directory}. Check that its disk is mounted.")
@@ -203,7 +208,8 @@ async def _register(settings: Settings, directory: Path | None, warn: LogMessage
             with database_errors():
                 store = BackupStore(database)
                 await store.register(name, is_embedded=settings.database_url is None, is_off=settings.backup_dir == OFF)
-                if (status := await store.status()).state is BackupState.STOPPED:
+                status = await store.status()
+                if status.state is BackupState.STOPPED:
                     warn(describe_backups(status))
     except CannotRun as error:
         warn(f"The console may show an outdated backup status. {error}")

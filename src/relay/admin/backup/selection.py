@@ -67,15 +67,36 @@ def select_entries(listing: str, *, has_rows: bool = True) -> Selection | None:
         return None
     entries = _parse(listing, schemas[0])
     namespaces = {int(number) for number in re.findall(r"^(\d+); \d+ \d+ SCHEMA - ", listing, re.MULTILINE)}
-    known = {each.number for each in entries if _is_known(each)}
+    chosen = _choose(entries, namespaces)
+    relays, others = [], []
+    for entry in entries:
+        if entry.number in chosen:
+            relays.append(entry)
+        elif entry.kind not in _PRIVILEGES:
+            others.append(entry)
+    return Selection(schemas[0], relays, others)
+
+
+def _choose(entries: list[Entry], namespaces: set[int]) -> set[int]:
+    """Return the numbers of Relay's objects and of their parts, except those that need something that is not Relay's.
+
+    `namespaces` has the numbers of the schemas, which do not count as needs.
+    """
+    known = {entry.number for entry in entries if _is_known(entry)}
     known |= _partitions_of(known, entries)
     # A table is never skipped for what it needs. If that is missing, the restore must fail.
-    tables = {each.number for each in entries if each.kind == "table"} & known
-    chosen = known | {each.number for each in entries if each.kind in _PARTS and each.needs - namespaces}
-    while orphans := {each.number for each in entries if each.needs - namespaces - chosen} & (chosen - tables):
+    tables = {entry.number for entry in entries if entry.kind == "table"} & known
+    chosen = set(known)
+    for entry in entries:
+        if entry.kind in _PARTS and entry.needs - namespaces:
+            chosen.add(entry.number)
+    # Skipping an entry can leave others without what they need, so repeat until none is left.
+    while True:
+        unsatisfied = {entry.number for entry in entries if entry.needs - namespaces - chosen}
+        orphans = (unsatisfied & chosen) - tables
+        if not orphans:
+            return chosen
         chosen -= orphans
-    others = [each for each in entries if each.number not in chosen and each.kind not in _PRIVILEGES]
-    return Selection(schemas[0], [each for each in entries if each.number in chosen], others)
 
 
 def summarize(names: list[str]) -> str:
@@ -93,18 +114,22 @@ def _parse(listing: str, schema: str) -> list[Entry]:
 
 def _partitions_of(parents: set[int], entries: list[Entry]) -> set[int]:
     """Return the partitions of these tables and indexes, including any that an operator created under another name."""
-    by_number = {each.number: each for each in entries}
-    found = set()
+    by_number = {entry.number: entry for entry in entries}
+    partitions = set()
     for attach in entries:
-        pair = [by_number[n] for n in attach.needs & by_number.keys() if attach.kind == f"{by_number[n].kind} attach"]
-        if any(each.number in parents and each.name != attach.name for each in pair):
-            found |= {each.number for each in pair}
-    return found
+        # A "table attach" entry has the partition's name, and needs both the partition and its parent.
+        needed = [by_number[number] for number in attach.needs if number in by_number]
+        pair = [entry for entry in needed if attach.kind == f"{entry.kind} attach"]
+        if any(entry.number in parents and entry.name != attach.name for entry in pair):
+            partitions |= {entry.number for entry in pair}
+    return partitions
 
 
 def _is_known(entry: Entry) -> bool:
     """Return whether the name is Relay's. So must a function's argument types be, because extensions overload names."""
-    types = re.findall(r'\."?(\w+)', entry.label.rpartition(")")[0])
-    return is_relay_object(entry.kind, entry.name) and all(
-        any(is_relay_object(kind, name) for kind in ("type", "table", "view")) for name in types
-    )
+    argument_types = re.findall(r'\."?(\w+)', entry.label.rpartition(")")[0])
+    return is_relay_object(entry.kind, entry.name) and all(map(_is_relay_type, argument_types))
+
+
+def _is_relay_type(name: str) -> bool:
+    return any(is_relay_object(kind, name) for kind in ("type", "table", "view"))

@@ -54,7 +54,7 @@ def _read_runbooks() -> bytes:
 
 def _read_ops_files() -> dict[Path, bytes]:
     root = PACKAGED if PACKAGED.is_dir() else _CHECKOUT
-    files = {source.relative_to(root): source.read_bytes() for each in _PATTERNS for source in _find(root, each)}
+    files = {source.relative_to(root): source.read_bytes() for pattern in _PATTERNS for source in _find(root, pattern)}
     files[_RUNBOOKS] = _read_runbooks()
     # In a checkout, the chart has a symbolic link to the rules. Not every archive keeps it.
     return files | {_CHART / "rules" / name.name: content for name, content in files.items() if name.parent == _RULES}
@@ -66,8 +66,11 @@ def write_ops_files(directory: Path, *, overwrite: bool) -> list[Path]:
     Unless `overwrite` is set, raise `FilesDiffer` and write nothing if that would replace a different file.
     """
     files = {directory / name: content for name, content in _read_ops_files().items()}
-    if not overwrite and (changed := [path for path in files if path.exists() and path.read_bytes() != files[path]]):
-        raise FilesDiffer(changed)
+    if not overwrite:
+        existing = [path for path in files if path.exists()]
+        changed = [path for path in existing if path.read_bytes() != files[path]]
+        if changed:
+            raise FilesDiffer(changed)
     for path, content in files.items():
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_bytes(content)
