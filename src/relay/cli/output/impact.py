@@ -78,15 +78,13 @@ def impact_lines(impact: Impact) -> Iterator[str]:
 
 
 def warn_of_impact(streams: Streams, impact: Impact, *, is_dry_run: bool = False) -> None:
-    """Print the harmful effects on stderr. A real change says nothing if there were simply no events to check."""
+    """Print the harmful effects on stderr. Add the preview's limitations if they matter."""
     for finding in findings(impact):
         if finding.is_harmful:
             streams.warn(finding.sentence)
             for example in finding.examples:
                 streams.note(f"  {describe_example(example)}")
-    is_unchecked = impact["checked"] == 0
-    has_gaps = bool(impact["coverage"]["gaps"])
-    is_uncertain = (is_unchecked or has_gaps) if is_dry_run else (is_unchecked and has_gaps)
+    is_uncertain = _is_uncertain(impact, is_dry_run=is_dry_run)
     if is_uncertain:
         streams.note(describe_coverage(impact))
     elif is_dry_run:
@@ -96,6 +94,15 @@ def warn_of_impact(streams: Streams, impact: Impact, *, is_dry_run: bool = False
     notes = caveats(impact) if needs_every_caveat else pin_assumptions(impact)
     for note in notes:
         streams.note(note)
+
+
+def _is_uncertain(impact: Impact, *, is_dry_run: bool) -> bool:
+    is_unchecked = impact["checked"] == 0
+    has_gaps = bool(impact["coverage"]["gaps"])
+    if is_dry_run:
+        return is_unchecked or has_gaps
+    # A real change says nothing if there were simply no events to check.
+    return is_unchecked and has_gaps
 
 
 def note_no_preview(streams: Streams, reason: str) -> None:
