@@ -34,7 +34,7 @@ _OPTIONS = (
     "--file=-",
 )
 _NAME = r'"(?:[^"]|"")+"|[^,. ]+'
-_COPY = re.compile(rf"COPY (?:{_NAME})\.({_NAME}) \((.*)\) FROM stdin;")
+_COPY = re.compile(rf"COPY (?:{_NAME})\.(?P<table>{_NAME}) \((?P<columns>.*)\) FROM stdin;")
 _FIRST_OBJECT = "\n-- Name: "
 _NEEDS_OTHER_PROGRAM = re.compile(
     "unsupported version|does not support compression|compression not supported|not built with"
@@ -68,7 +68,8 @@ class Archive:
         self._check_format()
         async with self._read("--list", "--verbose") as output:
             listing = await output.read()
-        if (selection := select_entries(listing.decode(errors="replace"), has_rows=has_rows)) is None:
+        selection = select_entries(listing.decode(errors="replace"), has_rows=has_rows)
+        if selection is None:
             raise CannotRun(f"{self._path} is not a dump of one Relay database. Use a file from `relay admin backup`.")
         return selection
 
@@ -79,11 +80,9 @@ class Archive:
             tables = {step.table: await _read_metadata(step) async for step in steps if isinstance(step, TableData)}
         if not tables.get("schema_migrations"):
             raise CannotRun(f"{self._path} lacks some of Relay's tables. Use a file from `relay admin backup`.")
-        return BackupContents(
-            selection,
-            {int(row["number"]): _bytea(row["sha256"]) for row in tables["schema_migrations"]},
-            [_bytea(row["sealed"]) for row in tables.get("key_marks", []) if row.get("retired_at", _NULL) == _NULL],
-        )
+        migrations = {int(row["number"]): _bytea(row["sha256"]) for row in tables["schema_migrations"]}
+        active_keys = [row for row in tables.get("key_marks", []) if row.get("retired_at", _NULL) == _NULL]
+        return BackupContents(selection, migrations, key_markers=[_bytea(row["sealed"]) for row in active_keys])
 
     async def steps(self, entries: list[Entry], source: str, target: str) -> AsyncGenerator[str | TableData]:
         """Yield the steps that recreate entries of the schema `source` in `target`. May raise `CannotRun`."""
@@ -99,7 +98,8 @@ class Archive:
                         rest = end.partial.decode()
                         break
                     script, _, last_line = text.decode().rpartition("\n")
-                    if (copy := _COPY.fullmatch(last_line)) is None:
+                    copy = _COPY.fullmatch(last_line)
+                    if copy is None:
                         raise CannotRun(f"{self._path} has a COPY command that Relay cannot parse.")
                     script = make_portable(move_to_schema(script, source, target))
                     # The dump's settings go first and alone, because they affect how the rest is parsed.
@@ -107,8 +107,8 @@ class Archive:
                     yield settings
                     if objects:
                         yield marker + objects
-                    columns = tuple(map(unquote, re.findall(_NAME, copy[2])))
-                    yield TableData(target, unquote(copy[1]), columns, self._rows(output))
+                    columns = tuple(map(unquote, re.findall(_NAME, copy["columns"])))
+                    yield TableData(target, unquote(copy["table"]), columns, self._rows(output))
         yield make_portable(move_to_schema(rest, source, target))
 
     @asynccontextmanager
@@ -129,10 +129,14 @@ class Archive:
             ) from error
 
     async def _rows(self, output: asyncio.StreamReader) -> AsyncIterator[bytes]:
-        start, is_last = 1, False  # Skip the line break after the COPY command.
+        """Yield the rows of one COPY command in chunks, without the line that ends them."""
+        start = 1  # Skip the line break after the COPY command.
+        is_last = False
         while not is_last:
             try:
-                chunk, is_last = (await output.readuntil(_END_OF_ROWS)).removesuffix(_END_OF_ROWS[1:]), True
+                chunk = await output.readuntil(_END_OF_ROWS)
+                chunk = chunk.removesuffix(_END_OF_ROWS[1:])  # The last row keeps its line break.
+                is_last = True
             except asyncio.LimitOverrunError as full:
                 chunk = await output.readexactly(full.consumed)
             except asyncio.IncompleteReadError:

@@ -1,6 +1,7 @@
 """Rewrite a dump's SQL so that it runs on any supported server, and in any schema.
 
-Comments, function bodies and ordinary strings never change. Table data does not pass through this module.
+Comments, function bodies and ordinary strings never change: each pattern also matches them whole, so that it cannot
+match inside them. Table data does not pass through this module.
 """
 
 from __future__ import annotations
@@ -50,10 +51,13 @@ def move_to_schema(script: str, source: str, target: str) -> str:
 
     def replace(match: re.Match[str]) -> str:
         if match["reference"]:
-            return _quote(move_to_schema(match[0][1:-1].replace("''", "'"), source, target), "'")
+            name = match[0][1:-1].replace("''", "'")  # A string that holds an object's qualified name.
+            return _quote(move_to_schema(name, source, target), "'")
         if match["setting"]:
             return match["setting"] + match["path"].replace(_quote(source, "'"), _quote(target, "'"))
-        return _quote(target, '"') if match["qualifier"] and unquote(match[0]) == source else match[0]
+        if match["qualifier"] and unquote(match[0]) == source:
+            return _quote(target, '"')
+        return match[0]
 
     return script if source == target else _SCHEMA_USES.sub(replace, script)
 

@@ -24,9 +24,11 @@ async def diagnose_backups(database: Database, settings: Settings) -> Findings:
         return (warning("backups", f"Not checked. {one_line(error)}"),)
     if settings.database_url is None:  # The stored status lacks this until `relay up` has started.
         status = replace(status, is_embedded=True)
-    finding = ok if status.state in (BackupState.RECENT, BackupState.EXTERNAL) else warning
+    text = describe_backups(status)
+    is_healthy = status.state in (BackupState.RECENT, BackupState.EXTERNAL)
+    finding = ok("backups", text) if is_healthy else warning("backups", text)
     location = () if status.directory is None else await _diagnose_location(Path(status.directory), settings)
-    return (finding("backups", describe_backups(status)), *location)
+    return (finding, *location)
 
 
 async def _diagnose_location(directory: Path, settings: Settings) -> Findings:

@@ -29,11 +29,10 @@ async def diagnose_connections(database: Database, settings: Settings) -> Findin
         await check_connections(database, needed, settings)
     except CannotRun as error:
         return (failure("connections", str(error)),)
-    names = await DatabaseInspector(database).sessions()
+    sessions_by_name = await DatabaseInspector(database).sessions()
     # A worker opens at most one connection with each of these names, so the highest count is the number of workers.
-    gateways, dispatchers = (
-        max(names.get(name, 0) for name in kind) for kind in (_GATEWAY_SESSION_NAMES, _DISPATCHER_SESSION_NAMES)
-    )
+    gateways = max(sessions_by_name.get(name, 0) for name in _GATEWAY_SESSION_NAMES)
+    dispatchers = max(sessions_by_name.get(name, 0) for name in _DISPATCHER_SESSION_NAMES)
     allowed = await HealthStore(database).connections_allowed()
     possible = (
         gateways * gateway_connections(settings) + dispatchers * dispatcher_connections(settings)
