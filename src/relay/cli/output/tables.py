@@ -23,8 +23,8 @@ from relay.cli.output.streams import Streams
 
 Item = TypeVar("Item", bound=Mapping[str, object])
 
-Columns: TypeAlias = Mapping[str, str | Callable[[Item], object]]
-"""The title of each column, with the name of a field or a function of the item."""
+Columns: TypeAlias = Mapping[str, Callable[[Item], object]]
+"""The title of each column, with the function that returns an item's value in it."""
 
 EMPTY_CELL = "-"
 
@@ -242,7 +242,7 @@ def show_list(
 
 
 def _row_values(item: Item, columns: Columns[Item]) -> list[object]:
-    return [item.get(column) if isinstance(column, str) else column(item) for column in columns.values()]
+    return [value_of(item) for value_of in columns.values()]
 
 
 def show_fields(streams: Streams, document: object, fields: Mapping[str, object]) -> None:
