@@ -74,13 +74,13 @@ class _Version:
         event_type = self.type_of(content)
         return content if event_type == content.type else replace(content, type=event_type)
 
-    def subscribes_to(self, event: SampledEvent) -> bool:
-        return subscribes(self.rule.patterns, self.type_of(event), event.source)
+    def is_for(self, event: SampledEvent) -> bool:
+        """Return whether the endpoint subscribes to the event's source and type."""
+        return self.rule.admits(event.source) and subscribes(self.rule.patterns, self.type_of(event), event.source)
 
     def is_offered(self, event: SampledEvent) -> bool:
         """Return whether only the channels and the filter can keep the event from the endpoint."""
-        has_source = self.rule.admits(event.source) and event.source not in self.proposal.removed_sources
-        return has_source and self.subscribes_to(event) and not self.is_skipping
+        return self.is_for(event) and event.source not in self.proposal.removed_sources and not self.is_skipping
 
 
 def active_script(config: EndpointConfig) -> Script | None:
@@ -99,15 +99,15 @@ async def try_endpoint(trial: Trial, proposal: Proposal, change: ProposedEndpoin
     ctx, tally, endpoint = trial.ctx, trial.tally, change.before
     old = await _load_version(ctx, endpoint, endpoint.config, Proposal()) if endpoint else None
     new = await _load_version(ctx, endpoint, change.after, proposal) if change.after else None
-    versions = [each for each in (old, new) if each]
+    versions = [version for version in (old, new) if version]
     name = versions[0].config.name
     tally.start(endpoint=name)
-    if all(each.is_skipping for each in versions):
+    if all(version.is_skipping for version in versions):
         tally.gaps.append(f"{name} is disabled and skips events. The change may matter once it resumes.")
     if new and new.script and "Math.random" in new.script.code:
         tally.assumptions.append("Math.random may return other numbers for real deliveries.")
     events = await _sample(trial, proposal, versions)
-    with_payloads = any(each.rule.filter or each.script for each in versions)
+    with_payloads = any(version.rule.filter or version.script for version in versions)
     still_failing = 0
     routed: list[Routed] = []
     async for event, content in trial.read(events, with_payloads=with_payloads):
@@ -121,7 +121,8 @@ async def try_endpoint(trial: Trial, proposal: Proposal, change: ProposedEndpoin
         if after is _UNLABELED and "removed" in kinds:
             tally.unlabeled[event.receipt] = event
         tally.record(event, reasons, is_current=before.treatment.is_wanted)
-        still_failing += before.treatment is after.treatment is Treatment.FAILED
+        if before.treatment is Treatment.FAILED and after.treatment is Treatment.FAILED:
+            still_failing += 1
         if new and new.is_offered(event):
             routed.append(Routed(event, before.treatment.is_wanted, after.treatment is not Treatment.NOT_ROUTED))
     if new:
@@ -132,22 +133,20 @@ async def try_endpoint(trial: Trial, proposal: Proposal, change: ProposedEndpoin
 
 async def _sample(trial: Trial, proposal: Proposal, versions: list[_Version]) -> list[SampledEvent]:
     """Return events whose type and source either version subscribes to."""
-    ctx, limit, rules = trial.ctx, trial.max_events, [each.rule for each in versions]
+    ctx, limit, rules = trial.ctx, trial.max_events, [version.rule for version in versions]
     groups = [await trial.sampler.for_change(rules, limit)]
     sources = sorted(filter(rules[0].admits, {*proposal.type_prefixes, *proposal.removed_sources}))
     if len(sources) > _MAX_SOURCES:
         trial.tally.gaps.append(f"The sample may lack quiet sources, because over {_MAX_SOURCES} sources change.")
     samples = ctx.deps.store(StoredEvents).samples
-    groups += [list(await samples.of_source(ctx.tenant, each, limit)) for each in sources[:_MAX_SOURCES]]
-    events = [
-        event
-        for event in await trial.describe([ctx.tenant], interleave(groups))
-        if any(each.rule.admits(event.source) and each.subscribes_to(event) for each in versions)
-    ]
+    groups += [list(await samples.of_source(ctx.tenant, source, limit)) for source in sources[:_MAX_SOURCES]]
+    candidates = await trial.describe([ctx.tenant], interleave(groups))
+    events = [event for event in candidates if any(version.is_for(event) for version in versions)]
     # A notice is addressed to one endpoint, whichever others subscribe to its type.
-    if foreign := {each.receipt for each in events if is_notice(each.type, each.source)}:
-        foreign -= set(await samples.of_endpoint(rules[0].endpoint_id, limit))
-    return [each for each in events if each.receipt not in foreign]
+    others_notices = {event.receipt for event in events if is_notice(event.type, event.source)}
+    if others_notices:
+        others_notices -= set(await samples.of_endpoint(rules[0].endpoint_id, limit))
+    return [event for event in events if event.receipt not in others_notices]
 
 
 async def _load_version(
@@ -176,8 +175,8 @@ async def _compare(
     if before is None or after is None:
         return None
     if content is None:
-        needs_script = after is _SENT and any(each and each.script for each in (old, new))
-        return None if needs_script else (before, after)
+        has_script = any(version.script for version in (old, new) if version)
+        return None if has_script and after is _SENT else (before, after)
     if old and new and before is after and _runs_alike(old, new, content):
         return before, after
     if old and before is _SENT:
@@ -218,7 +217,9 @@ def _runs_alike(old: _Version, new: _Version, content: FilterInput) -> bool:
         return False
     if old.script is None:
         return True
-    before, after = (script_input(each.config, first_attempt(_NO_ID, each.sees(content))) for each in (old, new))
+    before, after = (
+        script_input(version.config, first_attempt(_NO_ID, version.sees(content))) for version in (old, new)
+    )
     return before == after
 
 

@@ -1,8 +1,12 @@
-"""Choose the recent events on which a preview, a filter test or a script test runs."""
+"""Choose the recent events on which a preview, a filter test or a script test runs.
+
+The search starts with a window of the tenant's newest events. Busy types can fill that window, so if it is full, the
+rule's types are also looked up one by one. A preview's sample takes turns among types, so that it includes rare ones.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Sequence
 from uuid import UUID
 
 from relay.domain.endpoints.config import EndpointConfig
@@ -26,6 +30,8 @@ MAX_PROBES = 2_000
 
 EVENTS_OF_EACH_TYPE = 20
 
+TypeByReceipt = dict[UUID, str]
+
 MISSING_TYPES = f"The sample may lack types that are not among the newest {MAX_SCANNED:,} events."
 
 
@@ -43,7 +49,7 @@ class Sampler:
         self._window = window
         self._tenant = ctx.tenant
         self._samples = ctx.deps.store(StoredEvents).samples
-        self._recent: dict[UUID, str] | None = None
+        self._recent: TypeByReceipt | None = None
         self._stored_types: list[str] | None = None
 
     async def newest(self, rule: Rule, limit: int) -> Sequence[UUID]:
@@ -51,61 +57,97 @@ class Sampler:
         return list(await self._subscribed(rule, limit))[:limit]
 
     async def for_change(self, rules: Sequence[Rule], limit: int) -> list[UUID]:
-        """Return receipts for an endpoint's old and new rules, in an order in which any start is a fair sample."""
-        subscriptions = {(rule.patterns, rule.source): rule for rule in rules}
-        found = [await self._subscribed(rule, limit) for rule in subscriptions.values()]
-        groups: list[Sequence[UUID]] = []
-        for own, other in zip(found, reversed(found), strict=True):
-            affected = {receipt: each for receipt, each in own.items() if receipt not in other}
-            groups += [list(own), _of_each_type(own), list(affected), _of_each_type(affected)]
-        if rules[0].reads_event or self.may_miss_types:  # Other traffic may hide the endpoint's own events.
-            groups.append(await self._samples.of_endpoint(rules[0].endpoint_id, limit))
+        """Return receipts for an endpoint's old and new rules, ordered so that any prefix is a fair sample.
+
+        `rules` has the old rule and then the new one, or a single rule if the endpoint is created or deleted.
+        """
+        old_rule, new_rule = rules[0], rules[-1]
+        old_events = await self._subscribed(old_rule, limit)
+        if (old_rule.patterns, old_rule.source) == (new_rule.patterns, new_rule.source):
+            groups = _sample_groups(old_events)
+        else:
+            new_events = await self._subscribed(new_rule, limit)
+            lost = _without(old_events, new_events)
+            gained = _without(new_events, old_events)
+            groups = []
+            for events in (old_events, lost, new_events, gained):
+                groups += _sample_groups(events)
+        if old_rule.reads_event or self.may_miss_types:  # Other traffic may hide the endpoint's own events.
+            groups.append(await self._samples.of_endpoint(old_rule.endpoint_id, limit))
         return interleave(group[: limit + 1] for group in groups)
 
-    async def _scan(self) -> Mapping[UUID, str]:
+    async def _scan_window(self) -> TypeByReceipt:
+        """Return the tenant's newest events. Widen the window first if a search for older types was cut."""
         if self.may_miss_types and self._window < MAX_SCANNED:
             self._window, self._recent = MAX_SCANNED, None
         if self._recent is None:
             self._recent = await self._samples.of_tenant(self._tenant, self._window)
-        self.may_miss_types &= len(self._recent) == self._window
+        if len(self._recent) != self._window:  # The window holds all of the tenant's events.
+            self.may_miss_types = False
         return self._recent
 
-    async def _subscribed(self, rule: Rule, limit: int) -> dict[UUID, str]:
-        """Return event types by receipt, newest first. Those of the rule's source come before all others."""
-        found = await self._scan()
-        if len(found) == self._window:
-            older = await self._older(rule, set(found.values()), limit)
-            found = {**await self._scan(), **older}
+    async def _subscribed(self, rule: Rule, limit: int) -> TypeByReceipt:
+        """Return the events of the rule's types, newest first. Those of the rule's source come before all others."""
+        events = await self._scan_window()
+        if len(events) == self._window:
+            older = await self._look_up_types(rule, set(events.values()), limit)
+            recent = await self._scan_window()  # The lookup may have called for a wider window.
+            events = recent | older
         if rule.source is not None:
-            own = await self._samples.of_source(self._tenant, rule.source, self._window)
-            if len(own) < self._window < MAX_SCANNED:  # Other tenants' sources can have the same name.
-                own = await self._samples.of_source(self._tenant, rule.source, MAX_SCANNED)
-            found = {**own, **found}
-        types = _matching(rule, found.values())
-        return {receipt: each for receipt, each in found.items() if each in types}
+            events = await self._of_source(rule.source) | events
+        types = _matching_types(rule, events.values())
+        return {receipt: event_type for receipt, event_type in events.items() if event_type in types}
 
-    async def _older(self, rule: Rule, recent_types: set[str], limit: int) -> dict[UUID, str]:
-        """Look up the rule's types one by one, because busy types can fill the newest events."""
-        types = {each for each in rule.patterns if ALL not in each}
-        if any(ALL in each for each in rule.patterns):
-            if self._stored_types is None:
-                self._stored_types, is_complete = await self._samples.types(self._tenant, MAX_PROBES)
-                self.may_miss_types |= not is_complete
-            types |= _matching(rule, {*self._stored_types, *recent_types})
-        self.may_miss_types |= len(types - recent_types) > MAX_TYPES
-        chosen = sorted(types, key=lambda each: (each in recent_types, each))[:MAX_TYPES]
-        share = max(1 + 2 * limit // max(len(chosen), 2), EVENTS_OF_EACH_TYPE)
-        found = await self._samples.of_types([(self._tenant, each) for each in chosen], share)
-        return dict(sorted(((receipt, each) for (_, each), group in found.items() for receipt in group), reverse=True))
+    async def _of_source(self, source: str) -> TypeByReceipt:
+        events = await self._samples.of_source(self._tenant, source, self._window)
+        # Other tenants' sources can have the same name, so a short result may be incomplete.
+        if len(events) < self._window and self._window < MAX_SCANNED:
+            events = await self._samples.of_source(self._tenant, source, MAX_SCANNED)
+        return events
+
+    async def _look_up_types(self, rule: Rule, recent_types: set[str], limit: int) -> TypeByReceipt:
+        """Return some events of each of the rule's types, newest first, even if they are older than the window."""
+        types = await self._types_of(rule, recent_types)
+        older_types = types - recent_types
+        if len(older_types) > MAX_TYPES:
+            self.may_miss_types = True
+        by_priority = sorted(older_types) + sorted(types & recent_types)
+        chosen = by_priority[:MAX_TYPES]
+        # The types share twice the limit, but no type gets much more than the limit.
+        share = 1 + 2 * limit // max(len(chosen), 2)
+        keys = [(self._tenant, event_type) for event_type in chosen]
+        receipts_by_key = await self._samples.of_types(keys, max(share, EVENTS_OF_EACH_TYPE))
+        events: TypeByReceipt = {}
+        for (_, event_type), receipts in receipts_by_key.items():
+            events.update(dict.fromkeys(receipts, event_type))
+        return dict(sorted(events.items(), reverse=True))  # Receipt IDs sort by time.
+
+    async def _types_of(self, rule: Rule, recent_types: set[str]) -> set[str]:
+        """Return the types that the rule names, and the stored types that its wildcards match."""
+        named = {pattern for pattern in rule.patterns if ALL not in pattern}
+        has_wildcard = any(ALL in pattern for pattern in rule.patterns)
+        if not has_wildcard:
+            return named
+        if self._stored_types is None:
+            self._stored_types, is_complete = await self._samples.types(self._tenant, MAX_PROBES)
+            if not is_complete:
+                self.may_miss_types = True
+        return named | _matching_types(rule, {*self._stored_types, *recent_types})
 
 
-def _matching(rule: Rule, types: Iterable[str]) -> set[str]:
+def _matching_types(rule: Rule, types: Iterable[str]) -> set[str]:
     rules = RuleSet(0, [rule])
-    return {each for each in set(types) if rules.route(rule.tenant, each)}
+    return {event_type for event_type in set(types) if rules.route(rule.tenant, event_type)}
 
 
-def _of_each_type(events: Mapping[UUID, str]) -> list[UUID]:
+def _without(events: TypeByReceipt, others: TypeByReceipt) -> TypeByReceipt:
+    return {receipt: event_type for receipt, event_type in events.items() if receipt not in others}
+
+
+def _sample_groups(events: TypeByReceipt) -> list[Sequence[UUID]]:
+    """Return two lists of receipts to draw from: all in their order, and a few of each type in turn."""
     by_type: dict[str, list[UUID]] = {}
     for receipt, event_type in events.items():
         by_type.setdefault(event_type, []).append(receipt)
-    return interleave(group[:EVENTS_OF_EACH_TYPE] for group in by_type.values())
+    of_each_type = interleave(receipts[:EVENTS_OF_EACH_TYPE] for receipts in by_type.values())
+    return [list(events), of_each_type]

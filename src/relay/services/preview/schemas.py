@@ -59,9 +59,10 @@ class SchemaTrial:
         if not is_complete:
             self._trial.tally.gaps.append(MISSING_TYPES)
             sent += (await self._samples.of_tenant(tenant, MAX_SCANNED)).values()
-            sent += (each for _, each in await self._samples.active_customers(tenant, MAX_SCANNED))
-        others = {each for each in sent if not each.startswith(RESERVED_PREFIX)} - types
-        return sorted(types) + sorted(others, key=lambda each: ((tenant, each) in self._after.numbers, each))
+            sent += (event_type for _, event_type in await self._samples.active_customers(tenant, MAX_SCANNED))
+        others = {event_type for event_type in sent if not event_type.startswith(RESERVED_PREFIX)} - types
+        with_schema = {event_type for event_type in others if (tenant, event_type) in self._after.numbers}
+        return sorted(types) + sorted(others - with_schema) + sorted(with_schema)
 
     async def try_type(self, event_type: str) -> None:
         tally = self._trial.tally
@@ -81,7 +82,8 @@ class SchemaTrial:
                 tally.assumptions.append(assumes_pins(event.source, event_type))
                 reason = None
             tally.record(event, {"rejected": reason} if reason and is_current else {}, is_current=is_current)
-            still_rejected += bool(reason) and not is_current
+            if reason and not is_current:
+                still_rejected += 1
             if is_unpinned and event.schema and event.is_schema_pinned is None:
                 tally.assumptions.append(ASSUMES_NO_PIN)
                 if self._withdraws(event, request):
@@ -101,11 +103,14 @@ class SchemaTrial:
         trial = self._trial
         tenants = [self._ctx.tenant, *await self._customers(event_type)]
         share = 1 + trial.max_events * _FULL_SHARES // max(len(tenants), _FULL_SHARES)
-        found = await self._samples.of_types([(tenant, event_type) for tenant in tenants], share)
-        events = await trial.describe(tenants, interleave(found.values()))
-        if any(each.is_from_vendor for each in events):
-            trial.tally.assumptions.append("Schemas do not apply to vendors' events, so those are left out.")
-        return [each for each in events if not each.is_from_vendor and each.source != OPERATIONAL_SOURCE]
+        receipts = await self._samples.of_types([(tenant, event_type) for tenant in tenants], share)
+        events = []
+        for event in await trial.describe(tenants, interleave(receipts.values())):
+            if event.is_from_vendor:
+                trial.tally.assumptions.append("Schemas do not apply to vendors' events, so those are left out.")
+            elif event.source != OPERATIONAL_SOURCE:
+                events.append(event)
+        return events
 
     async def _customers(self, event_type: str) -> list[str]:
         """Return the customers that have events of the type, and no schema of their own for it."""
@@ -114,8 +119,8 @@ class SchemaTrial:
         found, is_complete = await self._samples.customers_with(self._ctx.tenant, event_type, MAX_PROBES)
         if not is_complete:
             active = await self._samples.active_customers(self._ctx.tenant, MAX_SCANNED)
-            found = interleave([[customer for customer, each in active if each == event_type], found])
-        found = [each for each in found if (each, event_type) not in self._before.numbers]
+            found = interleave([[customer for customer, sent_type in active if sent_type == event_type], found])
+        found = [customer for customer in found if (customer, event_type) not in self._before.numbers]
         chosen = found[: self._trial.limits.customers]
         if chosen != found or not is_complete:
             self._trial.tally.gaps.append(f"The sample of {event_type} covers only {len(chosen)} of the customers.")
@@ -130,7 +135,8 @@ class SchemaTrial:
             pinned = parse_schema_name(event.schema)
         elif event.schema and event.is_schema_pinned is None:
             used, owner = parse_schema_name(event.schema), schema_owner(self._before, request)
-            newer = [each for each in self._before.numbers.get((owner, event.type)) or () if each > used.number]
+            versions = self._before.numbers.get((owner, event.type)) or ()
+            newer = [number for number in versions if number > used.number]
             for number in newer[:_MAX_NEWER_VERSIONS]:
                 if (await self._load(owner, SchemaName(event.type, number))).created_at < event.received_at:
                     pinned = used
@@ -185,6 +191,8 @@ def _with_proposal(catalog: SchemaCatalog, tenant: str, proposal: Proposal) -> S
     strict = {} if proposal.strict_schemas is None else {tenant: proposal.strict_schemas or None}
     return replace(
         catalog,
-        numbers=catalog.numbers.with_changes({key: tuple(sorted(each)) or None for key, each in changed.items()}),
+        numbers=catalog.numbers.with_changes(
+            {key: tuple(sorted(versions)) or None for key, versions in changed.items()}
+        ),
         strict=catalog.strict.with_changes(strict),
     )

@@ -1,10 +1,16 @@
-"""Collect a preview's results into an `Impact`."""
+"""Collect a preview's results into an `Impact`.
+
+A preview has one part for each endpoint or event type that it tries. Each part counts its checked events and their
+effects. The totals count an event only once, even if several parts check it.
+"""
 
 from __future__ import annotations
 
 from collections import Counter, defaultdict
 from collections.abc import Mapping
+from datetime import datetime
 from enum import Enum
+from operator import attrgetter
 from uuid import UUID
 
 from relay.domain import ids
@@ -40,7 +46,13 @@ class Skipped(Enum):
 
 
 class Tally:
-    """The results so far. `record` adds to the part that was started last."""
+    """The results so far. `record` adds to the part that was started last.
+
+    Attributes:
+        gaps: Sentences about anything that the preview did not cover.
+        assumptions: Sentences about anything that it could not verify. Repeats are dropped from both lists.
+        unlabeled: The events that an endpoint would lose because they have no channels.
+    """
 
     def __init__(self) -> None:
         self.gaps: list[str] = []
@@ -49,70 +61,93 @@ class Tally:
         self.unreached: list[ImpactUnreached] = []
         self._parts: list[ImpactPart] = []
         self._examples: list[ImpactExample] = []
-        self._events: dict[str, dict[UUID, SampledEvent]] = {name: {} for name in ImpactCounts.model_fields}
+        # The events behind each total: `checked`, and one for each kind of effect.
+        self._counted: dict[str, dict[UUID, SampledEvent]] = {name: {} for name in ImpactCounts.model_fields}
         self._skipped: dict[Skipped, set[UUID]] = defaultdict(set)
 
     def start(self, *, endpoint: str | None = None, event_type: str | None = None) -> None:
-        self._parts.append(ImpactPart(endpoint=endpoint, type=event_type, current=0, **dict.fromkeys(self._events, 0)))
+        counts = dict.fromkeys(ImpactCounts.model_fields, 0)
+        self._parts.append(ImpactPart(endpoint=endpoint, type=event_type, current=0, **counts))
 
     def skip(self, event: SampledEvent, reason: Skipped) -> None:
         self._skipped[reason].add(event.receipt)
 
     def record(self, event: SampledEvent, reasons: Mapping[EffectKind, str], *, is_current: bool) -> None:
+        """Count a checked event, and each effect in `reasons`. `is_current` means that it is accepted today."""
         part = self._parts[-1]
-        part.current += is_current
-        for name in ("checked", *reasons):
-            setattr(part, name, getattr(part, name) + 1)
-            self._events[name][event.receipt] = event
-        self._examples += (
-            ImpactExample(
-                kind=kind,
-                receipt_id=ids.write(ids.RECEIPT, event.receipt),
-                event_id=event.event_id,
-                type=event.type,
-                received_at=timestamps.write(event.received_at),
-                tenant=event.tenant,
-                endpoint=part.endpoint,
-                reason=reason[:MAX_REASON_LENGTH],
-            )
-            for kind, reason in reasons.items()
-            if getattr(part, kind) <= MAX_EXAMPLES
-        )
-
-    def _unlabeled_types(self) -> list[ImpactUnlabeled]:
-        events = sorted(self._events["checked"].values(), key=lambda each: each.received_at)
-        labeled = {each.type: each.received_at for each in events if each.channels}
-        last = {each.type: each.received_at for each in events if each.receipt in self.unlabeled}
-        return [
-            ImpactUnlabeled(
-                type=name,
-                removed=count,
-                last_at=timestamps.write(last[name]),
-                last_labeled_at=timestamps.write(labeled[name]) if name in labeled else None,
-            )
-            for name, count in Counter(each.type for each in self.unlabeled.values()).items()
-        ]
+        part.checked += 1
+        self._counted["checked"][event.receipt] = event
+        if is_current:
+            part.current += 1
+        for kind, reason in reasons.items():
+            count = getattr(part, kind) + 1
+            setattr(part, kind, count)
+            self._counted[kind][event.receipt] = event
+            if count <= MAX_EXAMPLES:
+                self._examples.append(_example(event, kind, reason, part.endpoint))
 
     def impact(self) -> Impact:
-        checked = self._events["checked"].values()
-        gaps = list(dict.fromkeys(self.gaps))
-        gaps += (f"Skipped {count_events(len(each))}: {reason.value}." for reason, each in self._skipped.items())
-        if checked and (empty := [str(part.endpoint or part.type) for part in self._parts if not part.checked]):
-            gaps.append(f"No events were checked for {', '.join(empty)}.")
-        if self._events["rejected"] and any(part.endpoint for part in self._parts):
+        has_endpoints = any(part.endpoint for part in self._parts)
+        if has_endpoints and self._counted["rejected"]:
             self.assumptions.append("The endpoints' counts assume that the schemas accept every event.")
+        totals = {name: len(events) for name, events in self._counted.items()}
         return Impact(
-            **{name: len(events) for name, events in self._events.items()},
+            **totals,
             examples=self._examples,
             breakdown=self._parts,
             unlabeled=self._unlabeled_types(),
             unreached=self.unreached,
-            coverage=ImpactCoverage(
-                tenants=len({each.tenant for each in checked}),
-                since=timestamps.write(min(each.received_at for each in checked)) if checked else None,
-                complete=bool(checked) and not gaps,
-                gaps=gaps,
-                not_tried=[],
-            ),
+            coverage=self._coverage(),
             assumptions=list(dict.fromkeys(self.assumptions)),
         )
+
+    def _unlabeled_types(self) -> list[ImpactUnlabeled]:
+        """Count the `unlabeled` events by type, and find when each type last arrived without and with channels."""
+        last_unlabeled_at: dict[str, datetime] = {}
+        last_labeled_at: dict[str, datetime] = {}
+        for event in sorted(self._counted["checked"].values(), key=attrgetter("received_at")):
+            if event.receipt in self.unlabeled:
+                last_unlabeled_at[event.type] = event.received_at
+            if event.channels:
+                last_labeled_at[event.type] = event.received_at
+        counts = Counter(event.type for event in self.unlabeled.values())
+        return [
+            ImpactUnlabeled(
+                type=event_type,
+                removed=count,
+                last_at=timestamps.write(last_unlabeled_at[event_type]),
+                last_labeled_at=timestamps.write_optional(last_labeled_at.get(event_type)),
+            )
+            for event_type, count in counts.items()
+        ]
+
+    def _coverage(self) -> ImpactCoverage:
+        checked = self._counted["checked"].values()
+        gaps = list(dict.fromkeys(self.gaps))
+        for reason, receipts in self._skipped.items():
+            gaps.append(f"Skipped {count_events(len(receipts))}: {reason.value}.")
+        empty_parts = [part for part in self._parts if not part.checked]
+        if checked and empty_parts:
+            names = ", ".join(str(part.endpoint or part.type) for part in empty_parts)
+            gaps.append(f"No events were checked for {names}.")
+        oldest_at = min((event.received_at for event in checked), default=None)
+        return ImpactCoverage(
+            tenants=len({event.tenant for event in checked}),
+            since=timestamps.write_optional(oldest_at),
+            complete=bool(checked) and not gaps,
+            gaps=gaps,
+            not_tried=[],
+        )
+
+
+def _example(event: SampledEvent, kind: EffectKind, reason: str, endpoint: str | None) -> ImpactExample:
+    return ImpactExample(
+        kind=kind,
+        receipt_id=ids.write(ids.RECEIPT, event.receipt),
+        event_id=event.event_id,
+        type=event.type,
+        received_at=timestamps.write(event.received_at),
+        tenant=event.tenant,
+        endpoint=endpoint,
+        reason=reason[:MAX_REASON_LENGTH],
+    )
