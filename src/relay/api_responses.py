@@ -359,7 +359,6 @@ class EndpointDelivery(TypedDict):
     replaced_by: NotRequired[str | None]
     replaced_by_event_id: NotRequired[str | None]
     history_omitted: NotRequired[bool]
-    attempts: int
     generation: int
     acked_at: str | None
     next_attempt_at: str | None
@@ -371,6 +370,7 @@ class EndpointDelivery(TypedDict):
     last_error: str | None
     redriven_at: str | None
     discarded_at: str | None
+    attempts: int
     receipt_id: str
     event_id: str
     type: str
@@ -768,7 +768,6 @@ class DeliveryShown(TypedDict):
     replaced_by: NotRequired[str | None]
     replaced_by_event_id: NotRequired[str | None]
     history_omitted: NotRequired[bool]
-    attempts: int
     generation: int
     acked_at: str | None
     next_attempt_at: str | None
@@ -780,6 +779,7 @@ class DeliveryShown(TypedDict):
     last_error: str | None
     redriven_at: str | None
     discarded_at: str | None
+    attempts: int
 
 
 TimelineWhat: TypeAlias = Literal[
@@ -1004,11 +1004,6 @@ class AttemptShown(TypedDict):
 
 class DeliveryDetail(TypedDict):
     id: str
-    tenant: str
-    receipt_id: str
-    event_id: NotRequired[str | None]
-    type: NotRequired[str | None]
-    test: NotRequired[bool]
     endpoint_id: str
     consumer: str
     endpoint_state: Literal["active", "paused", "disabled", "removed"]
@@ -1019,7 +1014,6 @@ class DeliveryDetail(TypedDict):
     replaced_by: NotRequired[str | None]
     replaced_by_event_id: NotRequired[str | None]
     history_omitted: NotRequired[bool]
-    attempt_count: int
     generation: int
     acked_at: str | None
     next_attempt_at: str | None
@@ -1031,6 +1025,12 @@ class DeliveryDetail(TypedDict):
     last_error: str | None
     redriven_at: str | None
     discarded_at: str | None
+    tenant: str
+    receipt_id: str
+    event_id: NotRequired[str | None]
+    type: NotRequired[str | None]
+    test: NotRequired[bool]
+    attempt_count: int
     withheld_headers: NotRequired[list[str]]
     attempts: list[AttemptShown]
     incomplete: NotRequired[bool]
@@ -1113,7 +1113,6 @@ class DeliveryListed(TypedDict):
     replaced_by: NotRequired[str | None]
     replaced_by_event_id: NotRequired[str | None]
     history_omitted: NotRequired[bool]
-    attempts: int
     generation: int
     acked_at: str | None
     next_attempt_at: str | None
@@ -1125,6 +1124,7 @@ class DeliveryListed(TypedDict):
     last_error: str | None
     redriven_at: str | None
     discarded_at: str | None
+    attempts: int
     receipt_id: str
 
 

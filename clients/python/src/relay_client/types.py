@@ -637,7 +637,6 @@ class EndpointDelivery(TypedDict):
     replaced_by: NotRequired[str | None]
     replaced_by_event_id: NotRequired[str | None]
     history_omitted: NotRequired[bool]
-    attempts: int
     generation: int
     acked_at: str | None
     next_attempt_at: str | None
@@ -649,6 +648,7 @@ class EndpointDelivery(TypedDict):
     last_error: str | None
     redriven_at: str | None
     discarded_at: str | None
+    attempts: int
     receipt_id: str
     event_id: str
     type: str
@@ -734,7 +734,6 @@ class DeliveryShown(TypedDict):
     replaced_by: NotRequired[str | None]
     replaced_by_event_id: NotRequired[str | None]
     history_omitted: NotRequired[bool]
-    attempts: int
     generation: int
     acked_at: str | None
     next_attempt_at: str | None
@@ -746,6 +745,7 @@ class DeliveryShown(TypedDict):
     last_error: str | None
     redriven_at: str | None
     discarded_at: str | None
+    attempts: int
 
 
 TimelineWhat: TypeAlias = Literal[

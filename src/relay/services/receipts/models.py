@@ -55,8 +55,8 @@ class AwaitedEventShown(ResponseModel):
     delivery_id: DeliveryText
 
 
-class DeliveryShown(ResponseModel):
-    """The delivery of an event to one endpoint."""
+class DeliveryBase(ResponseModel):
+    """The fields that every response about a delivery has."""
 
     id: DeliveryText
     endpoint_id: EndpointText
@@ -69,23 +69,38 @@ class DeliveryShown(ResponseModel):
     replaced_by: ReceiptText | None = Field(None, description=_REPLACED_BY_HELP)
     replaced_by_event_id: str | None = Field(None, description=_NEWER_EVENT_HELP)
     history_omitted: bool = Field(False, description=_OMITTED_HELP)
-    attempts: int = Field(description="The total number of attempts, including those before a resend.", examples=[1])
     generation: int
     acked_at: Timestamp | None = Field(examples=["2026-11-30T09:05:00.164Z"])
+    next_attempt_at: Timestamp | None
+    scheduled_for: Timestamp | None = Field(None, description=_SCHEDULED_HELP)
+    waiting_for: str | None
+    waiting_for_event: AwaitedEventShown | None = Field(None, description=_AWAITED_HELP)
+    reason: DeadReason | None
+    boundary: Boundary = Field(examples=["B4"])
+    last_error: str | None
+    redriven_at: Timestamp | None
+    awaits_resend: SkipJsonSchema[bool] = Field(False, exclude=True)  # Only pages use it.
+    discarded_at: Timestamp | None
+
+
+class DeliveryShown(DeliveryBase):
+    """The delivery of an event to one endpoint."""
+
+    attempts: int = Field(description="The total number of attempts, including those before a resend.", examples=[1])
+
+    # The rest only add descriptions to inherited fields.
     next_attempt_at: Timestamp | None = Field(
         description=(
             "When the next attempt is due. Null if no attempt is scheduled, or if it is unknown when the endpoint "
             "will be available, as behind a rate-limited backlog."
         )
     )
-    scheduled_for: Timestamp | None = Field(None, description=_SCHEDULED_HELP)
     waiting_for: str | None = Field(
         description=(
             "What the delivery is waiting for: `scheduled`, `retry`, `ack`, `order`, or the name of the limit that "
             "blocks it. Null if it is not waiting."
         )
     )
-    waiting_for_event: AwaitedEventShown | None = Field(None, description=_AWAITED_HELP)
     reason: DeadReason | None = Field(description="Why the delivery became a dead letter.")
     boundary: Boundary = Field(
         description=(
@@ -94,11 +109,9 @@ class DeliveryShown(ResponseModel):
         ),
         examples=["B4"],
     )
-    last_error: str | None
     redriven_at: Timestamp | None = Field(
         description="When the delivery was last resent, on request or because no acknowledgment arrived."
     )
-    awaits_resend: SkipJsonSchema[bool] = Field(False, exclude=True)  # Only pages use it.
     discarded_at: Timestamp | None = Field(description="When the dead letter was discarded.")
 
 
@@ -382,38 +395,15 @@ class AttemptShown(ResponseModel):
     )
 
 
-class DeliveryDetail(ResponseModel):
+class DeliveryDetail(DeliveryBase):
     """A delivery and its attempts, oldest first."""
 
-    id: DeliveryText
     tenant: str = Field(examples=["acct_default"])
     receipt_id: ReceiptText
     event_id: str | None = Field(None, examples=["invoice-4711-paid"])
     type: str | None = Field(None, description="The event's type.", examples=["invoice.paid"])
     test: bool = Field(False, description=TEST_HELP)
-    endpoint_id: EndpointText
-    consumer: str = Field(examples=["ledger"])
-    endpoint_state: EndpointNow
-    state: DeliveryState = Field(examples=["delivered"])
-    status: Status = Field(description=_STATUS_HELP, examples=["delivered"])
-    canceled: bool = Field(False, description=_CANCELED_HELP)
-    canceled_by: CanceledBy | None = Field(None, description=_CANCELED_BY_HELP)
-    replaced_by: ReceiptText | None = Field(None, description=_REPLACED_BY_HELP)
-    replaced_by_event_id: str | None = Field(None, description=_NEWER_EVENT_HELP)
-    history_omitted: bool = Field(False, description=_OMITTED_HELP)
     attempt_count: int = Field(examples=[1])
-    generation: int
-    acked_at: Timestamp | None = Field(examples=["2026-11-30T09:05:00.164Z"])
-    next_attempt_at: Timestamp | None
-    scheduled_for: Timestamp | None = Field(None, description=_SCHEDULED_HELP)
-    waiting_for: str | None
-    waiting_for_event: AwaitedEventShown | None = Field(None, description=_AWAITED_HELP)
-    reason: DeadReason | None
-    boundary: Boundary = Field(examples=["B4"])
-    last_error: str | None
-    redriven_at: Timestamp | None
-    awaits_resend: SkipJsonSchema[bool] = Field(False, exclude=True)  # Only pages use it.
-    discarded_at: Timestamp | None
     withheld_headers: list[str] = Field(
         default_factory=list,
         description="For a handler: the lowercase names of the vendor's headers that Relay withheld, up to 64.",

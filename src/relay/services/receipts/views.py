@@ -67,7 +67,9 @@ def show_receipt(view: ReceiptView, *, confirmed_by_commit: bool) -> ReceiptShow
         closed_at=timestamps.write_optional(view.closed_at),
         delivery_count=view.expected,
         discarded=view.discarded,
-        deliveries=[DeliveryShown(**_delivery_fields(each), attempts=each.attempts) for each in view.deliveries],
+        deliveries=[
+            DeliveryShown(**_delivery_fields(delivery), attempts=delivery.attempts) for delivery in view.deliveries
+        ],
         timeline=[
             _timeline_entry(entry)
             for entry in receipt.timeline(
@@ -165,6 +167,7 @@ def boundary(view: DeliveryView) -> Boundary:
 
 
 def _delivery_fields(view: DeliveryView) -> dict[str, Any]:
+    """Return the fields of `DeliveryBase`, with credentials masked."""
     newer = view.cancellation.replaced_by if view.cancellation else None
     return {
         "id": str(view.id),
