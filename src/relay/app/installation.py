@@ -77,13 +77,12 @@ class Installation:
 
     def warnings(self) -> list[str]:
         """Return a warning for each connection parameter that Relay ignores or replaces."""
-        strings = {"DATABASE_URL": self.dsn, "RELAY_API_POOLER_URL": self.pooler}
-        return [
-            f"{name}: {warning}"
-            for name, text in strings.items()
-            if text is not None
-            for warning in parse_conninfo(text.expose()).warnings
-        ]
+        dsns = {"DATABASE_URL": self.dsn, "RELAY_API_POOLER_URL": self.pooler}
+        warnings = []
+        for setting, dsn in dsns.items():
+            if dsn is not None:
+                warnings += [f"{setting}: {warning}" for warning in parse_conninfo(dsn.expose()).warnings]
+        return warnings
 
     def vault(self) -> Vault:
         """Return a vault that uses these keys. Raise `CannotRun` if a key is invalid."""

@@ -66,9 +66,10 @@ def with_route_hint(detail: str, method: str, path: str) -> str:
 def _is_equivalent(route: str, method: str, path: str) -> bool:
     """Return whether a request differs from a route only in the resource's name."""
     route_method, template = route.split()
+    if route_method != ("GET" if method == "HEAD" else method):
+        return False
+    # Compare the segments after `/v1/RESOURCE`.
     expected, given = template.split("/")[3:], path.rstrip("/").split("/")[3:]
-    return (
-        route_method == ("GET" if method == "HEAD" else method)
-        and len(expected) == len(given)
-        and all(each in ("{id}", segment) for each, segment in zip(expected, given, strict=True))
-    )
+    if len(expected) != len(given):
+        return False
+    return all(pattern in ("{id}", segment) for pattern, segment in zip(expected, given, strict=True))

@@ -86,7 +86,9 @@ def _own_addresses(*binds: BindAddress) -> Iterator[Address]:
 def _own_loopback_ports(*binds: BindAddress) -> Iterator[int]:
     """Yield the ports on which Relay is reachable over loopback. Ports that the kernel assigns are skipped."""
     for bind in binds:
-        if bind.port and any(bound.is_loopback or bound.is_unspecified for bound in _resolve_bind(bind)):
+        if not bind.port:
+            continue
+        if any(address.is_loopback or address.is_unspecified for address in _resolve_bind(bind)):
             yield bind.port
 
 

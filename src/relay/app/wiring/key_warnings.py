@@ -5,6 +5,7 @@ from __future__ import annotations
 import logging
 
 from relay.app.installation import database_errors
+from relay.domain.plurals import count_of, inflect
 from relay.store.db.database import Database
 from relay.store.encryption.keys import registered_keys
 from relay.store.encryption.reencryption import Reencryption, StoredKey
@@ -33,11 +34,12 @@ async def key_warnings(database: Database, vault: Vault, *, identify_keys: bool)
             f"{_secrets(outdated)} encrypted with an older key in RELAY_SECRET_KEYS. Restart every gateway and "
             "dispatcher with the newest key first, run `relay admin reencrypt`, then remove the older key."
         )
-    if (retired := sum(markers.values())) and len(vault.key_ids) > 1:
+    retired = sum(1 for is_retired in markers.values() if is_retired)
+    if retired and len(vault.key_ids) > 1:
         names = ", ".join(describe_key(key) for key in await reencryption.keys() if key.is_retired)
-        one = retired == 1
-        subject = f"{retired} of the {len(vault.key_ids)} keys in RELAY_SECRET_KEYS {'is' if one else 'are'} retired"
-        warnings.append(f"{subject} ({names}). You can remove {'it' if one else 'them'}.")
+        verb, pronoun = inflect(retired, "is", "are"), inflect(retired, "it", "them")
+        subject = f"{retired} of the {len(vault.key_ids)} keys in RELAY_SECRET_KEYS"
+        warnings.append(f"{subject} {verb} retired ({names}). You can remove {pronoun}.")
     return warnings
 
 
@@ -54,4 +56,4 @@ async def log_key_warnings(database: Database, vault: Vault) -> None:
 
 
 def _secrets(count: int) -> str:
-    return f"{count:,} stored secret{' is' if count == 1 else 's are'}"
+    return count_of(count, "stored secret is", "stored secrets are")

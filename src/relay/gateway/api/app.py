@@ -84,8 +84,10 @@ def _with_routes(routers: Sequence[Router], version: str) -> FastAPI:
         telemetry={"tracing": False, "metrics": False, "logs": False, "auto_configure": False},
     )
     # `include_router` would produce 405 responses with an incomplete `Allow` header.
-    for routes in (*(router.routes for router in routers), health.router.routes, page.router.routes):
-        app.router.routes.extend(routes)
+    for router in routers:
+        app.router.routes.extend(router.routes)
+    app.router.routes.extend(health.router.routes)
+    app.router.routes.extend(page.router.routes)
     return app
 
 
@@ -98,9 +100,21 @@ def _response(problem: Problem) -> Response:
 async def _validation_error(_: Request, error: Exception) -> Response:
     if not isinstance(error, RequestValidationError):
         raise error
-    in_query = [each for each in error.errors() if each["loc"][0] == "query"]
+    in_query = [detail for detail in error.errors() if detail["loc"][0] == "query"]
     rejection = filter_error(relative(in_query)) if in_query else body_error(relative(error.errors()))
     return _response(rejection.problem)
+
+
+def _allowed_methods(request: Request) -> set[str]:
+    """Return the methods of all routes that match the request's path."""
+    matching = (route for route in request.app.routes if route.matches(request.scope)[0] is not Match.NONE)
+    methods: set[str] = set()
+    for route in built_routes(matching):
+        if isinstance(route, Route) and route.methods:
+            methods.update(route.methods)
+    if "GET" in methods:
+        methods.add("HEAD")
+    return methods
 
 
 async def _routing_error(request: Request, error: Exception) -> Response:
@@ -110,9 +124,7 @@ async def _routing_error(request: Request, error: Exception) -> Response:
         detail = with_route_hint("No such path exists.", request.method, request.scope["path"])
         return _response(Problem(ErrorCode.NOT_FOUND, f"{detail} See /docs for the available routes."))
     if error.status_code == 405:
-        routes = built_routes(r for r in request.app.routes if r.matches(request.scope)[0] is not Match.NONE)
-        methods = {method for r in routes if isinstance(r, Route) for method in r.methods or ()}
-        allowed = ", ".join(sorted(methods | {"HEAD"} if "GET" in methods else methods))
+        allowed = ", ".join(sorted(_allowed_methods(request)))
         headers = ((b"allow", allowed.encode()),)
         return _response(Problem(ErrorCode.METHOD_NOT_ALLOWED, f"Allowed methods: {allowed}.", headers=headers))
     return _response(Problem(ErrorCode.MALFORMED, "The request could not be parsed."))

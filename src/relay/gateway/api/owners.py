@@ -35,7 +35,7 @@ def finding_owner(handler: Callable[..., Awaitable[R]], *, takes_filter: bool) -
         def call(caller: Client) -> Awaitable[R]:
             return handler(**{**arguments, "client": caller})
 
-        in_path = next((each for each in arguments.values() if isinstance(each, UUID)), None)
+        in_path = next((argument for argument in arguments.values() if isinstance(argument, UUID)), None)
         resource = in_path or _id_in_fields(arguments.values())
         if resource is None or _names_tenant(arguments.values()):
             return await call(client)
@@ -67,9 +67,17 @@ async def call_in_owner(
 
 
 def _names_tenant(arguments: Iterable[object]) -> bool:
-    return any(isinstance(each, BaseModel) and getattr(each, "tenant", None) for each in arguments)
+    return any(isinstance(argument, BaseModel) and getattr(argument, "tenant", None) for argument in arguments)
 
 
 def _id_in_fields(arguments: Iterable[object]) -> UUID | None:
-    values = (getattr(each, name, None) for each in arguments if isinstance(each, BaseModel) for name in ID_FIELDS)
-    return next(filter(None, (generated_id(each) for each in values if isinstance(each, str))), None)
+    """Return the first ID that Relay generated among the `ID_FIELDS` of a handler's arguments."""
+    for argument in arguments:
+        if not isinstance(argument, BaseModel):
+            continue
+        for name in ID_FIELDS:
+            value = getattr(argument, name, None)
+            resource = generated_id(value) if isinstance(value, str) else None
+            if resource is not None:
+                return resource
+    return None

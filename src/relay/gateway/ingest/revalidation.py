@@ -48,11 +48,11 @@ class Revalidator:
 
     @property
     def submissions(self) -> list[Submission]:
-        return [each for request in self._tasks.values() for each in request]
+        return [submission for request in self._tasks.values() for submission in request]
 
     def submit(self, outdated: Sequence[Submission]) -> None:
         """Start one revalidation task per request."""
-        for _, request in groupby(outdated, key=lambda each: each.batch or each):
+        for _, request in groupby(outdated, key=lambda submission: submission.batch or submission):
             submissions = list(request)
             task = asyncio.create_task(self._check(submissions), name="revalidate")
             self._tasks[task] = submissions

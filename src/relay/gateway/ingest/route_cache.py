@@ -92,9 +92,8 @@ class RoutingTable:
             if len(self._cache) >= _MAX_CACHED_ROUTES:
                 # Clients can send any number of distinct types.
                 self._cache.clear()
-            rules = [
-                rule for rule in self._rules.route(tenant, event_type) if rule.admits(source) or rule.filters_source
-            ]
+            subscribed = self._rules.route(tenant, event_type)
+            rules = [rule for rule in subscribed if rule.admits(source) or rule.filters_source]
             cached = self._cache[key] = EventRoute.to(tuple(rules))
         return cached
 

@@ -191,9 +191,9 @@ class Authenticator:
     ) -> dict[str, Caller | Problem]:
         home = caller.tenant
         found = await self.customers.latest(
-            (home, each) for each in tenants if may_name_customer(caller, credentials, each)
+            (home, tenant) for tenant in tenants if may_name_customer(caller, credentials, tenant)
         )
-        return {each: in_tenant(caller, credentials, each, found.get((home, each))) for each in tenants}
+        return {tenant: in_tenant(caller, credentials, tenant, found.get((home, tenant))) for tenant in tenants}
 
     async def _in_requested_tenant(
         self, caller: Caller, headers: Mapping[bytes, bytes], *, fresh: bool = False
@@ -242,12 +242,13 @@ class Authenticator:
             raise ProblemError(NO_KEY_YET)
         if TENANT in headers:
             result = await self._in_requested_tenant(result, headers, fresh=fresh)
-        digest = None if signed is None or result.presented.signed is None else signed.digest(body or b"")
-        return Authenticated(result, body, digest)
+        if signed is None or result.presented.signed is None:
+            return Authenticated(result, body)
+        return Authenticated(result, body, signed.digest(body or b""))
 
     def _read_signature(self, headers: Mapping[bytes, bytes], *, has_certificate: bool) -> RequestSignature:
         source, timestamp, signature = (
-            headers.get(each, b"").decode("latin-1") for each in (SOURCE, TIMESTAMP, SIGNATURE)
+            headers.get(name, b"").decode("latin-1") for name in (SOURCE, TIMESTAMP, SIGNATURE)
         )
         try:
             return parse_signature(source, timestamp, signature, self._runtime.now().timestamp())

@@ -47,7 +47,10 @@ class CustomerCache:
 
         Concurrent calls share a query, but never one that started before the call.
         """
-        wanted = {key for key in keys if isinstance(key[1], UidOrId) or is_reference(key[1])}
+        wanted: set[CustomerKey] = set()
+        for home, reference in keys:
+            if isinstance(reference, UidOrId) or is_reference(reference):
+                wanted.add((home, reference))
         if not wanted:
             return {}
         lookup = self._next

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import asyncio
 import hashlib
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
 from relay.domain.auth.credentials import ORGANIZATION_SOURCE_PREFIX
@@ -29,6 +29,7 @@ SIGNATURE_REUSED = Problem(
 class _Claim(NamedTuple):
     fingerprint: bytes
     keys: Sequence[tuple[str, str]]
+    # The fingerprint of the signature's first use, once the database has returned it.
     first: asyncio.Future[bytes]
 
 
@@ -71,15 +72,8 @@ class ReplayGuard:
             while self._waiting:
                 batch, self._waiting = self._waiting, {}
                 try:
-                    fingerprints = await self._requests.claim(
-                        [(request, claim.fingerprint) for request, claim in batch.items()],
-                        {
-                            (tenant, source, key)
-                            for each, claim in batch.items()
-                            for tenant, key in claim.keys
-                            for source in _recorded_names(each, tenant)
-                        },
-                    )
+                    requests = [(request, claim.fingerprint) for request, claim in batch.items()]
+                    fingerprints = await self._requests.claim(requests, _keys_to_keep(batch))
                 except Exception as error:  # noqa: BLE001 - every waiter receives the exception
                     for claim in batch.values():
                         claim.first.set_exception(error)
@@ -89,6 +83,16 @@ class ReplayGuard:
                         claim.first.set_result(fingerprints[request])
         finally:
             self._claiming = None
+
+
+def _keys_to_keep(batch: Mapping[SignedRequest, _Claim]) -> set[tuple[str, str, str]]:
+    """Return the requests' idempotency keys as (tenant, source, key)."""
+    keys = set()
+    for request, claim in batch.items():
+        for tenant, key in claim.keys:
+            for source in _recorded_names(request, tenant):
+                keys.add((tenant, source, key))
+    return keys
 
 
 def _recorded_names(request: SignedRequest, tenant: str) -> tuple[str, ...]:

@@ -207,5 +207,8 @@ class RequestParser:
 
     def _framing(self) -> bytes:
         """Return the request's `Content-Length` and `Transfer-Encoding` lines, or empty bytes if it has no body."""
-        lines = (b"%b: %b\r\n" % header for header in self._headers if header[0] in _FRAMING and header[1] != b"0")
+        lines = []
+        for name, value in self._headers:
+            if name in _FRAMING and value != b"0":
+                lines.append(b"%b: %b\r\n" % (name, value))
         return b"".join(lines)

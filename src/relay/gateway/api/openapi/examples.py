@@ -76,11 +76,12 @@ EVERYDAY: Mapping[str, Example] = {
 def example_of(operation: Mapping[str, Any]) -> Example:
     """Return an operation's example, with its body and all the parameters that it sets."""
     example = EVERYDAY.get(operation["operationId"], Example())
-    parameters = {
-        each["name"]: each["schema"]["examples"][0] if each["in"] == "path" else each["example"]
-        for each in operation.get("parameters", ())
-        if each["in"] == "path" or "example" in each
-    }
+    parameters = {}
+    for parameter in operation.get("parameters", ()):
+        if parameter["in"] == "path":
+            parameters[parameter["name"]] = parameter["schema"]["examples"][0]
+        elif "example" in parameter:
+            parameters[parameter["name"]] = parameter["example"]
     body = example.body
     if body is None:
         body = operation.get("requestBody", {}).get("content", {}).get(_JSON, {}).get("example")
@@ -90,7 +91,7 @@ def example_of(operation: Mapping[str, Any]) -> Example:
 def curl(method: str, path: str, operation: Mapping[str, Any], *, base: str = BASE) -> str:
     """Return an operation's example as a curl command."""
     example = example_of(operation)
-    places = {each["name"]: each["in"] for each in operation.get("parameters", ())}
+    places = {parameter["name"]: parameter["in"] for parameter in operation.get("parameters", ())}
     query, options = {}, []
     for name, value in example.parameters.items():
         if places[name] == "path":
@@ -102,4 +103,5 @@ def curl(method: str, path: str, operation: Mapping[str, Any], *, base: str = BA
     if example.body is not None:
         options += ["-H", f"Content-Type: {_JSON}", "-d", json.dumps(example.body)]
     url = base + path + (f"?{urlencode(query, safe='*:')}" if query else "")
-    return shlex.join(["curl", *(["-X", method] if method != "GET" else []), url, *options])
+    command = ["curl"] if method == "GET" else ["curl", "-X", method]
+    return shlex.join([*command, url, *options])

@@ -108,14 +108,16 @@ def problems_at_root(*codes: ErrorCode) -> Responses:
     by_status: dict[int, list[ErrorCode]] = {}
     for code in dict.fromkeys(codes):
         by_status.setdefault(ERRORS[code].status, []).append(code)
-    return {
-        status: {
-            "description": "; ".join(f"`{code}`: {ERRORS[code].title}" for code in same),
-            "content": {MEDIA_TYPE.decode(): {"schema": REFERENCE, "examples": {str(c): _example(c) for c in same}}},
-            **({"headers": _HEADERS[status]} if status in _HEADERS else {}),
+    responses: Responses = {}
+    for status, status_codes in by_status.items():
+        examples = {str(code): _example(code) for code in status_codes}
+        responses[status] = {
+            "description": "; ".join(f"`{code}`: {ERRORS[code].title}" for code in status_codes),
+            "content": {MEDIA_TYPE.decode(): {"schema": REFERENCE, "examples": examples}},
         }
-        for status, same in by_status.items()
-    }
+        if status in _HEADERS:
+            responses[status]["headers"] = _HEADERS[status]
+    return responses
 
 
 def _example(code: ErrorCode) -> dict[str, Any]:

@@ -157,10 +157,10 @@ class Appender:
     def submit_batch(self, submissions: Sequence[Submission]) -> None:
         """Queue all events of a batch request together, or reject all of them."""
         if self._blocked:
-            submissions = [each for each in submissions if not self._reject_if_blocked(each)]
+            submissions = [submission for submission in submissions if not self._reject_if_blocked(submission)]
         if not submissions:
             return
-        size = sum([len(each.envelope.payload) for each in submissions])
+        size = sum([len(submission.envelope.payload) for submission in submissions])
         rejection = self._rejection(submissions[0].envelope.tenant, len(submissions), size)
         if rejection is not None:
             resolve_all(submissions, rejection)
@@ -178,7 +178,7 @@ class Appender:
         # Loop, because confirming an event can requeue another request with the same idempotency key.
         while self._main.task or self._large.task or self._confirmer.is_busy or self._revalidator.is_busy:
             abandoned += await self._revalidator.drain(self._remaining(deadline))
-            if tasks := [each.task for each in (self._main, self._large) if each.task]:
+            if tasks := [writer.task for writer in (self._main, self._large) if writer.task]:
                 _, unfinished = await asyncio.wait(tasks, timeout=self._remaining(deadline))
                 for task in unfinished:
                     task.cancel()
@@ -258,7 +258,9 @@ class Appender:
     async def _filter_and_append(self, writer: Writer, routes: RoutingTable, selection: Selection) -> None:
         # A retry does not pause, or frequent configuration changes could make a large request stale every time.
         in_turns, writer.was_stale = not writer.was_stale, False
-        size = sum(len(each.envelope.payload) for each in selection.submissions) if writer is self._large else 0
+        size = 0
+        if writer is self._large:
+            size = sum(len(submission.envelope.payload) for submission in selection.submissions)
         try:
             with self._capacity.appending_large(size):
                 async with payload_memory.turn("", size):
@@ -267,14 +269,16 @@ class Appender:
                     await self._append(writer, routes, group)
         except Unfilterable as error:
             error.submission.resolve(TOO_COMPLEX)
-            others = [each for each in selection.submissions if each is not error.submission]
+            others = [submission for submission in selection.submissions if submission is not error.submission]
             self._retries.retry_or_fail(writer, others, OVERLOADED)
 
     def _divert(self, writer: Writer, routes: RoutingTable) -> None:
         """Pass on the events that need another validation, and the requests that are too large for the main writer."""
         self._revalidator.submit(writer.queue.take_outdated(routes.catalog.version))
-        if writer is self._main and (large := writer.queue.take_requests(partial(is_large, routes))):
-            self._enqueue(self._large, large)
+        if writer is self._main:
+            large = writer.queue.take_requests(partial(is_large, routes))
+            if large:
+                self._enqueue(self._large, large)
 
     def _select(self, writer: Writer, routes: RoutingTable, credentials: CredentialSet) -> Selection:
         """Take the events for the next append. If they may not all fit, tenants take turns."""
@@ -320,14 +324,12 @@ class Appender:
         except DiskFull as error:
             await self._retries.retry_repeats(writer, group, error)
         except StoreBusy:
-            if not (contended := await self._journal.contended_tenants(events)):
+            contended = await self._journal.contended_tenants(events)
+            if not contended:
                 raise
             self._retries.let_others_pass(writer, group, contended)
         except CustomersChanged as changed:
-            writer.queue.put_back([each for each in group.submissions if each.caller.customer not in changed.customers])
-            resolve_all(
-                [each for each in group.submissions if each.caller.customer in changed.customers], CUSTOMER_CHANGED
-            )
+            _reject_changed_customers(writer, group, changed)
         except WriteRejected as error:
             self._retries.bisect(writer, group, error)
         else:
@@ -373,6 +375,17 @@ class Appender:
         self._abandoned += len(in_progress) + len(waiting)
         resolve_all(in_progress, UNAVAILABLE)
         resolve_all(waiting, DRAINING)
+
+
+def _reject_changed_customers(writer: Writer, group: AppendGroup, error: CustomersChanged) -> None:
+    """Reject the events of the customers that changed, and queue the others again."""
+    others = []
+    for submission in group.submissions:
+        if submission.caller.customer in error.customers:
+            submission.resolve(CUSTOMER_CHANGED)
+        else:
+            others.append(submission)
+    writer.queue.put_back(others)
 
 
 def _affected(writer: Writer, selection: Selection | None) -> Sequence[Submission]:

@@ -54,7 +54,7 @@ class QueueCapacity:
             self._usage = None
             return True
         if self._usage is None:
-            queued = [each for writer in self._writers for each in writer.queue]
+            queued = [submission for writer in self._writers for submission in writer.queue]
             self._usage = QueueUsage([*queued, *self._confirmer.submissions, *self._revalidator.submissions])
         held = self._usage
         if not (

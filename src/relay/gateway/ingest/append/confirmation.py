@@ -125,12 +125,13 @@ class QuorumConfirmer:
 
     @property
     def submissions(self) -> list[Submission]:
-        return [each for group in self._tasks.values() for each in group]
+        return [submission for group in self._tasks.values() for submission in group]
 
     def submit(self, group: AppendGroup, appended: Sequence[Appended]) -> None:
         """Wait for the quorum in the background, then set the outcome of each submission in `group`."""
         task = asyncio.create_task(self._confirm(group, appended), name="confirm")
-        requests, size = len(group.submissions), sum([len(each.envelope.payload) for each in group.submissions])
+        requests = len(group.submissions)
+        size = sum([len(submission.envelope.payload) for submission in group.submissions])
         self.waiting += requests
         self.payload_bytes += size
 
@@ -185,7 +186,10 @@ class QuorumConfirmer:
 
         The original event can be canceled while its duplicate waits for the replicas. Return None if the lookup fails.
         """
-        replayed = {each.earlier for each in appended if each.result is AppendResult.REPLAYED and each.earlier}
+        replayed = set()
+        for event in appended:
+            if event.result is AppendResult.REPLAYED and event.earlier:
+                replayed.add(event.earlier)
         if not replayed:
             return set()
         try:

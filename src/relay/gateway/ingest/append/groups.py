@@ -87,16 +87,21 @@ class AppendGroup(Struct, frozen=True):
     @property
     def customers(self) -> list[Customer]:
         """The distinct customers that the submissions are for."""
-        return list({customer for each in self.submissions if (customer := each.caller.customer) is not None})
+        customers = set()
+        for submission in self.submissions:
+            if submission.caller.customer is not None:
+                customers.add(submission.caller.customer)
+        return list(customers)
 
     @property
     def requests(self) -> int:
         """The number of HTTP requests whose events are in this append. A batch request counts once."""
-        count, last = 0, None
+        count, previous_batch = 0, None
         for member in self.members:
             batch = member.submission.batch
-            count += batch is None or batch is not last
-            last = batch
+            if batch is None or batch is not previous_batch:
+                count += 1
+            previous_batch = batch
         return count
 
 
@@ -230,7 +235,7 @@ def outcomes(member: GroupMember, appended: Appended) -> Iterator[tuple[Submissi
             yield leader, KEY_REUSED
         case AppendResult.RATE_LIMITED:
             problem = rate_limited(appended.wait_seconds)
-            yield from ((each, problem) for each in (leader, *member.followers))
+            yield from ((submission, problem) for submission in (leader, *member.followers))
             return
         case _:
             assert_never(appended.result)

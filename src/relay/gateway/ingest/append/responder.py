@@ -60,7 +60,7 @@ class Responder:
 
     def finish(self, group: AppendGroup, appended: Sequence[Appended], *, is_leased: bool = False) -> None:
         """Resolve the group's requests. `is_leased` means that a dispatcher already holds the deliveries."""
-        new = [member for member, each in zip(group.members, appended, strict=True) if each.result in _STORED]
+        new = [member for member, result in zip(group.members, appended, strict=True) if result.result in _STORED]
         # Wake the dispatchers before responding, so that they work in the meantime.
         if not is_leased:
             for endpoints, events in Counter([member.endpoints for member in new if member.endpoints]).items():
@@ -69,7 +69,7 @@ class Responder:
         retries: list[Submission] = []
         for member, result in zip(group.members, appended, strict=True):
             if result.result in _STORED:
-                closed += result.is_closed
+                closed += 1 if result.is_closed else 0
             elif result.result is AppendResult.RATE_LIMITED:
                 self._blocked.block(member.event.envelope.tenant, result.wait_seconds, self._runtime.monotonic())
             for submission, outcome in outcomes(member, result):
@@ -103,7 +103,9 @@ class Responder:
 
     def _warn_of_missing_channels(self, new: Sequence[GroupMember], now: float) -> None:
         """Report a producer that may have forgotten its channels, because such an event leaves no dead letter."""
-        for member in (each for each in new if each.lacks_channels):
+        for member in new:
+            if not member.lacks_channels:
+                continue
             event = member.event.envelope
             owner = member.submission.caller.organization or event.tenant
             self._producers.record(ProducerErrors(owner, event.source, ProducerError.NO_CHANNELS, event.type, 1))

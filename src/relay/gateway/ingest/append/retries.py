@@ -39,32 +39,35 @@ class AppendRetries:
     def retry_or_fail(self, writer: Writer, submissions: Sequence[Submission], problem: Problem) -> None:
         """Requeue the submissions for another attempt. Fail those past the retry time limit with `problem`."""
         accepted_after = self._runtime.monotonic() - self._window_seconds
-        writer.queue.put_back([each for each in submissions if each.accepted_at > accepted_after])
-        resolve_all([each for each in submissions if each.accepted_at <= accepted_after], problem)
+        writer.queue.put_back([submission for submission in submissions if submission.accepted_at > accepted_after])
+        resolve_all([submission for submission in submissions if submission.accepted_at <= accepted_after], problem)
 
     async def retry_repeats(self, writer: Writer, group: AppendGroup, error: DiskFull) -> None:
         """Reject the new events of an append that does not fit, and retry those that are already stored."""
         members = group.members
         if all(member.submission.is_repeat for member in members):
             raise error
-        found = [members[index] for index in await self._journal.find_repeats([each.event for each in members])]
-        for member in found:
-            for submission in (member.submission, *member.followers):
-                submission.is_repeat, submission.max_group_size = True, len(found)
+        indexes = await self._journal.find_repeats([member.event for member in members])
+        for index in indexes:
+            for submission in (members[index].submission, *members[index].followers):
+                submission.is_repeat = True
+                submission.max_group_size = len(indexes)
         problem = append_outage(error)
-        if new := [each for each in group.submissions if not each.is_repeat]:
+        if new := [submission for submission in group.submissions if not submission.is_repeat]:
             self.log_failure(error)
             resolve_all(new, problem)
-        self.retry_or_fail(writer, [each for each in group.submissions if each.is_repeat], problem)
+        self.retry_or_fail(writer, [submission for submission in group.submissions if submission.is_repeat], problem)
 
     def let_others_pass(self, writer: Writer, group: AppendGroup, contended: set[str]) -> None:
         """Move the contended tenants' requests to the back of the queue, and retry the others on their own."""
         for submission in group.submissions:
             submission.max_group_size = len(group.members)
         self.retry_or_fail(writer, group.submissions, BUSY)
-        for submission in writer.queue.take_requests(
-            lambda request: any(each.envelope.tenant in contended for each in request)
-        ):
+
+        def is_contended(request: Sequence[Submission]) -> bool:
+            return any(submission.envelope.tenant in contended for submission in request)
+
+        for submission in writer.queue.take_requests(is_contended):
             submission.max_group_size = None
             writer.queue.append(submission)
 

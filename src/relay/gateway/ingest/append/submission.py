@@ -121,15 +121,14 @@ class SubmissionQueue:
 
     def take_older(self, cutoff: float) -> list[Submission]:
         """Remove and return the submissions that were accepted before the time `cutoff`."""
-        self._submissions = deque(sorted(self._submissions, key=lambda each: each.accepted_at >= cutoff))
-        return self.take(sum(each.accepted_at < cutoff for each in self._submissions))
+        return self._remove([submission for submission in self._submissions if submission.accepted_at < cutoff])
 
     def interleave_tenants(self) -> None:
         """Order the requests by how many events their own tenant has ahead of them, so that tenants take turns.
 
         A batch stays together, and counts for the tenant of its first event. Retries of a rejected append stay first.
         """
-        if len({each.envelope.tenant for each in self._submissions}) < 2:
+        if len({submission.envelope.tenant for submission in self._submissions}) < 2:
             return
         ahead: Counter[str] = Counter()
         turns: list[tuple[int, list[Submission]]] = []
@@ -138,15 +137,21 @@ class SubmissionQueue:
             turns.append((ahead[tenant] if request[0].max_group_size is None else -1, request))
             ahead[tenant] += len(request)
         turns.sort(key=lambda turn: turn[0])
-        self._submissions = deque(each for _, request in turns for each in request)
+        self._submissions = deque(submission for _, request in turns for submission in request)
 
     def take_requests(self, is_wanted: Callable[[Sequence[Submission]], bool]) -> list[Submission]:
         """Remove and return the events of the requests for which `is_wanted` is true."""
-        return self._remove([each for request in self._requests() if is_wanted(request) for each in request])
+        wanted: list[Submission] = []
+        for request in self._requests():
+            if is_wanted(request):
+                wanted += request
+        return self._remove(wanted)
 
     def take_outdated(self, current_version: int) -> list[Submission]:
         """Remove and return the submissions that were validated before the latest schema change."""
-        return self._remove([each for each in self._submissions if each.catalog_version not in (current_version, None)])
+        up_to_date = (current_version, None)  # None means that the event is exempt from validation.
+        outdated = [submission for submission in self._submissions if submission.catalog_version not in up_to_date]
+        return self._remove(outdated)
 
     def put_back(self, submissions: Sequence[Submission]) -> None:
         self._submissions.extendleft(reversed(submissions))
@@ -156,17 +161,17 @@ class SubmissionQueue:
         """Group the events by request. The events of a batch are adjacent."""
         requests: list[list[Submission]] = []
         batch = None
-        for each in self._submissions:
-            if batch is not None and each.batch is batch:
-                requests[-1].append(each)
+        for submission in self._submissions:
+            if batch is not None and submission.batch is batch:
+                requests[-1].append(submission)
             else:
-                requests.append([each])
-                batch = each.batch
+                requests.append([submission])
+                batch = submission.batch
         return requests
 
     def _remove(self, submissions: list[Submission]) -> list[Submission]:
         if submissions:
             removed = set(submissions)
-            self._submissions = deque(each for each in self._submissions if each not in removed)
-            self.payload_bytes -= sum([len(each.envelope.payload) for each in submissions])
+            self._submissions = deque(submission for submission in self._submissions if submission not in removed)
+            self.payload_bytes -= sum([len(submission.envelope.payload) for submission in submissions])
         return submissions

@@ -59,8 +59,8 @@ class QueueUsage:
     def __init__(self, waiting: Iterable[Submission]) -> None:
         self.events: Counter[str] = Counter()
         self.bytes: Counter[str] = Counter()
-        for each in waiting:
-            self.add(each.envelope.tenant, 1, len(each.envelope.payload))
+        for submission in waiting:
+            self.add(submission.envelope.tenant, 1, len(submission.envelope.payload))
 
     def add(self, tenant: str, count: int, size: int) -> None:
         self.events[tenant] += count

@@ -139,7 +139,7 @@ def parse_batch(body: bytes, max_payload_bytes: int, now: datetime) -> list[Batc
     elements.
     """
     decoded, raw = _read_array(body, _FORMAT_HINT)
-    elements = [_parse_event(each, max_payload_bytes, now) for each in raw]
+    elements = [_parse_event(element, max_payload_bytes, now) for element in raw]
     if decoded is not body:
         _restore_payloads(elements, raw, body)
     return elements
@@ -148,8 +148,8 @@ def parse_batch(body: bytes, max_payload_bytes: int, now: datetime) -> list[Batc
 def parse_cloudevents_batch(body: bytes, max_payload_bytes: int) -> Iterator[tuple[BatchCloudEvent | Problem, int]]:
     """Yield a CloudEvent or a problem for each element, with its size. Raises the same errors as `parse_batch`."""
     _, raw = _read_array(body, "Each element must be a CloudEvent.")
-    for each in _slices(raw, body):
-        yield _parse_cloudevent(each, max_payload_bytes), len(each)
+    for payload in _slices(raw, body):
+        yield _parse_cloudevent(payload, max_payload_bytes), len(payload)
 
 
 def _parse_cloudevent(payload: bytes, max_payload_bytes: int) -> BatchCloudEvent | Problem:
@@ -186,7 +186,7 @@ def _split(text: bytes) -> tuple[bytes, list[msgspec.Raw]]:
 
     At most `MAX_EVENTS` + 1 elements are returned, which is enough to detect an oversized batch.
     """
-    return text, [each for each in msgspec.structs.astuple(_array.decode(text)) if each is not _ABSENT]
+    return text, [element for element in msgspec.structs.astuple(_array.decode(text)) if element is not _ABSENT]
 
 
 def _parse_event(raw: msgspec.Raw, max_payload_bytes: int, now: datetime) -> BatchEvent | Problem:
@@ -278,19 +278,19 @@ def _restore_payloads(elements: list[BatchEvent | Problem], raw: Sequence[msgspe
 
     The replacement has the same length as the original, so byte offsets stay valid.
     """
-    for index, (each, original) in enumerate(zip(raw, _slices(raw, body), strict=True)):
+    for index, (decoded, original) in enumerate(zip(raw, _slices(raw, body), strict=True)):
         element = elements[index]
-        if isinstance(element, BatchEvent) and _SURROGATE_SUBSTITUTE in element.payload and bytes(each) != original:
+        if isinstance(element, BatchEvent) and _SURROGATE_SUBSTITUTE in element.payload and bytes(decoded) != original:
             elements[index] = element._replace(payload=_original_payload(original))
 
 
 def _slices(raw: Sequence[msgspec.Raw], body: bytes) -> Iterator[bytes]:
     """Yield each element's original bytes. Only whitespace and a comma separate the elements."""
     offset = body.index(b"[") + 1
-    for each in raw:
+    for element in raw:
         offset = _match_end(_BETWEEN_ELEMENTS.match(body, offset), offset)
-        yield body[offset : offset + len(each)]
-        offset += len(each)
+        yield body[offset : offset + len(element)]
+        offset += len(element)
 
 
 def _original_payload(element: bytes) -> bytes:

@@ -13,8 +13,13 @@ from binascii import a2b_base64
 from relay.gateway.ingest.parsing.headers import CONTENT_DIGEST, Headers
 from relay.web.problems import ErrorCode, reject
 
-_MEMBER = re.compile(rb"([a-z*][a-z0-9_.*-]*)=:([A-Za-z0-9+/]*)={0,2}:(?:;[ -~]*)?")
+_MEMBER = re.compile(rb"(?P<algorithm>[a-z*][a-z0-9_.*-]*)=:(?P<digest>[A-Za-z0-9+/]*)={0,2}:(?:;[ -~]*)?")
 _SHA256_CHARACTERS = 43
+"""The length of a SHA-256 digest in Base64, without its padding."""
+
+_INVALID_HEADER = (
+    "Invalid Relay-Content-Digest header. Send one SHA-256 digest of the body, in the form `sha-256=:<base64>:`."
+)
 
 
 def check_digest(headers: Headers, body: bytes) -> bytes:
@@ -31,11 +36,14 @@ def check_digest(headers: Headers, body: bytes) -> bytes:
 
 def _parse_sha256(value: bytes) -> bytes:
     """Return the header's SHA-256 digest. Digests of other algorithms are ignored."""
-    members = [_MEMBER.fullmatch(each.strip(b" \t")) for each in value.split(b",")]
-    digests = {each[2] for each in members if each and each[1] == b"sha-256"}
-    if all(members) and len(digests) == 1 and len(digest := digests.pop()) == _SHA256_CHARACTERS:
-        return a2b_base64(digest + b"=")
-    raise reject(
-        ErrorCode.MALFORMED,
-        "Invalid Relay-Content-Digest header. Send one SHA-256 digest of the body, in the form `sha-256=:<base64>:`.",
-    )
+    digests = set()
+    for text in value.split(b","):
+        member = _MEMBER.fullmatch(text.strip(b" \t"))
+        if member is None:
+            raise reject(ErrorCode.MALFORMED, _INVALID_HEADER)
+        if member["algorithm"] == b"sha-256":
+            digests.add(member["digest"])
+    digest = digests.pop() if len(digests) == 1 else b""
+    if len(digest) != _SHA256_CHARACTERS:
+        raise reject(ErrorCode.MALFORMED, _INVALID_HEADER)
+    return a2b_base64(digest + b"=")

@@ -113,20 +113,25 @@ _NO_OPTIONS = EventOptions()
 
 def read_headers(raw: RawHeaders) -> Headers:
     """Return the ingest and CloudEvents headers, keyed by lowercase name."""
-    found: dict[bytes, bytes] = {}
+    headers: dict[bytes, bytes] = {}
     for name, value in raw:
         if name in INGEST_HEADERS:
-            # Subjects and ordering keys may contain commas, so repeated ones are joined with an invalid character.
-            found[name] = (
-                found[name] + (b"\n" if name in (SUBJECT, ORDERING_KEY) else b", ") + value if name in found else value
-            )
+            if name in headers:
+                # Subjects and ordering keys may contain commas, so repeated ones are joined with an invalid character.
+                separator = b"\n" if name in (SUBJECT, ORDERING_KEY) else b", "
+                headers[name] += separator + value
+            else:
+                headers[name] = value
         elif name[:3] in _SHORT_PREFIXES:
             if name.startswith(CLOUDEVENT_PREFIX):
-                found[CLOUDEVENT] = name if name in found else found.get(CLOUDEVENT, b"")
-                found[name] = value
+                if name in headers:
+                    headers[CLOUDEVENT] = name
+                elif CLOUDEVENT not in headers:
+                    headers[CLOUDEVENT] = b""
+                headers[name] = value
             elif name.startswith(ignored_headers.PREFIXES):
-                found[UNKNOWN] = b""
-    return found
+                headers[UNKNOWN] = b""
+    return headers
 
 
 def read_content_type(headers: Headers, type_from: TypeFrom | None = None) -> str:
@@ -275,7 +280,11 @@ def _read_tracestate(text: str) -> str:
 
     If the value is too long, drop long list members first, then members from the end.
     """
-    members = [member for part in text.split(",") if (member := part.strip(" \t"))]
+    members = []
+    for part in text.split(","):
+        member = part.strip(" \t")
+        if member:
+            members.append(member)
     if len(members) > _MAX_STATE_MEMBERS or not all(map(_STATE_MEMBER.fullmatch, members)):
         return ""
     if len(",".join(members)) > _MAX_STATE_LENGTH:

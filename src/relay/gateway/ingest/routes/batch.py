@@ -86,9 +86,11 @@ class BatchHandler(IngestHandler):
         elements = await read_cloudevents(body, limit, sleep) if is_cloudevents else parse_batch(body, limit, now)
         del body
         context = options.trace_context if trace is None else trace.forwarded_context(options.trace_context)
-        posted = [_posted_event(authenticated, each, index, context, options) for index, each in enumerate(elements)]
+        posted = [
+            _posted_event(authenticated, element, index, context, options) for index, element in enumerate(elements)
+        ]
         if is_atomic:
-            posted = [_require_id(each) for each in posted]
+            posted = [_require_id(event) for event in posted]
         selected, callers = await self._callers(authenticated.caller, headers, elements)
         authenticated = structs.replace(authenticated, caller=selected)
         validated = await self._validate(callers, posted)
@@ -97,21 +99,18 @@ class BatchHandler(IngestHandler):
         if is_atomic and (problem := _first_problem(prepared)):
             await self._senders.recheck(authenticated.caller)
             raise ProblemError(problem)
-        submissions = [each for each in prepared if isinstance(each, Submission)]
+        submissions = [item for item in prepared if isinstance(item, Submission)]
         if submissions:
             # This check comes last because it writes to the database.
-            await self._senders.check_replay(
-                authenticated,
-                PATH,
-                None,
-                None,
-                [(each.caller.tenant, each.key) for each in submissions if each.key is not None],
-            )
+            keys = [
+                (submission.caller.tenant, submission.key) for submission in submissions if submission.key is not None
+            ]
+            await self._senders.check_replay(authenticated, PATH, None, None, keys)
         else:
             await self._senders.recheck(authenticated.caller)
         self._appender.submit_batch(submissions)
-        outcomes = [await each.outcome if isinstance(each, Submission) else each for each in prepared]
-        stored = sum(isinstance(each, Stored) for each in outcomes)
+        outcomes = [await item.outcome if isinstance(item, Submission) else item for item in prepared]
+        stored = sum(isinstance(outcome, Stored) for outcome in outcomes)
         if trace is not None and stored:
             trace.record_publish(
                 request.validated - arrived, self._runtime.monotonic() - arrived, authenticated.caller, stored
@@ -133,9 +132,10 @@ class BatchHandler(IngestHandler):
     ) -> tuple[Caller, list[Caller | Problem]]:
         """Return the caller in the request's tenant, and the caller in each event's tenant."""
         default = headers[TENANT].decode("latin-1") if TENANT in headers else caller.tenant
-        tenants = [
-            each.tenant if isinstance(each, BatchEvent) and each.tenant is not None else default for each in elements
-        ]
+        tenants = []
+        for element in elements:
+            tenant = element.tenant if isinstance(element, BatchEvent) else None
+            tenants.append(default if tenant is None else tenant)
         switched = await self._senders.switch(caller, {default, *tenants})
         selected = switched[default]
         if isinstance(selected, Problem):
@@ -148,15 +148,15 @@ class BatchHandler(IngestHandler):
         """Validate each event against its schema. Errors in `posted` and `callers` are returned unchanged."""
         deadline = self._runtime.monotonic() + VALIDATION_TIMEOUT_SECONDS
         validated: list[Validated | Problem] = []
-        for caller, each in zip(callers, posted, strict=True):
-            if isinstance(each, Problem):
-                validated.append(each)
+        for caller, event in zip(callers, posted, strict=True):
+            if isinstance(event, Problem):
+                validated.append(event)
             elif isinstance(caller, Problem):
                 validated.append(caller)
             elif self._runtime.monotonic() > deadline:
                 validated.append(OVERLOADED)
             else:
-                validated.append(await self._validator.validate(validation_request(caller, each)))
+                validated.append(await self._validator.validate(validation_request(caller, event)))
         return validated
 
     async def _build_submissions(
@@ -187,19 +187,20 @@ class BatchHandler(IngestHandler):
 
     def _response(self, outcomes: Sequence[SubmissionOutcome]) -> HttpResponse:
         """Return a 202 response with one result per event, or raise `ProblemError` if the whole request failed."""
-        # Return 401 if the credential was revoked before any event was accepted.
-        if not any(isinstance(each, Stored | Replayed) for each in outcomes):
-            for each in outcomes:
-                if isinstance(each, Problem) and each.kind.status == 401:
-                    raise ProblemError(each)
-        # If every event failed with the same server error, return that status, so that clients retry.
-        first = outcomes[0] if outcomes else None
-        if isinstance(first, Problem) and first.kind.status >= 500 and all(each is first for each in outcomes):
-            raise ProblemError(first)
-        limited = [each for each in outcomes if isinstance(each, Problem) and each.code is ErrorCode.RATE_LIMITED]
-        if limited and len(limited) == len(outcomes):
-            raise ProblemError(limited[0])
-        body = b'{"data":[%b]}' % b",".join([self._result(each) for each in outcomes])
+        problems = [outcome for outcome in outcomes if isinstance(outcome, Problem)]
+        limited = [problem for problem in problems if problem.code is ErrorCode.RATE_LIMITED]
+        if problems and len(problems) == len(outcomes):
+            # Return 401 if the credential was revoked before any event was accepted.
+            for problem in problems:
+                if problem.kind.status == 401:
+                    raise ProblemError(problem)
+            # If every event failed with the same server error, return that status, so that clients retry.
+            first = problems[0]
+            if first.kind.status >= 500 and all(problem is first for problem in problems):
+                raise ProblemError(first)
+            if len(limited) == len(outcomes):
+                raise ProblemError(first)
+        body = b'{"data":[%b]}' % b",".join([self._result(outcome) for outcome in outcomes])
         return HttpResponse(202, JSON, body, limited[0].headers if limited else ())
 
     def _result(self, outcome: SubmissionOutcome) -> bytes:
@@ -268,9 +269,9 @@ def _require_id(event: PostedEvent | Problem) -> PostedEvent | Problem:
 
 def _first_problem(results: Sequence[Submission | SubmissionOutcome]) -> Problem | None:
     """Return the first rejected event's problem, with the event's position in the batch as `index`."""
-    for index, each in enumerate(results):
-        if isinstance(each, Problem):
-            return replace(each, extra={**each.extra, "index": index})
+    for index, result in enumerate(results):
+        if isinstance(result, Problem):
+            return replace(result, extra={**result.extra, "index": index})
     return None
 
 
@@ -279,13 +280,13 @@ def _raise_cloudevents_error(outcomes: Sequence[SubmissionOutcome]) -> None:
 
     CloudEvents senders read only the status. A retry is safe, because every CloudEvent has an idempotency key.
     """
-    problems = [each for each in outcomes if isinstance(each, Problem)]
-    for each in problems:
-        if each.kind.status >= 500 or each.code is ErrorCode.RATE_LIMITED:
-            raise ProblemError(each)
+    problems = [outcome for outcome in outcomes if isinstance(outcome, Problem)]
+    for problem in problems:
+        if problem.kind.status >= 500 or problem.code is ErrorCode.RATE_LIMITED:
+            raise ProblemError(problem)
     if problems and len(problems) == len(outcomes):
         # As in any batch, a revoked credential takes precedence over the events' own errors.
-        raise ProblemError(next((each for each in problems if each.kind.status == 401), problems[0]))
+        raise ProblemError(next((problem for problem in problems if problem.kind.status == 401), problems[0]))
 
 
 async def read_cloudevents(

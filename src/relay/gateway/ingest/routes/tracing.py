@@ -38,7 +38,8 @@ class RequestTracer:
 
     def forwarded_context(self, context: Forwarded) -> Forwarded:
         """Return the client's trace headers, with `traceparent` changed to refer to the publish span."""
-        return (("traceparent", str(self._producer)), *(each for each in context if each[0] != "traceparent"))
+        others = [(name, value) for name, value in context if name != "traceparent"]
+        return (("traceparent", str(self._producer)), *others)
 
     def record_publish(self, after: float, until: float, caller: Caller, count: int) -> None:
         """Record the span for storing `count` events. It runs from `after` to `until`, in seconds since the request

@@ -63,7 +63,7 @@ class ActivityRecorder:
         try:
             async with asyncio.timeout(timeout):
                 skipped = await self._store.record_activity(
-                    [(source_id, each) for (source_id, _), each in batch.items()]
+                    [(source_id, activity) for (source_id, _), activity in batch.items()]
                 )
         except Exception as error:
             bug = None if isinstance(error, StoreUnavailable | TimeoutError) else error
@@ -71,7 +71,8 @@ class ActivityRecorder:
             logger.warning("source_activity_not_recorded", exc_info=bug, extra={"fields": fields})
             return False
         for key, written in batch.items():
-            if key[0] in skipped:
+            source_id, _ = key
+            if source_id in skipped:
                 continue
             latest = self._unwritten[key]
             if latest is written:

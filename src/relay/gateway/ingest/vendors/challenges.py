@@ -80,7 +80,7 @@ class Challenges:
 
     def _take(self, key: tuple[UUID, bytes]) -> list[_Held]:
         taken = self._held.pop(key, [])
-        self._bytes -= sum(each.cost for each in taken)
+        self._bytes -= sum(request.cost for request in taken)
         return taken
 
     async def _review_all(self) -> None:
@@ -94,7 +94,11 @@ class Challenges:
                 await self._review(source_id, digests)
 
     async def _review(self, source_id: UUID, digests: list[bytes]) -> None:
-        held = {digest: taken for digest in digests if (taken := self._take((source_id, digest)))}
+        held: dict[bytes, list[_Held]] = {}
+        for digest in digests:
+            requests = self._take((source_id, digest))
+            if requests:
+                held[digest] = requests
         if not held:
             return
         oldest = next(iter(held.values()))[0]
@@ -102,4 +106,8 @@ class Challenges:
             accepted = await self._store.find_accepted(oldest.tenant, source_id, oldest.at, list(held))
         except StoreUnavailable:
             accepted = set()  # A false alert does less harm than a hidden loss.
-        await asyncio.gather(*(each.reject() for digest in held if digest not in accepted for each in held[digest]))
+        rejected: list[_Held] = []
+        for digest, requests in held.items():
+            if digest not in accepted:
+                rejected += requests
+        await asyncio.gather(*(request.reject() for request in rejected))

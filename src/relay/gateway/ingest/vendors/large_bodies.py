@@ -74,10 +74,11 @@ class Uploads:
         self._free -= size
         while self._free < 0:
             held: Counter[Owner] = Counter()
-            for each, spooled in self._spooled.items():
-                held[each.owner] += spooled
+            for other, spooled in self._spooled.items():
+                held[other.owner] += spooled
             owner = heaviest(held)
-            next(each for each in reversed(self._spooled) if each.owner == owner).drop()
+            newest = next(other for other in reversed(self._spooled) if other.owner == owner)
+            newest.drop()
 
     def release_space(self, upload: Upload) -> None:
         self._free += self._spooled.pop(upload, 0)
@@ -103,7 +104,7 @@ class Uploads:
     def rest(self, owner: Owner) -> None:
         """Delay this source's next expansion. Rests follow one another, so forging at many sources costs no more."""
         now = self._runtime.monotonic()
-        self._rests_until = {each: until for each, until in self._rests_until.items() if until > now}
+        self._rests_until = {resting: until for resting, until in self._rests_until.items() if until > now}
         self._rests_until[owner] = max(self._rests_until.values(), default=now) + self._limits.rest_seconds
 
 

@@ -120,31 +120,34 @@ class RejectionKeeper:
     async def _write(self, tenant: str, source_id: UUID, batch: list[_Waiting]) -> None:
         kept: set[UUID] = set()
         try:
-            async with payload_memory.turn(tenant, max(each.cost for each in batch)):
-                kept, usage = await self._store.keep(tenant, source_id, [each.rejection for each in batch])
-            self._remember(source_id, usage, has_room=len(kept) == len(batch))
+            async with payload_memory.turn(tenant, max(waiting.cost for waiting in batch)):
+                kept, usage = await self._store.keep(tenant, source_id, [waiting.rejection for waiting in batch])
+            self._remember(source_id, usage, is_full=len(kept) != len(batch))
         except Exception as error:
             bug = None if isinstance(error, StoreUnavailable | KeysRetired) else error
             fields = {"count": len(batch), "detail": str(error)}
             logger.warning("rejections_not_kept", exc_info=bug, extra={"fields": fields})
         finally:
-            for each in batch:
-                if each.rejection.id not in kept:
-                    at = each.rejection.received_at
+            for waiting in batch:
+                if waiting.rejection.id not in kept:
+                    at = waiting.rejection.received_at
                     self._activity.record(source_id, NotKept(1, at, at))
-                self._held[source_id] -= each.cost
-                self._total -= each.cost
-                each.is_done.set()
+                self._held[source_id] -= waiting.cost
+                self._total -= waiting.cost
+                waiting.is_done.set()
             if not self._held[source_id]:
                 del self._held[source_id]
 
-    def _remember(self, source_id: UUID, usage: Usage, *, has_room: bool) -> None:
+    def _remember(self, source_id: UUID, usage: Usage, *, is_full: bool) -> None:
         """Note the usage of a source that turned a request away, and forget the usage of sources that are idle."""
         now = self._runtime.monotonic()
         self._usage.pop(source_id, None)
-        while self._usage and self._usage[oldest := next(iter(self._usage))][1] + RECHECK_SECONDS < now:
+        while self._usage:
+            oldest, (_, outdated_at) = next(iter(self._usage.items()))
+            if now <= outdated_at + RECHECK_SECONDS:
+                break
             del self._usage[oldest]
-        if not has_room:
+        if is_full:
             self._usage[source_id] = usage, now + RECHECK_SECONDS
 
 

@@ -52,7 +52,7 @@ class RejectionRetrier:
         events: dict[object, list[Copy]] = {}
         for copy in copies:
             events.setdefault(event_headers(options, copy.request), []).append(copy)
-        return [await self._retry_event(source_id, base_url, each) for each in events.values()]
+        return [await self._retry_event(source_id, base_url, copies) for copies in events.values()]
 
     async def _retry_event(self, source_id: UUID, base_url: str, copies: Sequence[Copy]) -> Retried | str:
         causes = []

@@ -170,7 +170,7 @@ class VendorHandler(IngestHandler):
 
     def _log_dropped(self, source_id: UUID, problem: Problem) -> None:
         now = self._runtime.monotonic()
-        self._logged_at = {each: at for each, at in self._logged_at.items() if now < at + REPORT_SECONDS}
+        self._logged_at = {key: at for key, at in self._logged_at.items() if now < at + REPORT_SECONDS}
         if source_id not in self._logged_at:
             self._logged_at[source_id] = now
             fields = {"source_id": ids.write(ids.SOURCE, source_id), "detail": problem.detail}
