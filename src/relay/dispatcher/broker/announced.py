@@ -29,6 +29,7 @@ This bounds the size of the Redis stream and its pending list, so neither needs 
 class _AnnouncedQueue:
     block_marker: str | None
     holder: Holder
+    # When each delivery was published.
     rows: Mapping[ReadyDelivery, float] = field(default_factory=dict)
 
 
@@ -66,31 +67,26 @@ class AnnouncementTracker:
         return [delivery for queue in queues for delivery in self._select_from_queue(queue, now, stale_before)]
 
     def _select_from_queue(self, queue: ReadyQueue, now: float, stale_before: float | None) -> list[UUID]:
-        known = self._pop(queue.endpoint_id)
-        # A delivery is normally announced once. It is announced again if it becomes due again after a claim, or if its
-        # endpoint was blocked in the meantime. Deliveries that are missing from the scan are no longer tracked.
-        announced = known.rows if known is not None and known.block_marker == queue.block_marker else {}
-        kept = {
-            row: announced[row]
-            for row in queue.rows
-            if row in announced and (stale_before is None or announced[row] >= stale_before)
-        }
+        previous = self._pop(queue.endpoint_id)
+        tracked = _still_announced(previous, queue, stale_before)
         holder = queue.holder
-        share = self._queue_limit(holder)
+        limit = self._queue_limit(holder)
         # While an endpoint is waiting for space, those that it competes with get no new announcements until their
         # current ones are claimed. This makes the endpoints take turns.
-        if known is not None and any(
-            each in self._starved or each in self._starved_last_round for each in (holder, holder.standing)
-        ):
-            share = 0
-        fresh = [row for row in queue.rows if row not in kept][: max(0, share - len(kept))]
-        kept.update(dict.fromkeys(fresh, now))
-        if kept:
-            self._queues[queue.endpoint_id] = _AnnouncedQueue(queue.block_marker, holder, kept)
-            self._shares.add(holder, len(kept))
-        elif queue.rows and known is None:
+        if previous is not None and (self._is_starved(holder) or self._is_starved(holder.standing)):
+            limit = 0
+        unannounced = [row for row in queue.rows if row not in tracked]
+        to_announce = unannounced[: max(0, limit - len(tracked))]
+        tracked.update(dict.fromkeys(to_announce, now))
+        if tracked:
+            self._queues[queue.endpoint_id] = _AnnouncedQueue(queue.block_marker, holder, tracked)
+            self._shares.add(holder, len(tracked))
+        elif queue.rows and previous is None:
             self._starved.add(holder if self._shares.free(holder.standing) else holder.standing)
-        return [delivery for delivery, _ in fresh]
+        return [delivery for delivery, _ in to_announce]
+
+    def _is_starved(self, group: Holder | Standing) -> bool:
+        return group in self._starved or group in self._starved_last_round
 
     def _queue_limit(self, holder: Holder) -> int:
         """Return how many unclaimed delivery ids one endpoint may have in the broker, given what the others have."""
@@ -108,8 +104,29 @@ class AnnouncementTracker:
     def _forget_drained(self, scan: ReadyScan) -> None:
         """Stop tracking the scanned endpoints that have no deliveries left to claim."""
         seen = {queue.endpoint_id for queue in scan.queues}
-        for endpoint in [each for each in self._queues if each not in seen and _is_scanned(each, scan)]:
-            self._pop(endpoint)
+        for endpoint in list(self._queues):
+            if endpoint not in seen and _is_scanned(endpoint, scan):
+                self._pop(endpoint)
+
+
+def _still_announced(
+    previous: _AnnouncedQueue | None, queue: ReadyQueue, stale_before: float | None
+) -> dict[ReadyDelivery, float]:
+    """Return the scanned deliveries that need no new announcement, with the times at which they were published.
+
+    A delivery is normally announced once. It is announced again if it becomes due again after a claim, or if its
+    endpoint was blocked in the meantime. Deliveries that are missing from the scan are no longer tracked.
+    """
+    if previous is None or previous.block_marker != queue.block_marker:
+        return {}
+    announced = {}
+    for row in queue.rows:
+        published_at = previous.rows.get(row)
+        if published_at is None:
+            continue
+        if stale_before is None or published_at >= stale_before:
+            announced[row] = published_at
+    return announced
 
 
 def _is_scanned(endpoint: UUID, scan: ReadyScan) -> bool:

@@ -132,11 +132,14 @@ class HeldMessages:
         """
         if len(self) <= limit:
             return [], set()
-        tried = {
-            each: endpoint for ids in self._messages.values() for each in ids if (endpoint := self._unclaimed.get(each))
-        }
+        tried: dict[UUID, UUID] = {}
+        for deliveries in self._messages.values():
+            for delivery in deliveries:
+                endpoint = self._unclaimed.get(delivery)
+                if endpoint is not None:
+                    tried[delivery] = endpoint
         excess = list(tried)[: len(self) - limit]
-        return self.settle(excess, {}), {tried[each] for each in excess}
+        return self.settle(excess, {}), {tried[delivery] for delivery in excess}
 
     def pop_all(self) -> tuple[list[str], list[UUID]]:
         messages, deliveries = list(self._messages), list(self._unclaimed)
@@ -247,7 +250,7 @@ class BrokerConsumer:
         try:
             while self._mode.is_active:
                 # A process without a free slot leaves the messages to the others, if there are any.
-                await self._claimer.wait_for_capacity(slots=int(self._rebalancer.is_enabled))
+                await self._claimer.wait_for_capacity(slots=1 if self._rebalancer.is_enabled else 0)
                 self._wakeup.reset()
                 await self._read()
                 requested_at = self._runtime.monotonic()
@@ -314,16 +317,16 @@ class BrokerConsumer:
 
     def _retriable(self, now: float) -> list[UUID]:
         """Return the unclaimed deliveries whose endpoint has a free slot and is not already waiting for its turn."""
-        has_turn, has_capacity = self._claimer.has_turn, self._in_flight.queues.has_capacity
-        return [
-            each for each, endpoint in self._held.left_over() if not has_turn(endpoint) and has_capacity(endpoint, now)
-        ]
+        retriable = []
+        for delivery, endpoint in self._held.left_over():
+            if not self._claimer.has_turn(endpoint) and self._in_flight.queues.has_capacity(endpoint, now):
+                retriable.append(delivery)
+        return retriable
 
     def _retry_at(self) -> float:
         """Return when to retry the unclaimed deliveries. The backoff is skipped if a send has finished."""
-        return self._requested_at + (
-            self._pause if self._in_flight.finished_count == self._finished_count else PACE_SECONDS
-        )
+        has_send_finished = self._in_flight.finished_count != self._finished_count
+        return self._requested_at + (PACE_SECONDS if has_send_finished else self._pause)
 
     def _ids_to_claim(self, now: float) -> list[UUID]:
         """Return the newly read deliveries, plus earlier unclaimed deliveries that are due for another try."""

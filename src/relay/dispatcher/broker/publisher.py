@@ -106,7 +106,7 @@ class BrokerPublisher:
     def prioritize(self, endpoints: Sequence[UUID]) -> None:
         """Report new deliveries, so that they need not wait for the scan to pass other endpoints' backlogs."""
         if self._has_several_pages and len(self._prioritized) < self._config.max_announced:
-            self._prioritized |= {each: len(endpoints) for each in endpoints if each not in self._announced}
+            self._prioritized |= {endpoint: len(endpoints) for endpoint in endpoints if endpoint not in self._announced}
 
     async def _select_prioritized(self, session: PublisherSession) -> list[UUID]:
         """Return the ids to publish for one page of endpoints, smallest fan-outs first. The scan finds the rest."""

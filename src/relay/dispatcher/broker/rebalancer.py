@@ -40,7 +40,9 @@ class Rebalancer:
         for delivery, endpoint in left_over:
             by_endpoint.setdefault(endpoint, []).append(delivery)
         self._pauses = {
-            endpoint_id: each for endpoint_id, each in self._pauses.items() if now < each[0] + MAX_PAUSE_SECONDS
+            endpoint: (until, pause)
+            for endpoint, (until, pause) in self._pauses.items()
+            if now < until + MAX_PAUSE_SECONDS
         }
         selected: list[UUID] = []
         for endpoint, deliveries in by_endpoint.items():

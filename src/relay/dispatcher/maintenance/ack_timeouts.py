@@ -35,5 +35,5 @@ async def resend_overdue(
         request_scan()
     for dead_letters in result.dead:
         emit(dead_letters)
-    moved = result.redriven + sum(each.count for each in result.dead)
+    moved = result.redriven + sum(dead_letters.count for dead_letters in result.dead)
     return Round(moved, has_more=moved >= BATCH)

@@ -52,8 +52,11 @@ class Expirer:
         leased = await self.store.pull.find_expired(batch=BATCH)
         if not leased:
             return 0
-        policies = await self.destinations.retry_policies(list({each.endpoint_id for each in leased}))
-        attempts = [expired_attempt(each, policies[each.endpoint_id][1]) for each in leased]
+        policies = await self.destinations.retry_policies(list({delivery.endpoint_id for delivery in leased}))
+        attempts = []
+        for delivery in leased:
+            _, policy = policies[delivery.endpoint_id]
+            attempts.append(expired_attempt(delivery, policy))
         recorded = await self.queue.record(attempts, may_postpone=True)
         # A later round finds the postponed leases again.
         for event in dead_lettered(leased, attempts, replace(recorded, lost=recorded.lost | recorded.postponed)):

@@ -52,7 +52,7 @@ class JobRunner:
     async def step(self) -> Round:
         """Take one step of each kind of job that is due."""
         results = [await self._advance(kind) for kind in self.kinds if kind.loop is self.loop]
-        handled = [each for each in results if each is not None]
+        handled = [count for count in results if count is not None]
         was_busy, self._was_busy = self._was_busy, bool(handled)
         # A job that has just taken a step may be waiting briefly, for example for its endpoint's backlog.
         return Round(sum(handled), has_more=bool(handled), again_in=BACKLOG_WAIT_SECONDS if was_busy else None)

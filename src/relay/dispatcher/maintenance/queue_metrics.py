@@ -86,12 +86,12 @@ class QueueMetricsReporter:
         """Wait until the next measurement is due or the lock is lost."""
         if self._has_totals:
             seconds = min(seconds, TOTALS_INTERVAL_SECONDS)
-        waits = [asyncio.ensure_future(each) for each in (self._runtime.sleep(seconds), session.lost())]
+        waits = [asyncio.ensure_future(wait) for wait in (self._runtime.sleep(seconds), session.lost())]
         try:
             await asyncio.wait(waits, return_when=asyncio.FIRST_COMPLETED)
         finally:
-            for each in waits:
-                each.cancel()
+            for wait in waits:
+                wait.cancel()
 
 
 class BacklogWatch:

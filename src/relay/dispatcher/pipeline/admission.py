@@ -86,16 +86,16 @@ class Admission:
                 )
             else:
                 self._executor.failures.add(delivery, endpoint, endpoint.reason, endpoint.error)
-        for each in admitted:
-            is_large = each.claimed.id in claim.large
-            self._executor.in_flight.admit(each, holders[each.claimed.endpoint_id], is_large=is_large)
+        for in_flight in admitted:
+            is_large = in_flight.claimed.id in claim.large
+            self._executor.in_flight.admit(in_flight, holders[in_flight.claimed.endpoint_id], is_large=is_large)
         self._executor.in_flight.queues.mark_suspect(claim.suspect, claimed_at)
         if claim.starts_from_demand:
             self._executor.in_flight.queues.grant_credit(_event_ages(claim))
         self._release(_unconfirmed(claim, sendable), HandBackReason.QUORUM, UNCONFIRMED_DELAY_SECONDS)
-        if scripted := [each for each in admitted if each.endpoint.scripted is not None]:
+        if scripted := [in_flight for in_flight in admitted if in_flight.endpoint.scripted is not None]:
             self._transformer.submit(scripted)
-            admitted = [each for each in admitted if each.endpoint.scripted is None]
+            admitted = [in_flight for in_flight in admitted if in_flight.endpoint.scripted is None]
         self._executor.send(admitted)
 
     def settle_unread(self, claim: Claim) -> None:

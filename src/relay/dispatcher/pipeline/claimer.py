@@ -138,7 +138,7 @@ class Claimer:
             return None
         allowance = self._in_flight.queues.allowance(plan.shares, now)
         request = LeaseRequest(
-            endpoints, len(endpoints), self._new_token(), self._config.lease_seconds, allowance, False
+            endpoints, len(endpoints), self._new_token(), self._config.lease_seconds, allowance, quorum=False
         )
         self._offer = offer = _OpenOffer(plan, now, Claim())
         return LeaseOffer(
@@ -146,7 +146,9 @@ class Claimer:
         )
 
     def _release(self, token: UUID, deliveries: Sequence[UUID]) -> None:
-        self._recorder.release([(each, token) for each in deliveries], HandBackReason.LOCAL, UNAVAILABLE_DELAY_SECONDS)
+        self._recorder.release(
+            [(delivery, token) for delivery in deliveries], HandBackReason.LOCAL, UNAVAILABLE_DELAY_SECONDS
+        )
 
     def _close_offer(self, offer: _OpenOffer) -> None:
         offer.is_closed = True
@@ -214,8 +216,11 @@ class Claimer:
             await self._identify(list(due))
         plan = await self._plan(SCAN_SIZE)
         claim = await self._take_turns(plan, retried_by_caller=due)
-        waiting = {each: endpoint for endpoint in due if endpoint not in plan.shares for each in due[endpoint]}
-        return claim, claim.left_over(due) | waiting
+        left_over = claim.left_over(due)
+        for endpoint, deliveries in due.items():
+            if endpoint not in plan.shares:  # It is still waiting for its turn.
+                left_over.update(dict.fromkeys(deliveries, endpoint))
+        return claim, left_over
 
     @property
     def has_work(self) -> bool:
@@ -312,7 +317,9 @@ class Claimer:
             allowance = replace(allowance, is_rate_limited=True)
         claim = await self._claim(plan, allowance)
         self._note_payload_sizes(plan, claim)
-        remainders = {each: left for each, left in claim.remainders.items() if each not in retried_by_caller}
+        remainders = {
+            endpoint: left for endpoint, left in claim.remainders.items() if endpoint not in retried_by_caller
+        }
         now = self._runtime.monotonic()
         self._rotation.put_back(remainders, allowance.busy, now, contended=claim.contended, claim_seconds=now - started)
         return claim
@@ -321,7 +328,7 @@ class Claimer:
         """Expect each endpoint's next payloads to be like these, so that claims rarely exceed the byte budget."""
         if not plan.has_large_payloads and not claim.large:
             return
-        sizes = {each.endpoint_id: 0 for each in claim.deliveries}
+        sizes = {delivery.endpoint_id: 0 for delivery in claim.deliveries}
         for endpoint, _, size in claim.large.values():
             sizes[endpoint] = max(size, sizes.get(endpoint, 0))
         for endpoint, size in sizes.items():
@@ -338,7 +345,7 @@ class Claimer:
         duration = self._runtime.monotonic() - requested_at
         self._admission.settle_unread(claim)
         self._emit_blocked(claim)
-        endpoints = {each.endpoint_id for each in claim.deliveries}
+        endpoints = {delivery.endpoint_id for delivery in claim.deliveries}
         if len(endpoints) < len(plan.shares):
             self._on_empty_turn()
         if claim.deliveries:
@@ -382,7 +389,9 @@ class Claimer:
             self._emit(DeferralsRecorded(claim.deferrals))
 
     def _pause_after(self, claim: Claim, *, is_behind: bool) -> float:
-        is_unfinished = any(each.seconds <= 0 or each.awaits_tokens for each in claim.remainders.values())
+        is_unfinished = any(
+            remainder.seconds <= 0 or remainder.awaits_tokens for remainder in claim.remainders.values()
+        )
         is_large = len(claim.deliveries) >= min(LARGE_CLAIM, self._config.batch)
         if is_behind or (is_large and (is_unfinished or self._rotation.turns)):
             return 0.0

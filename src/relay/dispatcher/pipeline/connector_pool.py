@@ -92,7 +92,8 @@ class PoolEntry:
         return transport, connected
 
     def count_connections(self) -> int:
-        for transport in [each for each in self._transports if each.is_closing()]:
+        closing = [transport for transport in self._transports if transport.is_closing()]
+        for transport in closing:
             transport.abort()  # It would stay open for as long as the server does not read.
             self._transports.remove(transport)
         return len(self._transports) + self._dialing
@@ -161,16 +162,16 @@ class ConnectorPool:
     def reserve_connection(self, entry: PoolEntry) -> None:
         """Free one connection slot by discarding idle connectors, or raise `SendFailed`."""
         self._connected.add(entry)
-        counts = {each: each.count_connections() for each in self._connected}
+        counts = {connected: connected.count_connections() for connected in self._connected}
         held: Counter[str] = Counter()
-        for each, count in counts.items():
-            held[each.owner] += count
+        for connected, count in counts.items():
+            held[connected.owner] += count
         while held[entry.owner] >= self._limits.connections - held.total():
-            idle = [each for each in self._idle if counts.get(each) and each is not entry]
-            if not idle:
+            evictable = [idle for idle in self._idle if counts.get(idle) and idle is not entry]
+            if not evictable:
                 detail = "the organization's share of this dispatcher's broker connections is in use"
                 raise SendFailed(results.failed(ErrorClass.LOCAL, detail)._replace(lacks_capacity=True))
-            evicted = max(idle, key=lambda each: held[each.owner])
+            evicted = max(evictable, key=lambda idle: held[idle.owner])
             held[evicted.owner] -= counts[evicted]
             self.discard(evicted)
 

@@ -81,7 +81,7 @@ class DeliverySender:
 
     def submit(self, batch: Sequence[tuple[InFlightDelivery, Outgoing]]) -> None:
         """Start the deliveries without blocking. Raises `RuntimeError`, and sends nothing, if the sender is closed."""
-        direct = [each for each in batch if each[0].endpoint.connect is None]
+        direct = [(delivery, outgoing) for delivery, outgoing in batch if delivery.endpoint.connect is None]
         for delivery, request in cast("list[tuple[InFlightDelivery, OutboundRequest]]", direct):
             request.uses_allowed_hosts = delivery.endpoint.uses_allowed_hosts
         self._sender.submit(cast("list[tuple[Requester, OutboundRequest]]", direct))
@@ -150,7 +150,8 @@ class DeliverySender:
         if shares_connections:
             detail = "Relay disconnected because an earlier message timed out"
             dropped = result._replace(detail=detail, spares_endpoint=True)
-            for other in [each for each, attempt in self._attempts.items() if attempt.entry is entry]:
+            sharing = [other for other, attempt in self._attempts.items() if attempt.entry is entry]
+            for other in sharing:
                 self._abort(other, dropped)
 
     def _abort(self, delivery: InFlightDelivery, result: SendResult) -> None:

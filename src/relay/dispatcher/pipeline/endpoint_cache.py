@@ -113,7 +113,8 @@ class EndpointCache:
         found: dict[UUID, CachedEndpoint | UnusableEndpoint] = {}
         stale: list[UUID] = []
         handlers: dict[UUID, SigningSource] = {}
-        for endpoint, revision in {each.endpoint_id: each.endpoint_revision for each in claimed}.items():
+        revisions = {delivery.endpoint_id: delivery.endpoint_revision for delivery in claimed}
+        for endpoint, revision in revisions.items():
             cached = self._cache.get(endpoint)
             if cached is not None and cached.revision >= revision:
                 self._cache.move_to_end(endpoint)
@@ -123,8 +124,9 @@ class EndpointCache:
             else:
                 stale.append(endpoint)
         if handlers:
-            current = await self._destinations.signing_sources({each: handlers[each].name for each in handlers})
-            stale += [each for each, source in handlers.items() if current.get(each) != source]
+            source_names = {endpoint: source.name for endpoint, source in handlers.items()}
+            current = await self._destinations.signing_sources(source_names)
+            stale += [endpoint for endpoint, source in handlers.items() if current.get(endpoint) != source]
         if stale:
             found |= await self._load(stale)
         while len(self._cache) > self._capacity:

@@ -260,7 +260,7 @@ class EndpointQueues:
     def mark_blocked(self, endpoints: Collection[UUID], now: float) -> None:
         """Note that these endpoints are now blocked in the database, so deliveries claimed earlier must not be sent."""
         if endpoints:
-            recent = {each: at for each, at in self._blocked_at.items() if now - at < CLAIM_SECONDS}
+            recent = {endpoint: at for endpoint, at in self._blocked_at.items() if now - at < CLAIM_SECONDS}
             self._blocked_at = {**recent, **dict.fromkeys(endpoints, now)}
 
     def is_blocked_since(self, endpoint: UUID, requested_at: float) -> bool:
@@ -291,18 +291,24 @@ class EndpointQueues:
     def allowance(self, shares: Mapping[UUID, int], now: float) -> Allowance:
         """Return the limits for a claim that gives each endpoint a share of its batch."""
         self._forget_idle(now)
-        queues = [queue for each in shares if (queue := self._find(each))]
-        windows = {each.endpoint: _window(each, now) for each in queues}
-        for each in queues:
-            if each.credit:
-                on_credit = min(shares[each.endpoint], self.credit(each.endpoint, now))
-                windows[each.endpoint] = max(windows[each.endpoint], each.in_flight + on_credit)
+        busy, windows, stuck = {}, {}, []
+        for endpoint, share in shares.items():
+            queue = self._find(endpoint)
+            if queue is None:
+                continue
+            busy[endpoint] = queue.in_flight
+            windows[endpoint] = _window(queue, now)
+            if queue.credit:
+                on_credit = min(share, self.credit(endpoint, now))
+                windows[endpoint] = max(windows[endpoint], queue.in_flight + on_credit)
+            if _is_stuck(queue, now) and endpoint not in self._paused:
+                stuck.append(endpoint)
         return Allowance(
-            busy={each.endpoint: each.in_flight for each in queues},
+            busy=busy,
             windows=windows | dict.fromkeys(self._paused, 0),
             others=INITIAL_WINDOW,
             shares=shares,
-            stuck=[each.endpoint for each in queues if _is_stuck(each, now) and each.endpoint not in self._paused],
+            stuck=stuck,
         )
 
     def _find(self, endpoint: UUID) -> EndpointQueue | None:
@@ -329,7 +335,10 @@ class EndpointQueues:
 
 def _window(queue: EndpointQueue, now: float) -> int:
     """Return the endpoint's concurrency limit for the next claim."""
-    return min(queue.window, queue.in_flight + queue.may_borrow) if _is_silent(queue, now) else queue.window
+    if not _is_silent(queue, now):
+        return queue.window
+    borrowed = 1 if queue.may_borrow else 0
+    return min(queue.window, queue.in_flight + borrowed)
 
 
 def _is_silent(queue: EndpointQueue, now: float) -> bool:

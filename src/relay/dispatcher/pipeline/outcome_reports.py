@@ -52,17 +52,20 @@ def _report_lost_leases(batch: list[PendingOutcome], recorded: RecordResult, emi
 def report_failures_and_changes(
     batch: list[PendingOutcome], recorded: RecordResult, emit: Listener, wakeup: Wakeup
 ) -> None:
-    if unchanged := recorded.lost | recorded.acked_concurrently:
-        batch = [o for o in batch if (o.record.delivery_id, o.record.lease_token) not in unchanged]
-    delays = [o.record.delay_seconds for o in batch if o.record.move is DeliveryTransition.RETRY]
+    unchanged = recorded.lost | recorded.acked_concurrently
+    if unchanged:
+        batch = [
+            outcome for outcome in batch if (outcome.record.delivery_id, outcome.record.lease_token) not in unchanged
+        ]
+    delays = [outcome.record.delay_seconds for outcome in batch if outcome.record.move is DeliveryTransition.RETRY]
     if delays:
         emit(RetriesScheduled(len(delays)))
         wakeup.notify_after(min(delays))
-    dead_letters = Counter(
-        (o.endpoint.ref, o.record.dead_reason, o.endpoint.organization is not None)
-        for o in batch
-        if o.record.dead_reason is not None and not o.is_source_test
-    )
+    dead_letters: Counter[tuple[EndpointRef, DeadReason, bool]] = Counter()
+    for outcome in batch:
+        if outcome.record.dead_reason is not None and not outcome.is_source_test:
+            is_customer = outcome.endpoint.organization is not None
+            dead_letters[outcome.endpoint.ref, outcome.record.dead_reason, is_customer] += 1
     for (endpoint, reason, is_customer), count in dead_letters.items():
         # An internal error is Relay's fault, even on a customer's endpoint.
         emit(DeadLettered(endpoint, reason, count, (), is_customer and reason is not DeadReason.INTERNAL_ERROR))

@@ -34,15 +34,15 @@ class Payloads:
         """Return the wanted payloads that fit the budget, with the content of those that are already in memory."""
         selected: dict[LargePayload, bytes | None] = {}
         planned: dict[tuple[Holder, UUID], int] = {}
-        for each in wanted:
-            holder = holders[each.endpoint_id]
-            content, users = self._held.get(each.receipt_id, (None, ()))
-            if holder not in users and (holder, each.receipt_id) not in planned:
+        for payload in wanted:
+            holder = holders[payload.endpoint_id]
+            content, users = self._held.get(payload.receipt_id, (None, ()))
+            if holder not in users and (holder, payload.receipt_id) not in planned:
                 if not self.shares.headroom(holder):
                     continue
-                planned[holder, each.receipt_id] = each.size
-                self.shares.add(holder, each.size)
-            selected[each] = content
+                planned[holder, payload.receipt_id] = payload.size
+                self.shares.add(holder, payload.size)
+            selected[payload] = content
         for (holder, _), size in planned.items():
             self.shares.add(holder, -size)
         return selected

@@ -10,6 +10,7 @@ be delivered while replicas are down.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from uuid import UUID
 
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.runtime import Runtime
@@ -49,26 +50,29 @@ class QuorumCheck:
         """
         if self._quorum == 1:
             return claim.deliveries
-        fresh = {
-            each.id: age
-            for each, written_by, age in zip(claim.deliveries, claim.written_by, claim.event_ages, strict=True)
-            if not self._confirmed.covers(claim.numbering, claim.before_xid, written_by)
-        }
-        if not fresh:
+        unconfirmed_ages: dict[UUID, float] = {}
+        for delivery, written_by, age in zip(claim.deliveries, claim.written_by, claim.event_ages, strict=True):
+            if not self._confirmed.covers(claim.numbering, claim.before_xid, written_by):
+                unconfirmed_ages[delivery.id] = age
+        if not unconfirmed_ages:
             return claim.deliveries
-        is_first = self._confirmed.numbering != claim.numbering
+        is_new_server = self._confirmed.numbering != claim.numbering
         # A server promoted in the meantime confirms its own journal, not the old primary's.
         confirmed = await self._wait_for_quorum() and self._confirmed.numbering == claim.numbering
-        withheld = set(fresh)
+        withheld = set(unconfirmed_ages)
         if confirmed:
             # The gateway cancels events that are not replicated in time. If the confirmation came late enough for that
             # to have happened, verify that this process still holds the lease.
-            elapsed = self._runtime.monotonic() - requested_at
             # After a change of server, the event ages may come from another clock, so recheck every lease.
-            withheld = {each for each, age in fresh.items() if is_first or age + elapsed >= VOID_AFTER_SECONDS}
-            if leases := [(each.id, each.lease_token) for each in claim.deliveries if each.id in withheld]:
+            if not is_new_server:
+                elapsed = self._runtime.monotonic() - requested_at
+                withheld = {
+                    delivery_id for delivery_id, age in unconfirmed_ages.items() if age + elapsed >= VOID_AFTER_SECONDS
+                }
+            leases = [(delivery.id, delivery.lease_token) for delivery in claim.deliveries if delivery.id in withheld]
+            if leases:
                 withheld -= await self._queue.still_held(leases)
-        return [each for each in claim.deliveries if each.id not in withheld]
+        return [delivery for delivery in claim.deliveries if delivery.id not in withheld]
 
     async def refresh(self) -> None:
         """Record how far replication has progressed. Call this after an empty claim. Raises `StoreUnavailable`."""
@@ -86,11 +90,11 @@ class QuorumCheck:
         """
         started = self._runtime.monotonic()
         deadline = started + self._timeout if self._unconfirmed is None else started
-        if self._unconfirmed is not None and self._confirms(
-            await self._queue.replication_status(self._unconfirmed.lsn), self._unconfirmed
-        ):
-            self._mark_confirmed(self._unconfirmed)
-            deadline = started + self._timeout
+        if self._unconfirmed is not None:
+            status = await self._queue.replication_status(self._unconfirmed.lsn)
+            if self._confirms(status, self._unconfirmed):
+                self._mark_confirmed(self._unconfirmed)
+                deadline = started + self._timeout
         first = status = await self._queue.replication_status()
         pause = MIN_PAUSE_SECONDS
         while not self._confirms(status, first):

@@ -226,12 +226,12 @@ class Recorder:
     async def _write_releases(self) -> None:
         while self._releases:
             first = self._releases[0]
-            mergeable = [each for each in self._releases if each.can_merge(first)]
-            leases = [lease for each in mergeable for lease in each.leases]
+            mergeable = [release for release in self._releases if release.can_merge(first)]
+            leases = [lease for release in mergeable for lease in release.leases]
             events = await self._write_release(first, leases)
             # More releases may have been added during the write.
             written = set(map(id, mergeable))
-            self._releases = [each for each in self._releases if id(each) not in written]
+            self._releases = [release for release in self._releases if id(release) not in written]
             for event in events:
                 self._emit(event)
             self._wakeup.notify_after(first.delay_seconds)
@@ -257,7 +257,8 @@ class Recorder:
         """Postpone the leases that are still valid after `count` were released."""
         held = await self._queue.still_held(leases) if count < len(leases) else set()
         if held:
-            self._postponed_releases.append(replace(release, leases=tuple(each for each in leases if each[0] in held)))
+            remaining = tuple((delivery, token) for delivery, token in leases if delivery in held)
+            self._postponed_releases.append(replace(release, leases=remaining))
 
     async def _write_outcomes(self) -> None:
         batch = self._outcomes[:BATCH]
@@ -301,11 +302,15 @@ class Recorder:
         For example, a receiver may switch to a new secret as soon as it is rotated, and reject requests in flight that
         were signed with the old one. That response says nothing about the current configuration.
         """
-        revisions = {o.record.endpoint_id: o.endpoint.revision for o in batch if is_refusal(o)}
+        revisions = {outcome.record.endpoint_id: outcome.endpoint.revision for outcome in batch if is_refusal(outcome)}
         changed = await self._queue.changed_since(revisions) if revisions else set()
         if not changed:
             return batch
-        return [without_refusal(o) if is_refusal(o) and o.record.endpoint_id in changed else o for o in batch]
+        revised = []
+        for outcome in batch:
+            is_outdated = is_refusal(outcome) and outcome.record.endpoint_id in changed
+            revised.append(without_refusal(outcome) if is_outdated else outcome)
+        return revised
 
     async def _write(self, batch: list[PendingOutcome], originals: list[PendingOutcome]) -> None:
         """Write `batch`, then remove `originals`, the buffered outcomes that it was built from.
@@ -337,7 +342,7 @@ class Recorder:
             return (outcome.record.delivery_id, outcome.record.lease_token) not in recorded.postponed
 
         written = list(filter(is_written, originals))
-        self._postponed_outcomes += (each for each in originals if not is_written(each))
+        self._postponed_outcomes += (outcome for outcome in originals if not is_written(outcome))
         self._outcomes[: len(originals)] = written
         return list(filter(is_written, batch)), written
 
@@ -350,5 +355,5 @@ class Recorder:
 
     def _mark_blocked(self, batch: list[PendingOutcome], recorded: RecordResult) -> None:
         """Stop a claim in progress from sending to the endpoints that these outcomes blocked."""
-        blocked = recorded.blocked.union(each.record.endpoint_id for each in batch if blocks_endpoint(each))
+        blocked = recorded.blocked.union(outcome.record.endpoint_id for outcome in batch if blocks_endpoint(outcome))
         self._in_flight.queues.mark_blocked(blocked, self._runtime.monotonic())

@@ -126,7 +126,7 @@ class Rotation:
 
     def pop_delayed(self, before: float) -> list[UUID]:
         """Return endpoints that only this process's capacity has delayed since `before`, once per wait."""
-        return [each for each in self.turns.pop_delayed(before, 2 * SCAN_SIZE) if each not in self._full]
+        return [endpoint for endpoint in self.turns.pop_delayed(before, 2 * SCAN_SIZE) if endpoint not in self._full]
 
     def put_back(
         self,
@@ -140,17 +140,18 @@ class Rotation:
         """Keep the endpoints at which a claim left deliveries. `busy` is from the claim's allowance."""
         for endpoint, (seconds, claimed, blocked_by, awaits_tokens) in remainders.items():
             # A claim reports an endpoint as full after one delivery if it is suspect, or after the last of its credit.
-            is_full = blocked_by is DeferralReason.ENDPOINT_CONCURRENCY and not (
-                claimed and (self._queues.free_failing_slots(endpoint) or self._queues.credit(endpoint, now))
-            )
+            is_full = blocked_by is DeferralReason.ENDPOINT_CONCURRENCY
+            if is_full and claimed:
+                is_full = not self._queues.free_failing_slots(endpoint) and not self._queues.credit(endpoint, now)
+            in_flight = busy.get(endpoint, 0) + claimed
             if awaits_tokens:
                 # The bucket refilled during the claim. If it holds only one token, any delay lowers the rate.
                 self._await_tokens(endpoint, seconds - (claim_seconds if claimed == 1 else 0), claimed, now)
             elif seconds > 0:
                 if seconds <= self._horizon_seconds:
                     self._schedule(endpoint, now + max(seconds, RETRY_SECONDS))
-            elif is_full and (limit := busy.get(endpoint, 0) + claimed):
-                self._full[endpoint] = limit
+            elif is_full and in_flight:
+                self._full[endpoint] = in_flight
             elif claimed:
                 # The lower limit keeps the scan moving.
                 self.add([endpoint], now, extra=-self._limit // 2)
@@ -186,7 +187,7 @@ class Rotation:
                     self._refills[endpoint] = now  # A scan's earlier timer may have replaced the refill's.
                 self.add([endpoint], now)
         if self._full:
-            freed = [each for each, limit in self._full.items() if self._queues.in_flight(each) < limit]
+            freed = [endpoint for endpoint, limit in self._full.items() if self._queues.in_flight(endpoint) < limit]
             for endpoint in freed:
                 del self._full[endpoint]
             self.add(freed, now)

@@ -101,7 +101,7 @@ class Transformer:
     async def _read_pins(self, deliveries: Sequence[InFlightDelivery]) -> None:
         try:
             async with asyncio.timeout(max(map(self._spare_seconds, deliveries))):
-                runs = await self._runs.read([each.claimed.id for each in deliveries])
+                runs = await self._runs.read([delivery.claimed.id for delivery in deliveries])
         except Exception as error:  # noqa: BLE001 - the slots must be freed after any error
             for delivery in deliveries:
                 self._requeue(delivery, error)

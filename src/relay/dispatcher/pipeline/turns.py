@@ -112,10 +112,10 @@ class Turns:
 
     def pop_delayed(self, before: float, limit: int) -> list[UUID]:
         """Return endpoints that have waited since `before` although they are below their own limit, once per wait."""
-        delayed = [each for each, since in islice(self._unreported.items(), limit) if since <= before]
+        delayed = [endpoint for endpoint, since in islice(self._unreported.items(), limit) if since <= before]
         for endpoint in delayed:
             del self._unreported[endpoint]
-        return [each for each in delayed if self._queues.has_capacity(each, before)]
+        return [endpoint for endpoint in delayed if self._queues.has_capacity(endpoint, before)]
 
     def _eligible(self, enough: int, now: float) -> Iterator[_Line]:
         """Yield lines that may claim. In each group, stop after `enough` that hold nothing, because those go first."""
