@@ -145,15 +145,27 @@ class CredentialReader:
         return row, None if row["changes"] is None else _changes(_decode(row["changes"]), self._vault, requested_at)
 
 
-def _changes(found: _Changes, vault: Vault, requested_at: float) -> CredentialChanges:
-    tenants, keys, sources = found.tenants.items(), found.keys.items(), found.sources.items()
-    return CredentialChanges(
-        tenants={tenant: None if row is None or row.parent else row.is_organization for tenant, row in tenants},
-        parents={tenant: None if row is None else row.parent for tenant, row in tenants},
-        restricting={tenant: True if row and row.restrict_customer_keys else None for tenant, row in tenants},
-        keys={bytes.fromhex(sha256): None if row is None else _key(row, requested_at) for sha256, row in keys},
-        sources={each: None if row is None else _any_source(each, row, vault, requested_at) for each, row in sources},
-    )
+def _changes(rows: _Changes, vault: Vault, requested_at: float) -> CredentialChanges:
+    """Convert the changed rows. In both the rows and the result, None removes an entry."""
+    tenants: dict[str, bool | None] = dict.fromkeys(rows.tenants)
+    parents: dict[str, str | None] = dict.fromkeys(rows.tenants)
+    restricting: dict[str, bool | None] = dict.fromkeys(rows.tenants)
+    for tenant_id, tenant in rows.tenants.items():
+        if tenant is None:
+            continue
+        parents[tenant_id] = tenant.parent
+        if not tenant.parent:
+            tenants[tenant_id] = tenant.is_organization
+        if tenant.restrict_customer_keys:
+            restricting[tenant_id] = True
+    keys = {
+        bytes.fromhex(sha256): None if key is None else _key(key, requested_at) for sha256, key in rows.keys.items()
+    }
+    sources = {
+        source_id: None if source is None else _any_source(source_id, source, vault, requested_at)
+        for source_id, source in rows.sources.items()
+    }
+    return CredentialChanges(tenants=tenants, parents=parents, restricting=restricting, keys=keys, sources=sources)
 
 
 def _key(row: _Key, requested_at: float) -> Key:

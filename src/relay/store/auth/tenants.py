@@ -151,7 +151,10 @@ class TenantStore:
         """Return an organization's stored defaults and its customer's own, or None if it is not an organization."""
         with untracked():
             row = await self._database.fetch_one("get_endpoint_defaults", organization, tenant)
-        return None if row is None else (msgspec.json.decode(row[0]) or {}, msgspec.json.decode(row[1]) or {})
+        if row is None:
+            return None
+        organization_json, customer_json = row
+        return msgspec.json.decode(organization_json) or {}, msgspec.json.decode(customer_json) or {}
 
     async def group_endpoints(
         self, organization: str, options: list[str], limit: int

@@ -109,12 +109,15 @@ async def _connect_first(info: ConnectionInfo, dial: Dial, arguments: Mapping[st
                 attempts.add(asyncio.create_task(dial(hosts.pop(0), **arguments)))
             delay = NEXT_HOST_DELAY_SECONDS if hosts else None
             done, attempts = await asyncio.wait(attempts, timeout=delay, return_when=asyncio.FIRST_COMPLETED)
-            connections = [each.result() for each in done if each.exception() is None]
+            connections = [attempt.result() for attempt in done if attempt.exception() is None]
             for spare in connections[1:]:
                 spare.terminate()
             if connections:
                 return connections[0]
-            failures += [error for each in done if isinstance(error := each.exception(), Exception)]
+            for attempt in done:
+                error = attempt.exception()
+                if isinstance(error, Exception):
+                    failures.append(error)
     finally:
         await _cancel_attempts(attempts)
     raise min(failures, key=_rank)

@@ -32,11 +32,12 @@ def driver_arguments(info: ConnectionInfo) -> dict[str, Any]:
             if name in parameters and not os.access(parameters[name], os.R_OK):
                 raise TlsFailed(f"the {name} file {parameters[name]} cannot be read")
     hosts, ports = zip(*info.addresses, strict=True)
-    arguments: dict[str, Any] = {
-        "dsn": f"postgresql://?{urlencode(parameters)}",
-        "host": list(hosts) if all(hosts) else None,
-        "port": [port or _DEFAULT_PORT for port in ports] if any(ports) else None,
-    }
-    if (seconds := int(info.parameters.get("connect_timeout", 0))) > 0:
+    arguments: dict[str, Any] = {"dsn": f"postgresql://?{urlencode(parameters)}", "host": None, "port": None}
+    if all(hosts):
+        arguments["host"] = list(hosts)
+    if any(ports):
+        arguments["port"] = [port or _DEFAULT_PORT for port in ports]
+    seconds = int(info.parameters.get("connect_timeout", 0))
+    if seconds > 0:
         arguments["timeout"] = seconds
     return arguments

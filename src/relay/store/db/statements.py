@@ -71,7 +71,7 @@ def _statement(name: str, body: str) -> Statement:
         text=sql,
         parameters=declared,
         parameter_names=parameter_names,
-        indexes=tuple(frozenset(each.split(" or ")) for each in _split_list(index[1])) if index else (),
+        indexes=tuple(frozenset(choices.split(" or ")) for choices in _split_list(index[1])) if index else (),
         fenced=bool(_FENCED.search(body)),
     )
 
@@ -83,7 +83,7 @@ def _number_parameters(name: str, sql: str, declared: tuple[str, ...]) -> tuple[
         return sql, ()
     if _POSITIONAL_PARAMETER.search(sql):
         raise ValueError(f"statement {name} mixes named and positional parameters")
-    names = tuple(each.split()[0] for each in declared)
+    names = tuple(declaration.split()[0] for declaration in declared)
     if sorted(names) != used:
         raise ValueError(f"statement {name} declares the parameters {sorted(names)}, but uses {used}")
     return _NAMED_PARAMETER.sub(lambda match: f"${names.index(match[1]) + 1}", sql), names
@@ -95,8 +95,10 @@ def _split_list(text: str) -> tuple[str, ...]:
 
 def statement_files() -> list[Path]:
     """Return the `.sql` files in the store's Python subpackages. This excludes schemas, migrations and functions."""
-    packages = (marker.parent for marker in STORE_DIRECTORY.glob("*/__init__.py"))
-    return sorted(file for package in packages for file in package.glob("*.sql") if file.name != SCHEMA_FILE)
+    files: list[Path] = []
+    for marker in STORE_DIRECTORY.glob("*/__init__.py"):
+        files += marker.parent.glob("*.sql")
+    return sorted(file for file in files if file.name != SCHEMA_FILE)
 
 
 @cache

@@ -148,7 +148,7 @@ class DeadLetters:
         self, tenant: str, filters: DeadLetterFilter, *, before: DeadLetterCursor = DEAD_NEWEST, limit: int
     ) -> Page[DeadLetter, DeadLetterCursor]:
         """List the tenant's dead letters older than `before`, newest first. Can raise `UnknownConsumer`."""
-        before = before if filters.until is None else min(before, DeadLetterCursor(filters.until, _FIRST))
+        before = _not_after(before, filters.until)
         async with self._database.snapshot() as connection:
             endpoints = await endpoints_named(connection, tenant, filters.consumer)
             unrouted: set[UUID] = set()
@@ -163,7 +163,7 @@ class DeadLetters:
         self, scope: AllTenants, filters: DeadLetterFilter, *, before: DeadLetterCursor = DEAD_NEWEST, limit: int
     ) -> Page[DeadLetter, DeadLetterCursor]:
         """Like `list`, across tenants. An unknown endpoint name matches nothing."""
-        before = before if filters.until is None else min(before, DeadLetterCursor(filters.until, _FIRST))
+        before = _not_after(before, filters.until)
         match = type_match(filters.type)
         unrouted, tenants = set[UUID](), set[str]()
         async with self._database.snapshot() as connection:
@@ -230,8 +230,9 @@ async def pick(
     unrouted: set[UUID] = set()
     first = DeadLetterCursor(filters.since or MIN_TIME, _FIRST)
     if filters.receipt is not None:
-        found = await _find_for_receipt(connection, tenant, filters, endpoints, unrouted, redrivable)
-        page = _first_page([cursor for cursor in found if cursor > (after or first)], limit)
+        cursors = await _find_for_receipt(connection, tenant, filters, endpoints, unrouted, redrivable)
+        start = after or first
+        page = _first_page([cursor for cursor in cursors if cursor > start], limit)
     else:
         scan = _pick_scan(
             connection, tenant, filters, _pick_statement(tenant, filters, endpoints, redrivable), unrouted
@@ -244,6 +245,10 @@ async def pick(
     )
 
 
+def _not_after(cursor: DeadLetterCursor, until: datetime | None) -> DeadLetterCursor:
+    return cursor if until is None else min(cursor, DeadLetterCursor(until, _FIRST))
+
+
 def _routable(tenant: str, rules: RuleSet | None) -> dict[str, Any]:
     """Return the statement arguments that select the event types that `rules` match, or all types without rules."""
     if rules is None:
@@ -251,14 +256,16 @@ def _routable(tenant: str, rules: RuleSet | None) -> dict[str, Any]:
     routes = {
         (rule.source, pattern): type_match(pattern) for rule in rules.for_tenant(tenant) for pattern in rule.patterns
     }
-    patterns = [each for (source, _), each in routes.items() if source is None]
-    by_source = [
-        {"source": source, "exact": each.exact, "pattern": each.like} for (source, _), each in routes.items() if source
-    ]
-    exact = [each.exact for each in patterns if each.exact is not None]
-    wildcards = [each.like for each in patterns if each.like is not None]
+    for_any_source, by_source = [], []
+    for (source, _), match in routes.items():
+        if source is None:
+            for_any_source.append(match)
+        else:
+            by_source.append({"source": source, "exact": match.exact, "pattern": match.like})
+    exact = [match.exact for match in for_any_source if match.exact is not None]
+    wildcards = [match.like for match in for_any_source if match.like is not None]
     return {
-        "routes_all": len(exact) + len(wildcards) < len(patterns),
+        "routes_all": any(match.exact is None and match.like is None for match in for_any_source),
         "routed_types": exact,
         "routed_like": wildcards,
         "source_routes": json.dumps(by_source) if by_source else None,
@@ -396,7 +403,9 @@ def _parse_window(
     row: asyncpg.Record | None, unrouted: set[UUID]
 ) -> tuple[DeadLetterCursor | None, Sequence[DeadLetterCursor]]:
     assert row is not None, "expected one row, got none"
-    unrouted.update(each for each, is_delivery in zip(row["ids"], row["deliveries"], strict=True) if not is_delivery)
+    unrouted.update(
+        row_id for row_id, is_delivery in zip(row["ids"], row["deliveries"], strict=True) if not is_delivery
+    )
     floor = DeadLetterCursor(row["floor_at"], row["floor_id"]) if row["floor_at"] else None
     return floor, list(starmap(DeadLetterCursor, zip(row["ats"], row["ids"], strict=True)))
 
@@ -409,7 +418,7 @@ async def _load(
     loaded: dict[UUID, DeadLetter] = {}
     if deliveries:
         letters = await on(connection).fetch("show_dead_deliveries", tenants, deliveries, into=DeadLetter)
-        loaded |= {each.cursor.id: each for each in letters}
+        loaded |= {letter.cursor.id: letter for letter in letters}
     if receipts:
         rows = await on(connection).fetch("show_unrouted", tenants, receipts)
         loaded |= {row["receipt_id"]: _no_route(row) for row in rows}

@@ -15,24 +15,25 @@ async def drop_outdated(requeuer: Requeuer, picked: BulkSelection, rules: RuleSe
     An unrouted event that is known to be outdated stays selected, so that it gets a replaced delivery.
     """
     endpoints = await requeuer.fetch("latest_only_among", [rule.endpoint_id for rule in rules.rules])
-    if not (latest_only := {row["id"] for row in endpoints}):
+    latest_only = {row["id"] for row in endpoints}
+    if not latest_only:
         return picked, 0
-    routes = [
-        (event["id"], rule.endpoint_id)
-        for event in await requeuer.fetch("types_of_receipts", picked.unrouted)
-        for rule in rules.route(requeuer.tenant, event["type"])
-        if rule.endpoint_id in latest_only
-    ]
+    # These parallel lists pair each unrouted event with the `latest_only` endpoints that it would reach.
+    route_receipts, route_endpoints = [], []
+    for event in await requeuer.fetch("types_of_receipts", picked.unrouted):
+        for rule in rules.route(requeuer.tenant, event["type"]):
+            if rule.endpoint_id in latest_only:
+                route_receipts.append(event["id"])
+                route_endpoints.append(rule.endpoint_id)
     rows = [
         *await requeuer.fetch("outdated_dead_letters", picked.deliveries, list(latest_only)),
-        *await requeuer.fetch(
-            "maybe_outdated_routes", [receipt for receipt, _ in routes], [endpoint for _, endpoint in routes]
-        ),
+        *await requeuer.fetch("maybe_outdated_routes", route_receipts, route_endpoints),
     ]
     dropped = {row["id"] for row in rows}
     kept = replace(
         picked,
-        deliveries=tuple(each for each in picked.deliveries if each not in dropped),
-        unrouted=tuple(each for each in picked.unrouted if each not in dropped),
+        deliveries=tuple(delivery for delivery in picked.deliveries if delivery not in dropped),
+        unrouted=tuple(receipt for receipt in picked.unrouted if receipt not in dropped),
     )
-    return kept, sum(not row["is_certain"] for row in rows)
+    uncertain = [row for row in rows if not row["is_certain"]]
+    return kept, len(uncertain)

@@ -112,7 +112,7 @@ class RedriveTransaction:
             raise NotRedrivable(_TEST)
         else:
             redriven = await self._route(receipt, endpoints)
-            probes = {each.endpoint_id: each.id for each in redriven}
+            probes = {delivery.endpoint_id: delivery.id for delivery in redriven}
         await request_probes(self._connection, self._tenant, probes)
         if redriven:
             details = {"consumer": consumer, "count": len(redriven)}
@@ -140,7 +140,7 @@ class RedriveTransaction:
         redriven = await self._redrive([delivery], "any")
         if not redriven:
             raise NotRedrivable("the payload was just erased, or the endpoint removed")
-        await request_probes(self._connection, self._tenant, {each.endpoint_id: each.id for each in redriven})
+        await request_probes(self._connection, self._tenant, {redriven[0].endpoint_id: delivery})
         return await self._report(AuditAction.DELIVERY_REDRIVE, delivery)
 
     async def cancel(self, delivery: UUID) -> DeliveryView | None:
@@ -229,9 +229,8 @@ class RedriveTransaction:
         rules = await current_rules(self._requeuer)
         if endpoints is not None:
             rules = RuleSet(rules.version, tuple(rule for rule in rules.rules if rule.endpoint_id in endpoints))
-        locked = [
-            row for row in await self._requeuer.lock_receipts({receipt}) if row["unrouted"] or row["closed_unrouted"]
-        ]
+        rows = await self._requeuer.lock_receipts({receipt})
+        locked = [row for row in rows if row["unrouted"] or row["closed_unrouted"]]
         await self._find(receipt)  # An erasure may have held the lock.
         created, _ = await route_again(self._requeuer, locked, rules, is_bulk=False)
         if endpoints is not None and locked and not created:
@@ -240,7 +239,10 @@ class RedriveTransaction:
                 "exclude the event; change the endpoint first"
             )
         names = {rule.endpoint_id: rule.consumer for rule in rules.rules}
-        return tuple(RedrivenDelivery(each.id, each.endpoint_id, names[each.endpoint_id], 0) for each in created)
+        return tuple(
+            RedrivenDelivery(delivery.id, delivery.endpoint_id, names[delivery.endpoint_id], generation=0)
+            for delivery in created
+        )
 
 
 class RedriveStore:

@@ -81,14 +81,21 @@ async def _match(
     requeuer: Requeuer, locked: Sequence[asyncpg.Record], rules: RuleSet
 ) -> tuple[dict[UUID, Sequence[Rule]], bool]:
     """Return the rules that accept each event whose type has a subscriber, and whether some were left unread."""
-    by_type = {row["id"]: found for row in locked if (found := rules.route(requeuer.tenant, row["type"]))}
-    conditional = [receipt for receipt, found in by_type.items() if any(rule.reads_event for rule in found)]
-    matches: dict[UUID, Sequence[Rule]] = {receipt: by_type[receipt] for receipt in by_type.keys() - conditional}
+    subscribers: dict[UUID, Sequence[Rule]] = {}
+    conditional: list[UUID] = []
+    for row in locked:
+        rules_of_type = rules.route(requeuer.tenant, row["type"])
+        if rules_of_type:
+            subscribers[row["id"]] = rules_of_type
+        if any(rule.reads_event for rule in rules_of_type):
+            conditional.append(row["id"])
+    matches = {receipt: subscribers[receipt] for receipt in subscribers.keys() - conditional}
     if not conditional:
         return matches, False
     events, unread = await read_events(requeuer.connection, requeuer.tenant, conditional)
     for receipt, event in events.items():
-        if subscribed := [rule for rule in by_type[receipt] if rule.admits(event.source)]:
+        subscribed = [rule for rule in subscribers[receipt] if rule.admits(event.source)]
+        if subscribed:
             with suppress(TooComplex):  # The event stays in the dead-letter queue.
                 matches[receipt] = list(compress(subscribed, await apply_rules(subscribed, event)))
     return matches, bool(unread)

@@ -44,7 +44,10 @@ class DiskForecast:
 
     async def status(self) -> DiskStatus | None:
         """Return None for an external database. A full volume needs no query, because its server may be down."""
-        if (disk := self._database.disk) is not None and (space := disk.measure()).free > space.reserve:
+        if self._database.disk is None:
+            return None
+        space = self._database.disk.measure()
+        if space.free > space.reserve:
             await self.count_backlog()
         status = self.cached_status()
         if status is None or not status.space.available or not self._is_outdated(status.space):

@@ -74,8 +74,12 @@ class Destinations:
     async def _complete_handlers(self, defaults: HandlerDefaults, rows: Sequence[asyncpg.Record]) -> bool:
         """Store the rules of the handlers that were linked since this process started. Return whether there are any."""
         store = HandlerStore(self._database)
-        candidates = [row["id"] for row in rows if row["source"] and None in (row["timeout_seconds"], row["retry"])]
-        return any([await store.upgrade(defaults, each) for each in candidates])
+        has_upgraded = False
+        for row in rows:
+            lacks_rules = row["timeout_seconds"] is None or row["retry"] is None
+            if row["source"] and lacks_rules and await store.upgrade(defaults, row["id"]):
+                has_upgraded = True
+        return has_upgraded
 
     async def signing_sources(self, handlers: Mapping[UUID, str]) -> dict[UUID, SigningSource]:
         """Load the current options and secrets of each endpoint's named source."""

@@ -63,7 +63,8 @@ async def check_tenant(
     copies = SecretCopies(database, vault)
     vendors = _readable(await database.fetch("list_vendor_secrets", tenant), vault)
     if vendors is None:
-        (warn or partial(_log, tenant, None))(f"The tenant {tenant} {_UNREADABLE}")
+        warn = warn or partial(_log, tenant, None)
+        warn(f"The tenant {tenant} {_UNREADABLE}")
         return
     async for page in copies.pages(tenant):
         unchecked, unrelated = [row for row in page if not row["is_link_checked"]], {}
@@ -107,8 +108,12 @@ async def check_endpoint(
 
 
 def _readable(sources: Sequence[asyncpg.Record], vault: Vault) -> Vendors | None:
+    """Return the vendor sources, or None if one of their secrets cannot be decrypted."""
     vendors = read_vendor_secrets(sources, vault)
-    return None if any(each["ciphertext"] and not vendors[each["name"]].secret for each in sources) else vendors
+    for source in sources:
+        if source["ciphertext"] and not vendors[source["name"]].secret:
+            return None
+    return vendors
 
 
 def _has_valid_filter(config: EndpointConfig) -> bool:

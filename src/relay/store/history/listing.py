@@ -95,15 +95,16 @@ class History:
         limit: int,
     ) -> Page[DeliveryView, UUID]:
         """List an endpoint's deliveries. No index has the state, so a page of some `states` can be short."""
-        possible = {
-            each for state in (DeliveryState if states is None else states) for each in STATUSES_BY_STATE[state]
-        }
-        statuses = [each for each in possible if status in (None, each)]
+        statuses: set[DeliveryStatus] = set()
+        for state in DeliveryState if states is None else states:
+            statuses.update(STATUSES_BY_STATE[state])
+        if status is not None:
+            statuses &= {status}
         async with self._database.snapshot() as connection:
 
             async def scan(start: UUID, window: int, wanted: int) -> tuple[UUID | None, Sequence[UUID]]:
                 (row,) = await on(connection).fetch(
-                    "walk_endpoint_deliveries", endpoint, start, window, wanted, statuses, states
+                    "walk_endpoint_deliveries", endpoint, start, window, wanted, list(statuses), states
                 )
                 return row["floor"], row["found"]
 
@@ -132,13 +133,13 @@ async def receipt_scan(
     else:
         scan = IndexedScan(connection, tenant, filters, first, scan, across.matching)
     if filters.source is not None:
-        scan = _only_from(scan, connection, filters.source)
+        scan = _narrowed(scan, connection, "from_source_among", filters.source)
     if filters.failed:
-        scan = _only_in(scan, connection, endpoints, FAILED_STATES)
+        scan = _narrowed(scan, connection, "in_states_among", endpoints, FAILED_STATES)
     if filters.delivery_state is not None:
-        scan = _only_in(scan, connection, endpoints, [filters.delivery_state])
+        scan = _narrowed(scan, connection, "in_states_among", endpoints, [filters.delivery_state])
     if filters.progress is not None:
-        scan = _only_at(scan, connection, filters.progress)
+        scan = _narrowed(scan, connection, "progress_among", filters.progress)
     return scan, tenants
 
 
@@ -175,35 +176,13 @@ def _window_scan(connection: Connection, plan: _ScanPlan, tenant: str, first: UU
     return read
 
 
-def _only_in(
-    scan: WindowScan[UUID], connection: Connection, endpoints: Collection[UUID] | None, states: Sequence[DeliveryState]
-) -> WindowScan[UUID]:
-    """Narrow a scan to the events with a delivery to `endpoints` in one of the `states`."""
+def _narrowed(scan: WindowScan[UUID], connection: Connection, statement: str, *arguments: object) -> WindowScan[UUID]:
+    """Narrow a scan to the receipts that `statement` returns. It takes the candidates and then `arguments`."""
 
     async def read(before: UUID, window: int, _: int) -> tuple[UUID | None, Sequence[UUID]]:
         # A scan of open receipts merges two indexes, and each can supply a whole window.
         end, candidates = await scan(before, window, 2 * window)
-        return end, [row[0] for row in await on(connection).fetch("in_states_among", candidates, endpoints, states)]
-
-    return read
-
-
-def _only_at(scan: WindowScan[UUID], connection: Connection, progress: str) -> WindowScan[UUID]:
-    """Narrow a scan to the `pending`, the `delivered` or the `not_sent` events."""
-
-    async def read(before: UUID, window: int, _: int) -> tuple[UUID | None, Sequence[UUID]]:
-        end, candidates = await scan(before, window, 2 * window)
-        return end, [row[0] for row in await on(connection).fetch("progress_among", candidates, progress)]
-
-    return read
-
-
-def _only_from(scan: WindowScan[UUID], connection: Connection, source: str) -> WindowScan[UUID]:
-    """Narrow a scan to the events of one source."""
-
-    async def read(before: UUID, window: int, _: int) -> tuple[UUID | None, Sequence[UUID]]:
-        end, candidates = await scan(before, window, 2 * window)
-        return end, [row[0] for row in await on(connection).fetch("from_source_among", candidates, source)]
+        return end, [row[0] for row in await on(connection).fetch(statement, candidates, *arguments)]
 
     return read
 
@@ -220,7 +199,7 @@ async def load_receipts(
     shown = delivery_views(await on(connection).fetch("show_deliveries_of_receipts", tenants, receipts, max_deliveries))
     for view in shown:
         deliveries[view.receipt_id].append(view)
-    receipt_by_delivery = {each.id: each.receipt_id for each in shown}
+    receipt_by_delivery = {view.id: view.receipt_id for view in shown}
     past: dict[UUID, list[PastGeneration]] = defaultdict(list)
     for generation in await past_generations(connection, shown):
         past[receipt_by_delivery[generation.delivery_id]].append(generation)

@@ -238,7 +238,7 @@ class ReceiptReader:
         return await self._database.fetch_one("read_payload", tenant, receipt, ids.day_of(receipt), into=Payload)
 
     async def payload_starts(self, tenant: str, receipts: Collection[UUID], size: int) -> dict[UUID, bytes]:
-        days = [ids.day_of(each) for each in receipts]
+        days = [ids.day_of(receipt) for receipt in receipts]
         rows = await self._database.fetch("read_payload_starts", tenant, list(receipts), days, size)
         return {row["receipt_id"]: row["start"] for row in rows}
 
@@ -262,13 +262,13 @@ class ReceiptReader:
 
 
 async def _read_evidence(connection: Connection, view: ReceiptView) -> Evidence:
-    awaited = {
-        each.id: each.awaited.delivery_id if each.awaited else None
-        for each in view.deliveries
-        if each.status is not DeliveryStatus.DELIVERED
-    }
+    # This maps each unacknowledged delivery to the one that it waits for, if any.
+    awaited: dict[UUID, UUID | None] = {}
+    for delivery in view.deliveries:
+        if delivery.status is not DeliveryStatus.DELIVERED:
+            awaited[delivery.id] = delivery.awaited.delivery_id if delivery.awaited else None
     deliveries = await read_delivery_evidence(connection, view.tenant, awaited, _earliest_attempt(view.id))
-    routed_to = [each.endpoint_id for each in view.deliveries]
+    routed_to = [delivery.endpoint_id for delivery in view.deliveries]
     skipped = await read_skipped(
         connection, view.tenant, view.id, event_type=view.type, rules_version=view.rules_version, routed_to=routed_to
     )
@@ -308,7 +308,9 @@ def _computed_fields(row: asyncpg.Record) -> dict[str, object]:
 
 
 def _cancellation(at: datetime, newer: UUID | None, is_stored: bool, stored_event_id: str | None) -> Cancellation:
-    return Cancellation(at, newer, (stored_event_id or ids.write(ids.EVENT, newer)) if newer and is_stored else None)
+    if newer is None or not is_stored:
+        return Cancellation(at, newer, newer_event_id=None)
+    return Cancellation(at, newer, stored_event_id or ids.write(ids.EVENT, newer))
 
 
 def _awaited_event(delivery: UUID, receipt: UUID, stored_event_id: str | None) -> AwaitedEvent:
@@ -317,7 +319,7 @@ def _awaited_event(delivery: UUID, receipt: UUID, stored_event_id: str | None) -
 
 async def past_generations(connection: Connection, deliveries: Sequence[DeliveryView]) -> tuple[PastGeneration, ...]:
     """Load the state that these deliveries had before each re-drive."""
-    redriven = [each.id for each in deliveries if each.generation]
+    redriven = [delivery.id for delivery in deliveries if delivery.generation]
     if not redriven:
         return ()
     return tuple(await on(connection).fetch("past_generations", redriven, into=PastGeneration))

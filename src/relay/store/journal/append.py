@@ -178,7 +178,9 @@ class Journal:
         `WriteRejected`. After a plain `StoreUnavailable`, the outcome is unknown.
         """
         lifetimes = [self._lifetime(event.key) if event.key else None for event in group]
-        key_seconds = min((each for each in lifetimes if each is not None), default=self._key_retention_seconds)
+        key_seconds = min(
+            (seconds for seconds in lifetimes if seconds is not None), default=self._key_retention_seconds
+        )
         shared = {
             "rules_version": versions.rules,
             "credentials_version": versions.credentials,
@@ -416,8 +418,8 @@ def _batch_arguments(group: Sequence[NewEvent], customers: Sequence[Customer]) -
         if event.key is not None:
             keys.append(_key_fields(ordinal, event.envelope, event.key, day))
     return {
-        "customers": [each.id for each in customers] or None,
-        "customer_uids": [each.uid for each in customers] or None,
+        "customers": [customer.id for customer in customers] or None,
+        "customer_uids": [customer.uid for customer in customers] or None,
         "tenants": list({event.envelope.tenant for event in group}),
         "endpoints": list(endpoints),
         "events": events,

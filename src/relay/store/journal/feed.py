@@ -65,7 +65,7 @@ class JournalFeed:
     async def passed_among(self, positions: Collection[JournalPosition]) -> list[JournalPosition]:
         """Return the positions that are no longer the last in their partition."""
         heads = set(await self._database.fetch("feed_heads", into=JournalPosition))
-        return [each for each in positions if each not in heads]
+        return [position for position in positions if position not in heads]
 
     async def skip_gap(self, after: int, head: JournalPosition) -> int:
         """Return the last number before the next stored event, or the head's number if no event follows `after`."""

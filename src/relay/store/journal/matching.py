@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from uuid import UUID
 
+import asyncpg
 import msgspec
 
 from relay.domain import ids
@@ -28,20 +29,25 @@ async def read_events(
     await payload_memory.reserve_for(connection, tenant, receipts)
     days = [ids.day_of(receipt) for receipt in receipts]
     rows = await on(connection).fetch("read_filter_inputs", tenant, list(receipts), days, MAX_BYTES)
-    events = {
-        row["receipt_id"]: FilterInput(
-            row["event_id"],
-            row["type"],
-            row["source"],
-            row["received_at"],
-            row["payload"],
-            channels=row["channels"] or (),
-            content_type=row["content_type"],
-            forwarded=msgspec.json.decode(row["forwarded"] or "[]", type=tuple[tuple[str, str], ...]),
-        )
-        for row in rows
-    }
-    return events, receipts[rows[-1]["ordinal"] :] if rows and len(rows) < rows[0]["found"] else ()
+    events = {row["receipt_id"]: _filter_input(row) for row in rows}
+    is_cut_short = bool(rows) and len(rows) < rows[0]["found"]
+    if not is_cut_short:
+        return events, ()
+    examined = rows[-1]["ordinal"]
+    return events, receipts[examined:]
+
+
+def _filter_input(row: asyncpg.Record) -> FilterInput:
+    return FilterInput(
+        row["event_id"],
+        row["type"],
+        row["source"],
+        row["received_at"],
+        row["payload"],
+        channels=row["channels"] or (),
+        content_type=row["content_type"],
+        forwarded=msgspec.json.decode(row["forwarded"] or "[]", type=tuple[tuple[str, str], ...]),
+    )
 
 
 class StoredEvents:

@@ -101,7 +101,7 @@ class PayloadMemory:
     def _admit_response(self, tenant: str, size: int) -> bool:
         """Return whether another response fits, after aborting old ones if necessary."""
         while True:
-            own = [each for each, unsent in self.unsent.items() if unsent.tenant == tenant]
+            own = [reservation for reservation, unsent in self.unsent.items() if unsent.tenant == tenant]
             if own and self._unsent_bytes(own) + size > self._limit:
                 oldest = own[0]
             elif len(self.unsent) > 1 and self._unsent_bytes(list(self.unsent)) > self._limit:
@@ -113,7 +113,7 @@ class PayloadMemory:
             self.unsent.pop(oldest).abort()
 
     def _unsent_bytes(self, reservations: Sequence[Reservation]) -> int:
-        return sum(self.unsent[each].size for each in reservations)
+        return sum(self.unsent[reservation].size for reservation in reservations)
 
 
 @lru_cache(maxsize=1)
@@ -203,7 +203,7 @@ async def reserve_for(connection: Queryable, tenant: str, receipts: Sequence[UUI
 
 async def largest_payload(connection: Queryable, receipts: Sequence[UUID], tenant: str | None = None) -> int:
     """Return the size of the largest payload of these events. With a `tenant`, ignore other tenants' events."""
-    days = [ids.day_of(each) for each in receipts]
+    days = [ids.day_of(receipt) for receipt in receipts]
     (row,) = await on(connection).fetch("largest_payload", tenant, list(receipts), days)
     return int(row["bytes"])
 

@@ -116,17 +116,15 @@ async def _apply_changes(database: Database, known: RoutingSnapshot) -> RoutingS
     assert row is not None, "the first migration creates the versions row"
     if not row["is_complete"]:
         return None
-    # Queries return this UUID subclass too. It is hashed and encoded for each event without calling Python code.
-    changes = [(pgproto.UUID(each[0]), *each[1:]) for each in _CHANGES.decode(row["changes"] or "[]")]
-    rules = known.rules.with_changes(
-        row["rules"],
-        [
-            read_rule(endpoint, name, tenant, patterns, filter_text, channels, source)
-            for endpoint, tenant, name, patterns, filter_text, channels, source in changes
-            if patterns is not None
-        ],
-        [(tenant, endpoint) for endpoint, tenant, _, patterns, *_ in changes if patterns is None],
-    )
+    changed, removed = [], []
+    for id_text, tenant, name, patterns, filter_text, channels, source in _CHANGES.decode(row["changes"] or "[]"):
+        # Queries return this UUID subclass too. It is hashed and encoded for each event without calling Python code.
+        endpoint = pgproto.UUID(id_text)
+        if patterns is None:
+            removed.append((tenant, endpoint))
+        else:
+            changed.append(read_rule(endpoint, name, tenant, patterns, filter_text, channels, source))
+    rules = known.rules.with_changes(row["rules"], changed, removed)
     versions = Versions(row["rules"], row["credentials"], row["schemas"])
     partitions = _with_tenants(known.partitions, row["tenants"])
     return RoutingSnapshot(versions, rules, partitions, row["mark"], row["credentials_mark"])

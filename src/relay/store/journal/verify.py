@@ -144,7 +144,7 @@ class JournalVerifier:
     async def next_day(self, day: date) -> date | None:
         """Return the first day on or after `day` that has any rows, or None."""
         row = await self._row("next_records", ids.first_of(day), day)
-        found = [ids.day_of(each) for each in (row["receipt"], row["delivery"]) if each is not None]
+        found = [ids.day_of(row_id) for row_id in (row["receipt"], row["delivery"]) if row_id is not None]
         if row["day"] is not None:
             found.append(row["day"])
         return min(found, default=None)

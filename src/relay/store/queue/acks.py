@@ -75,10 +75,10 @@ class AckStore:
         """
         rows = await self._database.fetch(
             "ack_deliveries",
-            [each.tenant for each in requests],
-            [each.receipt_id for each in requests],
-            [each.delivery_id for each in requests],
-            [each.consumer for each in requests],
+            [request.tenant for request in requests],
+            [request.receipt_id for request in requests],
+            [request.delivery_id for request in requests],
+            [request.consumer for request in requests],
         )
         # A separate statement sees a cancellation that the ack's lock waited for.
         finished = [row["delivery_id"] for row in rows if not row["is_new"]]
@@ -122,13 +122,15 @@ class AckStore:
                 max_generations,
                 f"no ack arrived within {deadline_seconds:g} s of the 2xx response",
             )
-            if last := [row for row in rows if row["is_last"] and not row["is_source_test"]]:
+            exhausted = [row for row in rows if row["is_last"]]
+            reported = [row for row in exhausted if not row["is_source_test"]]
+            if reported:
                 await append_exhausted_events(
-                    connection, [row["endpoint_id"] for row in last], [row["id"] for row in last]
+                    connection, [row["endpoint_id"] for row in reported], [row["id"] for row in reported]
                 )
         redriven = [row["receipt_id"] for row in rows if not row["is_last"]]
         by_endpoint: dict[tuple[EndpointRef, bool], list[UUID]] = {}
-        for row in last:
+        for row in reported:
             endpoint = EndpointRef(row["consumer"], row["tenant"], row["endpoint_id"])
             by_endpoint.setdefault((endpoint, row["is_customer"]), []).append(row["id"])
         dead = [

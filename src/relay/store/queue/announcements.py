@@ -83,7 +83,8 @@ class PublisherSession:
         The limit for each endpoint is `max_per_endpoint` times the number of running dispatchers.
         """
         rows = await self._find_ready(after, max_per_endpoint, None)
-        open_count = sum(row["capacity"] > 0 and row["standing"] == Standing.RESPONSIVE for row in rows)
+        responsive = [row for row in rows if row["standing"] == Standing.RESPONSIVE]
+        open_count = sum(1 for row in responsive if row["capacity"] > 0)
         is_truncated = len(rows) >= MAX_ENDPOINTS or open_count >= MAX_OPEN_ENDPOINTS
         return ReadyScan(
             after=after,
@@ -94,10 +95,11 @@ class PublisherSession:
 
     async def read(self, endpoints: Sequence[UUID], *, max_per_endpoint: int) -> Sequence[ReadyQueue]:
         """Like `scan`, for up to `MAX_OPEN_ENDPOINTS` given endpoints."""
-        cursors = [UUID(int=max(each.int - 1, 0)) for each in sorted(endpoints)]
+        # A cursor just below an endpoint's id makes the scan start at that endpoint.
+        cursors = [UUID(int=max(endpoint.int - 1, 0)) for endpoint in sorted(endpoints)]
         rows = await self._find_ready(FIRST_ENDPOINT, max_per_endpoint, cursors)
         found = {row["endpoint_id"]: row for row in rows}
-        return [_ready_queue(found[each]) for each in endpoints if each in found]
+        return [_ready_queue(found[endpoint]) for endpoint in endpoints if endpoint in found]
 
     async def _find_ready(self, after: UUID, limit: int, cursors: list[UUID] | None) -> list[asyncpg.Record]:
         use_breaker = self._limits.breaker is not None

@@ -114,14 +114,15 @@ class Claim:
 
         `due` lists the deliveries of interest for each endpoint.
         """
-        claimed = {each.id for each in self.deliveries}
-        return {
-            delivery: endpoint
-            for endpoint, remainder in self.remainders.items()
-            if remainder.blocked_by in _BRIEF_BLOCKS
-            for delivery in due.get(endpoint, ())
-            if delivery not in claimed
-        }
+        claimed = {delivery.id for delivery in self.deliveries}
+        left_over = {}
+        for endpoint, remainder in self.remainders.items():
+            if remainder.blocked_by not in _BRIEF_BLOCKS:
+                continue
+            for delivery_id in due.get(endpoint, ()):
+                if delivery_id not in claimed:
+                    left_over[delivery_id] = endpoint
+        return left_over
 
 
 class LeaseRequest(NamedTuple):
@@ -137,7 +138,8 @@ class LeaseRequest(NamedTuple):
     def shares(self) -> list[int]:
         """Return the most deliveries to lease from each endpoint."""
         if shares := self.allowance.shares:
-            return [shares[each] for each in self.endpoints]
+            return [shares[endpoint] for endpoint in self.endpoints]
+        # Split the batch evenly. The first endpoints get the remainder.
         count = len(self.endpoints)
         return [(self.batch + index) // count for index in reversed(range(count))]
 
@@ -145,8 +147,8 @@ class LeaseRequest(NamedTuple):
         """Return the arguments that every leasing statement takes. Each list follows the order of `endpoints`."""
         allowance = self.allowance
         return {
-            "busy": [allowance.busy.get(each, 0) for each in self.endpoints],
-            "windows": [allowance.windows.get(each, allowance.others) for each in self.endpoints],
+            "busy": [allowance.busy.get(endpoint, 0) for endpoint in self.endpoints],
+            "windows": [allowance.windows.get(endpoint, allowance.others) for endpoint in self.endpoints],
             "shares": self.shares(),
             "token": self.token,
             "lease_seconds": self.lease_seconds,
@@ -224,11 +226,10 @@ class ClaimStore:
         leased = sorted([row for row in rows if row["id"] is not None], key=itemgetter("id"))
         try:
             events = await self._events(leased)
-            large = {
-                row["id"]: LargePayload(row["endpoint_id"], row["receipt_id"], event["payload_bytes"])
-                for row, event in zip(leased, events, strict=True)
-                if event is not None and event["payload"] is None
-            }
+            large = {}
+            for row, event in zip(leased, events, strict=True):
+                if event is not None and event["payload"] is None:
+                    large[row["id"]] = LargePayload(row["endpoint_id"], row["receipt_id"], event["payload_bytes"])
             payloads = await self._payloads(leased, select_payloads(list(large.values()))) if large else {}
         except StoreUnavailable as error:
             raise ClaimInterrupted(str(error), [(row["id"], token) for row in leased]) from error
@@ -251,23 +252,28 @@ class ClaimStore:
         self, leased: Sequence[asyncpg.Record], selected: Mapping[LargePayload, bytes | None]
     ) -> Mapping[LargePayload, bytes | None]:
         """Return the selected payloads, without the largest ones if other work holds the memory to read them."""
-        largest = max((each.size for each, content in selected.items() if content is None), default=0)
+        largest = max((payload.size for payload, content in selected.items() if content is None), default=0)
         async with claim_turn(largest) as has_turn:
-            kept = {each: body for each, body in selected.items() if has_turn or body or each.size <= LARGE_BYTES}
-            return await self._read_payloads(leased, kept)
+            if has_turn:
+                return await self._read_payloads(leased, selected)
+            affordable = dict(selected)
+            for payload, content in selected.items():
+                if not content and payload.size > LARGE_BYTES:
+                    del affordable[payload]
+            return await self._read_payloads(leased, affordable)
 
     async def _read_payloads(
         self, leased: Sequence[asyncpg.Record], selected: Mapping[LargePayload, bytes | None]
     ) -> Mapping[LargePayload, bytes | None]:
         """Read the selected payloads that have no content yet. It stays None if the event has just been erased."""
-        unread = {each.receipt_id for each, content in selected.items() if content is None}
+        unread = {payload.receipt_id for payload, content in selected.items() if content is None}
         if not unread:
             return selected
         days = {row["receipt_id"]: row["journal_day"] for row in leased if row["receipt_id"] in unread}
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("read_claimed_payloads"), list(days.values()), list(days))
         read = {row["receipt_id"]: row["payload"] for row in rows}
-        return {each: content or read.get(each.receipt_id) for each, content in selected.items()}
+        return {payload: content or read.get(payload.receipt_id) for payload, content in selected.items()}
 
     async def _events(self, leased: Sequence[asyncpg.Record]) -> Sequence[asyncpg.Record | None]:
         """Return a row with the event columns for each leased delivery, or None if its event is not in the journal."""

@@ -39,14 +39,14 @@ async def refresh_limited_backlogs(
         FAILURE_WINDOW_SECONDS,
         timeout=MEASUREMENT_TIMEOUT_SECONDS,
     )
-    shown = {each.endpoint_id: each for each in previous}
+    shown = {notice.endpoint_id: notice for notice in previous}
     revisions, notices = {}, []
     for row in map(dict, rows):
         revision, workers = row.pop("revision"), Workers(row.pop("workers"), worker_slots, row.pop("all_leased"))
         if notice := find_bottleneck(Backlog(**row), workers, shown.get(ids.write(ids.ENDPOINT, row["endpoint"]))):
             revisions[row["endpoint"]] = revision
             notices.append(notice)
-    encoded = [msgspec.json.encode(each).decode() for each in notices]
+    encoded = [msgspec.json.encode(notice).decode() for notice in notices]
     await on(connection).execute("save_limited_backlogs", [*revisions], [*revisions.values()], encoded)
     return notices
 

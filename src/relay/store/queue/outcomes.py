@@ -64,7 +64,7 @@ async def record_outcomes(
     Each statement is its own transaction, because it takes its locks in the standard order from the start.
     """
     if database.disk is not None and not database.disk.sample().keeps_attempt_history:
-        attempts = [for_full_disk(each) for each in attempts]
+        attempts = [for_full_disk(attempt) for attempt in attempts]
     plain = _plain_successes(attempts)
     closed: dict[UUID, ReceiptOutcome] = {}
     if plain and len(plain) >= min(len(attempts), MIN_SPLIT):
@@ -72,8 +72,8 @@ async def record_outcomes(
             recorded, closed = await _record_successes(connection, plain)
         if len(recorded) == len(attempts):
             return RecordResult(frozenset(), closed)
-        done = {id(each) for each in recorded}
-        attempts = [each for each in attempts if id(each) not in done]
+        done = {id(attempt) for attempt in recorded}
+        attempts = [attempt for attempt in attempts if id(attempt) not in done]
     result = await _record_unlocked(database, attempts, policy, may_postpone=may_postpone)
     return replace(result, closed={**closed, **result.closed})
 
@@ -85,11 +85,16 @@ async def _record_unlocked(
     async with database.connection() as connection:
         if result := await _record_any(connection, attempts, policy, may_postpone=may_postpone):
             return result
-        locked = set(await connection.fetchval(statements.text("locked_by_apply"), [a.endpoint_id for a in attempts]))
-        unlocked = [a for a in attempts if a.endpoint_id not in locked]
+        endpoints = [attempt.endpoint_id for attempt in attempts]
+        locked = set(await connection.fetchval(statements.text("locked_by_apply"), endpoints))
+        unlocked = [attempt for attempt in attempts if attempt.endpoint_id not in locked]
         result = await _record_any(connection, unlocked, policy, may_postpone=True) if unlocked else None
-    postponed = frozenset((a.delivery_id, a.lease_token) for a in attempts if not result or a.endpoint_id in locked)
-    return replace(result or RecordResult(frozenset(), {}), postponed=postponed)
+    if result is None:
+        result = RecordResult(frozenset(), {})
+        postponed = list(attempts)
+    else:
+        postponed = [attempt for attempt in attempts if attempt.endpoint_id in locked]
+    return replace(result, postponed=frozenset((attempt.delivery_id, attempt.lease_token) for attempt in postponed))
 
 
 def _plain_successes(attempts: Sequence[AttemptRecord]) -> list[AttemptRecord]:
@@ -98,9 +103,13 @@ def _plain_successes(attempts: Sequence[AttemptRecord]) -> list[AttemptRecord]:
     If an endpoint has any other attempt, all its attempts are left out, because a circuit breaker depends on
     their order.
     """
-    excluded = {a.endpoint_id for a in attempts if not _is_first_success(a) or _affects_endpoint(a)}
-    plain = [a for a in attempts if a.endpoint_id not in excluded] if excluded else attempts
-    return sorted(plain, key=attrgetter("delivery_id"))
+    excluded = set()
+    for attempt in attempts:
+        if not _is_first_success(attempt) or _affects_endpoint(attempt):
+            excluded.add(attempt.endpoint_id)
+    if excluded:
+        attempts = [attempt for attempt in attempts if attempt.endpoint_id not in excluded]
+    return sorted(attempts, key=attrgetter("delivery_id"))
 
 
 def _is_first_success(attempt: AttemptRecord) -> bool:
@@ -118,38 +127,41 @@ async def _record_successes(
     connection: Connection, attempts: Sequence[AttemptRecord]
 ) -> tuple[list[AttemptRecord], dict[UUID, ReceiptOutcome]]:
     """Return the attempts that were recorded, and the outcomes of the receipts that closed."""
-    wait_ms, connect_ms, send_ms, first_byte_ms, total_ms = zip(*[a.phases for a in attempts], strict=True)
-    ((ordinals, receipts, outcomes),) = await connection.fetch(
+    phases = [attempt.phases for attempt in attempts]
+    wait_ms, connect_ms, send_ms, first_byte_ms, total_ms = zip(*phases, strict=True)
+    (row,) = await connection.fetch(
         *statements.bind(
             "record_successes",
-            deliveries=[a.delivery_id for a in attempts],
-            tokens=[a.lease_token for a in attempts],
-            status_codes=[a.status_code for a in attempts],
-            snippets=[a.snippet for a in attempts],
-            display_urls=[a.display_url for a in attempts],
-            response_headers=[a.response_headers for a in attempts],
+            deliveries=[attempt.delivery_id for attempt in attempts],
+            tokens=[attempt.lease_token for attempt in attempts],
+            status_codes=[attempt.status_code for attempt in attempts],
+            snippets=[attempt.snippet for attempt in attempts],
+            display_urls=[attempt.display_url for attempt in attempts],
+            response_headers=[attempt.response_headers for attempt in attempts],
             wait_ms=wait_ms,
             connect_ms=connect_ms,
             send_ms=send_ms,
             first_byte_ms=first_byte_ms,
             total_ms=total_ms,
-            endpoints=list({a.endpoint_id for a in attempts}),
+            endpoints=list({attempt.endpoint_id for attempt in attempts}),
         )
     )
-    closed = {receipt: _OUTCOMES[outcome] for receipt, outcome in zip(receipts or (), outcomes or (), strict=True)}
-    return [attempts[ordinal - 1] for ordinal in ordinals or ()], closed
+    ordinals, receipts, outcomes = [array or () for array in row]  # An aggregate of no rows is null.
+    recorded = [attempts[ordinal - 1] for ordinal in ordinals]
+    closed = {receipt: _OUTCOMES[outcome] for receipt, outcome in zip(receipts, outcomes, strict=True)}
+    return recorded, closed
 
 
 async def _record_any(
     connection: Connection, attempts: Sequence[AttemptRecord], policy: BreakerPolicy | None, *, may_postpone: bool
 ) -> RecordResult | None:
     """Record all of the attempts, or return None to postpone them because of an apply."""
-    rows = [_attempt_row(ordinal, each) for ordinal, each in enumerate(attempts, 1)]
+    rows = [_attempt_row(ordinal, attempt) for ordinal, attempt in enumerate(attempts, 1)]
     (result,) = await connection.fetch(statements.text("record_attempts"), rows, _policy_row(policy), may_postpone)
     if result["is_postponed"]:
         return None
     breakers = tuple(_transition(row) for row in result["breakers"])
-    opened = (each.endpoint_id for each in breakers if each.state is BreakerState.OPEN)
+    opened = (breaker.endpoint_id for breaker in breakers if breaker.state is BreakerState.OPEN)
     return RecordResult(
         lost=_leases(attempts, result["lost"]),
         closed={receipt: _OUTCOMES[outcome] for receipt, outcome in result["closed"]},
@@ -209,7 +221,7 @@ def _policy_row(policy: BreakerPolicy | None) -> dict[str, object]:
 
 
 def _leases(attempts: Sequence[AttemptRecord], ordinals: Sequence[int]) -> frozenset[tuple[UUID, UUID]]:
-    return frozenset((attempts[each - 1].delivery_id, attempts[each - 1].lease_token) for each in ordinals)
+    return frozenset((attempts[ordinal - 1].delivery_id, attempts[ordinal - 1].lease_token) for ordinal in ordinals)
 
 
 def _transition(row: asyncpg.Record) -> BreakerTransition:

@@ -14,6 +14,7 @@ import msgspec
 from relay.domain.delivery.attempt import AttemptRecord
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.pull import BATCH_EXPIRED, Lease, LeasedDelivery
+from relay.domain.endpoints.reference import EndpointRef
 from relay.domain.telemetry.events import DeadLettered
 from relay.store.db.database import Database
 from relay.store.journal import payload_memory
@@ -93,7 +94,9 @@ class PullQueue:
         found = {row["id"]: LeasedDelivery(**row) for row in await self._expired.next_batch(batch)}
         if not found:
             return []
-        kept = await self._database.fetch("keep_expired_tokens", *_columns([each.lease for each in found.values()]))
+        kept = await self._database.fetch(
+            "keep_expired_tokens", *_columns([delivery.lease for delivery in found.values()])
+        )
         return [found[row["id"]] for row in kept]
 
     async def find_lapsed(self, endpoint: UUID, leases: Collection[Lease]) -> dict[UUID, UUID]:
@@ -110,11 +113,11 @@ def dead_lettered(
 ) -> list[DeadLettered]:
     """Return the telemetry events for the dead letters that these recorded attempts caused."""
     unchanged = result.lost | result.acked_concurrently
-    counts = Counter(
-        (each.endpoint, each.is_customer)
-        for each, attempt in zip(leased, attempts, strict=True)
-        if attempt.dead_reason is not None and each.lease not in unchanged and not each.is_source_test
-    )
+    counts: Counter[tuple[EndpointRef, bool]] = Counter()
+    for delivery, attempt in zip(leased, attempts, strict=True):
+        is_new_dead_letter = attempt.dead_reason is not None and delivery.lease not in unchanged
+        if is_new_dead_letter and not delivery.is_source_test:
+            counts[delivery.endpoint, delivery.is_customer] += 1
     return [
         DeadLettered(endpoint, DeadReason.EXHAUSTED, count, is_customer=is_customer)
         for (endpoint, is_customer), count in counts.items()
@@ -122,4 +125,4 @@ def dead_lettered(
 
 
 def _columns(leases: Collection[Lease]) -> tuple[list[UUID], list[UUID]]:
-    return [each.delivery_id for each in leases], [each.token for each in leases]
+    return [lease.delivery_id for lease in leases], [lease.token for lease in leases]

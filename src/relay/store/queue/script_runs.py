@@ -52,10 +52,10 @@ class ScriptRuns:
         return write.is_stored
 
     async def _write(self, batch: list[_Write]) -> None:
-        deliveries, tokens = zip(*[each.lease for each in batch], strict=True)
-        runs = [msgspec.json.encode(each.run).decode() for each in batch]
+        deliveries, tokens = zip(*[write.lease for write in batch], strict=True)
+        runs = [msgspec.json.encode(write.run).decode() for write in batch]
         rows = await self._database.fetch("add_script_runs", deliveries, tokens, runs)
         held = set(map(tuple, rows))
-        for each in batch:
-            each.is_stored = each.lease in held
+        for write in batch:
+            write.is_stored = write.lease in held
         self._unwritten.difference_update(batch)

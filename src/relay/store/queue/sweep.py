@@ -24,11 +24,14 @@ class Sweep:
         """Continue after the last endpoint of the previous batch, and start over if that leaves the batch short."""
         statement, after = self._statement, self._after
         async with self._database.connection() as connection:
-            rows = last = await on(connection).fetch(statement, batch, after)
+            rows = last_read = await on(connection).fetch(statement, batch, after)
             if after != FIRST_ENDPOINT and _count(rows) < batch:
-                last = await on(connection).fetch(statement, batch - _count(rows), FIRST_ENDPOINT)
-                rows = rows + last
-        self._after = max(row["endpoint_id"] for row in last) if last and _count(rows) >= batch else FIRST_ENDPOINT
+                last_read = await on(connection).fetch(statement, batch - _count(rows), FIRST_ENDPOINT)
+                rows = rows + last_read
+        if last_read and _count(rows) >= batch:
+            self._after = max(row["endpoint_id"] for row in last_read)
+        else:
+            self._after = FIRST_ENDPOINT
         return rows
 
 

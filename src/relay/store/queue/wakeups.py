@@ -48,7 +48,7 @@ class WakeupSender:
 
     async def send(self, endpoints: Collection[UUID] = ()) -> None:
         """Announce new deliveries for the given endpoints, or for any endpoint if none are given."""
-        payload = " ".join([each.hex for each in endpoints]) if len(endpoints) <= MAX_ENDPOINTS else ""
+        payload = " ".join([endpoint.hex for endpoint in endpoints]) if len(endpoints) <= MAX_ENDPOINTS else ""
         async with self._database.connection() as connection:
             await connection.execute("select pg_notify($1, $2)", CHANNEL, payload)
 
@@ -135,7 +135,7 @@ def _endpoints(payload: str) -> Sequence[UUID]:
     """Parse a wake-up's payload. One in an unknown format still counts as a wake-up."""
     try:
         # Queries return this subclass too. It hashes and compares without calling Python code.
-        return [pgproto.UUID(each) for each in payload.split()]
+        return [pgproto.UUID(text) for text in payload.split()]
     except ValueError:
         return ()
 

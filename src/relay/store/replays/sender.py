@@ -86,14 +86,27 @@ class EventSender:
         self, rule: Rule, page: Sequence[asyncpg.Record], includes: Callable[[str], bool]
     ) -> tuple[list[UUID], int]:
         rules = RuleSet(0, [rule])
-        known = [(receipt, kind) for receipt, kind in page if kind is not None]
-        wanted = [receipt for receipt, kind in known if includes(kind) and rules.route(self._tenant, kind)]
-        unread: Sequence[UUID] = ()
-        if rule.is_conditional or any(kind.startswith(RESERVED_PREFIX) for _, kind in known):
-            events, unread = await read_events(self._connection, self._tenant, wanted)
-            read = wanted[: len(wanted) - len(unread)]
-            wanted = [each for each in read if each not in events or await accepts(rule, events[each])]
-        return wanted, [receipt for receipt, _ in page].index(unread[0]) if unread else len(page)
+        wanted: list[UUID] = []
+        has_reserved_type = False
+        for receipt, event_type in page:
+            if event_type is None:
+                continue
+            if event_type.startswith(RESERVED_PREFIX):
+                has_reserved_type = True
+            if includes(event_type) and rules.route(self._tenant, event_type):
+                wanted.append(receipt)
+        if not rule.is_conditional and not has_reserved_type:
+            return wanted, len(page)
+        events, unread = await read_events(self._connection, self._tenant, wanted)
+        matched = []
+        for receipt in wanted[: len(wanted) - len(unread)]:
+            is_erased = receipt not in events
+            if is_erased or await accepts(rule, events[receipt]):
+                matched.append(receipt)
+        if not unread:
+            return matched, len(page)
+        receipts = [receipt for receipt, _ in page]
+        return matched, receipts.index(unread[0])
 
     async def lock(self, receipts: list[UUID]) -> Sequence[asyncpg.Record]:
         """Lock events, and return the `receipt_id`, delivery `id` and `history` of those that exist."""

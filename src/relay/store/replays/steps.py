@@ -77,14 +77,13 @@ async def _lock_matching(
     if sender.is_pinned:
         skipped, examined = await sender.match_skipped(page[:examined], spec.includes)
         candidates, examined = await sender.match_any_channel(page[:examined], spec.includes)
-    candidates += [receipt for receipt, kind in page[:examined] if spec.recovers_test(kind)]
-    histories = [
-        row
-        for row in await sender.lock(candidates)
-        if row["receipt_id"] in subscribed
-        or row["history"] == DeliveryHistory.FAILED
-        or (row["history"] == DeliveryHistory.MISSING and row["receipt_id"] in skipped)
-    ]
+    candidates += [receipt for receipt, event_type in page[:examined] if spec.recovers_test(event_type)]
+    histories = []
+    for row in await sender.lock(candidates):
+        has_failed = row["history"] == DeliveryHistory.FAILED
+        was_skipped = row["history"] == DeliveryHistory.MISSING and row["receipt_id"] in skipped
+        if row["receipt_id"] in subscribed or has_failed or was_skipped:
+            histories.append(row)
     return histories, examined
 
 
@@ -156,7 +155,8 @@ class ReplaySteps(JobSteps):
         """Send a page's events, or the first if payloads are large."""
         postponed: list[UUID] = []
         if replay.spec.as_listed:
-            wanted, examined = [receipt for receipt, kind in page if kind and replay.spec.includes(kind)], len(page)
+            examined = len(page)
+            wanted = [receipt for receipt, event_type in page if event_type and replay.spec.includes(event_type)]
             selected = [row for row in await sender.lock(wanted) if row["is_listed_as_failed"]]
             if not replay.spec.dry_run:
                 postponed = [row["receipt_id"] for row in selected if row["is_leased"]]

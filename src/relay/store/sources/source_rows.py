@@ -44,6 +44,11 @@ class VendorRow:
     expect_every_seconds: int | None
 
     @property
+    def type_prefix(self) -> str:
+        """The first segment of the source's event types."""
+        return self.overrides.get("type_prefix") or self.provider
+
+    @property
     def takeover_requires(self) -> str | None:
         """The option with which a restricted customer could expose or weaken its organization's secret, if any."""
         if not (self.is_restricted and self.scheme_by_customer):

@@ -46,17 +46,22 @@ class AttemptStatsStore:
             rows = await on(connection).fetch(
                 "read_attempt_stats", tenant, *endpoints, period.interval_seconds, period.intervals
             )
-        return {
-            at: AttemptCounts() if latencies is None else AttemptCounts(failed, [each or 0 for each in latencies])
-            for at, failed, latencies in rows
-        }
+        counts = {}
+        for at, failed, latencies in rows:
+            if latencies is None:
+                counts[at] = AttemptCounts()
+            else:
+                counts[at] = AttemptCounts(failed, [count or 0 for count in latencies])
+        return counts
 
 
 async def compact_attempt_stats(connection: Connection, batch: int) -> int:
     """Merge or delete up to `batch` old rows of each resolution, and return the largest number."""
     largest: int = await on(connection).fetch_value("merge_recent_attempts", batch)
     largest = max(largest, await on(connection).fetch_value("delete_recent_attempts", batch))
-    for period, longer in zip_longest(Period, [each.interval_seconds for each in Period][1:]):
+    # Each period's rows are merged into the next period's interval. The last period has none, so its rows are deleted.
+    intervals = [period.interval_seconds for period in Period]
+    for period, longer in zip_longest(Period, intervals[1:]):
         merged = await on(connection).fetch_value(
             "merge_attempt_stats", period.interval_seconds, period.seconds, longer, batch
         )

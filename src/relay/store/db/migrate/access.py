@@ -114,8 +114,11 @@ async def _close(connection: Connection, objects: set[int]) -> None:
 
 
 async def _objects(connection: Connection, *, with_others: bool = False) -> set[int]:
-    rows = await connection.fetch(_OBJECTS)
-    return {oid for oid, kind, name, has_data in rows if is_relay_object(kind, name) or (with_others and has_data)}
+    objects = set()
+    for oid, kind, name, exposes_data in await connection.fetch(_OBJECTS):
+        if is_relay_object(kind, name) or (with_others and exposes_data):
+            objects.add(oid)
+    return objects
 
 
 async def _web_roles(connection: Connection) -> dict[int, str]:
