@@ -11,7 +11,7 @@ import json
 import re
 from base64 import b64decode, b64encode, urlsafe_b64encode
 from collections.abc import Iterable
-from itertools import groupby, islice, product
+from itertools import islice, product
 from urllib.parse import quote, quote_plus, unquote, unquote_plus
 
 from relay.domain.delivery.request import SendResult
@@ -38,10 +38,10 @@ class Redactor:
 
     def __init__(self, *groups: Iterable[str]) -> None:
         # Within a group, replace the longest first, because one value may contain another.
-        ordered = (each for values in groups for each in sorted(values, key=len, reverse=True))
-        self._values = tuple(each for each in ordered if len(each) > MIN_PREFIX_LENGTH)
+        ordered = (value for values in groups for value in sorted(values, key=len, reverse=True))
+        self._values = tuple(value for value in ordered if len(value) > MIN_PREFIX_LENGTH)
         # These are not compiled to a regex, because that would take longer than the rest of loading an endpoint.
-        self._prefixes = tuple({each[:MIN_PREFIX_LENGTH].encode() for each in self._values})
+        self._prefixes = tuple({value[:MIN_PREFIX_LENGTH].encode() for value in self._values})
 
     def _may_contain_value(self, text: bytes) -> bool:
         for prefix in self._prefixes:  # noqa: SIM110 - `any` is twice as slow, and this runs for every response
@@ -85,42 +85,66 @@ class MessageRedactor:
         self.whole = Redactor(find_credentials(with_encodings(values), url))
         values += [part for value in values for part in _basic_credentials(value)]
         values += [spelling for value in url_credentials(url) for spelling in (value, unquote(value))]
-        self._fragments = {
-            value[start : start + length]
-            for value in {each.lower() for each in values}
-            for length in range(_MIN_WORD_LENGTH, MIN_PREFIX_LENGTH + 1)
-            for start in range(len(value) - length + 1)
-        }
+        self._fragments: set[str] = set()
+        for lowercase in {value.lower() for value in values}:
+            for length in range(_MIN_WORD_LENGTH, MIN_PREFIX_LENGTH + 1):
+                starts = range(len(lowercase) - length + 1)
+                self._fragments.update(lowercase[start : start + length] for start in starts)
 
     def redact(self, text: str) -> str:
         text = self.whole.redact_text(text)
-        runs = [(start, start + MIN_PREFIX_LENGTH) for start in range(len(text) - MIN_PREFIX_LENGTH + 1)]
+        spans = [(start, start + MIN_PREFIX_LENGTH) for start in range(len(text) - MIN_PREFIX_LENGTH + 1)]
+        spans += [word.span() for word in _WORD.finditer(text)]
         hidden: set[int] = set()
-        for start, end in (*runs, *(word.span() for word in _WORD.finditer(text))):
+        for start, end in spans:
             if text[start:end].lower() in self._fragments:
                 hidden.update(range(start, end))
-        pieces = groupby(range(len(text)), hidden.__contains__)
-        return "".join(MASK if is_hidden else "".join(text[each] for each in piece) for is_hidden, piece in pieces)
+        pieces = []
+        for index, character in enumerate(text):
+            if index not in hidden:
+                pieces.append(character)
+            elif index - 1 not in hidden:  # One mask replaces a whole run of hidden characters.
+                pieces.append(MASK)
+        return "".join(pieces)
 
 
 def find_credentials(values: Iterable[str], url: str = "") -> set[str]:
     """Return the credentials in these values and in an HTTP URL, in every form that a receiver may echo."""
-    found = {part for value in values for part in _parts(value)}
+    candidates = {part for value in values for part in _parts(value)}
     if url:
-        found.update(url_credentials(url), _path_tokens(url.partition("?")[0]))
-    return {spelling for value in found if len(value) > MIN_PREFIX_LENGTH for spelling in _spellings(value)}
+        candidates.update(url_credentials(url), _path_tokens(url.partition("?")[0]))
+    credentials: set[str] = set()
+    for candidate in candidates:
+        if len(candidate) > MIN_PREFIX_LENGTH:
+            credentials |= _spellings(candidate)
+    return credentials
 
 
 def with_encodings(values: Iterable[str]) -> set[str]:
     """Return the values, and the Base64 and hexadecimal forms that a script can give their credentials."""
-    found = set(values)
-    for part in [part for value in found for part in _parts(value) if len(part) > MIN_PREFIX_LENGTH]:
-        data = part.encode(errors="replace")
-        found |= {data.hex(), data.hex().upper()}
-        # Base64 depends on how many bytes come first. The characters at both ends also depend on the adjacent bytes.
-        for shift, encode in product(range(3), (b64encode, urlsafe_b64encode)):
-            found.add(encode(bytes(shift) + data).decode()[shift and shift + 1 : (shift + len(data)) * 4 // 3])
-    return found
+    originals = set(values)
+    encodings: set[str] = set()
+    for value in originals:
+        for part in _parts(value):
+            if len(part) > MIN_PREFIX_LENGTH:
+                data = part.encode(errors="replace")
+                encodings |= {data.hex(), data.hex().upper(), *_base64_forms(data)}
+    return originals | encodings
+
+
+def _base64_forms(data: bytes) -> set[str]:
+    """Return the Base64 of `data` as it can appear within the Base64 of a longer text.
+
+    That depends on how many bytes come first. The characters at both ends are cut off, because they also depend on the
+    adjacent bytes.
+    """
+    forms = set()
+    for bytes_before, encode in product(range(3), (b64encode, urlsafe_b64encode)):
+        encoded = encode(bytes(bytes_before) + data).decode()
+        start = bytes_before + 1 if bytes_before else 0
+        end = (bytes_before + len(data)) * 4 // 3
+        forms.add(encoded[start:end])
+    return forms
 
 
 def _parts(value: str) -> list[str]:

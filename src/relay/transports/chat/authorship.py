@@ -41,7 +41,9 @@ class Authorship:
 
     async def confirm_mentions(self, message: object, pattern: re.Pattern[str], run: RunScript) -> None:
         """Run the script again if the event could have supplied one of the mentions that the script contains."""
-        names = {_name(each) for each in _find_mentions(message, pattern) if self._contains(each["stem"].lower())}
+        names = {
+            _name(mention) for mention in _find_mentions(message, pattern) if self._contains(mention["stem"].lower())
+        }
         if names and (copy := _without_mentions(self._given, names)):
             outcome = (await run(copy)).outcome
             output = json.loads(outcome.body, parse_int=float) if isinstance(outcome, Transformed) else None
@@ -53,7 +55,7 @@ class Authorship:
 
     def wrote(self, word: str) -> bool:
         """Return whether a field's name or value can only have come from the script."""
-        return self.names(word) and not any(json.dumps(word).encode() in each for each in self._event_texts)
+        return self.names(word) and not any(json.dumps(word).encode() in text for text in self._event_texts)
 
     def copied_mentions(self, text: str, pattern: re.Pattern[str]) -> list[re.Match[str]]:
         """Return the mentions that may come from the event, in order.
@@ -66,7 +68,8 @@ class Authorship:
         """Rewrite the copied mentions, so that they look the same but send no notification."""
         pieces, end = [], 0
         for match in self.copied_mentions(text, pattern):
-            pieces += [text[end : match.start()], "&lt;" if match[0][0] == "<" else match[0][0] + WORD_JOINER]
+            sign = text[match.start()]
+            pieces += [text[end : match.start()], "&lt;" if sign == "<" else sign + WORD_JOINER]
             end = match.start() + 1
         return "".join([*pieces, text[end:]])
 
@@ -82,21 +85,23 @@ class Authorship:
         given = self._given
         context = json.dumps([given.event_type, describe_event(given)]).encode()
         # Without escaped quotes, a quoted word is a whole string.
-        return [_unescape(each).replace(rb"\"", b"'") for each in (given.payload, given.params or b"", context)]
+        return [_unescape(text).replace(rb"\"", b"'") for text in (given.payload, given.params or b"", context)]
 
 
 def _without_mentions(given: ScriptInput, names: set[str]) -> ScriptInput | None:
     """Return the event without its mentions of these names, or None if it has none."""
     endings = [re.escape(name).replace("_", r"\\*_") for name in sorted(names)] if len(names) <= _MAX_NAMES else [""]
     # A script can join a mention of everyone from two fields, or by removing the markup between its parts.
-    starts = {word[:end] for word in _EVERYONE if word in names for end in range(len(word))}
+    starts: set[str] = set()
+    for word in names.intersection(_EVERYONE):
+        starts.update(word[:end] for end in range(len(word)))
     endings += [f"(?<!!!){start}(?![a-z0-9!])" for start in sorted(starts)]
     pattern = re.compile(rf"{_SIGN}(?={'|'.join(endings)})|tg(?=://user)".encode(), re.IGNORECASE)
     context = json.dumps([given.event_type, given.event_id, given.forwarded]).encode()
     texts = [_unescape(given.payload), _unescape(given.params or b""), context]
     if not any(map(pattern.search, texts)):
         return None
-    payload, params, context = (_substitute(pattern, lambda _: b"~", each) for each in texts)
+    payload, params, context = (_substitute(pattern, lambda _: b"~", text) for text in texts)
     event_type, event_id, forwarded = json.loads(context)
     return replace(
         given,
@@ -130,7 +135,10 @@ def _substitute(pattern: re.Pattern[bytes], replacement: Callable[[bytes], bytes
 
 
 def _find_mentions(value: object, pattern: re.Pattern[str]) -> Iterator[re.Match[str]]:
-    return (match for text in _strings([value]) for match in pattern.finditer(text) if match["stem"])
+    for text in _strings([value]):
+        for match in pattern.finditer(text):
+            if match["stem"]:
+                yield match
 
 
 def _name(mention: re.Match[str]) -> str:

@@ -64,14 +64,7 @@ def count_items(part: object, name: str) -> int:
 
 def read_message(body: bytes, fields: MessageFields, authorship: Authorship, *, is_changed: bool) -> Written | None:
     """Return the fields to send, or None if the output is data. A string is the message's text."""
-    if body.count(b"{") + body.count(b"[") > _MAX_PARTS or body.count(b",") > _MAX_COMMAS:
-        return None
-    parsed = _cut(json.loads(body, object_hook=_cut_members)) if len(body) > _MAX_LENGTH else json.loads(body)
-    text = json.dumps(parsed, ensure_ascii=False, allow_nan=False)
-    if len(text) > _MAX_LENGTH:
-        return None
-    # Cutting a string in JavaScript can leave half of a character.
-    output = json.loads(_SURROGATE.sub("\N{REPLACEMENT CHARACTER}", text))
+    output = _parse_within_limits(body)
     if isinstance(output, str) and is_changed:
         output = {fields.text: output}
     types: Mapping[str, type] = {fields.text: str, **dict.fromkeys(fields.lists, list)}
@@ -81,17 +74,32 @@ def read_message(body: bytes, fields: MessageFields, authorship: Authorship, *, 
     content = [name for name in types if name in output]
     if not all(isinstance(output[name], types[name]) for name in content):
         return None
-    content += [name for name, test in fields.standalone.items() if authorship.names(name) and test(output.get(name))]
+    for name, is_content in fields.standalone.items():
+        if authorship.names(name) and is_content(output.get(name)):
+            content.append(name)
     if not any(output[name] for name in content):
         return None
     if not is_changed and not any(map(authorship.names, content)):
         return None  # The payload only happens to look like a message.
-    message = {
-        name: value
-        for name, value in output.items()
-        if name in types or (name in fields.options and authorship.names(name))
-    }
-    return Written(message, tuple(name for name in output if name not in message))
+    message, omitted = {}, []
+    for name, value in output.items():
+        if name in types or (name in fields.options and authorship.names(name)):
+            message[name] = value
+        else:
+            omitted.append(name)
+    return Written(message, tuple(omitted))
+
+
+def _parse_within_limits(body: bytes) -> object:
+    """Parse a script's output, or return None if it is too large to be a message."""
+    if body.count(b"{") + body.count(b"[") > _MAX_PARTS or body.count(b",") > _MAX_COMMAS:
+        return None
+    parsed = _cut(json.loads(body, object_hook=_cut_members)) if len(body) > _MAX_LENGTH else json.loads(body)
+    text = json.dumps(parsed, ensure_ascii=False, allow_nan=False)
+    if len(text) > _MAX_LENGTH:
+        return None
+    # Cutting a string in JavaScript can leave half of a character.
+    return json.loads(_SURROGATE.sub("\N{REPLACEMENT CHARACTER}", text))
 
 
 def _cut(value: object) -> object:

@@ -88,7 +88,9 @@ def _interpret(result: SendResult, base_url: str) -> SendResult:
 def _with_delay(result: SendResult, retry_after: object, base_url: str) -> SendResult:
     """Apply the body's `retry_after`. Before API version 8, both it and `Retry-After` are in milliseconds."""
     if base_url.endswith(_MILLISECOND_VERSIONS) and isinstance(retry_after, int | float):
-        result = result._replace(headers=tuple(each for each in result.headers if each[0] != "retry-after"))
+        result = result._replace(
+            headers=tuple((name, value) for name, value in result.headers if name != "retry-after")
+        )
         retry_after = min(max(retry_after, 0), MAX_RETRY_AFTER_SECONDS) / 1000
     return with_retry_after(result, retry_after)
 
@@ -178,12 +180,14 @@ class DiscordDriver(ChatDriver):
         return _quiet_message(_content(claimed))
 
     def notice_message(self, notice: ChatNotice) -> Mapping[str, object]:
-        notice = notice.shortened_until(lambda each: len(_notice_content(each)) <= MAX_CONTENT_LENGTH)
+        notice = notice.shortened_until(lambda candidate: len(_notice_content(candidate)) <= MAX_CONTENT_LENGTH)
         return _quiet_message(_notice_content(notice))
 
     def address(self, chat: Chat, message: Mapping[str, object]) -> Mapping[str, object]:
-        # `thread_name` would start another thread than the endpoint's.
-        return {name: value for name, value in message.items() if name != "thread_name" or chat.thread_id is None}
+        addressed = dict(message)
+        if chat.thread_id is not None:
+            addressed.pop("thread_name", None)  # It would start another thread than the endpoint's.
+        return addressed
 
 
 def _quiet_message(content: str) -> Mapping[str, object]:
@@ -192,13 +196,16 @@ def _quiet_message(content: str) -> Mapping[str, object]:
 
 
 def _notice_content(notice: ChatNotice) -> str:
-    pieces = [
-        f"{_FENCE}\n{_without_fences(each.text)}\n{_FENCE}"
-        if each.is_code
-        else _MARKUP.sub(r"\\\g<0>", each.text).replace("@", f"@{WORD_JOINER}")
-        for each in notice.parts
-    ]
-    return "\n".join([*pieces, f"<{notice.url}>"] if notice.url else pieces)
+    pieces = []
+    for part in notice.parts:
+        if part.is_code:
+            pieces.append(f"{_FENCE}\n{_without_fences(part.text)}\n{_FENCE}")
+        else:
+            escaped = _MARKUP.sub(r"\\\g<0>", part.text)
+            pieces.append(escaped.replace("@", f"@{WORD_JOINER}"))
+    if notice.url:
+        pieces.append(f"<{notice.url}>")
+    return "\n".join(pieces)
 
 
 def _without_fences(text: str) -> str:

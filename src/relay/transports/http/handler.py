@@ -50,7 +50,7 @@ def redact_echo(result: SendResult, credentials: tuple[str, ...]) -> SendResult:
     """Redact a request's signatures and passwords from its response."""
     if not (result.snippet or result.header_lines or result.detail):
         return result
-    signatures = [each for value in credentials for each in _ENCODED_SIGNATURE.findall(value)]
+    signatures = [signature for value in credentials for signature in _ENCODED_SIGNATURE.findall(value)]
     return Redactor(find_credentials([*credentials, *signatures])).redact(result)
 
 
@@ -103,12 +103,16 @@ class Handler:
         if source.has_orphaned_copy:
             remedy = "turn off sign_as_vendor" if source.secret else "set the new source's secret"
             raise CannotSign(f"the endpoint has the secret of a deleted source; {remedy}", is_temporary=True)
-        if not (VENDOR_MARK in claimed.forwarded if source.is_masked else self._is_from_source(claimed)):
+        is_from_source = VENDOR_MARK in claimed.forwarded if source.is_masked else self._is_from_source(claimed)
+        if not is_from_source:
             raise CannotSign(f"the event did not come from the vendor source {source.name}")
+        forwarded = claimed.forwarded
+        if not self.gets_query:
+            forwarded = tuple((name, value) for name, value in forwarded if name != QUERY_HEADER)
         signed = sign_as_vendor(
             options,
             source.secrets,
-            tuple(each for each in claimed.forwarded if self.gets_query or each[0] != QUERY_HEADER),
+            forwarded,
             event_id=claimed.event_id,
             url=url,
             body=claimed.payload,
@@ -129,7 +133,7 @@ class Handler:
 
     def _password_headers(self) -> set[str]:
         schemes = self.source.options.schemes if self.source.options else ()
-        return {each.header for each in schemes if isinstance(each, Password)}
+        return {scheme.header for scheme in schemes if isinstance(scheme, Password)}
 
     def combine(self, own: OutboundRequest, signed: SignedRequest, signer: Signer, custom: Headers) -> HandlerRequest:
         """Merge the endpoint's usual request with the vendor's. `custom` are the endpoint's and script's headers."""
@@ -164,12 +168,12 @@ def _with_own_signatures(
     """Return the lists of signatures that the vendor and the endpoint's profile share, with both parties' items."""
     merged = {}
     for name in vendors.keys() & SIGNATURE_HEADERS[signer.profile]:
-        brand = name.removesuffix("signature")
+        prefix = name.removesuffix("signature")  # For example, `webhook-` or `svix-`.
+        id_header, timestamp_header = f"{prefix}id", f"{prefix}timestamp"
         if signer.profile is SignatureProfile.STRIPE:
-            merged[name] = ",".join(dict.fromkeys(f"{own[name][1]},{vendors[name]}".split(",")))
-        elif signer.profile in STANDARD_PROFILES and {f"{brand}id", f"{brand}timestamp"} <= vendors.keys():
-            added = signer.standard_signatures(
-                f"{vendors[f'{brand}id']}.{vendors[f'{brand}timestamp']}.".encode(), body
-            )
+            _, own_value = own[name]
+            merged[name] = ",".join(dict.fromkeys(f"{own_value},{vendors[name]}".split(",")))
+        elif signer.profile in STANDARD_PROFILES and id_header in vendors and timestamp_header in vendors:
+            added = signer.standard_signatures(f"{vendors[id_header]}.{vendors[timestamp_header]}.".encode(), body)
             merged[name] = " ".join(dict.fromkeys(f"{vendors[name]} {added}".split()))
     return merged

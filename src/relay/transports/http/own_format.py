@@ -39,7 +39,7 @@ class OwnFormat:
         if hmac:
             check_imported_secret(destination.signature, hmac, destination.secret.expose())
             scheme = parse_format(hmac)
-            secrets = tuple(each for each in secrets if scheme.can_sign(each.expose()))
+            secrets = tuple(secret for secret in secrets if scheme.can_sign(secret.expose()))
         return cls(destination.event_id_header, destination.event_type_header, hmac, scheme, secrets)
 
     def apply(
@@ -55,7 +55,9 @@ class OwnFormat:
         if self.scheme is None:
             return request
         secrets = self.secrets if is_rotating else self.secrets[:1]
-        return self._sign(request, self.scheme, secrets if self.scheme.lists_signatures else secrets[-1:], timestamp)
+        if not self.scheme.lists_signatures:
+            secrets = secrets[-1:]  # If only one signature fits, the previous secret signs until the rotation ends.
+        return self._sign(request, self.scheme, secrets, timestamp)
 
     def _sign(self, request: OutboundRequest, scheme: Hmac, secrets: tuple[Secret, ...], now: int) -> HandlerRequest:
         headers = request.headers
@@ -64,7 +66,7 @@ class OwnFormat:
             headers = _with_header(headers, name, format_timestamp(now, example))
         received = [(name.lower().encode(), value.encode().strip()) for name, value in headers]
         unsigned = VendorRequest("POST", request.url, received, request.body)
-        signature = dict(scheme.sign(unsigned, [each.expose() for each in secrets], now))[scheme.header]
+        signature = dict(scheme.sign(unsigned, [secret.expose() for secret in secrets], now))[scheme.header]
         return HandlerRequest(
             url=request.url,
             display_url=request.display_url,
@@ -81,4 +83,11 @@ class OwnFormat:
 def _with_header(headers: Headers, name: str, value: str) -> Headers:
     """Set a header. It replaces any of that name that came with the event."""
     key = header_key(name)
-    return (*[each for each in headers if len(each[0]) != len(key) or header_key(each[0]) != key], (name, value))
+    others = []
+    for header in headers:
+        other_name, _ = header
+        # Comparing the lengths first saves a call for most headers.
+        is_replaced = len(other_name) == len(key) and header_key(other_name) == key
+        if not is_replaced:
+            others.append(header)
+    return (*others, (name, value))

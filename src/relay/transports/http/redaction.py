@@ -31,16 +31,27 @@ def build_redactor(destination: Destination, from_script: Iterable[str] = (), *,
 
     A customer's values come last. One that overlaps the organization's credential could otherwise hide only its start.
     """
-    owned = {each.removeprefix(KEY_PREFIX) for each in destination.portal_fields}
-    first: list[str] = []
-    last = [each.expose() for each in (destination.secret, destination.previous_secret) if each is not None]
+    customer_fields = {name.removeprefix(KEY_PREFIX) for name in destination.portal_fields}
+    organization_values: list[str] = []
+    customer_values = [
+        secret.expose() for secret in (destination.secret, destination.previous_secret) if secret is not None
+    ]
     if destination.vendor is not None:
-        first += [each.expose() for each in destination.vendor.secrets]
+        organization_values += [secret.expose() for secret in destination.vendor.secrets]
     for name, value in private_headers(destination.headers):
-        (last if header_field(name) in owned else first).append(value)
-    (last if by_customer else first).extend(from_script)
-    first_url, last_url = ("", destination.url) if "url" in owned else (destination.url, "")
-    return Redactor(find_credentials(first, first_url), find_credentials(last, last_url))
+        if header_field(name) in customer_fields:
+            customer_values.append(value)
+        else:
+            organization_values.append(value)
+    if by_customer:
+        customer_values += from_script
+    else:
+        organization_values += from_script
+    has_customer_url = "url" in customer_fields
+    return Redactor(
+        find_credentials(organization_values, "" if has_customer_url else destination.url),
+        find_credentials(customer_values, destination.url if has_customer_url else ""),
+    )
 
 
 def private_headers(headers: Iterable[tuple[str, str]]) -> list[tuple[str, str]]:

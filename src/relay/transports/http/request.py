@@ -121,7 +121,9 @@ def prepare(
             destination.signature, (*secrets, destination.previous_secret), endpoint_id, is_imported=is_imported
         )
     user_agent = destination.user_agent or user_agent
-    headers = {"user-agent": ("User-Agent", user_agent)} | {each[0].lower(): each for each in destination.headers}
+    headers = {"user-agent": ("User-Agent", user_agent)}
+    for name, value in destination.headers:
+        headers[name.lower()] = (name, value)
     content_type = headers.pop("content-type", None)
     is_plain = destination.method is HttpMethod.POST and destination.tls is None
     return HttpDestination(

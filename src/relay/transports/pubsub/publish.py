@@ -37,12 +37,14 @@ def publish_body(message: Message) -> bytes:
 
 
 def _fit(attributes: dict[str, str]) -> bool:
-    return len(attributes) <= MAX_ATTRIBUTES and all(
-        len(name.encode()) <= MAX_NAME_BYTES
-        and len(value.encode()) <= MAX_VALUE_BYTES
-        and not name.lower().startswith(RESERVED_PREFIX)
-        for name, value in attributes.items()
-    )
+    """Return whether Pub/Sub accepts these attributes."""
+    if len(attributes) > MAX_ATTRIBUTES:
+        return False
+    for name, value in attributes.items():
+        is_too_long = len(name.encode()) > MAX_NAME_BYTES or len(value.encode()) > MAX_VALUE_BYTES
+        if is_too_long or name.lower().startswith(RESERVED_PREFIX):
+            return False
+    return True
 
 
 def read_publish(response: SendResult, key_id: str = "") -> SendResult:

@@ -45,13 +45,11 @@ def can_sign(pem: str) -> bool:
 
 def _is_consistent(key: RSAPrivateNumbers) -> bool:
     n, e = key.public_numbers.n, key.public_numbers.e
-    return (
-        key.p * key.q == n > key.d
-        and n % 2 == 1
-        and 1 < e < _MAX_EXPONENT
-        and all(
-            factor > 1 and exponent == key.d % (factor - 1) and e * exponent % (factor - 1) == 1
-            for factor, exponent in ((key.p, key.dmp1), (key.q, key.dmq1))
-        )
-        and key.iqmp == pow(key.q, -1, key.p)
-    )
+    if key.p * key.q != n or key.d >= n or n % 2 == 0:
+        return False
+    if not 1 < e < _MAX_EXPONENT:
+        return False
+    for factor, exponent in ((key.p, key.dmp1), (key.q, key.dmq1)):
+        if factor <= 1 or exponent != key.d % (factor - 1) or e * exponent % (factor - 1) != 1:
+            return False
+    return key.iqmp == pow(key.q, -1, key.p)

@@ -73,7 +73,8 @@ def parse_exchange(url: str, url_format: str = URL_FORMAT) -> Exchange:
     server = parse_url(f"https://{parts['host']}:{parts['port'] or PORTS[scheme]}/")
     if isinstance(server, EgressRejection):
         raise ValueError("the URL's hostname or port is invalid")  # noqa: TRY004 - the value is wrong, not its type
-    pairs = [each.partition("=") for each in (parts["query"] or "").split("&") if each]
+    query_text = parts["query"] or ""
+    pairs = [parameter.partition("=") for parameter in query_text.split("&") if parameter]
     query = {name: value for name, _, value in pairs}
     if len(query) != len(pairs) or not query.keys() <= {"exchange", "routing_key"}:
         raise ValueError("the URL accepts only the parameters exchange and routing_key, once each")

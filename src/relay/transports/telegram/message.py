@@ -52,8 +52,12 @@ def finish_message(message: dict[str, Any], authorship: Authorship) -> dict[str,
             offset = text_length(text[: match.start()], LengthUnit.UTF16)
             entities.append({"type": "code", "offset": offset, "length": len(match[0])})
     size = text_length(text, LengthUnit.UTF16)
-    entities = [clipped for each in entities if (clipped := _clip(each, size)) is not None]
-    return {**message, "text": text} | ({"entities": entities} if entities or "entities" in message else {})
+    clipped = [_clip(entity, size) for entity in entities]
+    entities = [entity for entity in clipped if entity is not None]
+    finished = {**message, "text": text}
+    if entities or "entities" in message:
+        finished["entities"] = entities
+    return finished
 
 
 def _clip(entity: object, size: int) -> object:

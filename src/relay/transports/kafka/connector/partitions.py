@@ -43,7 +43,7 @@ class Metadata:
         return partition
 
     def live_partitions(self) -> list[int]:
-        return [each for each, leader in enumerate(self.leaders) if leader and each not in self.failures]
+        return [partition for partition, leader in enumerate(self.leaders) if leader and partition not in self.failures]
 
 
 async def fetch_metadata(connection: Connection, topic: str) -> Metadata:

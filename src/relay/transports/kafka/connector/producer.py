@@ -114,12 +114,11 @@ class Producer:
             return error.result._replace(defer_seconds=self._next_deferral())
         # Only a missing leader is known to be the partition's own problem. Any other may affect the whole topic.
         now = self._network.clock()
-        if self._cluster.has_working_partition(now) or (
-            error.code == LEADER_NOT_AVAILABLE
-            and not all(self._cluster.is_failing(each, now) for each in metadata.live_partitions())
-        ):
-            return error.result._replace(spares_endpoint=True)
-        return error.result
+        spares_endpoint = self._cluster.has_working_partition(now)
+        if not spares_endpoint and error.code == LEADER_NOT_AVAILABLE:
+            live = metadata.live_partitions()
+            spares_endpoint = any(not self._cluster.is_failing(partition, now) for partition in live)
+        return error.result._replace(spares_endpoint=True) if spares_endpoint else error.result
 
     def _next_deferral(self) -> float:
         """Return the next delay. It is rounded, because the deliveries with the same delay share a database write."""
@@ -143,7 +142,9 @@ class Producer:
                 self._expires_at = min(self._expires_at, self._network.clock() + MAX_PAUSE_SECONDS)
                 raise
             unreachable = PartitionFailed(error.result)
-            metadata.failures |= {each: unreachable for each, broker in enumerate(metadata.leaders) if broker == leader}
+            metadata.failures |= {
+                affected: unreachable for affected, broker in enumerate(metadata.leaders) if broker == leader
+            }
             raise unreachable from error
         confirmation = await appender.append(partition, message, attempt.deadline)
         self._cluster.record_success(partition, self._network.clock())
