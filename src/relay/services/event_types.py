@@ -38,8 +38,11 @@ _INHERITED = Problem(
 def is_deeper_than(value: object, levels: int) -> bool:
     containers = [value] if isinstance(value, dict | list) else []
     for _ in range(levels):
-        children = (child for each in containers for child in (each.values() if isinstance(each, dict) else each))
-        containers = [child for child in children if isinstance(child, dict | list)]
+        next_level = []
+        for container in containers:
+            children = container.values() if isinstance(container, dict) else container
+            next_level += [child for child in children if isinstance(child, dict | list)]
+        containers = next_level
     return bool(containers)
 
 

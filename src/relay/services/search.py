@@ -15,7 +15,7 @@ from relay.domain.svix import ids as svix_ids
 from relay.services.context import Client, Context, query
 from relay.services.credentials.tenants import visible_tenant
 from relay.services.parsing import bad_filter, uuid_in
-from relay.services.receipts.models import ReceiptPage, ReceiptShown
+from relay.services.receipts.models import ReceiptPage, ReceiptShown, SearchMatch
 from relay.services.receipts.service import ReceiptQuery, list_receipts
 from relay.store.auth.tenants import TenantStore
 from relay.store.db.filters import ReceiptFilter
@@ -48,17 +48,13 @@ async def search(ctx: Context, text: str) -> Matches:
             AllTenants(within), ReceiptFilter(event_id=text), limit=MAX_MATCHES, deliveries=0
         ),
     )
-    receipts = [Located("receipt", each.id, each.tenant, each.type) for each in events.items]
+    receipts = [Located("receipt", event.id, event.tenant, event.type) for event in events.items]
     return Matches(tenants, [*endpoints, *receipts])
 
 
 async def named_event(client: Client, params: ReceiptQuery, first_page: ReceiptPage) -> ReceiptShown | None:
     """Return the one event whose whole ID is a search's text, even if the first page does not have every match."""
-    named = [
-        each
-        for each in first_page.data
-        if each.match and each.match.field == "event_id" and not (each.match.before or each.match.after)
-    ]
+    named = [receipt for receipt in first_page.data if _is_whole_id_match(receipt.match)]
     if first_page.next_cursor is not None and params.event_id in (None, params.search):
         by_id = params.model_copy(update={"search": None, "event_id": params.search, "limit": 2})
         page = await list_receipts(client, by_id)
@@ -66,6 +62,10 @@ async def named_event(client: Client, params: ReceiptQuery, first_page: ReceiptP
             return None
         named = page.data or named  # The text may be a receipt or delivery ID.
     return named[0] if len(named) == 1 else None
+
+
+def _is_whole_id_match(match: SearchMatch | None) -> bool:
+    return match is not None and match.field == "event_id" and not match.before and not match.after
 
 
 @query()
@@ -85,9 +85,11 @@ async def find_customer(ctx: Context, text: str) -> str:
 @query()
 async def name_endpoints(ctx: Context, endpoint_ids: Iterable[str | None]) -> dict[str, EndpointNames]:
     """Return the name, description and URL of each endpoint that the caller can see, by its id."""
-    wanted = {ids.parse(ids.ENDPOINT, each) for each in endpoint_ids if each}
+    wanted = {ids.parse(ids.ENDPOINT, text) for text in endpoint_ids if text}
     found = await ctx.deps.store(History).lookup.endpoint_names(visible_tenant(ctx), wanted) if wanted else {}
-    return {ids.write(ids.ENDPOINT, key): each._replace(url=mask_endpoint_url(each.url)) for key, each in found.items()}
+    return {
+        ids.write(ids.ENDPOINT, key): names._replace(url=mask_endpoint_url(names.url)) for key, names in found.items()
+    }
 
 
 @query(portal=True)
@@ -122,5 +124,5 @@ async def _find_tenants(ctx: Context, text: str) -> list[str]:
         if found is not None and (within is None or within in (found.id, found.config.parent)):
             return [found.id]
     return [
-        each.id for each in await ctx.deps.store(TenantStore).page(within, search=text, after="", limit=MAX_MATCHES)
+        tenant.id for tenant in await ctx.deps.store(TenantStore).page(within, search=text, after="", limit=MAX_MATCHES)
     ]

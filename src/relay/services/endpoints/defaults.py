@@ -62,16 +62,16 @@ def changed_defaults(
     try:
         given = parse_body(EndpointChange, {name: value for name, value in change.items() if value is not None})
         validation.check_change(deps, given)
-        usable = (
-            usable_defaults(current, {"hmac": None}, is_webhook=True) if change.get("hmac", {}) is None else current
-        )
+        removes_hmac = "hmac" in change and change["hmac"] is None
+        usable = usable_defaults(current, {"hmac": None}, is_webhook=True) if removes_hmac else current
         kept = {name: value for name, value in usable.items() if name not in change}
         changed = kept | given.model_dump(mode="json", exclude_unset=True, exclude_none=True)
         with validation.format_errors():
             check_format(EndpointConfig("", "", **validation.given_fields(parse_body(EndpointChange, changed))))
     except ProblemError as error:
         errors: Any = error.problem.extra["errors"]
-        raise invalid(FieldError(f"/endpoint_defaults{each['pointer']}", each["detail"]) for each in errors) from None
+        nested = [FieldError(f"/endpoint_defaults{field['pointer']}", field["detail"]) for field in errors]
+        raise invalid(nested) from None
     return changed
 
 
@@ -138,11 +138,15 @@ async def skipped_format_warnings(ctx: Context, new: EndpointNew, config: Endpoi
     if "signature" not in new.model_fields_set or config.sign_as_vendor or not DRIVERS[config.transport].is_webhook:
         return []
     inherited = await inherited_defaults(ctx)
-    return [
-        f"This endpoint does not use the default `{name}`, which cannot work with `signature: {config.signature}`."
-        for name in FORMAT_FIELDS
-        if inherited.get(name) and name not in new.model_fields_set and not getattr(config, name)
-    ]
+    warnings = []
+    for name in FORMAT_FIELDS:
+        is_omitted = name not in new.model_fields_set
+        if is_omitted and inherited.get(name) and not getattr(config, name):
+            warnings.append(
+                f"This endpoint does not use the default `{name}`, "
+                f"which cannot work with `signature: {config.signature}`."
+            )
+    return warnings
 
 
 def within_limits(deps: ServiceDeps, defaults: Mapping[str, Any]) -> dict[str, Any]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
@@ -11,6 +12,7 @@ from relay.domain.endpoints.default_format import CUSTOMER_FIELDS, FIELDS_WITH_D
 from relay.domain.endpoints.handlers import FIELDS as HANDLER_FIELDS
 from relay.domain.endpoints.retry_changes import FIELDS as RETRY_FIELDS
 from relay.domain.endpoints.selection import is_same, matches
+from relay.domain.plurals import count_of, inflect
 from relay.services.context import Context
 from relay.services.deps import ServiceDeps
 from relay.services.endpoints.default_channels import missing_channel_warnings
@@ -62,7 +64,7 @@ async def _count_endpoints(
     changes = list(_changes(ctx.deps, defaults_of(ctx.deps, tenant.config), defaults_of(ctx.deps, changed)))
     if not changes:
         return []
-    options = ["source", *(name for each in changes for name in each.old)]
+    options = ["source", *(name for change in changes for name in change.old)]
     try:
         groups, is_complete = await ctx.deps.store(TenantStore).group_endpoints(tenant.id, options, MAX_COUNTED)
     except StoreUnavailable:  # The change may already be saved, so this must not report a failure.
@@ -77,16 +79,27 @@ async def _count_endpoints(
 
 def _changes(deps: ServiceDeps, before: Mapping[str, Any], after: Mapping[str, Any]) -> Iterator[_Change]:
     old, new = _new_endpoint(deps, before), _new_endpoint(deps, after)
-    changed = [
-        name
-        for name in FIELDS_WITH_DEFAULTS
-        if before.get(name) != after.get(name) and not is_same(name, old[name], new[name])
-    ]
-    for names in dict.fromkeys(next((each for each in _COUPLED if name in each), (name,)) for name in changed):
-        yield _Change(
-            {name: old[name] for name in names if name in changed or old[name]},
-            {name: new[name] for name in names if name in changed},
-        )
+    changed = []
+    for name in FIELDS_WITH_DEFAULTS:
+        is_edited = before.get(name) != after.get(name)
+        if is_edited and not is_same(name, old[name], new[name]):
+            changed.append(name)
+    for group in dict.fromkeys(map(_coupled_with, changed)):
+        change = _Change(old={}, new={})
+        for name in group:
+            if name in changed:
+                change.old[name], change.new[name] = old[name], new[name]
+            elif old[name]:  # An unchanged option of the group also identifies the endpoints, if it is set.
+                change.old[name] = old[name]
+        yield change
+
+
+def _coupled_with(name: str) -> tuple[str, ...]:
+    """Return the options that must change together with this one, including itself."""
+    for group in _COUPLED:
+        if name in group:
+            return group
+    return (name,)
 
 
 def _new_endpoint(deps: ServiceDeps, defaults: Mapping[str, Any]) -> dict[str, Any]:
@@ -98,35 +111,53 @@ def _describe(
     organization: str, change: _Change, groups: Sequence[EndpointGroup], lead: str, *, is_complete: bool
 ) -> Iterator[str]:
     """Leave out the endpoints that would not inherit the new value, adding a condition only where one is needed."""
-    conditions, names = dict(change.old), ", ".join(f"`{name}`" for name in change.new)
-    found = [each for each in groups if matches(each.options, conditions.items())]
+    conditions = dict(change.old)
+    names = ", ".join(f"`{name}`" for name in change.new)
+    at_least = "" if is_complete else "At least "
+    matching = [group for group in groups if matches(group.options, conditions.items())]
     if change.old.get("channels"):  # One command would send every receiver a version that it does not expect.
-        if count := sum(each.endpoints for each in found if not each.is_own):
-            yield f"{'' if is_complete else 'At least '}{_have(count, 'of your customers')} {_OLD_CHANNELS}"
+        count = sum(group.endpoints for group in matching if not group.is_own)
+        if count:
+            yield f"{at_least}{_have(count, 'of your customers')} {_OLD_CHANNELS}"
         return
+
     handlers_differ = not change.new.keys().isdisjoint((*HANDLER_FIELDS, *CUSTOMER_FIELDS, "channels"))
-    if handlers_differ and (not is_complete or any(each.options["source"] for each in found)):
+    may_match_handlers = not is_complete or any(group.options["source"] for group in matching)
+    if handlers_differ and may_match_handlers:
         conditions["source"] = None
-        found = [each for each in found if not each.options["source"]]
-    customers = [each for each in found if not each.is_own]
-    transports = {each.transport for each in customers} | (set() if is_complete else {"http"})
-    inheriting = sorted(each for each in transports if _inherits(each, change))
-    needs_transport = not is_complete or len(inheriting) < len(transports)
+        matching = [group for group in matching if not group.options["source"]]
     caveats = "" if is_complete else "Relay counted only some endpoints. "
     if not change.new.keys().isdisjoint(CUSTOMER_FIELDS):
         caveats += "That includes any customer that chose the same format as its own. "
     if "channels" in change.new:
         conditions.pop("source", None)  # An endpoint for an application's source needs the pin too.
         caveats += _BEFORE_PINNING
-    for transport in inheriting if needs_transport or not inheriting else [None]:
-        count = sum(each.endpoints for each in customers if transport in (None, each.transport))
-        command = bulk_command(organization, conditions | ({"transport": transport} if transport else {}), change.new)
-        yield (
-            f"{'' if is_complete else 'At least '}{_have(count, 'of your customers')} the old default for {names}. "
-            f"{caveats}{lead}: {command}"
-        )
-    if own := sum(each.endpoints for each in found if each.is_own and _inherits(each.transport, change)):
-        yield f"{_have(own, 'of the organization itself')} the old default for {names}. Update each one by name."
+
+    customers = [group for group in matching if not group.is_own]
+    for transport, count in _count_by_transport(customers, change, is_complete=is_complete).items():
+        selection = conditions if transport is None else {**conditions, "transport": transport}
+        command = bulk_command(organization, selection, change.new)
+        yield f"{at_least}{_have(count, 'of your customers')} the old default for {names}. {caveats}{lead}: {command}"
+
+    own_groups = [group for group in matching if group.is_own]
+    count = sum(group.endpoints for group in own_groups if _inherits(group.transport, change))
+    if count:
+        yield f"{_have(count, 'of the organization itself')} the old default for {names}. Update each one by name."
+
+
+def _count_by_transport(
+    groups: Sequence[EndpointGroup], change: _Change, *, is_complete: bool
+) -> dict[str | None, int]:
+    """Count the endpoints that would inherit the change. The only key is None if one command can update them all."""
+    counts: Counter[str] = Counter()
+    for group in groups:
+        counts[group.transport] += group.endpoints
+    if not is_complete:
+        counts.setdefault("http", 0)
+    inheriting = sorted(transport for transport in counts if _inherits(transport, change))
+    if is_complete and inheriting and len(inheriting) == len(counts):
+        return {None: counts.total()}
+    return {transport: counts[transport] for transport in inheriting}
 
 
 def _inherits(transport: str, change: _Change) -> bool:
@@ -135,4 +166,4 @@ def _inherits(transport: str, change: _Change) -> bool:
 
 
 def _have(count: int, owner: str) -> str:
-    return f"1 endpoint {owner} has" if count == 1 else f"{count:,} endpoints {owner} have"
+    return f"{count_of(count, 'endpoint')} {owner} {inflect(count, 'has', 'have')}"

@@ -11,6 +11,7 @@ from relay.domain.endpoints.config import FORMAT_FIELDS, Endpoint, EndpointConfi
 from relay.services.context import Context
 from relay.services.endpoints import validation
 from relay.services.endpoints.credentials import access
+from relay.services.endpoints.credentials.models import OAuth2Given
 from relay.services.endpoints.credentials.validation import TOKEN_URL_PREFIX, check_server_url
 from relay.services.endpoints.defaults import inherited_defaults
 from relay.services.endpoints.models import EndpointChange, EndpointNew
@@ -86,29 +87,29 @@ def _changed_by_caller(ctx: Context, old: EndpointConfig, change: ConfigChange, 
 def _changed_by_customer(
     customer: portal.CustomerAccess, old: EndpointConfig, new: EndpointConfig, body: EndpointChange
 ) -> EndpointConfig:
-    supplied = {portal.header_field(name) for name, value in (body.headers or {}).items() if value != MASK}
+    supplied = set()
+    for name, value in (body.headers or {}).items():
+        if value != MASK:
+            supplied.add(portal.header_field(name))
     if body.tls is not None:
         key = body.tls.client_key
-        if new.tls != old.tls if key is None else key.get_secret_value() != MASK:
+        is_supplied = (new.tls != old.tls) if key is None else (key.get_secret_value() != MASK)
+        if is_supplied:
             supplied.add("tls")
-    if body.oauth2 is not None and MASK not in (
-        body.oauth2.client_secret.get_secret_value(),
-        *body.oauth2.params.values(),
-    ):
+    if body.oauth2 is not None and not _has_masked_secret(body.oauth2):
         if MASK not in body.oauth2.token_url:  # A masked URL keeps a stored credential.
             supplied.add("oauth2")
     elif customer.is_restricted and new.oauth2 not in (None, old.oauth2) and "oauth2" not in customer.owned(old):
-        raise invalid(
-            [
-                FieldError(
-                    pointer("oauth2", "client_secret"), "To change oauth2, send the real client secret and params."
-                )
-            ]
-        )
+        detail = "To change oauth2, send the real client secret and params."
+        raise invalid([FieldError(pointer("oauth2", "client_secret"), detail)])
     # A session sees every header of the organization as masked, not only those that look like credentials.
     stored = {name.lower(): value for name, value in old.headers.items()}
     headers = {name: stored[name.lower()] if value == MASK else value for name, value in new.headers.items()}
     return portal.changed_by_customer(customer, old, replace(new, headers=headers), supplied)
+
+
+def _has_masked_secret(oauth2: OAuth2Given) -> bool:
+    return oauth2.client_secret.get_secret_value() == MASK or MASK in oauth2.params.values()
 
 
 async def _load_caps(ctx: Context) -> portal.PortalCaps:

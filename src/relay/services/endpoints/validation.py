@@ -101,9 +101,11 @@ def given_fields(body: EndpointNew | EndpointChange) -> dict[str, Any]:
 
 def given_credentials(body: EndpointNew | EndpointChange) -> dict[str, Any]:
     """Return the declared credential objects that a request sets. One that it removes is None."""
-    return {
-        name: value and dict(value) for name, value in body if name in CREDENTIALS and name in body.model_fields_set
-    }
+    credentials = {}
+    for name, value in body:
+        if name in CREDENTIALS and name in body.model_fields_set:
+            credentials[name] = None if value is None else dict(value)
+    return credentials
 
 
 def read_secret(body: EndpointNew) -> Secret | None:
@@ -194,9 +196,9 @@ def _check_config(config: EndpointConfig) -> None:
     with format_errors():
         check_format(config)
     driver = DRIVERS[config.transport]
-    for each in driver.required_credentials:
-        if each.name not in config.credentials:
-            raise invalid_field(each.name, f"{driver.label} needs credentials. Set `{each.name}`.")
+    for credential in driver.required_credentials:
+        if credential.name not in config.credentials:
+            raise invalid_field(credential.name, f"{driver.label} needs credentials. Set `{credential.name}`.")
     errors = list(driver.config_errors(config))
     if url_error := dict(errors).get("url"):
         raise reject(ErrorCode.URL_REFUSED, url_error, reason=str(EgressRejectionReason.MALFORMED))
@@ -225,7 +227,7 @@ def _restored(headers: Mapping[str, str], known: Mapping[str, str]) -> dict[str,
     try:
         return dict(check_custom_headers(unmask_headers(headers, known)))
     except InvalidHeaders as error:
-        raise invalid([FieldError(pointer("headers"), each) for each in error.errors]) from None
+        raise invalid([FieldError(pointer("headers"), detail) for detail in error.errors]) from None
 
 
 def requested_transport(body: EndpointNew) -> str:

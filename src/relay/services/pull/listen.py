@@ -15,7 +15,7 @@ from pydantic import Field
 
 from relay.domain import ids
 from relay.domain.auth.vendor_sources import MAX_VENDOR_SOURCES
-from relay.domain.endpoints.config import FORMAT_FIELDS, SignatureProfile
+from relay.domain.endpoints.config import FORMAT_FIELDS, EndpointConfig, SignatureProfile
 from relay.domain.events.envelope import JournalPosition
 from relay.domain.events.routing import subscribes
 from relay.services.context import Context, query
@@ -90,7 +90,7 @@ class ListenedEvent(ResponseModel):
             position=str(JournalPosition(event.partition, event.number)),
             payload_base64=b64encode(event.payload).decode(),
             content_type=event.content_type,
-            headers=[list(each) for each in event.forwarded],
+            headers=[list(header) for header in event.forwarded],
             hops=event.hops,
             signature=SignatureProfile(options.get("signature", SignatureProfile.RELAY)),
             **{name: options.get(name) for name in FORMAT_FIELDS},
@@ -154,35 +154,47 @@ async def _confirmed(ctx: Context, receipts: Sequence[UUID], timeline: int) -> l
 
 async def _page(ctx: Context, sources: Sequence[str], events: Sequence[FeedEvent], after: int) -> ListenedEvents:
     """Build a response that gives each event the signature profile and format of its real deliveries."""
-    webhooks = [each for each in await ctx.endpoints.subscriptions(ctx.tenant) if DRIVERS[each.transport].is_webhook]
+    subscriptions = await ctx.endpoints.subscriptions(ctx.tenant)
+    webhooks = [subscription for subscription in subscriptions if DRIVERS[subscription.transport].is_webhook]
     defaults = await inherited_defaults(ctx)
-    default = SignatureProfile(defaults.get("signature", SignatureProfile.RELAY))
-    linked = {event.source for event in events}.intersection(each.source for each in webhooks)
+    default_profile = SignatureProfile(defaults.get("signature", SignatureProfile.RELAY))
+    linked = {event.source for event in events}.intersection(webhook.source for webhook in webhooks)
     handlers = {name: await Handlers.load(ctx, name, is_selected=name in sources) for name in linked.union(sources)}
     subscribers = [_newest_subscriber(event, webhooks) for event in events]
-    wanted = set(filter(None, subscribers))
-    endpoints = {each.id: each for each in await ctx.endpoints.get_many(ctx.tenant, wanted)} if wanted else {}
+    wanted = {subscriber for subscriber in subscribers if subscriber}
+    loaded = await ctx.endpoints.get_many(ctx.tenant, wanted) if wanted else []
+    endpoints = {endpoint.id: endpoint for endpoint in loaded}
     data = []
     for event, subscriber in zip(events, subscribers, strict=True):
-        own = handlers.get(event.source, Handlers([], None))
-        model = own.endpoint_for(event) or (endpoints.get(subscriber) if subscriber else None)
-        options = {name: getattr(model.config, name) for name in ("signature", *FORMAT_FIELDS)} if model else defaults
-        is_skipped = bool(sources) and await own.skip(event)
-        data.append(ListenedEvent.of(event, options, own.show_vendor(event), is_skipped=is_skipped))
-    selected = [each.config for name in sources for each in handlers[name].endpoints]
+        source_handlers = handlers.get(event.source, Handlers([], None))
+        receiver = source_handlers.endpoint_for(event)
+        if receiver is None and subscriber:
+            receiver = endpoints.get(subscriber)
+        options = defaults
+        if receiver is not None:
+            options = {name: getattr(receiver.config, name) for name in ("signature", *FORMAT_FIELDS)}
+        is_skipped = bool(sources) and await source_handlers.skip(event)
+        data.append(ListenedEvent.of(event, options, source_handlers.show_vendor(event), is_skipped=is_skipped))
+    configs = [handler.config for source in sources for handler in handlers[source].endpoints]
+    scripted = [config.name for config in configs if _has_script(config)]
     return ListenedEvents(
         data=data,
         signed_sources=[name for name in sources if handlers[name].signs_with_secret],
-        scripted_endpoints=[each.name for each in selected if each.transformation and each.transformation.enabled],
+        scripted_endpoints=scripted,
         next_after=after,
-        signatures=sorted({default, *(each.signature for each in webhooks)}),
+        signatures=sorted({default_profile, *(webhook.signature for webhook in webhooks)}),
     )
 
 
-def _newest_subscriber(event: FeedEvent, endpoints: Sequence[Subscription]) -> UUID | None:
-    unlinked = (each for each in endpoints if each.source is None)
-    subscribed = (each.newest_endpoint for each in unlinked if subscribes(each.event_types, event.type, event.source))
-    return next(subscribed, None)
+def _has_script(config: EndpointConfig) -> bool:
+    return config.transformation is not None and config.transformation.enabled
+
+
+def _newest_subscriber(event: FeedEvent, subscriptions: Sequence[Subscription]) -> UUID | None:
+    for subscription in subscriptions:
+        if subscription.source is None and subscribes(subscription.event_types, event.type, event.source):
+            return subscription.newest_endpoint
+    return None
 
 
 async def _select(ctx: Context, options: ListenOptions, after: int, head: JournalPosition) -> tuple[list[UUID], int]:

@@ -110,11 +110,21 @@ def _join(*sentences: str) -> str:
 
 
 def _completed(receipt: ReceiptView, skipped: str) -> Diagnosis:
-    sent = [each for each in receipt.deliveries if each.state is DeliveryState.DELIVERED]
-    canceled = {by: [each for each in receipt.deliveries if each.canceled_by is by] for by in reversed(CanceledBy)}
-    code = Code.DELIVERED if sent else Code.SUPERSEDED if canceled[CanceledBy.NEWER_EVENT] else Code.CANCELED
+    sent = [delivery for delivery in receipt.deliveries if delivery.state is DeliveryState.DELIVERED]
+    canceled: dict[CanceledBy, list[DeliveryView]] = {cause: [] for cause in reversed(CanceledBy)}
+    for delivery in receipt.deliveries:
+        if delivery.canceled_by is not None:
+            canceled[delivery.canceled_by].append(delivery)
+    if skipped:
+        code = Code.SKIPPED_WHILE_DISABLED
+    elif sent:
+        code = Code.DELIVERED
+    elif canceled[CanceledBy.NEWER_EVENT]:
+        code = Code.SUPERSEDED
+    else:
+        code = Code.CANCELED
     return _diagnosis(
-        Code.SKIPPED_WHILE_DISABLED if skipped else code,
+        code,
         skipped,
         _delivered(receipt, sent) if sent else "",
         *(_canceled(deliveries) for deliveries in canceled.values() if deliveries),
@@ -123,7 +133,7 @@ def _completed(receipt: ReceiptView, skipped: str) -> Diagnosis:
 
 
 def _delivered(receipt: ReceiptView, deliveries: Sequence[DeliveryView]) -> str:
-    last_ack = max(each.acked_at or receipt.received_at for each in deliveries)
+    last_ack = max(delivery.acked_at or receipt.received_at for delivery in deliveries)
     elapsed = format_duration(max(milliseconds_between(receipt.received_at, last_ack), 0.0))
     return _join(
         f"Delivered to {_recipients(deliveries)}{' after a resend' if receipt.redriven else ''}.",
@@ -133,7 +143,7 @@ def _delivered(receipt: ReceiptView, deliveries: Sequence[DeliveryView]) -> str:
 
 def _canceled(deliveries: Sequence[DeliveryView]) -> str:
     """Describe deliveries that were canceled in the same way. An earlier attempt may have reached its endpoint."""
-    recipients, attempts = _recipients(deliveries), max(each.attempts for each in deliveries)
+    recipients, attempts = _recipients(deliveries), max(delivery.attempts for delivery in deliveries)
     if (cancellation := deliveries[0].cancellation) is None:
         when = " on the last attempt" if attempts > 1 else ""
         return f"Nothing was sent to {recipients}{when}: a transformation canceled the delivery."
@@ -233,7 +243,11 @@ def show_skipped(receipt: ReceiptView, evidence: Evidence) -> SkippedEndpointSho
 def explain_deliveries(receipt: ReceiptView, evidence: Evidence) -> list[tuple[DeliveryView, Explanation]]:
     """Explain each unacknowledged delivery. The one that most needs attention comes first."""
     facts = evidence.deliveries
-    explained = [(each, _explain(receipt, each, facts[each.id])) for each in receipt.deliveries if each.id in facts]
+    explained = [
+        (delivery, _explain(receipt, delivery, facts[delivery.id]))
+        for delivery in receipt.deliveries
+        if delivery.id in facts
+    ]
     return sorted(explained, key=lambda pair: _rank(*pair))
 
 
@@ -245,7 +259,7 @@ def _rank(delivery: DeliveryView, explanation: Explanation) -> int:
 def _unacknowledged(receipt: ReceiptView, evidence: Evidence) -> tuple[Code, str]:
     explained, total = explain_deliveries(receipt, evidence), len(receipt.deliveries)
     delivery, worst = explained[0]
-    acked = sum(each.state is DeliveryState.DELIVERED for each in receipt.deliveries)
+    acked = sum(1 for other in receipt.deliveries if other.state is DeliveryState.DELIVERED)
     return worst.code, _join(
         f"{worst.verdict.format(delivery.consumer)}: {worst.cause}.",
         worst.last_try,
@@ -258,7 +272,7 @@ def _explain(receipt: ReceiptView, delivery: DeliveryView, facts: DeliveryEviden
     finding = _examine(receipt, delivery, facts)
     if finding.code is Code.ERASED_AFTER_SENDING:
         verdict = "Received by {}"
-    elif any(each.acked_at for each in receipt.past if each.delivery_id == delivery.id):
+    elif any(earlier.acked_at for earlier in receipt.past if earlier.delivery_id == delivery.id):
         verdict = "Delivered to {} earlier, but the resend is not complete"
     elif finding.code is Code.SCHEDULED:
         verdict = "Not sent to {} yet"
@@ -364,14 +378,18 @@ def _out_of_turn(receipt: ReceiptView, delivery: DeliveryView, facts: DeliveryEv
     cause = f"the endpoint receives events in order, and {event} is ahead"
     if facts.awaits_dead_letter:
         return _Finding(Code.BEHIND_DEAD_LETTER, cause, "That event is a dead letter. Resend or discard it.")
-    ahead = facts.awaited_until and f"That event is scheduled for {format_timestamp(facts.awaited_until.isoformat())}."
-    own = _wait_ends(delivery)
-    if facts.is_replaceable and not (own and receipt.deliver_at == delivery.scheduled_for):
+    ahead = ""
+    if facts.awaited_until:
+        ahead = f"That event is scheduled for {format_timestamp(facts.awaited_until.isoformat())}."
+    wait_ends = _wait_ends(delivery)
+    waits_for_deliver_at = bool(wait_ends) and receipt.deliver_at == delivery.scheduled_for
+    plan = ""
+    if facts.is_replaceable and not waits_for_deliver_at:
         # Replacing an earlier event ends the endpoint's delay early, but never the event's own time.
         plan = "The endpoint then gets only the latest event of that key and type."
-    else:
-        plan = own and f"This event is not sent before {own}."
-    return _Finding(Code.ORDER, cause, _join(ahead or "", plan))
+    elif wait_ends:
+        plan = f"This event is not sent before {wait_ends}."
+    return _Finding(Code.ORDER, cause, _join(ahead, plan))
 
 
 def _wait_ends(delivery: DeliveryView) -> str:
@@ -432,7 +450,8 @@ def _describe_last_try(delivery: DeliveryView, facts: DeliveryEvidence) -> tuple
     if facts.failed_internally and delivery.dead_reason not in _REPLACE_LAST_ERROR:
         detail = mask_error(delivery.last_error, last.url if last else None)
         return f"The last try failed inside Relay{_aside(detail)}.", None
-    ended = delivery.attempts - (delivery.status is DeliveryStatus.IN_FLIGHT and not delivery.awaits_ack)
+    is_sending = delivery.status is DeliveryStatus.IN_FLIGHT and not delivery.awaits_ack
+    ended = delivery.attempts - 1 if is_sending else delivery.attempts
     if ended and last is None and (stored := _stored_error(delivery)):
         return f'The last error was "{_shorten(stored)}".', _error_code(stored)
     if ended > (last.number if last else 0):

@@ -127,8 +127,10 @@ def shown_headers(request: Outgoing) -> dict[str, str]:
     headers = request.attributes.items() if isinstance(request, Message) else request.headers
     if isinstance(request, HandlerRequest):
         headers = request.masked_headers()
-    return {
-        name: mask_signatures(value.encode()).decode() if "signature" in name.lower() else value
-        for name, value in headers
-        if name != "traceparent"
-    }
+    masked = {}
+    for name, value in headers:
+        if "signature" in name.lower():
+            masked[name] = mask_signatures(value.encode()).decode()
+        elif name != "traceparent":
+            masked[name] = value
+    return masked

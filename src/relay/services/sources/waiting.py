@@ -5,6 +5,7 @@ from __future__ import annotations
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.vendor_sources import stored_options
 from relay.domain.endpoints.vendor_conflicts import has_public_key
+from relay.domain.plurals import count_of
 from relay.services.context import Context
 from relay.store.sources.source_rows import SourceRow
 
@@ -16,10 +17,9 @@ async def warn_of_waiting_events(ctx: Context, before: SourceRow, secret: Secret
     if not waiting.events and waiting.is_complete:
         return []
     bound = "" if waiting.is_complete else "at least "
-    noun = "event" if waiting.events == 1 else "events"
     dead = f", including {bound}{waiting.dead:,} in the dead-letter queue" if waiting.dead else ""
     remedy = "Cancel or discard any that came from another account, such as a test account."
-    return [f"The new secret will sign {bound}{waiting.events:,} waiting {noun}{dead}. {remedy}"]
+    return [f"The new secret will sign {bound}{count_of(waiting.events, 'waiting event')}{dead}. {remedy}"]
 
 
 def _changes_signatures(before: SourceRow, secret: Secret | None) -> bool:

@@ -23,7 +23,7 @@ async def allowed_transports(ctx: Context) -> list[str]:
     if ctx.customer_access is None:
         return list(DRIVERS)
     if not ctx.is_restricted:
-        return [name for name, each in DRIVERS.items() if each.customer_use is not CustomerUse.NONE]
+        return [name for name, driver in DRIVERS.items() if driver.customer_use is not CustomerUse.NONE]
     organization = await ctx.tenants.get(ctx.caller.organization or ctx.tenant)
     listed = organization.config.portal.transports if organization and organization.config.portal else ()
     return [name for name in PORTAL_TRANSPORTS if name in listed or DRIVERS[name].customer_use is CustomerUse.ALL]
@@ -45,7 +45,7 @@ def with_real_secrets(body: EndpointChange) -> Iterator[str]:
     """Yield the name of each credential in the request that has an unmasked secret."""
     for name in CREDENTIALS:
         values = dict(getattr(body, name) or ()).values()
-        if any(isinstance(each, SecretStr) and each.get_secret_value() != MASK for each in values):
+        if any(isinstance(value, SecretStr) and value.get_secret_value() != MASK for value in values):
             yield name
 
 

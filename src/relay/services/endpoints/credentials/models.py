@@ -5,6 +5,7 @@ A response can be sent back unchanged in an update, because a masked value keeps
 
 from __future__ import annotations
 
+import string
 from typing import Annotated, Any
 
 from pydantic import AfterValidator, ConfigDict, Field, SecretStr, StrictBool, create_model, model_validator
@@ -20,6 +21,9 @@ from relay.services.response_model import ResponseModel
 from relay.transports.credentials import Credential, CredentialField
 
 MAX_PEM_LENGTH = 32_768
+
+_SCOPE_CHARACTERS = frozenset(string.ascii_letters + string.digits + string.punctuation) - {'"', "\\"}
+"""The characters that RFC 6749, section 3.3, allows in a scope."""
 
 
 def _check_key(key: SecretStr) -> SecretStr:
@@ -39,8 +43,7 @@ def _check_secret(secret: SecretStr) -> SecretStr:
 
 
 def _check_scope(scope: str) -> str:
-    # RFC 6749, section 3.3.
-    if not (scope.isascii() and scope.isprintable()) or any(each in scope for each in ' "\\'):
+    if not _SCOPE_CHARACTERS.issuperset(scope):
         raise ValueError("Use visible ASCII without spaces, quotes or backslashes, and list each scope separately")
     return scope
 
@@ -128,7 +131,7 @@ class OAuth2Shown(ResponseModel):
 
 def given_model(credential: Credential[Any]) -> type[RequestModel]:
     """Build the request model of a declared credential."""
-    fields: dict[str, Any] = {each.name: _given_field(each) for each in credential.fields}
+    fields: dict[str, Any] = {field.name: _given_field(field) for field in credential.fields}
     return create_model(
         f"{credential.name.title()}Given",
         __base__=RequestModel,
@@ -158,7 +161,7 @@ def _given_field(field: CredentialField) -> tuple[object, object]:
 
 def shown_model(credential: Credential[Any]) -> type[ResponseModel]:
     """Build the response model of a declared credential."""
-    fields: dict[str, Any] = {each.name: _shown_field(each) for each in credential.fields}
+    fields: dict[str, Any] = {field.name: _shown_field(field) for field in credential.fields}
     description = f"{credential.description} Secrets appear as `***`."
     return create_model(f"{credential.name.title()}Shown", __base__=ResponseModel, __doc__=description, **fields)
 
@@ -172,5 +175,6 @@ def shown_values(credential: Credential[Any], values: CredentialValues | None) -
     if values is None:
         return None
     return {
-        each.name: MASK if each.name in values.secrets else values.plain.get(each.name) for each in credential.fields
+        field.name: MASK if field.name in values.secrets else values.plain.get(field.name)
+        for field in credential.fields
     }

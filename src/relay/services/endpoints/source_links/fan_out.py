@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
+from typing import NamedTuple
 from uuid import UUID
 
 from relay.domain import ids
@@ -48,38 +49,53 @@ async def read_fan_outs(ctx: Context, sources: Sequence[SourceShown], *, limit: 
     if not sources:
         return []
     subscribers, is_partial = await ctx.deps.endpoints.flows.by_urgency(ctx.tenant, MAX_EXAMINED)
-    matches = await asyncio.to_thread(_match, [*map(producer_of, sources)], subscribers)
-    wanted = {key for fed, _ in matches for key in fed[:limit]}
-    shown = {ids.parse(ids.ENDPOINT, each.id): each for each in await get_endpoints(ctx.client, list(wanted))}
-    return [
-        FanOut(
-            endpoints=[shown[key] for key in fed[:limit] if key in shown],
-            total=len(fed),
-            unreachable=frozenset(ids.write(ids.ENDPOINT, key) for key in unreachable),
+    matches = await asyncio.to_thread(_match, [producer_of(source) for source in sources], subscribers)
+    wanted = {endpoint_id for match in matches for endpoint_id in match.endpoints[:limit]}
+    loaded = await get_endpoints(ctx.client, list(wanted))
+    by_id = {ids.parse(ids.ENDPOINT, endpoint.id): endpoint for endpoint in loaded}
+    fan_outs = []
+    for source, match in zip(sources, matches, strict=True):
+        fan_out = FanOut(
+            endpoints=[by_id[endpoint_id] for endpoint_id in match.endpoints[:limit] if endpoint_id in by_id],
+            total=len(match.endpoints),
+            unreachable=frozenset(ids.write(ids.ENDPOINT, endpoint_id) for endpoint_id in match.unreachable),
             examined=len(subscribers),
             is_partial=is_partial,
             may_send_to_customers=ctx.caller.is_organization and source.provider is None,
         )
-        for source, (fed, unreachable) in zip(sources, matches, strict=True)
-    ]
+        fan_outs.append(fan_out)
+    return fan_outs
 
 
-def _match(sources: Sequence[Producer], subscribers: Mapping[UUID, Subscriber]) -> list[tuple[list[UUID], list[UUID]]]:
-    """Return each source's endpoints, and those of them that it cannot reach. Equal subscriptions are checked once."""
-    keys, matches = list(subscribers), []
-    alike: dict[str, tuple[Subscriber, list[int]]] = {}
-    for rank, each in enumerate(subscribers.values()):
+class _Match(NamedTuple):
+    """A source's endpoints, and those of them that it cannot reach."""
+
+    endpoints: list[UUID]
+    unreachable: list[UUID]
+
+
+def _match(sources: Sequence[Producer], subscribers: Mapping[UUID, Subscriber]) -> list[_Match]:
+    """Return each source's endpoints in the order of `subscribers`. Equal subscriptions are checked once."""
+    by_subscription: dict[str, list[UUID]] = {}
+    for endpoint_id, subscriber in subscribers.items():
         # An endpoint for Relay's own notices would otherwise appear under every application.
-        if each.source or not all(pattern.startswith(RESERVED_PREFIX) for pattern in each.event_types):
-            alike.setdefault(repr(replace(each, name="")), (each, []))[1].append(rank)
+        is_for_notices = all(pattern.startswith(RESERVED_PREFIX) for pattern in subscriber.event_types)
+        if subscriber.source or not is_for_notices:
+            subscription = repr(replace(subscriber, name=""))
+            by_subscription.setdefault(subscription, []).append(endpoint_id)
+    ranks = {endpoint_id: rank for rank, endpoint_id in enumerate(subscribers)}
+    matches = []
     for source in sources:
-        solver, reached, missed = Solver(MAX_STEPS), list[int](), list[int]()
-        for each, ranks in alike.values():
-            if each.receives(source, solver):
-                reached += ranks
-            elif each.source == source.name:
-                missed += ranks
-        matches.append(([keys[rank] for rank in sorted(reached + missed)], [keys[rank] for rank in missed]))
+        solver = Solver(MAX_STEPS)
+        reached: list[UUID] = []
+        unreachable: list[UUID] = []
+        for endpoint_ids in by_subscription.values():
+            subscriber = subscribers[endpoint_ids[0]]
+            if subscriber.receives(source, solver):
+                reached += endpoint_ids
+            elif subscriber.source == source.name:
+                unreachable += endpoint_ids
+        matches.append(_Match(sorted(reached + unreachable, key=ranks.__getitem__), unreachable))
     return matches
 
 
@@ -90,7 +106,7 @@ async def list_handlers(ctx: Context, source: str) -> list[EndpointShown]:
     handlers: list[EndpointShown] = []
     while True:
         page = await list_endpoints(ctx.client, parse_body(EndpointListQuery, wanted))
-        handlers += (each for each in page.data if DRIVERS[each.transport].is_webhook)
+        handlers += (endpoint for endpoint in page.data if DRIVERS[endpoint.transport].is_webhook)
         if page.next_cursor is None:
             return handlers
         wanted["cursor"] = page.next_cursor
@@ -99,9 +115,9 @@ async def list_handlers(ctx: Context, source: str) -> list[EndpointShown]:
 @query()
 async def list_linked(ctx: Context, source: str) -> list[EndpointShown]:
     """Return the newest endpoints that have this source."""
-    return (
-        await list_endpoints(ctx.client, parse_body(EndpointListQuery, {"source": source, "limit": MAX_HANDLERS}))
-    ).data
+    params = parse_body(EndpointListQuery, {"source": source, "limit": MAX_HANDLERS})
+    page = await list_endpoints(ctx.client, params)
+    return page.data
 
 
 @query()

@@ -45,30 +45,42 @@ async def source_removal_warnings(ctx: Context, source_id: UUID) -> list[str]:
     except NoSuchSource:
         raise not_found("source") from None
     return [
-        f'{each.name}: It gets no events without the source "{source.name}". Change its source, or remove it too.'
-        for each in (await ctx.deps.endpoints.flows.endpoints(ctx.tenant)).values()
-        if each.source == source.name
+        f'{endpoint.name}: It gets no events without the source "{source.name}". Change its source, or remove it too.'
+        for endpoint in (await ctx.deps.endpoints.flows.endpoints(ctx.tenant)).values()
+        if endpoint.source == source.name
     ]
 
 
 async def check_endpoints(ctx: Context, endpoints: Sequence[Endpoint]) -> list[list[str]]:
     """Check each endpoint against its source and its tenant."""
-    links = [(each.tenant, each.config.source or "") for each in endpoints]
-    sources = await ctx.deps.endpoints.flows.find_sources({each for each in links if each[1]})
-    subscribing = {each.tenant for each in endpoints if operational_patterns(each.config.event_types)}
-    events = await ctx.deps.endpoints.flows.operational_events(subscribing)
-    debouncing = {each.tenant for each in endpoints if each.config.latest_only and not each.config.source}
-    all_sources = {each: await ctx.deps.endpoints.flows.sources(each) for each in debouncing if not ctx.is_portal}
-    checked = zip(endpoints, links, await vendor_conflicts.check_endpoints(ctx, endpoints), strict=True)
-    return [
-        link_warnings(subscriber(each), sources.get(link))
-        + latest_only_warnings(
-            subscriber(each), () if each.config.source else all_sources.get(each.tenant, {}).values()
+    flows = ctx.deps.endpoints.flows
+    links: set[tuple[str, str]] = set()
+    tenants_with_operational: set[str] = set()
+    tenants_with_latest_only: set[str] = set()
+    for endpoint in endpoints:
+        if endpoint.config.source:
+            links.add((endpoint.tenant, endpoint.config.source))
+        elif endpoint.config.latest_only and not ctx.is_portal:
+            tenants_with_latest_only.add(endpoint.tenant)
+        if operational_patterns(endpoint.config.event_types):
+            tenants_with_operational.add(endpoint.tenant)
+    linked_sources = await flows.find_sources(links)
+    operational_events = await flows.operational_events(tenants_with_operational)
+    sources_by_tenant = {tenant: await flows.sources(tenant) for tenant in tenants_with_latest_only}
+    all_conflicts = await vendor_conflicts.check_endpoints(ctx, endpoints)
+
+    results = []
+    for endpoint, conflicts in zip(endpoints, all_conflicts, strict=True):
+        tenant, config = endpoint.tenant, endpoint.config
+        linked_source = linked_sources.get((tenant, config.source or ""))
+        possible_sources = {} if config.source else sources_by_tenant.get(tenant, {})
+        results.append(
+            link_warnings(subscriber(endpoint), linked_source)
+            + latest_only_warnings(subscriber(endpoint), possible_sources.values())
+            + conflicts
+            + operational_warnings(config, operational_events.get(tenant, OperationalEvents.ON))
         )
-        + conflicts
-        + operational_warnings(each.config, events.get(each.tenant, OperationalEvents.ON))
-        for each, link, conflicts in checked
-    ]
+    return results
 
 
 async def check_endpoint(ctx: Context, endpoint: Endpoint, before: Endpoint | None = None) -> list[str]:
@@ -117,17 +129,18 @@ def subscriber(endpoint: Endpoint) -> Subscriber:
 
 
 def producer(source: SourceRow) -> Producer:
-    if (vendor := source.vendor) is None:
+    vendor = source.vendor
+    if vendor is None:
         return Producer(source.name)
     has_new_types = vendor.created_since_0_5 and "type_from" not in vendor.overrides
-    prefix = vendor.overrides.get("type_prefix") or vendor.provider
-    return Producer(source.name, prefix, vendor.provider, has_new_types, "ordering_key_from" not in vendor.overrides)
+    lacks_ordering_key = "ordering_key_from" not in vendor.overrides
+    return Producer(source.name, vendor.type_prefix, vendor.provider, has_new_types, lacks_ordering_key)
 
 
 def _received(flow: Flow, endpoint: Endpoint) -> Iterator[str]:
     """Yield the sources that match the endpoint, whatever its filter."""
     unfiltered = replace(subscriber(endpoint), filter=None)
-    return (name for name, each in flow.sources.items() if unfiltered.receives(each))
+    return (name for name, source in flow.sources.items() if unfiltered.receives(source))
 
 
 async def _load_if_sources(ctx: Context) -> Flow:

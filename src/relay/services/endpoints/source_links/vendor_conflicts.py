@@ -16,10 +16,11 @@ _CAN_CONFLICT = ("transformation", "signature", "headers", "oauth2")
 
 async def check_endpoints(ctx: Context, endpoints: Sequence[Endpoint]) -> list[list[str]]:
     """Return the warnings of each endpoint."""
-    return [
-        [describe_conflict(text, is_signing=True) for text in find_conflicts(each.config, found.options, found.secret)]
-        for each, found in zip(endpoints, await _load_sources(ctx, endpoints), strict=True)
-    ]
+    warnings = []
+    for endpoint, source in zip(endpoints, await _load_sources(ctx, endpoints), strict=True):
+        conflicts = find_conflicts(endpoint.config, source.options, source.secret)
+        warnings.append([describe_conflict(conflict, is_signing=True) for conflict in conflicts])
+    return warnings
 
 
 async def reasons_to_stop(ctx: Context, old: Endpoint, update: ConfigChange, change: EndpointChange) -> list[str]:
@@ -29,7 +30,7 @@ async def reasons_to_stop(ctx: Context, old: Endpoint, update: ConfigChange, cha
         return []
     (source,) = await _load_sources(ctx, [old])
     conflicts = added_conflicts(old.config, update(old.config), source.options, source.secret)
-    return [describe_conflict(each, is_signing=False) for each in conflicts]
+    return [describe_conflict(conflict, is_signing=False) for conflict in conflicts]
 
 
 async def needs_same_body(ctx: Context, endpoint: Endpoint) -> bool:
@@ -38,6 +39,9 @@ async def needs_same_body(ctx: Context, endpoint: Endpoint) -> bool:
 
 
 async def _load_sources(ctx: Context, endpoints: Sequence[Endpoint]) -> list[SigningSource]:
-    handlers = {each.id: each.config.source or "" for each in endpoints if each.config.sign_as_vendor}
+    handlers = {}
+    for endpoint in endpoints:
+        if endpoint.config.sign_as_vendor:
+            handlers[endpoint.id] = endpoint.config.source or ""
     sources = await ctx.deps.destinations.signing_sources(handlers) if handlers else {}
-    return [sources.get(each.id, SigningSource("", None, None)) for each in endpoints]
+    return [sources.get(endpoint.id, SigningSource("", None, None)) for endpoint in endpoints]
