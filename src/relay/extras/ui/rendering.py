@@ -12,6 +12,7 @@ from pydantic import BaseModel
 
 from relay.domain.events.operational import NOTICE_TYPE
 from relay.domain.events.routing import SEPARATORS
+from relay.domain.plurals import inflect
 from relay.extras.ui import payloads, wording
 from relay.extras.ui.bidi import reveal_bidi_controls
 from relay.extras.ui.highlighting import highlight_json
@@ -58,6 +59,7 @@ class Renderer:
             "timestamp": instant,
             "thousands": format_count,
             "capped": format_capped,
+            "inflect": inflect,
             "shorten": shorten,
             "picker_value": picker_value,
             "by_prefix": by_prefix,
@@ -103,7 +105,9 @@ def picker_value(text: str) -> str | None:
         at = at.astimezone(UTC).replace(tzinfo=None) if at.tzinfo else at
     except (ValueError, OverflowError):
         return None
-    return at.isoformat(timespec="milliseconds" if at.microsecond else "seconds" if at.second else "minutes")
+    if at.microsecond:
+        return at.isoformat(timespec="milliseconds")
+    return at.isoformat(timespec="seconds" if at.second else "minutes")
 
 
 def by_prefix(catalog: Iterable[tuple[str, str]], shared: str = "") -> list[tuple[str, list[tuple[str, str]]]]:
