@@ -112,8 +112,14 @@ async def _show_framework_error(request: Request, error: Exception) -> Response:
 
 
 def _allowed_methods(request: Request) -> list[str]:
-    routes = [route for route in request.app.routes if isinstance(route, Route) and route.path != _ANY]
-    return sorted({m for r in routes if r.matches(request.scope)[0] is not Match.NONE for m in r.methods or ()})
+    methods: set[str] = set()
+    for route in request.app.routes:
+        if not isinstance(route, Route) or route.path == _ANY:
+            continue
+        match, _ = route.matches(request.scope)
+        if match is not Match.NONE:
+            methods.update(route.methods or ())
+    return sorted(methods)
 
 
 ROUTES = (

@@ -23,10 +23,11 @@ async def current_types(visit: PageVisit) -> list[EventTypeShown]:
     cursor = None
     for _ in range(MAX_PAGES):
         page = await list_event_types(visit.client, PageQuery(limit=MAX_LIMIT, cursor=cursor))
-        choices += [each for each in page.data if not each.archived]
-        if (cursor := page.next_cursor) is None:
+        choices += [entry for entry in page.data if not entry.archived]
+        cursor = page.next_cursor
+        if cursor is None:
             break
-    else:
+    if cursor is not None:
         visit.picker_notes["types"] = f"Only the catalog's first {MAX_PAGES * MAX_LIMIT} types are listed."
     return choices
 
@@ -34,37 +35,44 @@ async def current_types(visit: PageVisit) -> list[EventTypeShown]:
 async def event_type_choices(visit: PageVisit) -> list[tuple[str, str]]:
     """Return each type's name, and the start of its description as plain text."""
     types = await current_types(visit)
-    return await asyncio.to_thread(lambda: [(each.type, markdown.summary(each.description)) for each in types])
+    return await asyncio.to_thread(lambda: [(entry.type, markdown.summary(entry.description)) for entry in types])
 
 
 async def event_type_names(visit: PageVisit) -> list[str]:
-    return [each.type for each in await current_types(visit)]
+    return [entry.type for entry in await current_types(visit)]
 
 
 async def all_sources(visit: PageVisit, *selected: str | None) -> list[SourceShown]:
     """Return the sources that a picker offers, by name. They include the `selected` ones."""
-    found: list[SourceShown] = []
+    sources: list[SourceShown] = []
     cursor, base = None, base_url(visit.request.scope)
     for _ in range(MAX_PAGES):
         page = await list_sources(visit.client, PageQuery(limit=MAX_LIMIT, cursor=cursor), base)
-        found += page.data
-        if (cursor := page.next_cursor) is None:
+        sources += page.data
+        cursor = page.next_cursor
+        if cursor is None:
             break
-    else:
+    if cursor is not None:
         visit.picker_notes["sources"] = (
-            f"Only the newest {len(found)} sources are listed. For another, add the endpoint from that source's page."
+            f"Only the newest {len(sources)} sources are listed. For another, add the endpoint from that source's page."
         )
-        older = set(selected) - {each.name for each in found}
-        found += [source for name in older if (source := await find_source(visit, name))]
-    return sorted(found, key=lambda each: each.name)
+        unlisted = set(selected) - {source.name for source in sources}
+        for name in unlisted:
+            if older_source := await find_source(visit, name):
+                sources.append(older_source)
+    return sorted(sources, key=lambda source: source.name)
 
 
 async def find_source(visit: PageVisit, name: str | None) -> SourceShown | None:
     """Return the source with this name, even if no picker offers it."""
+    if not name:
+        return None
     cursor, base = None, base_url(visit.request.scope)
-    while name:
+    while True:
         page = await list_sources(visit.client, PageQuery(limit=MAX_LIMIT, cursor=cursor), base)
-        found = next((each for each in page.data if each.name == name), None)
-        if found or (cursor := page.next_cursor) is None:
-            return found
-    return None
+        for source in page.data:
+            if source.name == name:
+                return source
+        cursor = page.next_cursor
+        if cursor is None:
+            return None

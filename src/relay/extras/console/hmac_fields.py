@@ -8,26 +8,37 @@ from typing import Any
 from relay.domain.vendors.option_fields import ENDPOINT_HMAC_FIELDS
 from relay.extras.console.requests import Form
 
-_NAMES = tuple(each.name for each in ENDPOINT_HMAC_FIELDS)
+_NAMES = tuple(field.name for field in ENDPOINT_HMAC_FIELDS)
 ENDPOINT_FIELDS = tuple(f"hmac_{name}" for name in _NAMES)
 
 
 def form_values(hmac: Mapping[str, Any] | None) -> dict[str, str]:
-    return {f"hmac_{name}": _escape((hmac or {}).get(name) or "") for name in _NAMES}
+    options = hmac or {}
+    return {f"hmac_{name}": _escape(options.get(name) or "") for name in _NAMES}
 
 
 def submitted(form: Form, names: Iterable[str]) -> dict[str, str]:
-    return {name: _unescape(text) for name in names if (text := form.raw(f"hmac_{name}"))}
+    """Return the submitted values of these options, without the empty ones."""
+    options = {}
+    for name in names:
+        if text := form.raw(f"hmac_{name}"):
+            options[name] = _unescape(text)
+    return options
 
 
 def edited_body(form: Form, stored: Mapping[str, Any] | None) -> dict[str, Any]:
     """Return an endpoint's `hmac` as a request field, if the user edited it. Clearing its header removes it."""
-    shown = form_values(stored)
-    edited = [each.removeprefix("hmac_") for each in shown if form.has(each) and form.raw(each) != shown[each]]
+    edited = []
+    for field, stored_text in form_values(stored).items():
+        if form.has(field) and form.raw(field) != stored_text:
+            edited.append(field.removeprefix("hmac_"))
     if not edited:
         return {}
-    hmac = {name: text for name, text in (stored or {}).items() if name not in edited} | submitted(form, edited)
-    return {"hmac": None if stored and "header" not in hmac else hmac}
+    if not stored:
+        return {"hmac": submitted(form, edited)}
+    unedited = {name: text for name, text in stored.items() if name not in edited}
+    hmac = unedited | submitted(form, edited)
+    return {"hmac": hmac if "header" in hmac else None}
 
 
 def _escape(text: str) -> str:

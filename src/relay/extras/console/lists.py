@@ -65,7 +65,7 @@ class ListRequest:
     ) -> ListRequest:
         """Parse a query string. Overlong values, which are invalid anyway, are truncated."""
         fields = {name: (query.get(name) or "").strip()[:_MAX_CHARACTERS] for name in names}
-        cursors = tuple(each[:_MAX_CHARACTERS] for each in query.getlist(FROM) if each)
+        cursors = tuple(cursor[:_MAX_CHARACTERS] for cursor in query.getlist(FROM) if cursor)
         return cls(path, fields, cursors[-MAX_CURSORS:], frozenset(time_fields), query.get(RESUME) or None)
 
     @property
@@ -86,8 +86,9 @@ class ListRequest:
     def url(self, cursors: Sequence[str] = (), *, path: str | None = None, **change: str) -> str:
         """Return the URL of a page of this list, or of another path with the same filter."""
         fields = [(name, text) for name, text in {**self.given, **change}.items() if text]
-        query = urlencode([*fields, *((FROM, each) for each in cursors[-MAX_CURSORS:])])
-        return f"{path or self.path}?{query}" if query else path or self.path
+        fields += [(FROM, cursor) for cursor in cursors[-MAX_CURSORS:]]
+        path = path or self.path
+        return f"{path}?{urlencode(fields)}" if fields else path
 
     def links(self, next_cursor: str | None) -> PageLinks:
         return PageLinks(
@@ -130,9 +131,10 @@ def filter_errors(rejection: ProblemError, names: Iterable[str]) -> dict[str, st
         raise rejection
     # `filter_error` and `bad_filter` in the services format the detail as "field: message; field: message".
     field_prefix = re.compile(rf"(?:^|; )({'|'.join(map(re.escape, names))}): ")
-    parts = field_prefix.split(rejection.problem.detail)
-    errors = dict(zip(parts[1::2], parts[2::2], strict=True))
-    return {**({"": parts[0]} if parts[0] else {}), **errors}
+    general, *names_and_messages = field_prefix.split(rejection.problem.detail)
+    errors = {"": general} if general else {}
+    errors.update(zip(names_and_messages[::2], names_and_messages[1::2], strict=True))
+    return errors
 
 
 def form_errors(rejection: ProblemError, fields: Collection[str], *, nested: Collection[str] = ()) -> dict[str, str]:
@@ -149,10 +151,19 @@ def form_errors(rejection: ProblemError, fields: Collection[str], *, nested: Col
     errors: dict[str, str] = {}
     for error in listed:
         pointer, message = error["pointer"], error["detail"]
-        inner = [pointer.removeprefix(prefix) for prefix in nested if pointer.startswith(prefix)]
-        candidates = (each.lstrip("/").split("/")[0] for each in (*inner, pointer[1:].replace("/", "_"), pointer))
-        name = next((each for each in candidates if each in fields), "")
+        name = _field_for(pointer, fields, nested)
         if pointer and not name:
             message = f"{pointer}: {message}"
         errors[name] = f"{errors[name]}; {message}" if name in errors else message
     return errors
+
+
+def _field_for(pointer: str, fields: Collection[str], nested: Collection[str]) -> str:
+    """Return the form field that a JSON Pointer refers to, or an empty string if there is none."""
+    candidates = [pointer.removeprefix(prefix) for prefix in nested if pointer.startswith(prefix)]
+    candidates += [pointer[1:].replace("/", "_"), pointer]
+    for candidate in candidates:
+        first_segment = candidate.lstrip("/").split("/")[0]
+        if first_segment in fields:
+            return first_segment
+    return ""

@@ -50,9 +50,11 @@ _SECTIONS = {href: href for href, _ in NAVIGATION} | {
 
 
 def current_section(path: str) -> str:
-    """Return the navigation link that a page belongs to."""
-    prefixes = (each for each in _SECTIONS if path == each or path.startswith(f"{each}/"))
-    return _SECTIONS.get(max(prefixes, key=len, default=""), "")
+    """Return the navigation link that a page belongs to. The longest matching prefix wins."""
+    for prefix in sorted(_SECTIONS, key=len, reverse=True):
+        if path == prefix or path.startswith(f"{prefix}/"):
+            return _SECTIONS[prefix]
+    return ""
 
 
 _RENDERER = Renderer(

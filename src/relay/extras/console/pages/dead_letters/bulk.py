@@ -78,12 +78,11 @@ async def _count(visit: PageVisit, kind: BulkAction, selection: Mapping[str, str
 async def _matching_groups(visit: PageVisit, fields: Mapping[str, str]) -> tuple[list[DeadLetterGroup], bool]:
     """Return dead-letter counts by endpoint and reason for this filter, and whether the list was truncated."""
     groups, next_cursor = await load_groups(visit.client, PageQuery(limit=visit.deps.bulk.max_groups))
-    found = [
-        group
-        for group in groups
-        if fields["consumer"] in {"", group.consumer} and fields["reason"] in {"", group.reason}
-    ]
-    return found, next_cursor is not None
+    if consumer := fields["consumer"]:
+        groups = [group for group in groups if group.consumer == consumer]
+    if reason := fields["reason"]:
+        groups = [group for group in groups if group.reason == reason]
+    return groups, next_cursor is not None
 
 
 async def _inactive_endpoints(visit: PageVisit) -> tuple[dict[str, str], bool]:
@@ -92,7 +91,7 @@ async def _inactive_endpoints(visit: PageVisit) -> tuple[dict[str, str], bool]:
     has_more = False
     for state in (EndpointState.PAUSED, EndpointState.DISABLED):
         page = await list_endpoints(visit.client, EndpointListQuery(state=state, limit=MAX_INACTIVE_ENDPOINTS))
-        inactive |= {each.name: state for each in page.data}
+        inactive |= {endpoint.name: state for endpoint in page.data}
         has_more = has_more or page.next_cursor is not None
     return inactive, has_more
 
@@ -128,9 +127,12 @@ def _is_count_expensive(
     selection: Mapping[str, str], groups: Sequence[DeadLetterGroup], max_counted: int, *, has_more_groups: bool
 ) -> bool:
     """Return whether counting may be slow, which is the case when many dead letters must be filtered by event type."""
-    is_large = has_more_groups or any(each.more for each in groups) or sum(each.count for each in groups) > max_counted
     # Filtering by event type has to read the receipt of every dead letter.
-    return "type" in selection and "receipt_id" not in selection and is_large
+    if "type" not in selection or "receipt_id" in selection:
+        return False
+    if has_more_groups or any(group.more for group in groups):
+        return True
+    return sum(group.count for group in groups) > max_counted
 
 
 def _cutoff(selection: Mapping[str, str], counted: DeadLettersCounted) -> str:
@@ -149,9 +151,10 @@ def _cutoff(selection: Mapping[str, str], counted: DeadLettersCounted) -> str:
 
 async def _confirm(visit: PageVisit, kind: BulkAction, listing: ListRequest, errors: Mapping[str, str]) -> Response:
     require_scope(visit.caller, kind.scope)
-    all_errors, found = dict(errors), dict[str, Any](counted=None)
+    all_errors = dict(errors)
+    context: dict[str, Any] = {"counted": None}
     try:
-        found = await _confirmation_context(visit, kind, listing)
+        context = await _confirmation_context(visit, kind, listing)
     except ProblemError as rejection:
         all_errors |= filter_errors(rejection, FIELDS)
     return visit.page(
@@ -165,7 +168,7 @@ async def _confirm(visit: PageVisit, kind: BulkAction, listing: ListRequest, err
         is_by_group=listing.given.keys() <= {"consumer", "reason"},
         running=[job_url(job.id) for job in await running_bulk_jobs(visit.client)],
         back=listing.url(),
-        **found,
+        **context,
     )
 
 
@@ -181,7 +184,8 @@ async def _start(visit: PageVisit, kind: BulkAction) -> Response:
 
 async def show_job(visit: PageVisit) -> Response:
     job = await get_bulk_job(visit.client, visit.path_id(ids.BULK_JOB))
-    kind, filters = _DISCARD if job.is_discard else _REDRIVE, job.filters
+    kind = _DISCARD if job.is_discard else _REDRIVE
+    filters = job.filters
     fields = {
         "consumer": filters.consumer,
         "reason": filters.reason,

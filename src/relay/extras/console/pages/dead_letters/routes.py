@@ -72,27 +72,31 @@ def _reason_filter(reason: DeadReason) -> str:
 
 def _merge_groups(listed: Iterable[DeadGroupShown], labels: Mapping[str | None, str]) -> list[DeadLetterGroup]:
     """Combine dead-letter counts that have the same endpoint name and reason, and sort them newest first."""
-    found: dict[tuple[str | None, str], DeadLetterGroup] = {}
-    for each in listed:
-        key = (each.consumer, each.reason)
-        previous = found.get(key)
-        found[key] = DeadLetterGroup(
-            consumer=each.consumer,
-            reason=each.reason,
-            label=labels.get(each.endpoint_id, ""),
-            count=each.count + (previous.count if previous else 0),
-            more=each.more or (previous is not None and previous.more),
-            is_removed=each.removed and (previous is None or previous.is_removed),
-            oldest_at=min(each.oldest_at, previous.oldest_at) if previous else each.oldest_at,
-            newest_at=max(each.newest_at, previous.newest_at) if previous else each.newest_at,
-            listing=ListRequest(PATH, {"consumer": each.consumer or "", "reason": _reason_filter(each.reason)}),
-        )
-    return sorted(found.values(), key=lambda group: group.newest_at, reverse=True)
+    by_key: dict[tuple[str | None, DeadReason], list[DeadGroupShown]] = {}
+    for group in listed:
+        by_key.setdefault((group.consumer, group.reason), []).append(group)
+    merged = [_merge(groups, labels) for groups in by_key.values()]
+    return sorted(merged, key=lambda group: group.newest_at, reverse=True)
+
+
+def _merge(groups: Sequence[DeadGroupShown], labels: Mapping[str | None, str]) -> DeadLetterGroup:
+    last = groups[-1]
+    return DeadLetterGroup(
+        consumer=last.consumer,
+        reason=last.reason,
+        label=labels.get(last.endpoint_id, ""),
+        count=sum(group.count for group in groups),
+        more=any(group.more for group in groups),
+        is_removed=all(group.removed for group in groups),
+        oldest_at=min(group.oldest_at for group in groups),
+        newest_at=max(group.newest_at for group in groups),
+        listing=ListRequest(PATH, {"consumer": last.consumer or "", "reason": _reason_filter(last.reason)}),
+    )
 
 
 async def _endpoint_labels(client: Client, rows: Iterable[DeadLetterShown | DeadGroupShown]) -> dict[str | None, str]:
-    names = await name_endpoints(client, (each.endpoint_id for each in rows))
-    return {endpoint_id: wording.endpoint_label(each) for endpoint_id, each in names.items()}
+    names = await name_endpoints(client, (row.endpoint_id for row in rows))
+    return {endpoint_id: wording.endpoint_label(named) for endpoint_id, named in names.items()}
 
 
 async def load_groups(client: Client, page: PageQuery) -> tuple[list[DeadLetterGroup], str | None]:
@@ -103,19 +107,23 @@ async def load_groups(client: Client, page: PageQuery) -> tuple[list[DeadLetterG
 
 async def dead_letter_rows(client: Client, letters: Sequence[DeadLetterShown]) -> list[DeadLetterRow]:
     labels = await _endpoint_labels(client, letters)
-    return [
-        DeadLetterRow(
-            letter=each,
-            label=labels.get(each.endpoint_id, ""),
-            cause=(each.reason in _FAILED_ATTEMPTS and wording.error_code(each.last_error)) or each.reason,
-            can_be_redriven=each.reason != DeadReason.ENDPOINT_REMOVED,
-            listing=ListRequest(
-                PATH,
-                {"receipt_id": each.receipt_id, "consumer": each.consumer or "", "reason": _reason_filter(each.reason)},
-            ),
-        )
-        for each in letters
-    ]
+    return [_row(letter, labels.get(letter.endpoint_id, "")) for letter in letters]
+
+
+def _row(letter: DeadLetterShown, label: str) -> DeadLetterRow:
+    error = wording.error_code(letter.last_error) if letter.reason in _FAILED_ATTEMPTS else ""
+    only_this_letter = {
+        "receipt_id": letter.receipt_id,
+        "consumer": letter.consumer or "",
+        "reason": _reason_filter(letter.reason),
+    }
+    return DeadLetterRow(
+        letter=letter,
+        label=label,
+        cause=error or letter.reason,
+        can_be_redriven=letter.reason != DeadReason.ENDPOINT_REMOVED,
+        listing=ListRequest(PATH, only_this_letter),
+    )
 
 
 async def show_dead_letters(visit: PageVisit) -> Response:
@@ -175,8 +183,8 @@ async def _show_list(visit: PageVisit, client: Client, listing: ListRequest, **s
         listing=listing,
         errors=errors,
         letters=letters,
-        endpoint_labels={each.letter.consumer: each.label for each in letters if each.letter.consumer},
-        customers=await label_tenants(client, {each.tenant for each in result.data}) if scope else None,
+        endpoint_labels={row.letter.consumer: row.label for row in letters if row.letter.consumer},
+        customers=await label_tenants(client, {letter.tenant for letter in result.data}) if scope else None,
         links=PageLinks() if errors else pages.scan_links(result.next_cursor, len(result.data), PAGE_SIZE),
         reasons=_REASON_CHOICES,
         event_types=await event_type_names(visit),

@@ -229,17 +229,17 @@ async def show_test(visit: PageVisit) -> Response:
     endpoint = (await current_endpoint(visit, Scope.SUPPORT)).value
     receipt_id = visit.query("receipt")
     types = await current_types(visit)
-    examples = [(each.type, each.type) for each in types if each.example is not None]
-    confirmation = Confirmation(
-        "Send test event",
-        (
-            "Relay sends an event of type relay.test to this endpoint only, regardless of its subscriptions.",
-            _HANDLER_TEST if endpoint.sign_as_vendor else "The event is signed, retried and listed like any other.",
-            "It is sent even if the circuit breaker is open, but not while the endpoint is paused or disabled.",
-            *([_NO_VENDOR_SIGNATURE] if endpoint.sign_as_vendor else []),
-            *([OTHER_VERSION] if examples and endpoint.channels else []),
-        ),
-    )
+    examples = [(entry.type, entry.type) for entry in types if entry.example is not None]
+    paragraphs = [
+        "Relay sends an event of type relay.test to this endpoint only, regardless of its subscriptions.",
+        _HANDLER_TEST if endpoint.sign_as_vendor else "The event is signed, retried and listed like any other.",
+        "It is sent even if the circuit breaker is open, but not while the endpoint is paused or disabled.",
+    ]
+    if endpoint.sign_as_vendor:
+        paragraphs.append(_NO_VENDOR_SIGNATURE)
+    if examples and endpoint.channels:
+        paragraphs.append(OTHER_VERSION)
+    confirmation = Confirmation("Send test event", tuple(paragraphs))
     test_result = None if receipt_id is None else await _test_result(visit, receipt_id, endpoint.id)
     return _confirm(visit, endpoint, "test", confirmation, test_result=test_result, examples=examples)
 
@@ -257,7 +257,7 @@ def test_result_url(visit: PageVisit, receipt_id: str) -> str:
 
 async def _test_result(visit: PageVisit, receipt_id: str, endpoint_id: str) -> dict[str, object]:
     receipt = await get_receipt(visit.client, parse_id(ids.RECEIPT, receipt_id))
-    deliveries = [each for each in receipt.deliveries if each.endpoint_id == endpoint_id]
+    deliveries = [delivery for delivery in receipt.deliveries if delivery.endpoint_id == endpoint_id]
     if not deliveries:
         raise reject(ErrorCode.NOT_FOUND, "No such test event was sent to this endpoint.")
     delivery = deliveries[0]

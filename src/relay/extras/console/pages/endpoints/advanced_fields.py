@@ -26,6 +26,8 @@ _GROUPS = {
 
 FIELDS = tuple(name for names in _GROUPS.values() for name in names)
 
+_BAD_PAIRS = "Write each line as name=value."
+
 
 def form_values(endpoint: Mapping[str, Any]) -> dict[str, str]:
     tls, oauth2 = endpoint["tls"] or {}, endpoint["oauth2"] or {}
@@ -43,14 +45,18 @@ def form_values(endpoint: Mapping[str, Any]) -> dict[str, str]:
 
 def cleared_secrets(form: Form) -> dict[str, str]:
     """Return an empty value for each submitted field that holds a secret and must not be displayed again."""
-    secrets = [name for name in ("client_key", "client_secret") if form.text(name) != MASK]
-    params = {
-        name: value if name in PUBLIC_PARAMS or value == MASK else ""
-        for name, value in _read_pairs(form, "params", {})[0].items()
-    }
-    return {"params": _pairs_text(params)} | dict.fromkeys(
-        [*secrets, *(name for name in _TLS if "PRIVATE KEY" in form.text(name))], ""
-    )
+    params, _ = _read_pairs(form, "params", {})
+    for name, value in params.items():
+        if name not in PUBLIC_PARAMS and value != MASK:
+            params[name] = ""
+    cleared = {"params": _pairs_text(params)}
+    for name in ("client_key", "client_secret"):
+        if form.text(name) != MASK:
+            cleared[name] = ""
+    for name in _TLS:
+        if "PRIVATE KEY" in form.text(name):
+            cleared[name] = ""
+    return cleared
 
 
 def edited_body(
@@ -69,16 +75,20 @@ def edited_body(
         "tls": form.filled(*_TLS) or None,
         "oauth2": {**oauth2, "scopes": form.text("scopes").split(), "params": params} if oauth2 else None,
     }
-    # Browsers submit line breaks as CRLF, so compare lines.
-    body = {
-        field: values[field]
-        for field, names in _GROUPS.items()
-        if any(_split_lines(form.text(name)) != _split_lines(before.get(name, "").strip()) for name in names)
-    }
-    for field, name, is_valid in (("metadata", "metadata", is_metadata_valid), ("oauth2", "params", are_params_valid)):
-        if field in body and not is_valid:
-            errors[name] = "Write each line as name=value."
+    body = {}
+    for field, names in _GROUPS.items():
+        if any(_is_edited(form, name, before) for name in names):
+            body[field] = values[field]
+    if "metadata" in body and not is_metadata_valid:
+        errors["metadata"] = _BAD_PAIRS
+    if "oauth2" in body and not are_params_valid:
+        errors["params"] = _BAD_PAIRS
     return body, errors
+
+
+def _is_edited(form: Form, name: str, before: Mapping[str, str]) -> bool:
+    # Browsers submit line breaks as CRLF, so compare lines.
+    return _split_lines(form.text(name)) != _split_lines(before.get(name, "").strip())
 
 
 def _read_pairs(form: Form, field: str, stored: Mapping[str, str]) -> tuple[dict[str, str], bool]:
@@ -86,14 +96,26 @@ def _read_pairs(form: Form, field: str, stored: Mapping[str, str]) -> tuple[dict
 
     A stored pair whose text is unedited is kept as it is, because line breaks, `=` and outer spaces would not survive.
     """
-    text = "\n{}\n".format("\n".join(_split_lines(form.raw(field))))
-    kept = {}
+    text = _as_whole_lines(form.raw(field))
+    pairs = {}
     for name, value in stored.items():
-        shown = "\n{}\n".format("\n".join(_split_lines(f"{name}={value}")))
-        if shown in text:
-            kept[name], text = value, text.replace(shown, "\n", 1)
-    lines = [line.partition("=") for line in text.split("\n") if line.strip()]
-    return kept | {name.strip(): value.strip() for name, _, value in lines}, all(equals for _, equals, _ in lines)
+        stored_lines = _as_whole_lines(f"{name}={value}")
+        if stored_lines in text:
+            pairs[name] = value
+            text = text.replace(stored_lines, "\n", 1)
+    is_valid = True
+    for line in text.split("\n"):
+        if line.strip():
+            name, equals, value = line.partition("=")
+            pairs[name.strip()] = value.strip()
+            if not equals:
+                is_valid = False
+    return pairs, is_valid
+
+
+def _as_whole_lines(text: str) -> str:
+    """Put a line feed before and after every line, so that a substring search matches only whole lines."""
+    return "\n" + "\n".join(_split_lines(text)) + "\n"
 
 
 def _pairs_text(pairs: Mapping[str, str]) -> str:

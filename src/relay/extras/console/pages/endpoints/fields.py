@@ -100,10 +100,11 @@ def option_fields(driver: TransportDriver, defaults: settings.Defaults, *, is_ne
 
 
 def _choices(option: Option, driver: TransportDriver) -> list[str]:
-    return [each for each in option.choices if not any(option_errors(driver, {option.name: each}))]
+    return [choice for choice in option.choices if not any(option_errors(driver, {option.name: choice}))]
 
 
 def _is_offered(option: Option, driver: TransportDriver) -> bool:
+    """Return whether the transport supports the option. A menu with a single choice is not offered either."""
     return option.name not in unsupported_fields(driver) and len(_choices(option, driver)) != 1
 
 
@@ -116,7 +117,7 @@ def retry_choices(default: Mapping[str, Any]) -> list[tuple[str, str]]:
 
 def form_values(endpoint: Mapping[str, Any]) -> dict[str, str]:
     retry = endpoint["retry"] or {}
-    rule = DEFAULT if not retry else str(retry["preset"]) if "preset" in retry else CUSTOM
+    retry_choice = str(retry.get("preset", CUSTOM)) if retry else DEFAULT
     return {
         **{name: str(endpoint[name]) for name in ("name", "transport")},
         "url": mask_endpoint_url(endpoint["url"]),
@@ -128,7 +129,7 @@ def form_values(endpoint: Mapping[str, Any]) -> dict[str, str]:
         "event_types": "\n".join(endpoint["event_types"]),
         "source": endpoint["source"] or "",
         "sign_as_vendor": "on" if endpoint["sign_as_vendor"] else "",
-        "retry": rule,
+        "retry": retry_choice,
         **{name: settings.input_text(name, retry.get(name)) for name in RETRY_NUMBERS},
         "headers": "\n".join(f"{name}: {value}" for name, value in endpoint["headers"].items()),
         "secret": "",
@@ -181,7 +182,9 @@ def _first_word(line: str) -> str:
 def new_body(form: Form) -> tuple[dict[str, Any], dict[str, str]]:
     """Return the request body for a new endpoint, without empty fields, and any errors by field."""
     body: dict[str, Any] = {name: form.text(name) for name in ("name", "url", "transport") if form.text(name)}
-    body |= {option.name: _parse_option(option, text) for option in OPTIONS if (text := form.text(option.name))}
+    for option in OPTIONS:
+        if text := form.text(option.name):
+            body[option.name] = _parse_option(option, text)
     if form.raw("secret"):
         body["secret"] = form.raw("secret")
     if types := _types(form):
@@ -219,9 +222,11 @@ def change_body(form: Form, endpoint: Mapping[str, Any]) -> tuple[dict[str, Any]
     before, driver = form_values(endpoint), DRIVERS[endpoint["transport"]]
     body: dict[str, Any] = {} if form.text("name") == before["name"] else {"name": form.text("name")}
     for option in OPTIONS:
-        if _is_offered(option, driver) and (text := form.text(option.name)) != before[option.name]:
+        text = form.text(option.name)
+        if _is_offered(option, driver) and text != before[option.name]:
             body[option.name] = _parse_option(option, text)
-    if (types := _types(form)) != endpoint["event_types"]:
+    types = _types(form)
+    if types != endpoint["event_types"]:
         body["event_types"] = types
     headers, errors = _headers(form)
     # A text area cannot show the white space around a value, so an unedited line keeps the stored value.
@@ -267,7 +272,8 @@ def _retry(form: Form, before: Mapping[str, str]) -> tuple[dict[str, Any] | None
     # Reject custom values that would be ignored because another policy is selected.
     ignored = any(before.get(name, "") != text for name, text in numbers.items())
     errors = {"retry": "Select the custom policy, or clear the values below."} if ignored else {}
-    return None if choice == DEFAULT else {"preset": choice}, errors
+    policy = None if choice == DEFAULT else {"preset": choice}
+    return policy, errors
 
 
 def _headers(form: Form) -> tuple[dict[str, str], dict[str, str]]:
@@ -284,7 +290,7 @@ def _headers(form: Form) -> tuple[dict[str, str], dict[str, str]]:
 
 
 def _types(form: Form) -> list[str]:
-    return [each for line in _lines(form, "event_types") for each in line.replace(",", " ").split()]
+    return form.raw("event_types").replace(",", " ").split()
 
 
 def _lines(form: Form, name: str) -> list[str]:

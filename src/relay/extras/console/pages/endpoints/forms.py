@@ -189,9 +189,8 @@ async def _form(
     suggested: Collection[str] = (),
 ) -> Response:
     transport, url = (endpoint.transport, endpoint.url) if endpoint else ("", "")
-    sources = {
-        each.name: each for each in await all_sources(visit, fields["source"], endpoint.source if endpoint else None)
-    }
+    saved_source = endpoint.source if endpoint else None
+    sources = {source.name: source for source in await all_sources(visit, fields["source"], saved_source)}
     source = sources.get(fields["source"])
     linked = {"event_types": visit.query("event_types") or "", "source": source.name if source else ""}
     destination = await destination_view(visit, NEW, transport, **linked)
@@ -199,6 +198,8 @@ async def _form(
     defaults = await settings.load_defaults(visit.client, driver, url, source)
     is_handler = settings.is_handler(driver, source)
     saved = settings.describe_settings(as_json(endpoint), defaults) if endpoint else []
+    was_handler = settings.is_handler(driver, sources.get(saved_source or ""))
+    is_from_vendor = source is not None and source.provider is not None
     return visit.page(
         "endpoints/form.html",
         status=422 if errors else 200,
@@ -217,15 +218,13 @@ async def _form(
         retry_defaults={name: settings.input_text(name, defaults.retry.get(name)) for name in settings.RETRY_LABELS},
         vendor_rules=settings.vendor_rules_text(as_json(endpoint)) if endpoint and not is_handler else "",
         source_choices=[(name, name) for name in sources],
-        may_become_handler=endpoint
-        and driver.is_webhook
-        and not settings.is_handler(driver, sources.get(endpoint.source or "")),
+        may_become_handler=endpoint is not None and driver.is_webhook and not was_handler,
         hmac_options=ENDPOINT_HMAC_FIELDS,
         default_hmac=None if endpoint else defaults.values.get("hmac"),
-        default_channels=None if endpoint or (source and source.provider) else defaults.values.get("channels"),
+        default_channels=None if endpoint or is_from_vendor else defaults.values.get("channels"),
         retry_labels=settings.RETRY_LABELS,
         sections=SECTIONS,
-        changed_settings=[each for each in saved if not each.is_default],
+        changed_settings=[setting for setting in saved if not setting.is_default],
         fields=fields,
         errors=errors,
         **await _type_picker(visit, source),

@@ -65,7 +65,11 @@ class Defaults(NamedTuple):
 
     def whole_retry(self, rule: Mapping[str, Any] | None) -> Mapping[str, Any]:
         """Return a retry rule with the numbers that it leaves to the default."""
-        return rule if rule and "preset" in {*rule, *self.retry} else {**self.retry, **(rule or {})}
+        if not rule:
+            return dict(self.retry)
+        if "preset" in rule or "preset" in self.retry:  # A preset cannot be mixed with numbers.
+            return rule
+        return {**self.retry, **rule}
 
 
 def is_duration(name: str) -> bool:
@@ -100,8 +104,8 @@ def retry_text(rule: Mapping[str, Any] | None) -> str:
     if not is_complete(rule):
         return text
     _, seconds = planned_retries(DEFAULT.with_overrides(rule))
-    is_said = duration(seconds) == duration(rule.get("window_seconds", 0))
-    return text if is_said else f"{text} (ends after about {duration(seconds)})"
+    ends_with_window = duration(seconds) == duration(rule.get("window_seconds", 0))
+    return text if ends_with_window else f"{text} (ends after about {duration(seconds)})"
 
 
 def _summary_text(name: str, value: float) -> str:
@@ -118,7 +122,7 @@ def default_values(
     chosen = {name: value for name, value in inherited.items() if name not in rejected}
     chosen |= driver.defaults_for(url) if url else driver.defaults
     in_flight = default_in_flight(deps, adaptive=bool(chosen.get("adaptive_concurrency")))
-    return {**{each.name: each.default for each in OPTIONS}, "max_in_flight": in_flight, "retry": None, **chosen}
+    return {**{option.name: option.default for option in OPTIONS}, "max_in_flight": in_flight, "retry": None, **chosen}
 
 
 def is_handler(driver: TransportDriver, source: SourceShown | None) -> bool:
@@ -144,22 +148,27 @@ def vendor_rules_text(endpoint: Mapping[str, Any]) -> str:
     """Describe the rules that vendors' events follow instead of the endpoint's options, if any."""
     if not (rules := endpoint["vendor_rules"]):
         return ""
-    options = (f"{each.label}: {option_text(each, rules[each.name]).lower()}" for each in OPTIONS if each.name in rules)
-    return ". ".join([retry_text(rules["retry"]), *options]) + "."
+    sentences = [retry_text(rules["retry"])]
+    for option in OPTIONS:
+        if option.name in rules:
+            value = option_text(option, rules[option.name]).lower()
+            sentences.append(f"{option.label}: {value}")
+    return ". ".join(sentences) + "."
 
 
 def describe_settings(endpoint: Mapping[str, Any], defaults: Defaults) -> list[Setting]:
     """Return the settings that the endpoint's transport supports, in the order of `SECTIONS`."""
     unsupported = unsupported_fields(DRIVERS[endpoint["transport"]])
-    found = [
+    supported = [
         setting._replace(is_handler_rule=field in handlers.FIELDS)
         for field, setting in _settings(endpoint, defaults)
         if field not in unsupported
     ]
-    return sorted(found, key=lambda each: list(SECTIONS).index(each.section))
+    return sorted(supported, key=lambda setting: list(SECTIONS).index(setting.section))
 
 
 def _settings(endpoint: Mapping[str, Any], defaults: Defaults) -> Iterator[tuple[str, Setting]]:
+    """Yield each setting with the name of its API field, which is empty if it has no single field."""
     retry, tls, oauth2 = endpoint["retry"], endpoint["tls"] or {}, endpoint["oauth2"] or {}
     yield (
         "retry",

@@ -11,6 +11,7 @@ from uuid import UUID
 from relay.domain import ids
 from relay.domain.egress.masking import mask_endpoint_url
 from relay.domain.endpoints.config import WhenDisabled
+from relay.domain.plurals import count_of
 from relay.domain.vendors.providers import PROVIDERS
 from relay.extras.console.pages.events.routes import receipt_url
 from relay.extras.console.pages.events.rows import EventRow, delivery_badge
@@ -121,7 +122,7 @@ def delivery_row(delivery: EndpointDelivery, preview: str | None) -> EventRow:
         customer=None,
         received_at=timestamps.write(received_at),
         status=delivery_badge(delivery),
-        progress=f"{delivery.attempts} attempt{'' if delivery.attempts == 1 else 's'}",
+        progress=count_of(delivery.attempts, "attempt"),
         preview=preview,
         is_test=delivery.test,
     )

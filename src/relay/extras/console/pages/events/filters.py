@@ -24,6 +24,7 @@ _STATES = {
     "not_sent": "Not sent to any endpoint",
     "closed": "Finished",
 }
+_ORGANIZATION_ONLY = "Organization only"
 _PERIODS = {"Last hour": timedelta(hours=1), "Last 24 hours": timedelta(days=1), "Last 7 days": timedelta(days=7)}
 
 
@@ -48,20 +49,19 @@ async def filter_menus(visit: PageVisit, listing: ListRequest, rows: Sequence[Ev
         return FilterMenu(name, label, choices.get(value, value), clear_url, links[:MAX_CHOICES], suggestions)
 
     sources = await list_sources(visit.client, PageQuery(limit=MAX_CHOICES), base_url(visit.request.scope))
-    source_names = [*(each.name for each in sources.data), *sorted({row.source for row in rows})]
+    source_names = [*(source.name for source in sources.data), *sorted({row.source for row in rows})]
     now = visit.deps.runtime.now()
     periods = [(listing.url(since=f"{now - ago:%Y-%m-%dT%H:%M}:00Z", until=""), text) for text, ago in _PERIODS.items()]
-    return [
-        _status_menu(listing),
-        menu(
-            "type", "Type", {each: each for each in sorted({row.type for row in rows})}, await event_type_names(visit)
-        ),
-        *([_customer_menu(listing, rows)] if visit.caller.is_organization or listing.fields["customer"] else []),
-        menu("source", "Source", {name: wording.source_label(name) for name in source_names}),
-        menu("consumer", "Endpoint", await _endpoints(visit, listing, rows)),
-        *([menu("event_id", "Event ID", {})] if listing.fields["event_id"] else []),
-        FilterMenu("time", "Time", "", listing.url(since="", until=""), periods),
-    ]
+    types = sorted({row.type for row in rows})
+    menus = [_status_menu(listing), menu("type", "Type", {name: name for name in types}, await event_type_names(visit))]
+    if visit.caller.is_organization or listing.fields["customer"]:
+        menus.append(_customer_menu(listing, rows))
+    menus.append(menu("source", "Source", {name: wording.source_label(name) for name in source_names}))
+    menus.append(menu("consumer", "Endpoint", await _endpoints(visit, listing, rows)))
+    if listing.fields["event_id"]:
+        menus.append(menu("event_id", "Event ID", {}))
+    menus.append(FilterMenu("time", "Time", "", listing.url(since="", until=""), periods))
+    return menus
 
 
 def _status_menu(listing: ListRequest) -> FilterMenu:
@@ -78,11 +78,15 @@ def _status_menu(listing: ListRequest) -> FilterMenu:
 
 
 def _customer_menu(listing: ListRequest, rows: Sequence[EventRow]) -> FilterMenu:
-    customers = sorted({row.customer for row in rows if row.customer}, key=lambda each: (each.name, each.id))
-    choices = [(listing.url(customer=each.id, scope=""), each.name) for each in customers[:MAX_CHOICES]]
-    own, given = "Organization only", listing.fields["customer"]
-    value = (customers[0].name if customers else given) if given else own if listing.fields[SCOPE] else ""
-    choices.append((listing.url(customer="", scope="own"), own))
+    in_rows = {row.customer for row in rows if row.customer}
+    customers = sorted(in_rows, key=lambda customer: (customer.name, customer.id))
+    choices = [(listing.url(customer=customer.id, scope=""), customer.name) for customer in customers[:MAX_CHOICES]]
+    choices.append((listing.url(customer="", scope="own"), _ORGANIZATION_ONLY))
+    if listing.fields["customer"]:
+        # Every row belongs to the selected customer, so any of them has its name.
+        value = customers[0].name if customers else listing.fields["customer"]
+    else:
+        value = _ORGANIZATION_ONLY if listing.fields[SCOPE] else ""
     return FilterMenu("customer", "Customer", value, listing.url(customer="", scope=""), choices)
 
 
@@ -91,4 +95,5 @@ async def _endpoints(visit: PageVisit, listing: ListRequest, rows: Sequence[Even
     customer = rows[0].customer if rows and listing.fields["customer"] else None
     query = EndpointListQuery(limit=MAX_CHOICES, tenant=customer.id if customer else None)
     page = await list_endpoints(visit.organization_client, query)
-    return {each.name: wording.endpoint_label(each) for each in sorted(page.data, key=wording.endpoint_label)}
+    endpoints = sorted(page.data, key=wording.endpoint_label)
+    return {endpoint.name: wording.endpoint_label(endpoint) for endpoint in endpoints}

@@ -45,12 +45,15 @@ async def show_events(visit: PageVisit) -> Response:
     text = listing.fields["q"]
     is_new_search = bool(text) and not (listing.cursors or listing.resume)
     result, errors = await _list(visit, listing)
-    if is_new_search and (found := await _shortcut(visit, listing, result)):
-        return visit.with_cookie(RedirectResponse(found, 303))
-    if is_new_search and text.startswith(ids.RECEIPT) and not (result.data or result.incomplete or errors):
-        errors = {"q": f"No event in this list has the receipt {text}. It may be past the retention period."}
+    if is_new_search:
+        if shortcut := await _shortcut(visit, listing, result):
+            return visit.with_cookie(RedirectResponse(shortcut, 303))
+        has_no_match = not (result.data or result.incomplete or errors)
+        if has_no_match and text.startswith(ids.RECEIPT):
+            errors = {"q": f"No event in this list has the receipt {text}. It may be past the retention period."}
     rows = await event_rows(visit, result.data, listing.fields["consumer"])
     selected = visit.query(SELECTED)
+    is_live = listing.fields[LIVE] and not errors and not listing.cursors
     return visit.page(
         "events/list.html",
         status=400 if errors else 200,
@@ -59,7 +62,7 @@ async def show_events(visit: PageVisit) -> Response:
         errors=errors,
         results=Results.of(visit, listing, result, rows),
         filters=await filter_menus(visit, listing, rows),
-        live_url=listing.url(path=STREAM) if listing.fields[LIVE] and not (errors or listing.cursors) else None,
+        live_url=listing.url(path=STREAM) if is_live else None,
         selected=selected,
         panel=await if_found(_panel(visit, listing, selected)) if selected else None,
     )
@@ -73,17 +76,19 @@ async def _list(visit: PageVisit, listing: ListRequest, limit: int = PAGE_SIZE) 
         return ReceiptPage(data=[], next_cursor=None, searched_to=None), field_errors(rejection)
 
 
-async def _shortcut(visit: PageVisit, search: ListRequest, found: ReceiptPage) -> str | None:
+async def _shortcut(visit: PageVisit, search: ListRequest, results: ReceiptPage) -> str | None:
     """Return the URL of the event that the text names, or of the type filter if the text is an event type."""
-    has_results = found.data or found.incomplete  # An invalid filter has none.
-    if has_results and (event := await named_event(visit.organization_client, await event_query(visit, search), found)):
-        return _url_in_tenant(visit, event.receipt_id, event.tenant)
+    if results.data or results.incomplete:  # An invalid filter has no results.
+        event = await named_event(visit.organization_client, await event_query(visit, search), results)
+        if event:
+            return _url_in_tenant(visit, event.receipt_id, event.tenant)
     if search.fields["type"]:
         return None
     text = search.fields["q"]
     by_type = replace(search, fields={**search.fields, "q": "", "type": text})
     page, _ = await _list(visit, by_type, limit=1)
-    return by_type.url() if page.data or ("*" in text and page.incomplete) else None
+    pattern_may_match = "*" in text and page.incomplete
+    return by_type.url() if page.data or pattern_may_match else None
 
 
 async def _panel(visit: PageVisit, listing: ListRequest, selected: str) -> Story:

@@ -65,31 +65,35 @@ async def event_rows(visit: PageVisit, receipts: Sequence[ReceiptShown], endpoin
     """
     if not receipts:
         return []
-    listed = {ids.parse(ids.RECEIPT, each.receipt_id): each for each in receipts}
-    tenants = {each.tenant for each in receipts}
-    statuses = await visit.deps.statuses.summarize(tenants, listed)
-    waiting = [key for key, each in statuses.items() if each.outcome is None and not each.dead]
+    by_id = {ids.parse(ids.RECEIPT, receipt.receipt_id): receipt for receipt in receipts}
+    tenants = {receipt.tenant for receipt in receipts}
+    statuses = await visit.deps.statuses.summarize(tenants, by_id)
+    waiting = [receipt_id for receipt_id, status in statuses.items() if _is_waiting(status)]
     limits = await visit.deps.statuses.blocking_limits(tenants, waiting)
-    lines = previews(await get_payload_starts(visit.client, listed, PREVIEW_BYTES))
+    preview_lines = previews(await get_payload_starts(visit.client, by_id, PREVIEW_BYTES))
     customers = tenants - {visit.caller.tenant}
     labels = await label_tenants(visit.organization_client, customers) if customers else {}
     return [
         EventRow(
-            receipt_id=each.receipt_id,
-            event_id=each.event_id,
-            type=each.type,
-            source=each.source,
-            customer=labels.get(each.tenant),
-            received_at=each.received_at,
-            status=_row_status(each, statuses[key], limits.get(key, ()), endpoint),
-            progress=_progress(statuses[key]),
-            preview=lines.get(key),
-            is_test=each.test,
-            match=each.match,
+            receipt_id=receipt.receipt_id,
+            event_id=receipt.event_id,
+            type=receipt.type,
+            source=receipt.source,
+            customer=labels.get(receipt.tenant),
+            received_at=receipt.received_at,
+            status=_row_status(receipt, statuses[receipt_id], limits.get(receipt_id, ()), endpoint),
+            progress=_progress(statuses[receipt_id]),
+            preview=preview_lines.get(receipt_id),
+            is_test=receipt.test,
+            match=receipt.match,
         )
-        for key, each in listed.items()
-        if key in statuses
+        for receipt_id, receipt in by_id.items()
+        if receipt_id in statuses
     ]
+
+
+def _is_waiting(status: EventStatus) -> bool:
+    return status.outcome is None and not status.dead
 
 
 def delivery_badge(delivery: DeliveryShown) -> Status:
@@ -104,31 +108,40 @@ def _row_status(receipt: ReceiptShown, status: EventStatus, limits: Collection[s
     if not endpoint or status.expected == 1:
         return overall
     # A list has only the first deliveries of a large fan-out.
-    own = [each for each in receipt.deliveries if each.consumer == endpoint]
-    return delivery_badge(own[-1]) if own else overall._replace(explanation="Across all endpoints")
+    to_endpoint = [delivery for delivery in receipt.deliveries if delivery.consumer == endpoint]
+    return delivery_badge(to_endpoint[-1]) if to_endpoint else overall._replace(explanation="Across all endpoints")
 
 
 def _status(status: EventStatus, limits: Collection[str], *, is_erased: bool) -> Status:
     if status.is_canceled:
         state = DeliveryState.REPLACED if status.replaced == status.expected else DeliveryState.CANCELED
         return _badge(state, "" if status.had_cancellation else "By a script")
-    if is_erased and not 0 < status.acked == status.expected:
+    is_fully_acked = status.acked > 0 and status.acked == status.expected
+    if is_erased and not is_fully_acked:
         return wording.ERASED
     if status.outcome is not None:
-        is_partial = status.outcome == "closed_incomplete" and 0 < status.acked == status.expected
+        is_partial = status.outcome == "closed_incomplete" and is_fully_acked
         finished = wording.PARTLY_CANCELED if is_partial else _OUTCOMES[status.outcome]
         note = f"{status.canceled} of {status.expected} canceled or replaced"
         return Status(finished.label, finished.tone, note) if status.canceled and status.had_cancellation else finished
     cause = wording.stored_error_label(status.last_error)
     if status.dead or status.reason is not None:
         return _badge(DeliveryState.DEAD, cause if status.reason is None else "No matching endpoint")
-    unlabeled = min(set(limits) - {*LIMITS, WAITS_FOR_SCHEDULE}, default="")
-    limit = next((text for each, text in LIMITS.items() if each in limits), unlabeled)
+    limit = _limit_label(limits)
     if status.retrying:
-        return _badge(DeliveryState.RETRYING, limit if DISABLED in limits or PAUSED in limits else cause or limit)
+        is_stopped = DISABLED in limits or PAUSED in limits
+        return _badge(DeliveryState.RETRYING, limit if is_stopped else cause or limit)
     if WAITS_FOR_SCHEDULE in limits and not limit:
         return _badge(DeliveryState.SCHEDULED, "")
     return _badge(DeliveryState.PENDING, limit or ("Waiting for ack" if status.received else ""))
+
+
+def _limit_label(limits: Collection[str]) -> str:
+    """Return the label of the most important limit. A limit that has no label is shown by its code."""
+    for limit, label in LIMITS.items():
+        if limit in limits:
+            return label
+    return min(set(limits) - {WAITS_FOR_SCHEDULE}, default="")
 
 
 def _badge(state: DeliveryState, note: str) -> Status:
@@ -137,5 +150,8 @@ def _badge(state: DeliveryState, note: str) -> Status:
 
 def _progress(status: EventStatus) -> str:
     text = f"{status.acked - status.canceled} of {status.expected} delivered"
-    others = ((status.dead + status.retrying, "failed"), (status.canceled, "canceled"))
-    return ", ".join([text, *(f"{count} {name}" for count, name in others if count)])
+    if failed := status.dead + status.retrying:
+        text += f", {failed} failed"
+    if status.canceled:
+        text += f", {status.canceled} canceled"
+    return text

@@ -18,6 +18,7 @@ from relay.domain.disk import DiskState, DiskStatus
 from relay.domain.notices.notice import Kind
 from relay.domain.notices.rejections import ProducerError
 from relay.domain.notices.summary import is_grouped
+from relay.domain.plurals import inflect
 from relay.domain.snapshots import OldSnapshot
 from relay.extras.console.links import tenant_url
 from relay.extras.console.pages.overview.signals import (
@@ -146,7 +147,7 @@ class Overview:
     @property
     def needs_action(self) -> bool:
         """Whether the tenant has a problem of its own. Slow commits and low disk space do not stop its events."""
-        return any(each.kind not in {"commit", "disk-low"} for each in self.alerts)
+        return any(alert.kind not in {"commit", "disk-low"} for alert in self.alerts)
 
 
 def overview(
@@ -162,7 +163,8 @@ def overview(
 ) -> Overview:
     customers, processes = signals.customers, signals.processes
     rows = _rows(tenant, signals, troubled)
-    failing_customers = customers if customers and customers.failing > _count_brief(tenant, signals, troubled) else None
+    has_lasting_failures = customers is not None and customers.failing > _count_brief(tenant, signals, troubled)
+    failing_customers = customers if has_lasting_failures else None
     commit, oldest = commit_card(signals.commit_latency), oldest_card(signals)
     volume = None if disk is None else _disk_card(disk)
     alerts = [
@@ -175,14 +177,15 @@ def overview(
         *_commit_alerts(signals, commit),
         *_dead_letter_notes(signals, rows, has_vendor_letters=bool(with_vendor_dead_letters)),
     ]
+    listed_backlogs = signals.limited_backlogs[:MAX_BACKLOGS]
     return Overview(
         is_organization=customers is not None,
-        alerts=sorted(alerts, key=lambda each: each.tone != "bad"),
+        alerts=sorted(alerts, key=lambda alert: alert.tone != "bad"),
         rows=rows[:MAX_ROWS],
         more=_more(failing_customers, rows),
         backlog=_backlog(signals),
         holds=_holds(signals),
-        limited=[(_limited_link(tenant, each, troubled), each) for each in signals.limited_backlogs[:MAX_BACKLOGS]],
+        limited=[(_limited_link(tenant, backlog, troubled), backlog) for backlog in listed_backlogs],
         more_limited=len(signals.limited_backlogs[MAX_BACKLOGS:]),
         disk=volume,
         backups=None if backups is None or backups.state is BackupState.EXTERNAL else describe_backups(backups),
@@ -274,7 +277,8 @@ def _id(endpoint: EndpointSummary) -> str:
 
 
 def _more(customers: CustomersShown | None, rows: Sequence[Row]) -> Link | None:
-    if customers and customers.failing > sum(each.customer is not None for each in rows[:MAX_ROWS]):
+    listed_customers = [row for row in rows[:MAX_ROWS] if row.customer is not None]
+    if customers and customers.failing > len(listed_customers):
         return Link("View all failing customers", "/console/customers/failing")
     return Link("View all endpoints", ENDPOINTS) if len(rows) > MAX_ROWS else None
 
@@ -311,13 +315,13 @@ def _failure_alerts(
     customers: CustomersShown | None, rows: Sequence[Row], *, has_vendor_letters: bool
 ) -> Iterator[Alert]:
     """Yield the alert that heads the table. A few failing customers are their own problem, so they are a warning."""
-    own = [each for each in rows if each.customer is None]
+    own_rows = [row for row in rows if row.customer is None]
     advice = "Fix the cause. Waiting events follow by themselves. If any became dead letters, recover them."
     if has_vendor_letters:
         advice += f" {_VENDORS_DO_NOT_RESEND}"
-    began = min((each.since for each in rows if each.since), default=None)
+    began = min((row.since for row in rows if row.since), default=None)
     recover = Link("Recover", "/console/recoveries" + (f"?{urlencode({'began': began})}" if began else ""))
-    if customers and (customers.verdict == "page" or not own):
+    if customers and (customers.verdict == "page" or not own_rows):
         title = describe_customers(customers.active, customers.failing, None)
         if customers.verdict == "page":
             advice = f"{suggest_remedy(customers.shared_symptom)}, then recover."
@@ -325,9 +329,9 @@ def _failure_alerts(
         else:
             yield Alert("failing", "warn", title, Link("View customers", "/console/customers/failing"))
     elif rows:
-        tone = "bad" if any(each.status.tone == "bad" for each in own) else "warn"
+        tone = "bad" if any(row.status.tone == "bad" for row in own_rows) else "warn"
         number = f"More than {MAX_ROWS} endpoints" if len(rows) > MAX_ROWS else _count(len(rows), "endpoint")
-        yield Alert("failing", tone, f"{number} {'needs' if len(rows) == 1 else 'need'} attention", recover, advice)
+        yield Alert("failing", tone, f"{number} {inflect(len(rows), 'needs', 'need')} attention", recover, advice)
 
 
 def _dead_letter_notes(signals: SignalsShown, rows: Sequence[Row], *, has_vendor_letters: bool) -> Iterator[Alert]:
@@ -335,7 +339,7 @@ def _dead_letter_notes(signals: SignalsShown, rows: Sequence[Row], *, has_vendor
     dead = signals.depth.dead
     has_problem = any(problem.blocks_events or _is_unrouted(problem) for problem in signals.problems)
     if dead and not has_problem and not any(row.dead for row in rows):
-        title = f"{_capped(dead, signals)} dead {'letter is' if dead == 1 else 'letters are'} waiting"
+        title = f"{_capped(dead, signals)} dead {inflect(dead, 'letter is', 'letters are')} waiting"
         advice = _VENDORS_DO_NOT_RESEND if has_vendor_letters else "Relay does not retry them until you resend them."
         yield Alert("dead", "note", title, Link("Review", DEAD_LETTERS), advice)
 
@@ -347,7 +351,9 @@ def _is_unrouted(problem: OpenProblemShown) -> bool:
 
 def _problem_alerts(tenant: str, signals: SignalsShown, *, has_no_customer: bool) -> Iterator[Alert]:
     """Yield the open problems, except those that the table shows."""
-    problems = [each for each in signals.problems if not is_grouped(each.kind, blocks_events=each.blocks_events)]
+    problems = [
+        problem for problem in signals.problems if not is_grouped(problem.kind, blocks_events=problem.blocks_events)
+    ]
     for problem in problems[:MAX_PROBLEMS]:
         link = _problem_link(problem)
         link = link._replace(url=tenant_url(link.url, None if problem.tenant == tenant else problem.tenant))
@@ -356,7 +362,7 @@ def _problem_alerts(tenant: str, signals: SignalsShown, *, has_no_customer: bool
             advice = "The latest named no customer. If it is for one, publish it again with Relay-Tenant."
         kind = "blocked" if problem.blocks_events else problem.kind
         yield Alert(kind, "bad" if problem.blocks_events else "warn", problem.title, link, advice)
-    if problems[MAX_PROBLEMS:] or signals.problems_incomplete:
+    if len(problems) > MAX_PROBLEMS or signals.problems_incomplete:
         link = Link("View endpoints", ENDPOINTS)
         yield Alert("more", "warn", "This list is incomplete", link, "Run relay doctor to check for more problems.")
 
@@ -386,9 +392,11 @@ def _commit_alerts(signals: SignalsShown, commit: SignalCard) -> Iterator[Alert]
 def _backlog(signals: SignalsShown) -> list[Statistic]:
     depth, throughput = signals.depth, signals.throughput
     sending = f"and {_capped(depth.in_flight, signals)} being sent" if depth.in_flight else ""
+    waiting = [Statistic("Waiting", _capped(depth.pending, signals), sending)]
+    if depth.scheduled:
+        waiting.append(Statistic("Scheduled", _capped(depth.scheduled, signals), "not due yet"))
     return [
-        Statistic("Waiting", _capped(depth.pending, signals), sending),
-        *([Statistic("Scheduled", _capped(depth.scheduled, signals), "not due yet")] if depth.scheduled else []),
+        *waiting,
         Statistic("Dead letters", _capped(depth.dead, signals), url=DEAD_LETTERS if depth.dead else ""),
         Statistic("Lag", format_seconds(round(signals.late_seconds, 1)), "behind schedule"),
         Statistic("Accepted", f"{throughput.accepted_per_second:.1f}", "per second"),
@@ -409,7 +417,8 @@ def _holds(signals: SignalsShown) -> list[Link]:
 
 
 def _limited_link(tenant: str, backlog: LimitedBacklogShown, troubled: Sequence[EndpointSummary]) -> Link:
-    name = next((endpoint_label(each) for each in troubled if _id(each) == backlog.endpoint_id), backlog.consumer)
+    labels = {_id(endpoint): endpoint_label(endpoint) for endpoint in troubled}
+    name = labels.get(backlog.endpoint_id, backlog.consumer)
     url = f"{ENDPOINTS}/{backlog.endpoint_id}"
     if backlog.tenant == tenant:
         return Link(name, url)
@@ -417,7 +426,7 @@ def _limited_link(tenant: str, backlog: LimitedBacklogShown, troubled: Sequence[
 
 
 def _count(number: int, noun: str) -> str:
-    return f"{format_count(number)} {noun}{'' if number == 1 else 's'}"
+    return f"{format_count(number)} {inflect(number, noun)}"
 
 
 def _capped(number: int, signals: SignalsShown) -> str:

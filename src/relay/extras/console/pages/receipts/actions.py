@@ -82,15 +82,19 @@ def _completion(delivery: DeliveryShown) -> str:
     return "already acknowledged" if delivery.state == "delivered" else state_text(as_json(delivery))
 
 
+def _has_no_endpoint(delivery: DeliveryShown) -> bool:
+    return has_no_endpoint(as_json(delivery))
+
+
 def redrive_plan(receipt: ReceiptShown, consumer: str | None, limits: Mapping[str, str | None]) -> ActionPreview:
     """Preview a re-drive. `limits` maps endpoint ids to the reason for a delay, such as an open circuit breaker."""
     affected, unaffected = [], []
-    for each in receipt.deliveries:
-        if consumer in (None, each.consumer) and can_redrive(each):
-            effect = _redrive_effect(each, limits.get(each.endpoint_id, each.waiting_for))
-            affected.append(DeliveryEffect(each, effect))
+    for delivery in receipt.deliveries:
+        if consumer in (None, delivery.consumer) and can_redrive(delivery):
+            effect = _redrive_effect(delivery, limits.get(delivery.endpoint_id, delivery.waiting_for))
+            affected.append(DeliveryEffect(delivery, effect))
         else:
-            unaffected.append(DeliveryEffect(each, _redrive_skip_reason(each, consumer)))
+            unaffected.append(DeliveryEffect(delivery, _redrive_skip_reason(delivery, consumer)))
     return _plan(affected, unaffected)
 
 
@@ -125,7 +129,7 @@ def _redrive_skip_reason(delivery: DeliveryShown, consumer: str | None) -> str:
         return "not selected"
     if delivery.status == "delivered":
         return _completion(delivery)
-    if has_no_endpoint(as_json(delivery)):
+    if _has_no_endpoint(delivery):
         return "endpoint removed"
     if delivery.status == "in_flight":
         return "attempt in progress"
@@ -141,10 +145,12 @@ async def confirm_redrive(visit: PageVisit) -> Response:
 
 async def _blocking_limits(visit: PageVisit, receipt: ReceiptShown, consumer: str | None) -> dict[str, str | None]:
     """Map the id of each dead letter's endpoint to the reason it is blocked, such as an open circuit breaker."""
-    selected = [each for each in receipt.deliveries if consumer in (None, each.consumer)]
+    selected = [delivery for delivery in receipt.deliveries if consumer in (None, delivery.consumer)]
     # Only pending deliveries report why they are blocked, so the endpoints of dead letters must be loaded.
-    dead = [each for each in selected if each.status == "dead" and can_redrive(each)][:MAX_LISTED]
-    return {name: each.closed_by for name, each in (await load_endpoints(visit.client, dead)).items()}
+    dead = [delivery for delivery in selected if delivery.status == "dead"]
+    redrivable = [delivery for delivery in dead if can_redrive(delivery)]
+    endpoints = await load_endpoints(visit.client, redrivable[:MAX_LISTED])
+    return {endpoint_id: endpoint.closed_by for endpoint_id, endpoint in endpoints.items()}
 
 
 async def redrive(visit: PageVisit) -> Response:
@@ -160,20 +166,21 @@ def resend_plan(receipt: ReceiptShown, consumer: str | None, now: datetime) -> A
     """Preview sending finished deliveries again. One resend covers at most `MAX_LISTED` of them."""
     affected: list[DeliveryEffect] = []
     unaffected = []
-    for each in receipt.deliveries:
-        if consumer not in (None, each.consumer):
-            unaffected.append(DeliveryEffect(each, "not selected"))
-        elif not can_resend(receipt, each):
-            reason = "endpoint removed or payload erased" if each.status == "delivered" else "not delivered yet"
-            unaffected.append(DeliveryEffect(each, reason))
-        elif consumer is None and is_withdrawn(as_json(each)):
-            unaffected.append(DeliveryEffect(each, f"{_completion(each)}; select it on the event's page to send it"))
+    for delivery in receipt.deliveries:
+        if consumer not in (None, delivery.consumer):
+            unaffected.append(DeliveryEffect(delivery, "not selected"))
+        elif not can_resend(receipt, delivery):
+            reason = "endpoint removed or payload erased" if delivery.status == "delivered" else "not delivered yet"
+            unaffected.append(DeliveryEffect(delivery, reason))
+        elif consumer is None and is_withdrawn(as_json(delivery)):
+            reason = f"{_completion(delivery)}; select it on the event's page to send it"
+            unaffected.append(DeliveryEffect(delivery, reason))
         elif len(affected) == MAX_LISTED:
-            unaffected.append(DeliveryEffect(each, "select it on the event's page to resend it"))
-        elif each.scheduled_for and datetime.fromisoformat(each.scheduled_for) > now:
-            affected.append(DeliveryEffect(each, f"still scheduled for {format_timestamp(each.scheduled_for)}"))
+            unaffected.append(DeliveryEffect(delivery, "select it on the event's page to resend it"))
+        elif delivery.scheduled_for and datetime.fromisoformat(delivery.scheduled_for) > now:
+            affected.append(DeliveryEffect(delivery, f"still scheduled for {format_timestamp(delivery.scheduled_for)}"))
         else:
-            affected.append(DeliveryEffect(each, _send_time(each, None)))
+            affected.append(DeliveryEffect(delivery, _send_time(delivery, None)))
     return _plan(affected, unaffected)
 
 
@@ -187,8 +194,9 @@ async def resend(visit: PageVisit) -> Response:
     receipt = await _receipt(visit)
     target = parse_filter(ReceiptToRedrive, visit.form.filled("consumer"))
     affected = resend_plan(receipt, target.consumer, visit.deps.runtime.now()).affected
-    for each in affected:
-        await redrive_delivery(visit.client, UUID(each.delivery.id), _idempotency_key(visit, target, each.delivery.id))
+    for effect in affected:
+        delivery_id = effect.delivery.id
+        await redrive_delivery(visit.client, UUID(delivery_id), _idempotency_key(visit, target, delivery_id))
     return visit.redirect_with_notice(
         _return_url(visit, receipt.receipt_id), "resent" if affected else "nothing_resent"
     )
@@ -196,16 +204,16 @@ async def resend(visit: PageVisit) -> Response:
 
 def discard_plan(receipt: ReceiptShown, consumer: str | None) -> ActionPreview:
     affected, unaffected = [], []
-    for each in receipt.deliveries:
-        if consumer in (None, each.consumer) and is_dead(as_json(each)):
-            affected.append(DeliveryEffect(each, _discard_effect(each)))
+    for delivery in receipt.deliveries:
+        if consumer in (None, delivery.consumer) and is_dead(as_json(delivery)):
+            affected.append(DeliveryEffect(delivery, _discard_effect(delivery)))
         else:
-            unaffected.append(DeliveryEffect(each, _discard_skip_reason(each, consumer)))
+            unaffected.append(DeliveryEffect(delivery, _discard_skip_reason(delivery, consumer)))
     return _plan(affected, unaffected)
 
 
 def _discard_effect(delivery: DeliveryShown) -> str:
-    permanence = "; permanent, because the endpoint was removed" if has_no_endpoint(as_json(delivery)) else ""
+    permanence = "; permanent, because the endpoint was removed" if _has_no_endpoint(delivery) else ""
     return wording.error_label(delivery.reason or "") + permanence
 
 
@@ -244,16 +252,19 @@ def _dead_letter_filter(receipt_id: str, consumer: str | None) -> dict[str, obje
 async def confirm_ack(visit: PageVisit) -> Response:
     require_scope(visit.caller, Scope.INGEST)
     receipt, consumer = await _load_selection(visit)
-    # A removed endpoint may have had the same name.
-    named = [each for each in receipt.deliveries if each.consumer == consumer]
-    selected = sorted(named, key=lambda each: (each.endpoint_state == "removed", each.status == "delivered"))[:1]
+    # A removed endpoint may have had the same name, so prefer an existing endpoint, and then an unfinished delivery.
+    named = [delivery for delivery in receipt.deliveries if delivery.consumer == consumer]
+    selected = min(
+        named, key=lambda delivery: (_has_no_endpoint(delivery), delivery.status == "delivered"), default=None
+    )
     affected, unaffected = [], []
-    for each in receipt.deliveries:
-        if each in selected and each.status != "delivered":
-            affected.append(DeliveryEffect(each, "acknowledged manually and not sent again"))
+    for delivery in receipt.deliveries:
+        if delivery.status == "delivered":
+            unaffected.append(DeliveryEffect(delivery, _completion(delivery)))
+        elif delivery == selected:
+            affected.append(DeliveryEffect(delivery, "acknowledged manually and not sent again"))
         else:
-            summary = _completion(each) if each.status == "delivered" else "not selected"
-            unaffected.append(DeliveryEffect(each, summary))
+            unaffected.append(DeliveryEffect(delivery, "not selected"))
     return await _confirm(visit, receipt, consumer, "ack", _plan(affected, unaffected))
 
 
@@ -267,14 +278,18 @@ async def ack(visit: PageVisit) -> Response:
 
 def _waiting_plan(receipt: ReceiptShown, consumer: str | None, effect: Callable[[DeliveryShown], str]) -> ActionPreview:
     """Preview an action on the pending delivery to one endpoint. A removed endpoint may have had the same name."""
-    pending = [each for each in receipt.deliveries if each.consumer == consumer and each.status == "pending"]
-    selected = sorted(pending, key=lambda each: each.endpoint_state == "removed")[:1]
-    unaffected = [
-        DeliveryEffect(each, "not waiting" if each.status != "pending" else "not selected")
-        for each in receipt.deliveries
-        if each not in selected
-    ]
-    return _plan([DeliveryEffect(each, effect(each)) for each in selected], unaffected)
+    named = [delivery for delivery in receipt.deliveries if delivery.consumer == consumer]
+    pending = [delivery for delivery in named if delivery.status == "pending"]
+    selected = min(pending, key=_has_no_endpoint, default=None)
+    affected, unaffected = [], []
+    for delivery in receipt.deliveries:
+        if delivery == selected:
+            affected.append(DeliveryEffect(delivery, effect(delivery)))
+        elif delivery.status == "pending":
+            unaffected.append(DeliveryEffect(delivery, "not selected"))
+        else:
+            unaffected.append(DeliveryEffect(delivery, "not waiting"))
+    return _plan(affected, unaffected)
 
 
 async def confirm_cancel(visit: PageVisit) -> Response:
@@ -317,7 +332,9 @@ def _chosen_delivery(visit: PageVisit) -> tuple[UUID, RequestKey]:
 async def _confirm(
     visit: PageVisit, receipt: ReceiptShown, consumer: str | None, action: str, plan: ActionPreview, until: str = ""
 ) -> Response:
-    endpoints = await load_endpoints(visit.client, (each.delivery for each in (*plan.affected, *plan.unaffected)))
+    listed = [effect.delivery for effect in (*plan.affected, *plan.unaffected)]
+    endpoints = await load_endpoints(visit.client, listed)
+    applies_to_unrouted = action == "redrive" or (action == "discard" and receipt.state == "open")
     return visit.page(
         "receipts/confirm.html",
         title=_TITLES[action],
@@ -330,8 +347,7 @@ async def _confirm(
         label=lambda delivery: endpoint_label(delivery, endpoints),
         plan=plan,
         until=until,
-        is_unrouted=not receipt.deliveries
-        and (action == "redrive" or (action == "discard" and receipt.state == "open")),
+        is_unrouted=not receipt.deliveries and applies_to_unrouted,
         once=new_token(visit.deps),
     )
 
@@ -342,7 +358,7 @@ def _return_url(visit: PageVisit, receipt_id: str) -> str:
     if not back:
         return event_url(receipt_id)
     # The event may be a customer's while the list is the organization's, whose URL names no tenant.
-    return tenant_url(safe_redirect(back), visit.selected_tenant and ALL_TENANTS)
+    return tenant_url(safe_redirect(back), ALL_TENANTS if visit.selected_tenant else None)
 
 
 async def _load_selection(visit: PageVisit) -> tuple[ReceiptShown, str | None]:

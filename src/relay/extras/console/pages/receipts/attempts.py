@@ -45,16 +45,18 @@ def exchange(snapshot: ReceiptSnapshot, number: int | None) -> Exchange | None:
     """Describe the attempt with this number, or else the latest. Return None if there is no attempt."""
     selected = snapshot.listing.selected
     recorded = snapshot.attempts.get(selected.id, []) if selected else []
-    sent = [each for each in reversed(recorded) if each.outcome_class is not OutcomeClass.DEFERRED]
+    sent = [attempt for attempt in reversed(recorded) if attempt.outcome_class is not OutcomeClass.DEFERRED]
     if not sent:
         return None
-    index = next((index for index, each in enumerate(sent) if each.attempt == number), 0)
-    attempt, first = sent[index], max(index - MAX_CHOICES // 2, 0)
+    numbers = [attempt.attempt for attempt in sent]
+    index = numbers.index(number) if number in numbers else 0
+    attempt = sent[index]
+    first_choice = max(index - MAX_CHOICES // 2, 0)
     output = attempt.transformation.output if attempt.transformation else None
     timings = ((name, getattr(attempt, field)) for field, name in _TIMINGS.items())
     return Exchange(
         attempt=attempt,
-        choices=sent[first : first + MAX_CHOICES],
+        choices=sent[first_choice : first_choice + MAX_CHOICES],
         last_number=sent[0].attempt,
         detail=escape_controls(_detail(attempt)),
         body=_formatted(attempt.snippet or ""),
@@ -68,9 +70,12 @@ def exchange(snapshot: ReceiptSnapshot, number: int | None) -> Exchange | None:
 
 def _detail(attempt: AttemptShown) -> str:
     """Return the part of a failure's reason that its status, error class and body do not already say."""
+    if attempt.outcome_class is OutcomeClass.SUCCESS:
+        return ""
+    if attempt.status_code and attempt.snippet:
+        return ""
     reason = (attempt.reason or "").removeprefix(f"{attempt.error_class}: ")
-    is_redundant = attempt.outcome_class is OutcomeClass.SUCCESS or reason == attempt.error_class
-    return "" if is_redundant or (attempt.status_code and attempt.snippet) else reason
+    return "" if reason == attempt.error_class else reason
 
 
 def _formatted(text: str) -> str:

@@ -33,10 +33,10 @@ ROWS = 50
 """Deliveries per page."""
 
 DELIVERY_FILTERS: Mapping[str, Callable[[DeliveryShown], bool]] = {
-    "failed": lambda each: is_failed(as_json(each)),
-    "dead": lambda each: each.status == "dead",
-    "missing": lambda each: is_outstanding(as_json(each)),
-    "acked": lambda each: each.state == "delivered",
+    "failed": lambda delivery: is_failed(as_json(delivery)),
+    "dead": lambda delivery: delivery.status == "dead",
+    "missing": lambda delivery: is_outstanding(as_json(delivery)),
+    "acked": lambda delivery: delivery.state == "delivered",
 }
 """The predicate that filters deliveries for each value of the `show` query parameter."""
 
@@ -72,20 +72,28 @@ class Selection:
     def require_in(self, receipt: ReceiptShown) -> None:
         """Raise `ProblemError` if the event does not have the selected delivery."""
         require_consumer(receipt, self.consumer)
-        if self.delivery is not None and all(each.id != self.delivery for each in receipt.deliveries):
+        if self.delivery is not None and all(delivery.id != self.delivery for delivery in receipt.deliveries):
             raise reject(ErrorCode.BAD_FILTER, "delivery: This event has no delivery with that ID.")
 
     def apply(self, explained: ExplainedReceipt) -> Listing:
         """List the deliveries, most urgent first. By default, the page is the one with the selected delivery."""
         urgency = {delivery_id: rank for rank, delivery_id in enumerate(explained.explanations)}
-        ordered = sorted(explained.receipt.deliveries, key=lambda each: urgency.get(each.id, len(urgency)))
+        ordered = sorted(explained.receipt.deliveries, key=lambda delivery: urgency.get(delivery.id, len(urgency)))
         matching = ordered if self.show is None else list(filter(DELIVERY_FILTERS[self.show], ordered))
-        named = next((each for each in ordered if each.id == self.delivery or each.consumer == self.consumer), None)
+        selected = self._find_named(ordered)
         start = self.start or 0
-        if self.start is None and named in matching:
-            start = matching.index(named) // ROWS * ROWS
+        if self.start is None and selected in matching:
+            start = matching.index(selected) // ROWS * ROWS
         rows = matching[start : start + ROWS]
-        return Listing(rows, start, len(matching), named or next(iter(rows or ordered), None))
+        if selected is None and ordered:
+            selected = rows[0] if rows else ordered[0]
+        return Listing(rows, start, len(matching), selected)
+
+    def _find_named(self, deliveries: Iterable[DeliveryShown]) -> DeliveryShown | None:
+        for delivery in deliveries:
+            if delivery.id == self.delivery or delivery.consumer == self.consumer:
+                return delivery
+        return None
 
 
 class Listing(NamedTuple):
@@ -145,7 +153,7 @@ class TimedSnapshot(NamedTuple):
 
 def require_consumer(receipt: ReceiptShown, consumer: str | None) -> None:
     """Raise `ProblemError` if the event has no delivery to the endpoint named `consumer`."""
-    names = [each.consumer for each in receipt.deliveries]
+    names = [delivery.consumer for delivery in receipt.deliveries]
     if consumer is None or consumer in names:
         return
     more = " and others" if len(names) > _MAX_SUGGESTIONS else ""
@@ -167,17 +175,19 @@ async def _load_details(
 ) -> ReceiptSnapshot:
     receipt, listing = explained.receipt, selection.apply(explained)
     selected = [listing.selected] if listing.selected else []
-    drawn = {each.id for each in (*selected, *listing.rows[: MAX_TIMELINES if selection.has_swimlanes else 0])}
-    urgent = [each for each in receipt.deliveries if each.id == next(iter(explained.explanations), None)]
+    with_swimlanes = listing.rows[:MAX_TIMELINES] if selection.has_swimlanes else []
+    detailed_ids = {delivery.id for delivery in (*selected, *with_swimlanes)}
+    urgent_id = next(iter(explained.explanations), None)  # The explanations are ordered by urgency.
+    urgent = [delivery for delivery in receipt.deliveries if delivery.id == urgent_id]
     excluded = await list_excluded_endpoints(client, ids.parse(ids.RECEIPT, receipt.receipt_id))
     endpoints, body, details = await asyncio.gather(
         load_endpoints(client, (*selected, *urgent, *listing.rows, *excluded.data)),
         _load_body(client, receipt, is_wanted=with_body or receipt.payload_bytes <= MAX_INLINE_BYTES),
         # A delivery may have been pruned since the receipt was read.
-        asyncio.gather(*(if_found(get_delivery(client, UUID(each))) for each in drawn)),
+        asyncio.gather(*(if_found(get_delivery(client, UUID(delivery_id))) for delivery_id in detailed_ids)),
     )
-    attempts = {each.id: each.attempts for each in details if each is not None}
-    withheld = {each.id: each.withheld_headers for each in details if each is not None}
+    attempts = {detail.id: detail.attempts for detail in details if detail is not None}
+    withheld = {detail.id: detail.withheld_headers for detail in details if detail is not None}
     return ReceiptSnapshot(receipt, explained.explanations, listing, attempts, endpoints, body, withheld, excluded)
 
 
@@ -193,7 +203,7 @@ async def load_endpoints(
 ) -> dict[str, EndpointShown]:
     """Load the rows' endpoints by id, skipping removed ones."""
     wanted = list({ids.parse(ids.ENDPOINT, row.endpoint_id) for row in rows})
-    return {each.id: each for each in await get_endpoints(client, wanted)} if wanted else {}
+    return {endpoint.id: endpoint for endpoint in await get_endpoints(client, wanted)} if wanted else {}
 
 
 class ReceiptPoller:

@@ -81,15 +81,22 @@ def verdict(snapshot: ReceiptSnapshot) -> Verdict:
     receipt, selected = snapshot.receipt, snapshot.listing.selected
     if not snapshot.explanations:
         return _about_event(snapshot)
-    urgent = next(each for each in receipt.deliveries if each.id == next(iter(snapshot.explanations)))
+    urgent_id = next(iter(snapshot.explanations))  # The explanations are ordered by urgency.
+    urgent = next(delivery for delivery in receipt.deliveries if delivery.id == urgent_id)
     delivery = selected if selected and selected.id in snapshot.explanations else urgent
     explanation = snapshot.explanations[delivery.id]
-    code, tone = explanation.code, delivery_status(snapshot, delivery).tone
+    code = explanation.code
+    if code in _NEEDS_AN_OPERATOR:
+        tone = "bad"
+    elif code in _SLOW:
+        tone = "warn"
+    else:
+        tone = delivery_status(snapshot, delivery).tone
     due_at = delivery.next_attempt_at if code in _SCHEDULED and explanation.next_step else None
     return Verdict(
         code=code,
         status=wording.ERASED if receipt.erased_at else delivery_status(snapshot, urgent),
-        tone="bad" if code in _NEEDS_AN_OPERATOR else "warn" if code in _SLOW else tone,
+        tone=tone,
         headline=explanation.verdict.format(snapshot.label(delivery)),
         why=escape_controls(_why(delivery, explanation)),
         error=current_error(snapshot, delivery),
@@ -115,10 +122,12 @@ def _why(delivery: DeliveryShown, explanation: Explanation) -> str:
 
 
 def _about_event(snapshot: ReceiptSnapshot) -> Verdict:
+    """Split the diagnosis, which reads "Headline: cause. Next step." or "Headline. Reason.", into a verdict."""
     diagnosis, deliveries = snapshot.receipt.diagnosis, snapshot.receipt.deliveries
     first, _, rest = escape_controls(diagnosis.text).partition(". ")
     headline, _, cause = first.removesuffix(".").partition(": ")
     if len(deliveries) == 1 and diagnosis.code in (Code.DELIVERED, Code.CANCELED, Code.SUPERSEDED):
+        # Replace the endpoint's name with its label.
         before, _, after = first.removesuffix(".").partition(f" to {escape_controls(deliveries[0].consumer)}")
         suffix, _, cause = after.partition(": ")
         headline = f"{before} to {snapshot.label(deliveries[0])}{suffix}"
@@ -135,7 +144,9 @@ def _sentence(clause: str) -> str:
 
 def delivery_status(snapshot: ReceiptSnapshot, delivery: DeliveryShown) -> Status:
     explanation = snapshot.explanations.get(delivery.id)
-    return (_EVENT_STATES.get(explanation.code) if explanation else None) or wording.delivery_status(delivery)
+    if explanation and explanation.code in _EVENT_STATES:
+        return _EVENT_STATES[explanation.code]
+    return wording.delivery_status(delivery)
 
 
 def can_redrive(delivery: DeliveryShown) -> bool:
@@ -162,23 +173,28 @@ def actions(snapshot: ReceiptSnapshot, subject: DeliveryShown | None, url: str) 
     main = list(_remedies(snapshot, subject, url))
     others: list[Action] = []
     if subject is None:
-        main[:0] = _skip_remedies(receipt)
+        main = [*_skip_remedies(receipt), *main]
     else:
         others += _skip_remedies(receipt)
-    if resendable := [
-        each for each in receipt.deliveries if can_resend(receipt, each) and not is_withdrawn(as_json(each))
-    ]:
-        is_only_one = not main and not snapshot.explanations
-        kind = "finished" if any(each.canceled for each in resendable) else "successful"
-        label = "Resend" if is_only_one else f"Resend {kind} deliveries"
-        (main if is_only_one else others).append(Action(label, f"{url}/resend", Scope.SUPPORT))
+    finished = [delivery for delivery in receipt.deliveries if can_resend(receipt, delivery)]
+    resendable = [delivery for delivery in finished if not is_withdrawn(as_json(delivery))]
+    if resendable and not main and not snapshot.explanations:
+        main.append(Action("Resend", f"{url}/resend", Scope.SUPPORT))
+    elif resendable:
+        kind = "finished" if any(delivery.canceled for delivery in resendable) else "successful"
+        others.append(Action(f"Resend {kind} deliveries", f"{url}/resend", Scope.SUPPORT))
     if selected is not None:
         others += _delivery_actions(snapshot, selected, url)
-    if any(is_dead(as_json(each)) for each in receipt.deliveries) or receipt.diagnosis.code is Code.NO_ROUTE:
+    if _count_dead(receipt) > 0 or receipt.diagnosis.code is Code.NO_ROUTE:
         others.append(Action("Discard", f"{url}/discard", Scope.ADMIN))
     if not receipt.erased_at:
         others.append(Action("Erase payload", f"{url}/erase", Scope.ADMIN, returns_to_list=False))
-    return main, [each for each in others if all(each.label != other.label for other in main)]
+    main_labels = {action.label for action in main}
+    return main, [action for action in others if action.label not in main_labels]
+
+
+def _count_dead(receipt: ReceiptShown) -> int:
+    return sum(1 for delivery in receipt.deliveries if is_dead(as_json(delivery)))
 
 
 def _remedies(snapshot: ReceiptSnapshot, subject: DeliveryShown | None, url: str) -> Iterator[Action]:
@@ -231,7 +247,7 @@ def _delivery_actions(snapshot: ReceiptSnapshot, delivery: DeliveryShown, url: s
         yield Action(f"Cancel delivery{only_for}", f"{url}/cancel", Scope.ADMIN, only)
     if delivery.status != "delivered" and delivery.waiting_for == "ack":
         yield Action("Acknowledge", f"{url}/ack", Scope.INGEST, only)
-    if is_dead(as_json(delivery)) and sum(is_dead(as_json(each)) for each in receipt.deliveries) > 1:
+    if is_dead(as_json(delivery)) and _count_dead(receipt) > 1:
         yield Action(f"Discard only for {label}", f"{url}/discard", Scope.ADMIN, only)
     if not has_no_endpoint(as_json(delivery)):
         yield Action("View endpoint", f"/console/endpoints/{delivery.endpoint_id}")

@@ -124,7 +124,10 @@ class Story:
     def link(self, url: str, **params: object) -> str:
         """Add parameters and the event's tenant to a URL."""
         query = urlencode({name: value for name, value in params.items() if value is not None})
-        return tenant_url(f"{url}{'&' if '?' in url else '?'}{query}" if query else url, self.tenant)
+        if query:
+            separator = "&" if "?" in url else "?"
+            url += separator + query
+        return tenant_url(url, self.tenant)
 
     def select(self, delivery: DeliveryShown, attempt: int | None = None) -> str:
         return self.url(delivery=delivery.id, attempt=attempt, show=self.selection.show)
@@ -139,22 +142,31 @@ class Story:
 
     @property
     def filters(self) -> list[tuple[str, str]]:
-        """The URL and label of each filter that matches some deliveries, but not all."""
+        """The URL and label of the active filter, and of each one that matches some deliveries, but not all.
+
+        Of several filters with the same count, only the first is offered.
+        """
         deliveries = self.receipt.deliveries
-        counts = {show: sum(map(matches, deliveries)) for show, matches in DELIVERY_FILTERS.items()}
-        useful = {count: show for show, count in reversed(counts.items()) if 0 < count < len(deliveries)}
-        shown = [show for show in counts if show in useful.values() or show == self.selection.show]
-        return [
-            (self.url(), f"All {len(deliveries):,}"),
-            *((self.url(show=show), f"{_FILTER_LABELS[show]} {counts[show]:,}") for show in shown),
-        ]
+        links = [(self.url(), f"All {len(deliveries):,}")]
+        seen_counts = set()
+        for show, matches in DELIVERY_FILTERS.items():
+            count = sum(1 for delivery in deliveries if matches(delivery))
+            is_useful = 0 < count < len(deliveries) and count not in seen_counts
+            seen_counts.add(count)
+            if is_useful or show == self.selection.show:
+                links.append((self.url(show=show), f"{_FILTER_LABELS[show]} {count:,}"))
+        return links
 
     @property
     def pages(self) -> list[tuple[str, str]]:
-        listing = self.snapshot.listing
-        previous = [(max(listing.start - ROWS, 0), "Previous")] if listing.start else []
-        following = [(listing.start + ROWS, "Next")] if listing.start + ROWS < listing.total else []
-        return [(self.url(show=self.selection.show, start=start), name) for start, name in previous + following]
+        """The URL and label of the previous and next pages of deliveries."""
+        listing, show = self.snapshot.listing, self.selection.show
+        links = []
+        if listing.start:
+            links.append((self.url(show=show, start=max(listing.start - ROWS, 0)), "Previous"))
+        if listing.start + ROWS < listing.total:
+            links.append((self.url(show=show, start=listing.start + ROWS), "Next"))
+        return links
 
     @property
     def excluded(self) -> ExcludedSection:
@@ -168,12 +180,12 @@ class Story:
     def steps(self) -> list[StepRow]:
         """The latest timeline entries of the event itself and of the listed deliveries."""
         labels: dict[str | None, str] = {None: "", **{row.delivery.id: row.label for row in self.rows}}
-        entries = zip(self.receipt.timeline, entry_labels(as_json(self.receipt)), strict=True)
-        return [
-            StepRow(each.boundary, what.replace("redriven", "resent"), format_duration(each.at_ms), label)
-            for each, what in entries
-            if (label := labels.get(each.delivery_id)) is not None
-        ][-MAX_STEPS:]
+        rows = []
+        for entry, text in zip(self.receipt.timeline, entry_labels(as_json(self.receipt)), strict=True):
+            if entry.delivery_id in labels:
+                what = text.replace("redriven", "resent")
+                rows.append(StepRow(entry.boundary, what, format_duration(entry.at_ms), labels[entry.delivery_id]))
+        return rows[-MAX_STEPS:]
 
     @property
     def envelope(self) -> list[tuple[str, str]]:
@@ -198,10 +210,15 @@ def story(
 ) -> Story:
     """Build the view. A live update leaves out the payload, which the page already has."""
     receipt, now = snapshot.receipt, visit.deps.runtime.now()
-    said = verdict(snapshot)
-    main, others = (_allowed(visit, each) for each in actions(snapshot, said.delivery, event_url(receipt.receipt_id)))
-    scale, rows = _rows(snapshot, said, now)
-    retrying = sum(each.status == "pending" and wording.has_failed(each) for each in receipt.deliveries)
+    event_verdict = verdict(snapshot)
+    main, others = actions(snapshot, event_verdict.delivery, event_url(receipt.receipt_id))
+    main, others = _allowed(visit, main), _allowed(visit, others)
+    scale, rows = _rows(snapshot, event_verdict, now)
+    pending = [delivery for delivery in receipt.deliveries if delivery.status == "pending"]
+    retrying = sum(1 for delivery in pending if wording.has_failed(delivery))
+    payload = None
+    if not is_update and snapshot.body is not None:
+        payload = payloads.shown(snapshot.body, receipt.payload_bytes, receipt.content_type)
     return Story(
         snapshot=snapshot,
         selection=selection,
@@ -211,36 +228,39 @@ def story(
         csrf=visit.visitor.form_token(visit.caller.tenant),
         once=new_token(visit.deps),
         now=now,
-        verdict=said,
+        verdict=event_verdict,
         button=main[0] if main else None,
         more=[*main[1:], *others],
         stations=stations(as_json(receipt), retrying),
         scale=scale,
         rows=rows,
         exchange=exchange(snapshot, selection.attempt),
-        payload=None
-        if is_update or snapshot.body is None
-        else payloads.shown(snapshot.body, snapshot.receipt.payload_bytes, snapshot.receipt.content_type),
+        payload=payload,
         is_update=is_update,
     )
 
 
 def _allowed(visit: PageVisit, offered: Sequence[Action]) -> list[Action]:
-    return [each for each in offered if each.scope is None or each.scope in visit.caller.scopes]
+    allowed_scopes = {None, *visit.caller.scopes}  # An action without a scope is open to everyone.
+    return [action for action in offered if action.scope in allowed_scopes]
 
 
-def _rows(snapshot: ReceiptSnapshot, said: Verdict, now: datetime) -> tuple[TimeScale, list[DeliveryRow]]:
-    document, listed = as_json(snapshot.receipt), snapshot.listing.rows
-    histories = [
-        steps(document, as_json(each), map(as_json, snapshot.attempts.get(each.id, ())), now) for each in listed
-    ]
-    scale, rows = scale_for(document, histories), []
-    for delivery, history in zip(listed, histories, strict=True):
-        drawn = swimlane(history, scale)
+def _rows(snapshot: ReceiptSnapshot, event_verdict: Verdict, now: datetime) -> tuple[TimeScale, list[DeliveryRow]]:
+    receipt, deliveries = as_json(snapshot.receipt), snapshot.listing.rows
+    histories = []
+    for delivery in deliveries:
+        attempts = [as_json(attempt) for attempt in snapshot.attempts.get(delivery.id, ())]
+        histories.append(steps(receipt, as_json(delivery), attempts, now))
+    scale = scale_for(receipt, histories)
+    rows = []
+    for delivery, history in zip(deliveries, histories, strict=True):
+        lane = swimlane(history, scale)
         if delivery.id not in snapshot.attempts:
-            drawn = replace(drawn, segments=())  # Without the attempts, only the outcomes are known.
-        error = None if (code := current_error(snapshot, delivery)) == said.error else code
-        rows.append(DeliveryRow(delivery, snapshot.label(delivery), delivery_status(snapshot, delivery), error, drawn))
+            lane = replace(lane, segments=())  # Without the attempts, only the outcomes are known.
+        error = current_error(snapshot, delivery)
+        if error == event_verdict.error:
+            error = None
+        rows.append(DeliveryRow(delivery, snapshot.label(delivery), delivery_status(snapshot, delivery), error, lane))
     return scale, rows
 
 
@@ -260,10 +280,11 @@ def _envelope(receipt: ReceiptDetail, delivery: DeliveryShown | None) -> Iterato
         "Journal position": receipt.journal_pos,
         "Routing rules version": receipt.rules_version,
         "Outcome": receipt.outcome,
-        "Delivery ID": delivery and delivery.id,
-        "Delivery generation": delivery and delivery.generation,
-        "Dead letter reason": delivery and delivery.reason,
     }
+    if delivery is not None:
+        fields["Delivery ID"] = delivery.id
+        fields["Delivery generation"] = delivery.generation
+        fields["Dead letter reason"] = delivery.reason
     return ((name, str(value)) for name, value in fields.items() if value is not None)
 
 

@@ -37,22 +37,23 @@ _SCOPES = (
     (Scope.PORTAL, "Open any customer's portal, and set customers' names, uids and metadata"),
     (Scope.CONSUME, "Receive from one pull endpoint (cannot be combined with other scopes)"),
     (Scope.ADMIN, "Change everything in the tenant (includes the scopes above)"),
-    (Scope.OPERATOR, "Administer every tenant, and create and remove tenants"),
 )
+_OPERATOR_SCOPE = (Scope.OPERATOR, "Administer every tenant, and create and remove tenants")
 
 
 async def show_keys(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
     listing = ListRequest.read(KEYS, visit.request.query_params, ())
     result = await keys.list_keys(visit.client, listing.params(PageQuery, limit=PAGE_SIZE))
-    own = visit.caller.actor.removeprefix(KEY_ACTOR_PREFIX) if visit.caller.home is None else None
+    callers_key = visit.caller.actor.removeprefix(KEY_ACTOR_PREFIX) if visit.caller.home is None else None
+    scopes = (*_SCOPES, _OPERATOR_SCOPE) if visit.is_operator else _SCOPES
     return visit.page(
         "settings/keys.html",
         status=422 if errors else 200,
         title="Keys",
         keys=result.data,
-        own=own,
+        own=callers_key,
         links=listing.links(result.next_cursor),
-        scopes=[each for each in _SCOPES if each[0] is not Scope.OPERATOR or visit.is_operator],
+        scopes=scopes,
         form=visit.form,
         errors=errors or {},
     )
@@ -87,7 +88,7 @@ async def create_source(visit: PageVisit) -> Response:
             visit, form_errors(rejection, ("name", "auth", "certificate_subject", "type_from"))
         )
     source = await sources.get_source(visit.client, ids.parse(ids.SOURCE, created.id), base_url(visit.request.scope))
-    warnings = [each for each in created.warnings if each not in source.warnings]  # Its page shows the others.
+    warnings = [text for text in created.warnings if text not in source.warnings]  # Its page shows the others.
     title = f"Source “{created.name}” created"
     if created.secret is not None:
         return _secret_page(visit, title, SOURCES, created.secret, warnings=warnings)

@@ -61,7 +61,7 @@ async def show_tenant(visit: PageVisit, errors: dict[str, str] | None = None) ->
     if errors:
         values |= {name: visit.form.text(name) for name in values if visit.form.has(name)}
     view = {"title": tenant.name, "shown": tenant, "values": values, "errors": errors or {}}
-    view["controls"] = [_control(each, tenant) for each in SETTINGS.values() if _applies_to(each, tenant.kind)]
+    view["controls"] = [_control(setting, tenant) for setting in SETTINGS.values() if _applies_to(setting, tenant.kind)]
     if tenant.parent and _permissions(visit)["may_switch"]:
         view["parent"] = await tenants.get_tenant(visit.own_client, tenant.parent)
     return visit.page("settings/tenant.html", status=422 if errors else 200, **view, **_permissions(visit))
@@ -70,9 +70,10 @@ async def show_tenant(visit: PageVisit, errors: dict[str, str] | None = None) ->
 async def save_tenant(visit: PageVisit) -> Response:
     tenant = await tenants.get_tenant(visit.own_client, parse_tenant_id(visit.request.path_params["id"]))
     stored = _form_values(tenant)
-    edited = [name for name, text in stored.items() if visit.form.has(name) and visit.form.text(name) != text]
+    submitted = {name: visit.form.text(name) for name in stored if visit.form.has(name)}
+    edited = {name: text for name, text in submitted.items() if text != stored[name]}
     try:
-        body = nest_limits({name: parse_field(name, visit.form.text(name)) for name in edited})
+        body = nest_limits({name: parse_field(name, text) for name, text in edited.items()})
         changed = await tenants.change_tenant(visit.own_client, tenant.id, parse_body(TenantChange, body))
     except ProblemError as rejection:
         return await show_tenant(visit, form_errors(rejection, stored, nested=("/limits/",)))
@@ -119,7 +120,9 @@ def _control(setting: Setting, tenant: TenantShown) -> _Control:
     hint = setting.hint
     if setting.fallback:
         hint += " Default: the organization's." if tenant.parent else f" Default: {setting.fallback}."
-    values, labels = (("false", "true"), ("Off", "On")) if setting.value_type is bool else (setting.choices,) * 2
+    values = labels = setting.choices
+    if setting.value_type is bool:
+        values, labels = ("false", "true"), ("Off", "On")
     choices = list(zip(values, setting.choice_labels or labels, strict=True))
     return _Control(setting.name, setting.section, setting.label, hint, choices)
 
@@ -166,7 +169,8 @@ async def save_branding(visit: PageVisit) -> Response:
         tenant = await tenants.change_tenant(visit.own_client, reference, parse_body(TenantChange, {"portal": portal}))
     except ProblemError as rejection:
         errors = form_errors(rejection, portal, nested=("/portal/",))
-        return await show_tenant(visit, {name and f"portal_{name}": text for name, text in errors.items()})
+        # A general error keeps its empty name.
+        return await show_tenant(visit, {f"portal_{name}" if name else "": text for name, text in errors.items()})
     return visit.redirect_with_notice(f"{TENANTS}/{tenant.id}/settings", "tenant_changed")
 
 

@@ -46,7 +46,9 @@ def _goal(visit: PageVisit, progress: Progress | None) -> str | None:
         raise bad_filter(GOAL, f"Use `{SEND}` or `{RECEIVE}`.")
     if goal == RECEIVE or (progress and progress.source):
         return RECEIVE
-    return None if progress is None else SEND if progress.endpoint else goal
+    if progress is None:
+        return None
+    return SEND if progress.endpoint else goal
 
 
 async def show_start(visit: PageVisit, errors: Mapping[str, str] | None = None, **secrets: str | None) -> Response:

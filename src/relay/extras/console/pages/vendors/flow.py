@@ -58,8 +58,8 @@ class FlowView:
     @property
     def other_warnings(self) -> list[str]:
         """The source's warnings that no row shows."""
-        shown = tuple(_prefix(each.endpoint) for each in self.rows)
-        return [text for text in self.source.warnings if not text.startswith(shown)]
+        row_prefixes = tuple(_prefix(row.endpoint) for row in self.rows)
+        return [text for text in self.source.warnings if not text.startswith(row_prefixes)]
 
     @property
     def tone(self) -> str:
@@ -71,18 +71,19 @@ class FlowView:
 async def load_flows(visit: PageVisit, sources: Sequence[SourceShown], *, limit: int) -> list[FlowView]:
     """Describe the sources with up to `limit` endpoints each. Those that need attention come first."""
     flows = await read_fan_outs(visit.client, sources, limit=limit)
-    backlogs = await summarize_endpoints(visit.client, list({each.id for flow in flows for each in flow.endpoints}))
-    views, now = [], visit.deps.runtime.now()
-    by_age = sorted(each.id for each in sources)
+    endpoint_ids = {endpoint.id for flow in flows for endpoint in flow.endpoints}
+    backlogs = await summarize_endpoints(visit.client, list(endpoint_ids))
+    now = visit.deps.runtime.now()
+    by_age = sorted(source.id for source in sources)  # IDs start with their creation time.
+    views = []
     for source, flow in zip(sources, flows, strict=True):
         provider = PROVIDERS.get(source.provider or "")
         status = source_status(source.model_dump(), now, is_unreceived=flow.is_unreceived) if provider else None
-        rows = [
-            _row(each, source, flow, backlog.pending, backlog.dead)
-            for each in flow.endpoints
-            # An endpoint that was just deleted has no backlog.
-            if (backlog := backlogs.get(each.id))
-        ]
+        rows = []
+        for endpoint in flow.endpoints:
+            backlog = backlogs.get(endpoint.id)
+            if backlog is not None:  # An endpoint that was just deleted has no backlog.
+                rows.append(_row(endpoint, source, flow, backlog.pending, backlog.dead))
         views.append(FlowView(source, provider, status, flow, rows, by_age.index(source.id) % _COLORS))
     return sorted(views, key=_urgency)
 
@@ -110,4 +111,6 @@ def _prefix(endpoint: EndpointShown) -> str:
 
 
 def _urgency(view: FlowView) -> tuple[int, str]:
-    return min(map(_TONES.index, [view.tone, *(each.status.tone for each in view.rows)])), view.source.name
+    """Sort by the worst tone of the source and its endpoints, and then by name."""
+    tones = [view.tone, *(row.status.tone for row in view.rows)]
+    return min(_TONES.index(tone) for tone in tones), view.source.name
