@@ -67,10 +67,12 @@ class Visit:
     def page_links(self, next_cursor: str | None) -> dict[str, str | None]:
         """Return the URLs of this list's first and next pages, and of the rest of a short page."""
         path, params = self.request.url.path, self.request.query_params
-        kept = {name: value for name, value in params.items() if value and name not in ("cursor", "resume", "notice")}
+        filters = {name: value for name, value in params.items() if value}
+        for name in ("cursor", "resume", "notice"):
+            filters.pop(name, None)
         return {
-            "first": f"{path}?{urlencode(kept)}" if self.query("cursor") else None,
-            "next": next_cursor and f"{path}?{urlencode({**kept, 'cursor': next_cursor})}",
+            "first": f"{path}?{urlencode(filters)}" if self.query("cursor") else None,
+            "next": next_cursor and f"{path}?{urlencode({**filters, 'cursor': next_cursor})}",
             "rest": next_cursor and f"{path}?{urlencode({**params, 'resume': next_cursor})}",
         }
 

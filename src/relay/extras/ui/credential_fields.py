@@ -12,7 +12,9 @@ from relay.domain.endpoints.options import format_value
 from relay.transports.credentials import Credential, CredentialField
 from relay.transports.registry import CREDENTIALS, DRIVERS
 
-FIELDS = {f"{name}_{field.name}": (name, field) for name, each in CREDENTIALS.items() for field in each.fields}
+FIELDS = {
+    f"{name}_{field.name}": (name, field) for name, credential in CREDENTIALS.items() for field in credential.fields
+}
 """The credential and field behind each input."""
 
 # A pasted password can contain any character, including `/` and `@`.
@@ -31,14 +33,19 @@ class Section(NamedTuple):
         field = self.inputs[key]
         if field.value_type is bool:
             return [("", "No"), ("true", "Yes")]
-        return [("", "Default"), *((each, each) for each in field.choices)]
+        return [("", "Default"), *((choice, choice) for choice in field.choices)]
 
 
 def sections(transports: Collection[str], *, is_operator: bool) -> Iterator[Section]:
+    drivers = [DRIVERS[transport] for transport in transports]
     for name, credential in CREDENTIALS.items():
-        if labels := [DRIVERS[each].label for each in transports if credential in DRIVERS[each].credentials]:
-            inputs = {key: field for key, field in _inputs(name).items() if is_operator or not field.is_operator_only}
-            yield Section(credential, labels, inputs)
+        labels = [driver.label for driver in drivers if credential in driver.credentials]
+        if not labels:
+            continue
+        inputs = _inputs(name)
+        if not is_operator:
+            inputs = {key: field for key, field in inputs.items() if not field.is_operator_only}
+        yield Section(credential, labels, inputs)
 
 
 def form_values(endpoint: Mapping[str, Any]) -> dict[str, str]:
@@ -57,8 +64,8 @@ def cleared_secrets(form: Mapping[str, str]) -> dict[str, str]:
         if field.is_secret and form.get(key, MASK) != MASK:
             cleared[key] = ""
         elif field.is_url and key in form:
-            server, mark, _ = _USERINFO.sub(_MASKED_USERINFO, form[key]).partition("?")
-            cleared[key] = server + (mark and mark + MASK)
+            server, has_query, _ = _USERINFO.sub(_MASKED_USERINFO, form[key]).partition("?")
+            cleared[key] = f"{server}?{MASK}" if has_query else server
     return cleared
 
 
@@ -69,16 +76,24 @@ def mask_login(url: str) -> str:
 
 def edited_body(form: Mapping[str, str], before: Mapping[str, str]) -> dict[str, Any]:
     """Return the edited credential objects. A new URL counts as an edit, because a customer must resend them."""
+    edited = {key for key in form if form[key] != before.get(key, "")}
     body = {}
     for name in CREDENTIALS:
-        inputs = {key: field for key, field in _inputs(name).items() if key in form}
-        if inputs and any(form[key] != before.get(key, "") for key in (*inputs, "url") if key in form):
-            # Keep a server that the form hides, so that a new key cannot silently move the endpoint.
-            values = {key: form.get(key, before.get(key) if each.is_url else "") for key, each in _inputs(name).items()}
-            body[name] = {
-                field.name: _parse(field, text) for key, field in _inputs(name).items() if (text := values[key])
-            } or None
+        submitted = _inputs(name).keys() & form.keys()
+        if submitted and ("url" in edited or submitted & edited):
+            body[name] = _read_credential(name, form, before) or None
     return body
+
+
+def _read_credential(name: str, form: Mapping[str, str], before: Mapping[str, str]) -> dict[str, object]:
+    """Return a credential's fields, without the empty ones."""
+    credential = {}
+    for key, field in _inputs(name).items():
+        # Keep a server that the form hides, so that a new key cannot silently move the endpoint.
+        fallback = before.get(key, "") if field.is_url else ""
+        if text := form.get(key, fallback):
+            credential[field.name] = _parse(field, text)
+    return credential
 
 
 def refused_input(detail: str) -> str | None:

@@ -64,11 +64,13 @@ def python_code(hmac: Mapping[str, Any], secret: str) -> str:
         return known.get(text, f"b{json.dumps(text)}")
 
     value, result = header(scheme.header), "is_signed"
-    value += f".removeprefix({json.dumps(scheme.timestamp_prefix)})" if scheme.timestamp_prefix else ""
+    if scheme.timestamp_prefix:
+        value += f".removeprefix({json.dumps(scheme.timestamp_prefix)})"
     items = f"{value}.split({_joiner(scheme)})" if _is_list(scheme) else f"[{value}]"
     lines = ["headers = {name.lower(): value for name, value in headers.items()}", f"items = {items}"]
     if "{timestamp}" in scheme.signed_text:
-        lines.append(f"stamp = {'items[0]' if scheme.timestamp_prefix else header(scheme.timestamp_header or '')}")
+        stamp = "items[0]" if scheme.timestamp_prefix else header(scheme.timestamp_header or "")
+        lines.append(f"stamp = {stamp}")
         result += f" and abs(time.time() - {_PYTHON[_time_format(hmac)]}) <= {scheme.tolerance_seconds:.0f}"
     in_hex = "digest.hex().upper().encode()" if scheme.is_uppercase else "digest.hex().encode()"
     lines += [
@@ -79,7 +81,7 @@ def python_code(hmac: Mapping[str, Any], secret: str) -> str:
         f"return {result}",
     ]
     body = "".join(f"    {line}\n" for line in lines)
-    modules = ", ".join(each for each in ("base64", "datetime", "hmac", "time") if f"{each}." in body)
+    modules = ", ".join(name for name in ("base64", "datetime", "hmac", "time") if f"{name}." in body)
     start = f"import {modules}\n\nSECRET = {json.dumps(secret, ensure_ascii=False)}"
     start += f"\n\n\n# {_USAGE}\n# {_ROTATION}\n"
     return f"{start}def verify({_parameters(scheme)}, secret=SECRET):\n{body}"
@@ -97,16 +99,16 @@ def node_code(hmac: Mapping[str, Any], secret: str) -> str:
         return {"{body}": "body", "{timestamp}": "stamp", "{url}": "url"}.get(text, json.dumps(text))
 
     value, result = f"({header(scheme.header)})", "isSigned"
-    value += f'.replace({json.dumps(scheme.timestamp_prefix)}, "")' if scheme.timestamp_prefix else ""
+    if scheme.timestamp_prefix:
+        value += f'.replace({json.dumps(scheme.timestamp_prefix)}, "")'
     items = f"{value}.split({_joiner(scheme)})" if _is_list(scheme) else f"[{value}]"
     lines = [f"const items = {items};"]
     if "{timestamp}" in scheme.signed_text:
-        lines.append(
-            f"const stamp = {'items[0]' if scheme.timestamp_prefix else header(scheme.timestamp_header or '')};"
-        )
+        stamp = "items[0]" if scheme.timestamp_prefix else header(scheme.timestamp_header or "")
+        lines.append(f"const stamp = {stamp};")
         result += f" && Math.abs(Date.now() / 1000 - {_NODE[_time_format(hmac)]}) <= {scheme.tolerance_seconds:.0f}"
     case = ".toUpperCase()" if scheme.is_uppercase else ""
-    updates = "".join(f".update({part(each)})" for each in _parts(scheme))
+    updates = "".join(f".update({part(text)})" for text in _parts(scheme))
     lines += [
         f'const hmac = createHmac("{scheme.algorithm}", {_NODE[_key_encoding(hmac)]}){updates};',
         f'const expected = Buffer.from(hmac.digest("{scheme.encoding}"){case});',

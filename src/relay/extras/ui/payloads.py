@@ -78,7 +78,7 @@ def escape_controls(text: str) -> str:
     """Replace control and formatting characters, such as bidirectional overrides, with their code points."""
     if text.isascii() and text.isprintable():
         return text
-    return "".join(each if _is_harmless(each) else f"[U+{ord(each):04X}]" for each in text)
+    return "".join(character if _is_harmless(character) else f"[U+{ord(character):04X}]" for character in text)
 
 
 def _is_harmless(character: str) -> bool:
@@ -127,7 +127,8 @@ def _indent(tokens: list[str]) -> Iterator[str]:
         elif depth and previous in ("[", "{", ","):
             yield _newline(depth)
         yield f"{token} " if token == ":" else token  # noqa: S105 - a JSON token, not a password
-        depth += token in ("[", "{")
+        if token in ("[", "{"):
+            depth += 1
         previous = token
 
 
@@ -138,5 +139,5 @@ def _newline(depth: int) -> str:
 def _hex(part: bytes) -> Iterator[str]:
     for start in range(0, len(part), _HEX_ROW):
         row = part[start : start + _HEX_ROW]
-        characters = "".join(chr(each) if 32 <= each < 127 else "." for each in row)
+        characters = "".join(chr(byte) if 32 <= byte < 127 else "." for byte in row)
         yield f"{start:06x}  {row.hex(' '):<{3 * _HEX_ROW - 1}}  {characters}"

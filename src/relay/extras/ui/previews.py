@@ -9,7 +9,7 @@ from __future__ import annotations
 import json
 import re
 from collections import defaultdict
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from itertools import pairwise
 from typing import TypeVar
 from urllib.parse import parse_qsl
@@ -38,15 +38,32 @@ _Path = tuple[str, ...]
 
 def previews(starts: Mapping[K, bytes]) -> dict[K, str]:
     """Return a line for the start of each payload. It is empty for binary data."""
-    texts = {key: (decode(start, is_whole=False) or "").removeprefix("\ufeff").strip() for key, start in starts.items()}
+    texts = {key: _as_text(start) for key, start in starts.items()}
     fields = {key: _fields(text) for key, text in texts.items()}
-    seen: dict[_Path, list[str]] = defaultdict(list)
-    for each in fields.values():
-        for path, value in each.items():
-            seen[path].append(value)
-    shared = {path for path, values in seen.items() if len(values) > 1 and len(set(values)) == 1}
-    lines = {key: _summary(fields[key], shared, is_json=_is_json(text)) or text for key, text in texts.items()}
-    return {key: one_line(_cut(line, MAX_CHARACTERS)) for key, line in lines.items()}
+    shared = _shared_paths(fields.values())
+    lines = {}
+    for key, text in texts.items():
+        line = _summary(fields[key], shared, is_json=_is_json(text)) or text
+        lines[key] = one_line(_cut(line, MAX_CHARACTERS))
+    return lines
+
+
+def _as_text(start: bytes) -> str:
+    text = decode(start, is_whole=False) or ""
+    return text.removeprefix("\ufeff").strip()
+
+
+def _shared_paths(payloads: Iterable[Mapping[_Path, str]]) -> set[_Path]:
+    """Return the fields that several payloads have, always with the same value. They do not tell the events apart."""
+    values_by_path: dict[_Path, list[str]] = defaultdict(list)
+    for fields in payloads:
+        for path, value in fields.items():
+            values_by_path[path].append(value)
+    shared = set()
+    for path, values in values_by_path.items():
+        if len(values) > 1 and len(set(values)) == 1:
+            shared.add(path)
+    return shared
 
 
 def one_line(text: str) -> str:
@@ -55,20 +72,24 @@ def one_line(text: str) -> str:
 
 def _summary(fields: Mapping[_Path, str], shared: set[_Path], *, is_json: bool) -> str:
     # The fields beside `data` are an envelope's, as in Stripe's events and CloudEvents.
-    data = {path: value for path, value in fields.items() if path[0] == "data"} or fields
+    inside_envelope = {path: value for path, value in fields.items() if path[0] == "data"}
+    data = inside_envelope or fields
 
     def rank(path: _Path) -> tuple[bool, ...]:
         is_minor = data[path] in _EMPTY or _BOOKKEEPING.search(path[-1]) is not None
-        return is_minor, path in shared, _IDENTIFYING.search(path[-1]) is None
+        is_identifying = _IDENTIFYING.search(path[-1]) is not None
+        return is_minor, path in shared, not is_identifying  # False sorts first.
 
-    return " · ".join(
-        _label(path, is_json=is_json) + _cut(data[path], _MAX_VALUE) for path in sorted(data, key=rank)[:_MAX_FIELDS]
-    )
+    best_paths = sorted(data, key=rank)[:_MAX_FIELDS]
+    return " · ".join(_label(path, is_json=is_json) + _cut(data[path], _MAX_VALUE) for path in best_paths)
 
 
 def _label(path: _Path, *, is_json: bool) -> str:
-    parents = [each for each in path[-2:-1] if each not in ("data", "object")]
-    return " → ".join([*parents, f'"{path[-1]}": ' if is_json else f"{path[-1]}="])
+    """Return a field's name, after that of its parent unless the parent is only a wrapper."""
+    name = f'"{path[-1]}": ' if is_json else f"{path[-1]}="
+    if len(path) > 1 and path[-2] not in ("data", "object"):
+        return f"{path[-2]} → {name}"
+    return name
 
 
 def _cut(text: str, length: int) -> str:
@@ -88,7 +109,7 @@ def _fields(text: str) -> dict[_Path, str]:
 def _json_fields(text: str) -> dict[_Path, str]:
     """Return the first value of each field. The last token is left out, because it may be cut short."""
     fields: dict[_Path, str] = {}
-    names: list[str] = []
+    names: list[str] = []  # The current key at each level of nesting. It is empty in an array.
     for token, following in pairwise(_TOKEN.findall(text)):
         if token in ("{", "["):
             names.append("")

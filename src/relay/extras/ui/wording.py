@@ -9,13 +9,13 @@ import re
 from collections.abc import Mapping
 from datetime import datetime
 from decimal import Decimal
-from itertools import pairwise
 from typing import NamedTuple
 
 from relay.domain.delivery.lifecycle import CanceledBy, DeadReason, DeliveryState
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.delivery.results import SERVICE_ERRORS
 from relay.domain.endpoints import error_labels
+from relay.domain.plurals import inflect
 from relay.domain.transformations.runs import RunResult
 from relay.services.endpoints.models import EndpointShown
 from relay.services.receipts.models import AttemptShown, DeliveryDetail, DeliveryShown
@@ -110,23 +110,28 @@ def duration(seconds: float) -> str:
     if seconds < 60:
         return _amount(round(seconds, 1), "second")
     whole = round(seconds)
-    (size, unit), (next_size, next_unit) = next(pair for pair in pairwise(_UNITS) if whole >= pair[0][0])
-    first, second = whole // size, whole % size // next_size
-    return f"{_amount(first, unit)} {_amount(second, next_unit)}" if second else _amount(first, unit)
+    largest = next(index for index, (size, _) in enumerate(_UNITS) if whole >= size)
+    size, unit = _UNITS[largest]
+    next_size, next_unit = _UNITS[largest + 1]
+    text = _amount(whole // size, unit)
+    if remainder := whole % size // next_size:
+        text += f" {_amount(remainder, next_unit)}"
+    return text
 
 
 def exact_duration(seconds: float) -> str:
     """Format a length of time without rounding, such as "3 days 1 hour 12 minutes"."""
     rest, parts = Decimal(str(seconds)), []
     for size, unit in _UNITS:
-        number, rest = divmod(rest, size) if size > 1 else (rest, rest)
+        number = rest if unit == "second" else rest // size  # Seconds keep their fraction.
+        rest -= number * size
         if number:
-            parts.append(f"{number.normalize():f} {unit}{'' if number == 1 else 's'}")
+            parts.append(f"{number.normalize():f} {inflect(float(number), unit)}")
     return " ".join(parts) or "0 seconds"
 
 
 def _amount(number: float, unit: str) -> str:
-    return f"{number:,g} {unit}{'' if number == 1 else 's'}"
+    return f"{number:,g} {inflect(number, unit)}"
 
 
 def source_label(source: str) -> str:
@@ -190,8 +195,13 @@ def _circumstance(delivery: DeliveryShown | DeliveryDetail) -> str | None:
     is_retry = delivery.state is DeliveryState.RETRYING
     if delivery.status == "in_flight":
         return "We are trying again now." if is_retry else "This event is being sent."
-    waiting = _WAITS.get("paused" if delivery.endpoint_state in ("paused", "disabled") else delivery.waiting_for)
-    return waiting or ("This event is queued to be resent." if is_retry and not has_failed(delivery) else None)
+    is_stopped = delivery.endpoint_state in ("paused", "disabled")
+    waiting_for = "paused" if is_stopped else delivery.waiting_for
+    if waiting_for in _WAITS:
+        return _WAITS[waiting_for]
+    if is_retry and not has_failed(delivery):
+        return "This event is queued to be resent."
+    return None
 
 
 def has_failed(delivery: DeliveryShown | DeliveryDetail) -> bool:

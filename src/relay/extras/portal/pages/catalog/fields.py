@@ -85,13 +85,15 @@ class _Reader:
         """Yield the fields of a value and of its items. `enclosing` has the paths of the objects around it."""
         properties, items = _properties(parts), self._items(parts)
         if depth == MAX_DEPTH:
-            self.is_whole &= not properties and not items
+            if properties or items:
+                self.is_whole = False
             return
         if not properties:
             yield from self.fields(items, f"{path}[]", enclosing, depth + 1)
             return
-        enclosing, parent = {**enclosing, _identity(parts): path}, path and f"{path}."
-        required = {str(name) for each in parts if not each.is_alternative for name in each.get("required", list)}
+        enclosing = {**enclosing, _identity(parts): path}
+        parent = f"{path}." if path else ""
+        required = _required_names(parts)
         for name, definitions in properties.items():
             value = self.expand(definitions)
             items = self._items(value)
@@ -112,24 +114,25 @@ class _Reader:
     def expand(self, parts: Sequence[_Part]) -> list[_Part]:
         """Return the parts, and the subschemas that they refer to or combine."""
         queue = list(parts)
-        found: dict[int, _Part] = {}
-        for part in islice(queue, _MAX_PARTS):
-            if not isinstance(part.schema, dict) or id(part.schema) in found:
+        visited: dict[int, _Part] = {}
+        for part in islice(queue, _MAX_PARTS):  # The queue grows during the loop.
+            if not isinstance(part.schema, dict) or id(part.schema) in visited:
                 continue
-            found[id(part.schema)] = part
+            visited[id(part.schema)] = part
             if reference := part.get("$ref", str):
                 queue.append(part._replace(schema=self._resolve(reference)))
             for keyword in ("allOf", "anyOf", "oneOf"):
                 # "This or null" makes a value nullable. It does not make the value's own fields optional.
                 branches = part.get(keyword, list)[:_MAX_PARTS]
                 is_choice = keyword != "allOf" and len(branches) - branches.count({"type": "null"}) > 1
-                queue.extend(_Part(each, part.is_alternative or is_choice) for each in branches)
+                queue.extend(_Part(branch, part.is_alternative or is_choice) for branch in branches)
             del queue[_MAX_PARTS + 1 :]
-        self.is_whole &= len(queue) <= _MAX_PARTS
-        return list(found.values())
+        if len(queue) > _MAX_PARTS:
+            self.is_whole = False
+        return list(visited.values())
 
     def _items(self, parts: Sequence[_Part]) -> list[_Part]:
-        return self.expand([each._replace(schema=each.schema.get("items")) for each in parts])
+        return self.expand([part._replace(schema=part.schema.get("items")) for part in parts])
 
     def _resolve(self, reference: str) -> object:
         start, *steps = unquote(reference[:_MAX_REFERENCE]).split("/")
@@ -139,40 +142,60 @@ class _Reader:
                 target = target[int(step) if isinstance(target, list) else step.replace("~1", "/").replace("~0", "~")]
         except (LookupError, TypeError, ValueError):
             target = None
-        self.is_whole &= target is not None
+        if target is None:
+            self.is_whole = False
         return target
 
 
 def _properties(parts: Sequence[_Part]) -> dict[str, list[_Part]]:
-    found: dict[str, list[_Part]] = {}
+    properties: dict[str, list[_Part]] = {}
     for part in parts:
         for name, schema in islice(part.get("properties", dict).items(), MAX_FIELDS + 1):
             if schema is not False:
-                found.setdefault(name, []).append(part._replace(schema=schema))
-    return found
+                properties.setdefault(name, []).append(part._replace(schema=schema))
+    return properties
+
+
+def _required_names(parts: Sequence[_Part]) -> set[str]:
+    """Return the fields that are always required, and not only by one alternative."""
+    names: set[str] = set()
+    for part in parts:
+        if not part.is_alternative:
+            names.update(str(name) for name in part.get("required", list))
+    return names
 
 
 def _identity(parts: Sequence[_Part]) -> frozenset[int]:
     """Identify an object by the subschemas that give it fields."""
-    return frozenset(id(each.schema) for each in parts if each.get("properties", dict))
+    return frozenset(id(part.schema) for part in parts if part.get("properties", dict))
 
 
 def _type(parts: Sequence[_Part], items: Sequence[_Part] = ()) -> str:
-    declared = [name for each in parts for name in each.get("type", list) or [each.get("type", str)]]
+    """Describe a value's types, such as "array of string or null"."""
+    declared: list[object] = []
+    for part in parts:
+        declared += part.get("type", list) or [part.get("type", str)]
+    names = [name for name in _TYPES if name in declared]
     item_type = _type(items) if items else ""
-    array = f"array of {item_type}" if item_type in _TYPES else "array"
-    return " or ".join(array if name == "array" else name for name in _TYPES if name in declared)
+    if "array" in names and item_type in _TYPES:
+        names[names.index("array")] = f"array of {item_type}"
+    return " or ".join(names)
 
 
 def _text(parts: Sequence[_Part], keyword: str) -> str:
-    return next(filter(None, (each.get(keyword, str) for each in parts)), "")
+    return next(filter(None, (part.get(keyword, str) for part in parts)), "")
 
 
 def _values(parts: Sequence[_Part]) -> list[str]:
     """Return the first values that `const` and `enum` list, and an ellipsis if there are more."""
-    lists = ([each.schema["const"]] if "const" in each.schema else each.get("enum", list) for each in parts)
-    values = list(islice((_literal(value) for each in lists for value in each), MAX_VALUES + 1))
-    return [*dict.fromkeys(values[:MAX_VALUES]), *("…" for _ in values[MAX_VALUES:])]
+    values: list[object] = []
+    for part in parts:
+        allowed = [part.schema["const"]] if "const" in part.schema else part.get("enum", list)
+        values += allowed[: MAX_VALUES + 1]
+    literals = list(dict.fromkeys(_literal(value) for value in values[:MAX_VALUES]))
+    if len(values) > MAX_VALUES:
+        literals.append("…")
+    return literals
 
 
 def _literal(value: object) -> str:

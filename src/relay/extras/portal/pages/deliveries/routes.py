@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from typing import NamedTuple
 
 from starlette.responses import Response
@@ -41,12 +41,21 @@ class Row(NamedTuple):
     event: ReceiptShown
     delivery: DeliveryShown | None
 
+    def has_state(self, states: Collection[str]) -> bool:
+        return self.delivery is not None and self.delivery.state in states
+
 
 def log_rows(events: Iterable[ReceiptShown], endpoint_id: str | None = None) -> list[Row]:
     """Return a row for each delivery of the events, or for each delivery to one endpoint."""
-    if endpoint_id is None:
-        return [Row(event, each) for event in events for each in event.deliveries or (None,)]
-    return [Row(event, each) for event in events for each in event.deliveries if each.endpoint_id == endpoint_id]
+    rows: list[Row] = []
+    for event in events:
+        if endpoint_id is not None:
+            rows += [Row(event, delivery) for delivery in event.deliveries if delivery.endpoint_id == endpoint_id]
+        elif event.deliveries:
+            rows += [Row(event, delivery) for delivery in event.deliveries]
+        else:
+            rows.append(Row(event, None))
+    return rows
 
 
 async def payload_previews(visit: Visit, rows: Iterable[Row]) -> dict[str, str]:
@@ -57,22 +66,24 @@ async def payload_previews(visit: Visit, rows: Iterable[Row]) -> dict[str, str]:
 
 
 async def show_list(visit: Visit) -> Response:
-    endpoint_id, wanted = visit.query("endpoint"), visit.query("status")
+    endpoint_id, status = visit.query("endpoint"), visit.query("status")
     params = {name: visit.query(name) for name in (*_FILTERS, "cursor")}
     selected = None if endpoint_id is None else parse_id(ids.ENDPOINT, endpoint_id)
     if selected is not None:
         params["consumer"] = (await get_endpoint(visit.client, selected)).value.name
     params["cursor"] = visit.query("resume") or params["cursor"]
-    params["search"] = text = (params["search"] or "").strip() or None
-    params["state" if wanted == "failed" else "delivery_state"] = wanted
+    search = params["search"]
+    params["state" if status == "failed" else "delivery_state"] = status
     events = await list_receipts(visit.client, parse_filter(ReceiptQuery, {**params, "limit": PAGE_SIZE}))
     rows = log_rows(events.data, endpoint_id)
-    if text and not params["cursor"] and any(row.delivery and row.delivery.id == text.lower() for row in rows):
-        return visit.redirect(f"/deliveries/{text.lower()}")
-    if wanted:
-        states = FAILED_STATES if wanted == "failed" else (wanted,)
-        rows = [row for row in rows if row.delivery and row.delivery.state in states]
-    has_failures = any(row.delivery and row.delivery.state in FAILED_STATES for row in rows)
+    if search and not params["cursor"]:
+        delivery_ids = {row.delivery.id for row in rows if row.delivery}
+        if search.lower() in delivery_ids:
+            return visit.redirect(f"/deliveries/{search.lower()}")
+    if status:
+        states = FAILED_STATES if status == "failed" else (status,)
+        rows = [row for row in rows if row.has_state(states)]
+    has_failures = any(row.has_state(FAILED_STATES) for row in rows)
     return visit.render(
         "deliveries/list.html",
         rows=rows,
@@ -80,7 +91,7 @@ async def show_list(visit: Visit) -> Response:
         hours=await read_attempt_counts(visit.client, Period.DAY, selected),
         is_outage=has_failures and await is_outage(visit.client, await _endpoints(visit)),
         urls=await endpoint_urls(visit),
-        types=[each.type for each in await current_event_types(visit)],
+        types=[event_type.type for event_type in await current_event_types(visit)],
         values={name: visit.query(name) or "" for name in (*_FILTERS, "endpoint", "status")},
         events=events,
         page_size=PAGE_SIZE,
@@ -105,7 +116,9 @@ async def show_delivery(visit: Visit) -> Response:
     endpoint = None
     if delivery.endpoint_state != "removed":
         endpoint = (await get_endpoint(visit.client, ids.parse(ids.ENDPOINT, delivery.endpoint_id))).value
-    attempts = [each for each in reversed(delivery.attempts) if each.outcome_class is not OutcomeClass.DEFERRED]
+    attempts = [
+        attempt for attempt in reversed(delivery.attempts) if attempt.outcome_class is not OutcomeClass.DEFERRED
+    ]
     return visit.render(
         "deliveries/detail.html",
         delivery=delivery,
@@ -142,7 +155,7 @@ async def _endpoints(visit: Visit) -> list[EndpointShown]:
 
 
 async def endpoint_urls(visit: Visit) -> dict[str, str]:
-    return {each.id: each.url or each.name for each in await _endpoints(visit)}
+    return {endpoint.id: endpoint.url or endpoint.name for endpoint in await _endpoints(visit)}
 
 
 routes = [

@@ -107,9 +107,9 @@ async def _form(
     preview: FilterTested | None = None,
     warnings: Sequence[str] = (),
 ) -> Response:
-    transports = [
-        each for each in await list_transports(visit.client) if endpoint is None or each == endpoint.transport
-    ]
+    transports = list(await list_transports(visit.client))
+    if endpoint is not None:
+        transports = [name for name in transports if name == endpoint.transport]
     saved = await _new_values(visit) if endpoint is None else _values(endpoint)
     values = {**saved, "shown_channels": saved["channels"], **visit.form}
     values["url"] = credential_fields.mask_login(values["url"])
@@ -118,7 +118,7 @@ async def _form(
         errors,
         endpoint=endpoint,
         values=values | credential_fields.cleared_secrets(visit.form),
-        drivers=[DRIVERS[each] for each in transports],
+        drivers=[DRIVERS[name] for name in transports],
         trust_policy=(await get_aws_identity(visit.client)).trust_policy,
         credentials=credential_fields.sections(transports, is_operator=False),
         catalog=(await summarize(await current_event_types(visit))).items(),
