@@ -61,16 +61,19 @@ class ResourceBody(Body):
         if given.get("metadata", {}) is None:
             given["metadata"] = {}
         for name, field in cls.model_fields.items():
-            if field.default is not None and given.get(alias := field.alias or name) is None:
+            alias = field.alias or name
+            if field.default is not None and given.get(alias) is None:
                 given.pop(alias, None)
         return given
 
 
 def _with_newer_names(body: dict[str, Any]) -> dict[str, Any]:
-    newer = {new: body[old] for new, old in _OLDER_NAMES.items() if old in body and body.get(new) is None}
-    given = body | newer
-    for old in _OLDER_NAMES.values():
-        given.pop(old, None)
+    given = dict(body)
+    for newer, older in _OLDER_NAMES.items():
+        if older in given:
+            value = given.pop(older)
+            if given.get(newer) is None:
+                given[newer] = value
     return given
 
 
@@ -100,7 +103,7 @@ def parse_body(model: type[B], body: bytes, decode: Callable[[bytes], object] = 
     except msgspec.ValidationError:
         raise invalid(("body",), "A number in the body is too large.", DECODE_ERROR) from None
     except ValidationError as failure:
-        raise invalid_values(_describe("body", each) for each in failure.errors()) from None
+        raise invalid_values(_describe("body", details) for details in failure.errors()) from None
 
 
 def parse_changes(model: type[B], body: bytes, shown: Mapping[str, object], *, replace: bool = False) -> dict[str, Any]:
@@ -109,23 +112,26 @@ def parse_changes(model: type[B], body: bytes, shown: Mapping[str, object], *, r
     A shown value can be masked, rounded, or valid only in Relay's own API, so it is neither validated nor stored.
     With `replace`, omitted fields get their defaults, as in a PUT.
     """
-    optional = {field.alias or name: name for name, field in model.model_fields.items() if not field.is_required()}
+    optional_names = {}
+    for name, field in model.model_fields.items():
+        if not field.is_required():
+            optional_names[field.alias or name] = name
     repeated: set[str] = set()
 
-    def without_repeated(text: bytes) -> object:
-        if not isinstance(document := decode_rounded(text), dict):
+    def decode_without_repeated(text: bytes) -> object:
+        document = decode_rounded(text)
+        if not isinstance(document, dict):
             return document
         given = _with_newer_names(document)
-        same = {alias for alias in optional.keys() & given.keys() & shown.keys() if given[alias] == shown[alias]}
-        repeated.update(optional[alias] for alias in same)
-        for alias in same:
-            del given[alias]
+        for alias, name in optional_names.items():
+            if alias in given and alias in shown and given[alias] == shown[alias]:
+                repeated.add(name)
+                del given[alias]
         return given
 
-    parsed = parse_body(model, body, without_repeated)
-    return {
-        name: value for name, value in (dict(parsed) if replace else parsed.given()).items() if name not in repeated
-    }
+    parsed = parse_body(model, body, decode_without_repeated)
+    fields = dict(parsed) if replace else parsed.given()
+    return {name: value for name, value in fields.items() if name not in repeated}
 
 
 def parse_query(model: type[Q], parameters: Mapping[str, object]) -> Q:
@@ -133,7 +139,7 @@ def parse_query(model: type[Q], parameters: Mapping[str, object]) -> Q:
     try:
         return model.model_validate(parameters)
     except ValidationError as failure:
-        errors = [_describe("query", each) for each in failure.errors()]
+        errors = [_describe("query", details) for details in failure.errors()]
     for location, message, kind in errors:
         if kind == DECODE_ERROR:
             raise error(400, f"Invalid query parameter {location[1]}: {message}.")

@@ -9,6 +9,7 @@ from functools import cache
 from http import HTTPStatus
 from typing import Any
 
+from pydantic import BaseModel
 from pydantic.json_schema import GenerateJsonSchema, models_json_schema
 from pydantic_core.core_schema import WithDefaultSchema
 
@@ -49,21 +50,23 @@ def with_openapi_route(routes: Sequence[Route]) -> list[Route]:
 
 def _document(routes: Sequence[Route]) -> _Json:
     described = [(route, route.description) for route in routes if route.description]
-    models = [model for _, each in described for model in (each.response, each.body, each.query) if model]
+    models: list[type[BaseModel]] = []
+    for _, description in described:
+        models += [model for model in (description.response, description.body, description.query) if model]
     models += [ErrorOut, ValidationErrorOut]
     references, schemas = models_json_schema(
         [(model, "validation") for model in dict.fromkeys(models)],
         ref_template=_REFERENCE,
         schema_generator=_SchemaGenerator,
     )
-    contents: dict[type, _Json] = {
-        model: {"application/json": {"schema": schema}} for (model, _), schema in references.items()
-    }
-    queries = {
-        model: schemas["$defs"].pop(schema["$ref"].rpartition("/")[2])["properties"]
-        for (model, _), schema in references.items()
-        if issubclass(model, Query)
-    }
+    contents: dict[type, _Json] = {}
+    queries: dict[type[Query], _Json] = {}
+    for (model, _), reference in references.items():
+        contents[model] = {"application/json": {"schema": reference}}
+        if issubclass(model, Query):
+            # A query's fields are listed as parameters, so it needs no schema of its own.
+            schema_name = reference["$ref"].rpartition("/")[2]
+            queries[model] = schemas["$defs"].pop(schema_name)["properties"]
     paths: dict[str, _Json] = defaultdict(dict)
     for route, description in described:
         parameters = list(_parameters(route, description.query, queries))

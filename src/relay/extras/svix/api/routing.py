@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Awaitable, Callable, Iterable, Mapping
 from dataclasses import dataclass
 from functools import cached_property, lru_cache
 from urllib.parse import parse_qsl
@@ -13,6 +13,7 @@ from pydantic import BaseModel
 from starlette.types import Scope as AsgiScope
 
 from relay.domain.auth.credentials import Scope
+from relay.domain.auth.tenants import Customer
 from relay.domain.svix import ids
 from relay.extras.svix.api.errors import JSON
 from relay.extras.svix.api.models import B, Body, Q, Query, check_value_count, parse_body, parse_query
@@ -65,7 +66,8 @@ class Request:
 
     async def body(self) -> bytes:
         """Read a body that is safe to parse whole."""
-        check_value_count(content := await self.unchecked_body())
+        content = await self.unchecked_body()
+        check_value_count(content)
         return content
 
     async def unchecked_body(self) -> bytes:
@@ -86,19 +88,26 @@ class Request:
         deps, caller = self.client.deps, self.client.caller
         organization, customers = caller.organization or "", deps.authenticator.customers
         keys = [(organization, reference) for reference in _customer_lookups(self.path["app"])]
-        candidates = [each for each in map(customers.cached, keys) if each and each.organization == organization]
-        if not (cached and candidates):
-            found = await customers.latest(keys)
-            candidates = [each for each in map(found.get, keys) if each and each.organization == organization]
-        if candidates:
+        customer = _first_in(organization, map(customers.cached, keys)) if cached else None
+        if customer is None:
+            latest = await customers.latest(keys)
+            customer = _first_in(organization, map(latest.get, keys))
+        if customer is not None:
             credentials = await deps.authenticator.credential_cache.cached()
-            switched = in_tenant(caller, credentials, candidates[0].id, candidates[0])
+            switched = in_tenant(caller, credentials, customer.id, customer)
             if isinstance(switched, Caller):
                 return Client(deps, switched)
         if cached:
             # No append will check the cached credentials, and a revoked key must not go on to create the application.
             await deps.authenticator.authenticate_digest(caller.presented.bearer)
         raise ProblemError(NO_SUCH_APPLICATION)
+
+
+def _first_in(organization: str, customers: Iterable[Customer | None]) -> Customer | None:
+    for customer in customers:
+        if customer is not None and customer.organization == organization:
+            return customer
+    return None
 
 
 Handler = Callable[[Request], Awaitable[HttpResponse]]

@@ -75,8 +75,13 @@ def schema_example(schemas: bytes | None) -> bytes | None:
 
 def split_headers(headers: Mapping[str, str]) -> tuple[dict[str, str], list[str]]:
     """Return the headers whose values can be shown, and the names of the others."""
-    hidden = [name for name, value in headers.items() if value == MASK or name.lower() in _SENSITIVE_HEADERS]
-    return {name: value for name, value in headers.items() if name not in hidden}, hidden
+    visible, hidden = {}, []
+    for name, value in headers.items():
+        if value == MASK or name.lower() in _SENSITIVE_HEADERS:
+            hidden.append(name)
+        else:
+            visible[name] = value
+    return visible, hidden
 
 
 def patch_headers(headers: Mapping[str, str], changes: Mapping[str, str | None]) -> dict[str, str]:

@@ -56,8 +56,10 @@ def url_authorization(config: EndpointConfig) -> str | None:
 
 def custom_headers(config: EndpointConfig) -> dict[str, str]:
     """Return an endpoint's headers without its URL's credentials."""
-    basic = url_authorization(config)
-    return {name: value for name, value in config.headers.items() if name != URL_AUTHORIZATION or not basic}
+    headers = dict(config.headers)
+    if url_authorization(config):
+        del headers[URL_AUTHORIZATION]
+    return headers
 
 
 def header_options(custom: Mapping[str, str], basic: str | None) -> dict[str, object]:
@@ -75,9 +77,13 @@ def _ascii_host(host: str) -> str:
         return host
     if len(name) > _MAX_HOSTNAME_LENGTH:
         return host
-    name = ".".join(each if each.isascii() else f"xn--{each.encode('punycode').decode()}" for each in name.split("."))
+    name = ".".join(_ascii_label(label) for label in name.split("."))
     # A decoded delimiter, such as %2F, must not end the hostname early.
     return name if quote(name, safe="") == name else host
+
+
+def _ascii_label(label: str) -> str:
+    return label if label.isascii() else f"xn--{label.encode('punycode').decode()}"
 
 
 def _resolve_dots(path: str) -> str:

@@ -49,12 +49,16 @@ async def change_application(ctx: Context, reference: str, settings: Mapping[str
     Raise `ApplicationExists` on a conflict.
     """
     require_manager(ctx)
-    found = await _find(ctx, reference)
-    # The database keeps uids unique, but a uid must not hide another application's tenant ID either.
-    if found and (uid := settings.get("uid")) and (owner := await _find(ctx, uid)) and owner.id != found.id:
-        raise ApplicationExists
+    application = await _find(ctx, reference)
+    if application is None:
+        return None
+    if uid := settings.get("uid"):
+        # The database keeps uids unique, but a uid must not hide another application's tenant ID either.
+        owner = await _find(ctx, uid)
+        if owner is not None and owner.id != application.id:
+            raise ApplicationExists
     try:
-        return found and await ctx.tenants.change(found.id, lambda old: _with_settings(ctx, old, settings))
+        return await ctx.tenants.change(application.id, lambda old: _with_settings(ctx, old, settings))
     except NoSuchTenant:
         return None
     except NameTaken:
@@ -88,7 +92,7 @@ async def _find(ctx: Context, application: str) -> TenantRow | None:
     organization = ctx.caller.organization
     if organization and isinstance(uid := uid_first(application), UidOrId):
         customers = await ctx.tenants.find_customers([(organization, uid)])
-        application = next((each.id for each in customers.values()), application)
+        application = next((customer.id for customer in customers.values()), application)
     for reference in filter(is_reference, ids.customer_references(application)):
         found = await ctx.tenants.get(reference, organization)
         if found and organization and found.config.parent == organization and ctx.tenant in (found.id, organization):

@@ -119,14 +119,14 @@ async def list_attempted_endpoints(request: Request) -> HttpResponse:
     if page.start is not None:
         start = ids.decode(ids.ENDPOINT, page.start) or (await find_required(client, page.start)).id
         selection = replace(selection, low=start) if page.ascending else replace(selection, high=start)
-    attempted = await messages.list_attempted_endpoints(client, message.id, selection)
-    endpoints = await _find_endpoints(client, (each.endpoint_id for each in attempted))
-    shown = [
-        endpoint_out(endpoint) | _outcome(each.is_success) | {"nextAttempt": each.next_attempt}
-        for each in attempted
-        if (endpoint := endpoints[each.endpoint_id])
-    ]
-    return respond(page.envelope(shown))
+    results = await messages.list_attempted_endpoints(client, message.id, selection)
+    endpoints = await _find_endpoints(client, (result.endpoint_id for result in results))
+    entries = []
+    for result in results:
+        endpoint = endpoints[result.endpoint_id]
+        if endpoint is not None:
+            entries.append(endpoint_out(endpoint) | _outcome(result.is_success) | {"nextAttempt": result.next_attempt})
+    return respond(page.envelope(entries))
 
 
 @router.operation("GET /app/{app}/msg/{msg}/attempt/{attempt}", portal=True)
@@ -176,7 +176,10 @@ async def _list_attempts(client: Client, request: Request, query: _AttemptQuery,
 
 async def _find_endpoints(client: Client, endpoint_ids: Iterable[UUID]) -> dict[UUID, Endpoint | None]:
     """Look endpoints up by their IDs. A removed endpoint is None."""
-    return {each: await find_endpoint(client, ids.encode(ids.ENDPOINT, each)) for each in set(endpoint_ids)}
+    return {
+        endpoint_id: await find_endpoint(client, ids.encode(ids.ENDPOINT, endpoint_id))
+        for endpoint_id in set(endpoint_ids)
+    }
 
 
 def _attempt_id(request: Request) -> UUID:
@@ -210,10 +213,11 @@ def _attempt_out(attempt: Attempt, endpoint: Endpoint | None, *, with_content: b
     url = mask_tokens(attempt.display_url or "")
     if endpoint is not None and url in ("", masked_url(endpoint.config)):
         url = endpoint.config.url or PULL_URL
+    imported_id = endpoint.config.svix_id if endpoint else None
     return {
         "id": ids.encode(ids.ATTEMPT, attempt.id),
         "msgId": ids.encode(ids.MESSAGE, attempt.receipt_id),
-        "endpointId": (endpoint and endpoint.config.svix_id) or ids.encode(ids.ENDPOINT, attempt.endpoint_id),
+        "endpointId": imported_id or ids.encode(ids.ENDPOINT, attempt.endpoint_id),
         "url": url,
         "response": _response(attempt, with_content=with_content),
         "responseStatusCode": attempt.status_code or 0,

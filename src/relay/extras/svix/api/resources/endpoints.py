@@ -246,7 +246,11 @@ async def _create(client: Client, given: EndpointIn) -> HttpResponse:
         raise error(403, "A portal token cannot import endpoints. Omit importedId and paused.")
     if given.imported_id is None:
         await _check_types(client, given.event_types)
-    state = EndpointState.DISABLED if given.disabled else EndpointState.PAUSED if given.paused else EndpointState.ACTIVE
+    state = EndpointState.ACTIVE
+    if given.disabled:
+        state = EndpointState.DISABLED
+    elif given.paused:
+        state = EndpointState.PAUSED
     with _conflicts():
         new = await read_new(client, given, _type_prefix(client))
         created = await endpoints.create_endpoint(client, new, state=state, svix_id=given.imported_id)
@@ -259,8 +263,11 @@ async def apply_change(client: Client, endpoint: Endpoint, given: Mapping[str, A
         options = await _options(client, given, endpoint.config, _type_prefix(client))
         await change_options(client, endpoint, lambda current: options | _url_options(given.get("url"), current))
     was_disabled = endpoint.state is not EndpointState.ACTIVE
-    if given.get("disabled", was_disabled) != was_disabled:
-        await (service.resume_endpoint if was_disabled else service.disable_endpoint)(client, endpoint.id)
+    wants_disabled = given.get("disabled", was_disabled)
+    if was_disabled and not wants_disabled:
+        await service.resume_endpoint(client, endpoint.id)
+    elif wants_disabled and not was_disabled:
+        await service.disable_endpoint(client, endpoint.id)
     return respond(endpoint_out(await find_required(client, ids.encode(ids.ENDPOINT, endpoint.id))))
 
 

@@ -103,11 +103,13 @@ _split_fields = msgspec.json.Decoder(TypedDict("_Split", dict.fromkeys(_FIELDS, 
 
 
 def _decode(body: bytes) -> dict[str, Any]:
+    """Decode a body's fields. In a large body, only the values outside the raw fields count toward the limit."""
     payloads = {}
     if len(body) > 2 * MAX_BODY_VALUES:
         others = _split_fields(body)
         payloads = {name: others.pop(name) for name in _RAW_FIELDS if name in others}
-        check_value_count(body := msgspec.json.encode(others))
+        body = msgspec.json.encode(others)
+        check_value_count(body)
     fields: dict[str, Any] = _decode_fields(body)
     fields |= payloads
     return fields
