@@ -12,14 +12,16 @@ from relay.domain.endpoints.options import format_value
 from relay.domain.endpoints.selection import is_unset
 
 _FLAGS = {"retry": "--retry", "hmac": "--hmac", "success_statuses": "--success-statuses", "channels": "--channels"} | {
-    each.name: each.flag for each in OPTIONS
+    option.name: option.flag for option in OPTIONS
 }
 
 
 def bulk_command(organization: str, conditions: Mapping[str, Any], values: Mapping[str, Any]) -> str:
     """Return the command that gives these values to the customers' endpoints that meet the conditions."""
-    where = (word for name, value in conditions.items() for word in ("--where", f"{name}={_text(value)}"))
-    return shell_line(["relay", "endpoints", "update", "--all", *where, *flags_for(values), "--tenant", organization])
+    words = ["relay", "endpoints", "update", "--all"]
+    for name, value in conditions.items():
+        words += ["--where", f"{name}={_text(value)}"]
+    return shell_line([*words, *flags_for(values), "--tenant", organization])
 
 
 def flags_for(values: Mapping[str, Any]) -> Iterator[str]:
@@ -28,24 +30,35 @@ def flags_for(values: Mapping[str, Any]) -> Iterator[str]:
         if is_unset(value):
             yield from ("--reset", _FLAGS[name].removeprefix("--"))
         elif name == "hmac":
-            yield from ("--reset", "hmac", *(f"--hmac-{part.replace('_', '-')}={each}" for part, each in value.items()))
+            yield from ("--reset", "hmac")
+            for part, text in value.items():
+                yield f"--hmac-{part.replace('_', '-')}={text}"
         elif name == "retry":
-            for part, each in value.items():
-                yield from ("--preset", each) if part == "preset" else ("--retry", f"{part}={_text(each)}")
+            yield from _retry_flags(value)
         elif name == "channels":
-            yield from (word for each in value for word in ("--channel", each))
+            for channel in value:
+                yield from ("--channel", channel)
         elif name == "success_statuses":
-            yield from (f"--success-status={each}" for each in value)
+            yield from (f"--success-status={status}" for status in value)
         else:
             yield from (_FLAGS[name], _text(value))
 
 
+def _retry_flags(retry: Mapping[str, Any]) -> Iterator[str]:
+    for name, value in retry.items():
+        if name == "preset":
+            yield from ("--preset", value)
+        else:
+            yield from ("--retry", f"{name}={_text(value)}")
+
+
 def shell_line(words: Iterable[str]) -> str:
     """Quote words for a shell. A line break, as in a signed text, uses `$'...'` so that it survives being printed."""
-    return " ".join(shlex.quote(each) if each.isprintable() else f"$'{_escaped(each)}'" for each in words)
+    return " ".join(shlex.quote(word) if word.isprintable() else f"$'{_escaped(word)}'" for word in words)
 
 
 def _escaped(word: str) -> str:
+    """Escape a word for `$'...'`. Decoding its UTF-8 as Latin-1 gives each byte an escape of its own."""
     return word.encode().decode("latin-1").encode("unicode_escape").decode().replace("'", "\\'")
 
 

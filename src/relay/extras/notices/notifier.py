@@ -95,8 +95,10 @@ class Notifier:
         }
         tried = 0
         for owner, group in groups.items():
-            # Only the organization hears about an outage, and about its broken scripts, which may be the cause.
-            served = [each for each in group if each.tenant == owner or not activity[owner].is_outage]
+            served = group
+            if activity[owner].is_outage:
+                # Only the organization hears about an outage, and about its broken scripts, which may be the cause.
+                served = [suspect for suspect in group if suspect.tenant == owner]
             tried += await check.take_turn(served, activity[owner])
         return Round(tried, has_more=tried > 0)
 
@@ -123,17 +125,19 @@ class _Check:
         stores, runtime = self.notifier.stores, self.notifier.runtime
         tried, ends_at = 0, math.inf
         for start in range(0, len(suspects), BATCH):
-            subjects = {each.tenant: set(each.subjects) for each in suspects[start : start + BATCH]}
+            subjects = {suspect.tenant: set(suspect.subjects) for suspect in suspects[start : start + BATCH]}
             recipients = await stores.recipients.available(list(subjects), has_mailer=self.has_mailer)
             for recipient in recipients:
                 subjects[recipient.tenant] |= remembered_subjects(recipient.memory)
             # The state is read after the memory, so it is never older than another dispatcher's notice.
-            tenants = await stores.problems.watch({each.tenant: subjects[each.tenant] for each in recipients})
+            watched = {recipient.tenant: subjects[recipient.tenant] for recipient in recipients}
+            tenants = await stores.problems.watch(watched)
             for recipient in recipients:
                 reader = self._reader(recipient)
                 due = await self._find_due(recipient, reader, tenants[recipient.tenant], activity)
                 if await self._send(recipient, reader, due):
-                    tried, ends_at = tried + 1, min(ends_at, runtime.monotonic() + TURN_SECONDS)
+                    tried += 1
+                    ends_at = min(ends_at, runtime.monotonic() + TURN_SECONDS)
                 if runtime.monotonic() > ends_at:
                     return tried
         return tried
@@ -148,7 +152,7 @@ class _Check:
         stores, memory, now = self.notifier.stores, recipient.memory, recipient.read_at
         # An end must not overtake a start that an endpoint has yet to receive.
         may_end, failure = not recipient.awaits_last_notice, recipient.widespread
-        stage = failure and due_stage(failure, activity, now, memory.widespread_sent_at)
+        stage = due_stage(failure, activity, now, memory.widespread_sent_at) if failure else None
         if failure and stage and (may_end or stage is not Stage.ENDED):
             undelivered = await stores.problems.count_customers_failures(tenant.id, others.recovery_start(failure))
             notice = others.write_widespread(reader, stage, failure, activity, undelivered)
@@ -170,8 +174,11 @@ class _Check:
         )
         findings = list(observer.check_tenant(tenant))
         if tenant.id in self.operators or has_operator_problem(memory):
-            own = observer.check_installation(await _read_installation(stores))
-            findings += [each if tenant.id in self.operators else replace(each, problem=None) for each in own]
+            installation_findings = list(observer.check_installation(await _read_installation(stores)))
+            if tenant.id not in self.operators:
+                # A tenant that is no longer an operator hears only that its earlier problems have ended.
+                installation_findings = [replace(finding, problem=None) for finding in installation_findings]
+            findings += installation_findings
         items, memory = review(findings, memory, now, may_end=may_end)
         if not items:
             return _Due(None, (), memory)
@@ -188,8 +195,8 @@ class _Check:
             return others.write_unrouted(
                 reader, items[0], subject.unrouted_types, *await problems.count_unrouted(subject.id)
             )
-        listed = [each.finding.subject for each in items[: lists.MAX_LISTED]]
-        endpoints = [each.id for each in listed if isinstance(each, WatchedEndpoint)]
+        listed = [item.finding.subject for item in items[: lists.MAX_LISTED]]
+        endpoints = [endpoint.id for endpoint in listed if isinstance(endpoint, WatchedEndpoint)]
         return lists.write_list(reader, items, await problems.count_deliveries(endpoints, self.notifier.retry))
 
     async def _send(self, recipient: Recipient, reader: Reader, due: _Due) -> bool:

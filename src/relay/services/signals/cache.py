@@ -35,7 +35,7 @@ class SignalsCache(Generic[_T_co]):
     async def get(self, tenant: str) -> _T_co:
         """Return the tenant's health signals from the cache, or query them. Raises `StoreUnavailable`."""
         task = self._reads.get(tenant)
-        if task is None or (task.done() and self._runtime.monotonic() >= self._until.get(tenant, 0.0)):
+        if task is None or self._has_expired(tenant):
             self._evict()
             task = self._reads[tenant] = asyncio.create_task(self._read(tenant), name="read signals")
             task.add_done_callback(_retrieve_exception)
@@ -48,9 +48,13 @@ class SignalsCache(Generic[_T_co]):
         self._until[tenant] = now + poll_delay(now - began, interval=MIN_CACHE_SECONDS, maximum=MAX_CACHE_SECONDS)
         return read
 
+    def _has_expired(self, tenant: str) -> bool:
+        """Return whether the tenant's query has finished, and either failed or has been cached long enough."""
+        return self._reads[tenant].done() and self._runtime.monotonic() >= self._until.get(tenant, 0.0)
+
     def _evict(self) -> None:
-        now = self._runtime.monotonic()
-        for tenant in [each for each, task in self._reads.items() if task.done() and self._until.get(each, 0.0) <= now]:
+        expired = [tenant for tenant in self._reads if self._has_expired(tenant)]
+        for tenant in expired:
             del self._reads[tenant]
             self._until.pop(tenant, None)
 

@@ -183,7 +183,7 @@ class ClosedLanesShown(ResponseModel):
 
     @classmethod
     def of(cls, closed: BlockedEndpoints) -> ClosedLanesShown:
-        return cls(lanes=closed.total, first=[LaneShown.of(each) for each in closed.first])
+        return cls(lanes=closed.total, first=[LaneShown.of(endpoint) for endpoint in closed.first])
 
 
 class LimitedBacklogShown(LaneShown):
@@ -206,13 +206,13 @@ class LimitedBacklogShown(LaneShown):
     text_for_button: SkipJsonSchema[str | None] = Field(default=None, exclude=True)
 
 
-def _limited_backlog(found: LimitedBacklog, *, can_use_uids: bool) -> LimitedBacklogShown:
+def _limited_backlog(backlog: LimitedBacklog, *, can_use_uids: bool) -> LimitedBacklogShown:
     return LimitedBacklogShown(
-        **asdict(found.notice),
-        tenant_name=found.tenant_name,
-        tenant_uid=found.tenant_uid if can_use_uids else None,
-        text=describe_bottleneck(found.notice),
-        text_for_button=describe_bottleneck_for_button(found.notice),
+        **asdict(backlog.notice),
+        tenant_name=backlog.tenant_name,
+        tenant_uid=backlog.tenant_uid if can_use_uids else None,
+        text=describe_bottleneck(backlog.notice),
+        text_for_button=describe_bottleneck_for_button(backlog.notice),
     )
 
 
@@ -314,13 +314,13 @@ class SignalsShown(ResponseModel):
     )
 
     @classmethod
-    def of(cls, read: SignalsSnapshot, summary: ProblemSummary, *, can_use_uids: bool = False) -> SignalsShown:
-        commit, oldest, receipt = read.commit, read.oldest_open, read.oldest_receipt
+    def of(cls, snapshot: SignalsSnapshot, summary: ProblemSummary, *, can_use_uids: bool = False) -> SignalsShown:
+        commit, oldest, receipt = snapshot.commit, snapshot.oldest_open, snapshot.oldest_receipt
         return cls(
-            at=timestamps.write(read.at),
+            at=timestamps.write(snapshot.at),
             commit_latency=CommitShown(
                 p99_seconds=commit.value,
-                events=read.commits,
+                events=snapshot.commits,
                 normal=NormalShown.of(commit.normal),
                 marks=MarksShown.of(commit.marks),
                 verdict=commit.verdict,
@@ -334,29 +334,31 @@ class SignalsShown(ResponseModel):
                 verdict=oldest.verdict,
             ),
             dead_letter_inflow=DeadLetterInflowShown(
-                data=[InflowShown.of(each) for each in read.inflow],
-                more=read.more_inflow,
+                data=[InflowShown.of(inflow) for inflow in snapshot.inflow],
+                more=snapshot.more_inflow,
                 marks=MarksShown.of(DEAD_LETTERS),
-                verdict=worst(each.verdict for each in read.inflow),
+                verdict=worst(inflow.verdict for inflow in snapshot.inflow),
             ),
-            customers=None if read.customers is None else CustomersShown.of(read.customers),
-            customers_unmeasured=read.is_organization and read.customers is None,
+            customers=None if snapshot.customers is None else CustomersShown.of(snapshot.customers),
+            customers_unmeasured=snapshot.is_organization and snapshot.customers is None,
             throughput=ThroughputShown(
-                accepted_per_second=read.accepted_per_second, acked_per_second=read.acked_per_second
+                accepted_per_second=snapshot.accepted_per_second, acked_per_second=snapshot.acked_per_second
             ),
-            late_seconds=read.queues.late_seconds,
+            late_seconds=snapshot.queues.late_seconds,
             depth=DepthShown(
-                pending=read.depth.pending,
-                scheduled=read.depth.scheduled,
-                in_flight=read.depth.in_flight,
-                dead=read.depth.dead,
+                pending=snapshot.depth.pending,
+                scheduled=snapshot.depth.scheduled,
+                in_flight=snapshot.depth.in_flight,
+                dead=snapshot.depth.dead,
                 counted_up_to=MAX_COUNTED,
             ),
-            closed_lanes={cause: ClosedLanesShown.of(each) for cause, each in read.queues.gates.items()},
-            open_breakers=[LaneShown.of(each) for each in read.queues.with_open_breaker],
-            open_breaker_count=read.queues.open_breakers,
-            processes=ProcessesShown(gateways=read.gateways, dispatchers=read.dispatchers),
-            limited_backlogs=[_limited_backlog(found, can_use_uids=can_use_uids) for found in read.limited_backlogs],
+            closed_lanes={cause: ClosedLanesShown.of(blocked) for cause, blocked in snapshot.queues.gates.items()},
+            open_breakers=[LaneShown.of(endpoint) for endpoint in snapshot.queues.with_open_breaker],
+            open_breaker_count=snapshot.queues.open_breakers,
+            processes=ProcessesShown(gateways=snapshot.gateways, dispatchers=snapshot.dispatchers),
+            limited_backlogs=[
+                _limited_backlog(backlog, can_use_uids=can_use_uids) for backlog in snapshot.limited_backlogs
+            ],
             problems=[OpenProblemShown.of(problem, can_use_uids=can_use_uids) for problem in summary.problems],
             problems_incomplete=not summary.is_complete,
         )
@@ -364,9 +366,9 @@ class SignalsShown(ResponseModel):
 
 @query()
 async def find_limited_backlog(ctx: Context, endpoint_id: str) -> LimitedBacklogShown | None:
-    for found in await ctx.deps.store(EndpointHealthReader).limited_backlogs(ctx.tenant):
-        if found.notice.endpoint_id == endpoint_id:
-            return _limited_backlog(found, can_use_uids=_can_use_uids(ctx))
+    for backlog in await ctx.deps.store(EndpointHealthReader).limited_backlogs(ctx.tenant):
+        if backlog.notice.endpoint_id == endpoint_id:
+            return _limited_backlog(backlog, can_use_uids=_can_use_uids(ctx))
     return None
 
 
@@ -384,24 +386,23 @@ async def find_troubled_endpoints(
 
     An organization's customers are included. At most `limit` endpoints of each kind are returned.
     """
-    read = (await ctx.deps.signals_cache.get(ctx.tenant)).including_customers()
-    queues = read.queues
-    failing = queues.failing or [each.endpoint for each in queues.with_open_breaker]
-    disabled = [each.endpoint for each in queues.gates[DISABLED].first] if DISABLED in queues.gates else []
-    limited = [ids.parse(ids.ENDPOINT, each.notice.endpoint_id) for each in read.limited_backlogs]
-    reported = [
-        ids.parse(ids.ENDPOINT, each.subject_id) for each in problems if each.subject_id and each.kind in GROUPED_KINDS
-    ]
+    snapshot = (await ctx.deps.signals_cache.get(ctx.tenant)).including_customers()
+    queues = snapshot.queues
+    failing = queues.failing or [ref.endpoint for ref in queues.with_open_breaker]
+    disabled = [ref.endpoint for ref in queues.gates[DISABLED].first] if DISABLED in queues.gates else []
+    limited = [ids.parse(ids.ENDPOINT, backlog.notice.endpoint_id) for backlog in snapshot.limited_backlogs]
+    grouped = [problem for problem in problems if problem.kind in GROUPED_KINDS]
+    reported = [ids.parse(ids.ENDPOINT, problem.subject_id) for problem in grouped if problem.subject_id]
     endpoints = [*reported[:limit], *failing[:limit], *disabled[:limit], *limited[:limit]]
     return await ctx.deps.store(EndpointHealthReader).summaries(ctx.tenant, endpoints) if endpoints else []
 
 
 @query()
 async def read_signals(ctx: Context, params: SignalsQuery) -> SignalsShown:
-    read = await ctx.deps.signals_cache.get(ctx.tenant)
+    snapshot = await ctx.deps.signals_cache.get(ctx.tenant)
     if params.include_customers:
-        read = read.including_customers()
-    return SignalsShown.of(read, await _read_problems(ctx), can_use_uids=_can_use_uids(ctx))
+        snapshot = snapshot.including_customers()
+    return SignalsShown.of(snapshot, await _read_problems(ctx), can_use_uids=_can_use_uids(ctx))
 
 
 async def _read_problems(ctx: Context) -> ProblemSummary:

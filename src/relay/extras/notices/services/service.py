@@ -87,7 +87,7 @@ async def read_notices(ctx: Context, origin: str) -> NoticesShown:
     recipients = await _show(ctx, await _statuses(ctx))
     config = (await tenants.find_tenant(ctx, ctx.tenant)).config
     base_url = None if config.parent else (await ctx.deps.store(NoticeSetup).settings()).base_url
-    warnings = [] if any(each.state == "active" for each in recipients) else [_NOBODY]
+    warnings = [] if any(recipient.state == "active" for recipient in recipients) else [_NOBODY]
     if base_url and is_for_other_machines(origin) and not is_for_other_machines(base_url):
         warnings.append(
             f"Links in notices lead to {base_url}, which works only on Relay's machine. Set RELAY_PUBLIC_URL to "
@@ -101,7 +101,11 @@ async def read_notices(ctx: Context, origin: str) -> NoticesShown:
 async def has_recipient(ctx: Context) -> bool:
     """Return whether anyone can get the tenant's notices."""
     settings = await ctx.deps.store(NoticeSetup).settings()
-    return any(each.is_active and (each.endpoint_id or settings.may_send_email) for each in await _statuses(ctx))
+    for status in await _statuses(ctx):
+        is_reachable = status.endpoint_id is not None or settings.may_send_email
+        if status.is_active and is_reachable:
+            return True
+    return False
 
 
 @command()
@@ -125,16 +129,16 @@ async def add_recipient(ctx: Context, new: RecipientNew) -> RecipientAdded:
 @command()
 async def remove_recipient(ctx: Context, target: str) -> tuple[RecipientRemoved, Callable[[], Awaitable[None]] | None]:
     """Unsubscribe a recipient, and delete an endpoint that got only notices. See `remove_endpoint` for the function."""
-    found, clean_up = await _find(ctx, target), None
-    if found.endpoint_id is None:
-        await _change_addresses(ctx, lambda old: [each for each in old if each != found.id])
+    recipient, clean_up = await _find(ctx, target), None
+    if recipient.endpoint_id is None:
+        await _change_addresses(ctx, lambda old: [address for address in old if address != recipient.id])
     else:
-        endpoint = await endpoints.load_endpoint(ctx, ids.parse(ids.ENDPOINT, found.endpoint_id))
-        if others := [each for each in endpoint.config.event_types if each != NOTICE_TYPE]:
+        endpoint = await endpoints.load_endpoint(ctx, ids.parse(ids.ENDPOINT, recipient.endpoint_id))
+        if others := [name for name in endpoint.config.event_types if name != NOTICE_TYPE]:
             await _set_types(ctx, endpoint, others)
         else:
             clean_up = await endpoints.remove_endpoint(ctx.client, endpoint.id)
-    return RecipientRemoved(id=found.id, name=found.name, endpoint_deleted=clean_up is not None), clean_up
+    return RecipientRemoved(id=recipient.id, name=recipient.name, endpoint_deleted=clean_up is not None), clean_up
 
 
 @command()
@@ -143,11 +147,11 @@ async def send_test_notice(ctx: Context, test: NoticeTest) -> NoticeTested:
     selected = await _show(ctx, await _statuses(ctx)) if test.target is None else [await _find(ctx, test.target)]
     await ctx.use_quota(PortalQuota.TEST_EVENTS)
     await ctx.deps.store(AuditLog).record_notice_test(ctx.author, ctx.tenant)  # First, so that none is sent unrecorded.
-    for each in selected:
-        if each.state == "active" and await ctx.deps.store(NoticeSetup).request_test(ctx.tenant, each.id):
-            each.last_result, each.detail, each.last_response = "pending", _NOT_SENT_YET, None
-            if each.endpoint_id:  # The test should not wait for an open circuit breaker.
-                await endpoints.probe_endpoint(ctx.client, ids.parse(ids.ENDPOINT, each.endpoint_id))
+    for recipient in selected:
+        if recipient.state == "active" and await ctx.deps.store(NoticeSetup).request_test(ctx.tenant, recipient.id):
+            recipient.last_result, recipient.detail, recipient.last_response = "pending", _NOT_SENT_YET, None
+            if recipient.endpoint_id:  # The test should not wait for an open circuit breaker.
+                await endpoints.probe_endpoint(ctx.client, ids.parse(ids.ENDPOINT, recipient.endpoint_id))
     return NoticeTested(data=selected)
 
 
@@ -189,10 +193,12 @@ async def _subscribe(ctx: Context, new: RecipientNew) -> _Subscribed:
     if token and new.secret is not None:
         raise invalid_field("secret", "The webhook URL already contains the token. Omit this one.")
     secret = SecretStr(token) if token else new.secret
+    same_url = [endpoint async for endpoint in endpoints.all_endpoints(ctx, ctx.tenant) if endpoint.config.url == url]
     # An endpoint with a source gets only that source's events.
-    same = [e async for e in endpoints.all_endpoints(ctx, ctx.tenant) if e.config.url == url and not e.config.source]
-    if same:
-        return await _reuse(ctx, max(same, key=lambda each: NOTICE_TYPE in each.config.event_types), secret)
+    reusable = [endpoint for endpoint in same_url if not endpoint.config.source]
+    if reusable:
+        subscribed = [endpoint for endpoint in reusable if NOTICE_TYPE in endpoint.config.event_types]
+        return await _reuse(ctx, subscribed[0] if subscribed else reusable[0], secret)
     body = parse_body(EndpointNew, {"url": new.target if token is None else url, "event_types": [NOTICE_TYPE]})
     if secret is not None:
         body = body.model_copy(update={"secret": secret})
@@ -227,7 +233,7 @@ async def _set_types(ctx: Context, endpoint: Endpoint, types: list[str]) -> list
 
 def _read_url(ctx: Context, text: str) -> tuple[str, str | None]:
     """Return a URL as an endpoint stores it, and the token if the text is a chat's own webhook URL."""
-    webhooks = filter(None, (each.split_webhook_url(text) for each in CHAT_TRANSPORTS.values()))
+    webhooks = filter(None, (chat.split_webhook_url(text) for chat in CHAT_TRANSPORTS.values()))
     url, token = next(webhooks, None) or (text, None)
     return validate_url(ctx, transport_for_url(url), url).url, token
 
@@ -241,25 +247,31 @@ async def _find(ctx: Context, target: str) -> NoticeRecipient:
     mailbox, at, domain = target.partition("@")
     wanted = _read_url(ctx, target)[0] if "://" in target else mailbox + at + domain.lower()
     statuses = await _statuses(ctx)
-    subscribed = await ctx.endpoints.get_many(ctx.tenant, [each.endpoint_id for each in statuses if each.endpoint_id])
-    named = {each.id for each in subscribed if wanted in (each.config.name, each.config.url)}
-    found = await _show(ctx, [each for each in statuses if each.address == wanted or each.endpoint_id in named])
-    if not found:
+    subscribed = await ctx.endpoints.get_many(ctx.tenant, _endpoint_ids(statuses))
+    named_ids = {endpoint.id for endpoint in subscribed if wanted in (endpoint.config.name, endpoint.config.url)}
+    matching = [status for status in statuses if status.address == wanted or status.endpoint_id in named_ids]
+    recipients = await _show(ctx, matching)
+    if not recipients:
         raise reject(ErrorCode.NOT_FOUND, "No recipient of notices has this address, ID, name or URL.")
-    if len(found) > 1:
+    if len(recipients) > 1:
         raise invalid_field("target", "Several recipients match. Use an endpoint's ID.")
-    return found[0]
+    return recipients[0]
+
+
+def _endpoint_ids(statuses: Sequence[RecipientStatus]) -> list[UUID]:
+    return [status.endpoint_id for status in statuses if status.endpoint_id]
 
 
 async def _show(ctx: Context, statuses: Sequence[RecipientStatus]) -> list[NoticeRecipient]:
     settings = await ctx.deps.store(NoticeSetup).settings()
-    shown = await endpoints.get_endpoints(ctx.client, [each.endpoint_id for each in statuses if each.endpoint_id])
-    by_id = {each.id: each for each in shown}
-    return [
-        await _recipient(ctx, each, by_id.get(each.address), has_mail_server=settings.may_send_email)
-        for each in statuses
-        if each.endpoint_id is None or each.address in by_id
-    ]
+    by_id = {endpoint.id: endpoint for endpoint in await endpoints.get_endpoints(ctx.client, _endpoint_ids(statuses))}
+    recipients = []
+    for status in statuses:
+        endpoint = by_id.get(status.address)
+        was_deleted = status.endpoint_id is not None and endpoint is None
+        if not was_deleted:
+            recipients.append(await _recipient(ctx, status, endpoint, has_mail_server=settings.may_send_email))
+    return recipients
 
 
 async def _recipient(
@@ -306,14 +318,14 @@ async def _last_result(ctx: Context, status: RecipientStatus, *, is_chat: bool) 
         if error.problem.code is not ErrorCode.NOT_FOUND:
             raise
         return _Outcome(None)  # The event has expired.
-    is_delivered = any(each.state == "delivered" for each in receipt.deliveries)
+    is_delivered = any(delivery.state == "delivered" for delivery in receipt.deliveries)
     # A chat's own transport recognizes a refusal in the body.
     advice = _CHECK_IT_APPEARED if is_delivered and not is_chat else None
-    own = next((each for each in receipt.deliveries if each.endpoint_id == status.address), None)
-    response = None if own is None else await _last_response(ctx, UUID(own.id), advice)
+    to_recipient = next((delivery for delivery in receipt.deliveries if delivery.endpoint_id == status.address), None)
+    response = None if to_recipient is None else await _last_response(ctx, UUID(to_recipient.id), advice)
     if is_delivered:
         return _Outcome("delivered", None, response)
-    is_pending = any(each.state in ("scheduled", "pending") for each in receipt.deliveries)
+    is_pending = any(delivery.state in ("scheduled", "pending") for delivery in receipt.deliveries)
     return _Outcome("pending" if is_pending else "failed", receipt.diagnosis.text, response)
 
 
@@ -328,7 +340,7 @@ async def _last_response(ctx: Context, delivery_id: UUID, advice: str | None) ->
 
 async def _list_gaps(ctx: Context, added: NoticeRecipient, recipients: Sequence[NoticeRecipient]) -> list[str]:
     """Explain which problems a new recipient will not hear about."""
-    is_alone = not any(each.state == "active" and each.id != added.id for each in recipients)
+    is_alone = not any(other.state == "active" and other.id != added.id for other in recipients)
     itself = [_ITSELF] if added.endpoint_id and is_alone else []
     config = (await tenants.find_tenant(ctx, ctx.tenant)).config
     if config.parent is not None:  # The installation is not a customer's business.

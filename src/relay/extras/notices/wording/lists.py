@@ -157,12 +157,16 @@ class _Entry(NamedTuple):
 
 def write_list(reader: Reader, items: Sequence[Item], affected: Mapping[UUID, Affected]) -> Notice:
     """Write the notice for items of one kind. `affected` has the counts of the first `MAX_LISTED` endpoints."""
-    kind, is_source = items[0].kind, isinstance(items[0].finding.subject, WatchedSource)
-    wording, noun = _WORDING[kind], "source" if is_source else "webhook endpoint" if reader.is_customer else "endpoint"
-    entries = [_entry(reader, each, affected) for each in items[:MAX_LISTED]]
+    kind = items[0].kind
+    wording = _WORDING[kind]
+    if isinstance(items[0].finding.subject, WatchedSource):
+        noun = "source"
+    else:
+        noun = "webhook endpoint" if reader.is_customer else "endpoint"
+    entries = [_entry(reader, item, affected) for item in items[:MAX_LISTED]]
     blocks = _fit([_block(reader, item, entry) for item, entry in zip(items, entries, strict=False)])
     usual = wording.for_customer if reader.is_customer else wording.advice
-    advice = list(dict.fromkeys(each.advice or usual for each in entries[: len(blocks)]))
+    advice = list(dict.fromkeys(entry.advice or usual for entry in entries[: len(blocks)]))
     if any(entry.uid and entry.command for entry in entries[: len(blocks)]):
         advice.append("Run commands with the organization's key.")
     if len(items) == 1:
@@ -170,7 +174,7 @@ def write_list(reader: Reader, items: Sequence[Item], affected: Mapping[UUID, Af
         return reader.notice(kind, f"{subject} {wording.one}", *blocks, *advice, url=entries[0].url)
     if omitted := len(items) - len(blocks):
         blocks.append(f"And {omitted:,} more.")
-    has_customers = any(_tenant_of(each) != reader.tenant for each in items)
+    has_customers = any(_tenant_of(item) != reader.tenant for item in items)
     url = reader.link("customers" if has_customers else wording.page)
     return reader.notice(kind, f"{len(items):,} {noun}s {wording.several}", *blocks, *advice, url=url)
 
@@ -181,11 +185,13 @@ def _tenant_of(item: Item) -> str:
 
 
 def _fit(blocks: Sequence[str]) -> list[str]:
+    """Return the first blocks that fit in `MAX_LIST_LENGTH`, and at least one."""
     kept, length = [blocks[0]], len(blocks[0])
-    for each in blocks[1:]:
-        if (length := length + len(each)) > MAX_LIST_LENGTH:
+    for block in blocks[1:]:
+        length += len(block)
+        if length > MAX_LIST_LENGTH:
             break
-        kept.append(each)
+        kept.append(block)
     return kept
 
 
@@ -220,28 +226,25 @@ def _endpoint_name(reader: Reader, endpoint: WatchedEndpoint) -> str:
     else:
         other = "" if is_generated_name(endpoint.name) else endpoint.name
     names = [other] if other.endswith(label) else [label, other]
-    first, *rest = (reader.name(each, by_customer=endpoint.customer is not None) for each in names if each)
-    return first + "".join(f" ({each})" for each in rest)
+    first, *rest = (reader.name(name, by_customer=endpoint.customer is not None) for name in names if name)
+    return first + "".join(f" ({name})" for name in rest)
 
 
 def _endpoint_entry(reader: Reader, item: Item, endpoint: WatchedEndpoint, affected: Affected) -> _Entry:
     kind, since, reference = item.kind, item.report.since, ids.write(ids.ENDPOINT, endpoint.id)
     facts = [*_endpoint_facts(reader, item, endpoint), _describe_counts(affected), *_outlook(item, endpoint, affected)]
-    facts += [f"ID: {reference}"] if reader.is_customer else []
+    if reader.is_customer:
+        facts.append(f"ID: {reference}")
     url, command, advice = reader.link(f"endpoints/{reference}", endpoint.tenant), None, ""
     was_disabled = item.previous is not None and item.previous.kind is Kind.ENDPOINT_DISABLED
     if kind in _FAILURES or (kind is Kind.ENDPOINT_RECOVERED and (affected.dead or was_disabled)):
         start = item.report.sent_at - MEMORY_TIME if since is None else since - _ATTEMPT_MARGIN
         command = f"recover {since_option(start)} --endpoint {reference}"
-        facts += [_NOT_RECOVERED] if _user_disabled_since(endpoint, start) and not reader.is_customer else []
-        if kind is Kind.ENDPOINT_RECOVERED and not reader.is_customer:
-            advice = "Deliveries succeed again. The command resends the events that failed or that Relay skipped."
-        elif kind is Kind.ENDPOINT_FAILING:
-            advice = _UNSENT_ADVICE.get(endpoint.last_error, "")
-            if advice == _NOT_ALLOWED and endpoint.customer is None:
-                advice = _ALLOW_HOST
-            if not affected.dead and not reader.is_customer:
-                command, advice = f"endpoints show {reference}", advice or _RETRYING
+        if _user_disabled_since(endpoint, start) and not reader.is_customer:
+            facts.append(_NOT_RECOVERED)
+        advice = _recovery_advice(reader, kind, endpoint)
+        if kind is Kind.ENDPOINT_FAILING and not affected.dead and not reader.is_customer:
+            command, advice = f"endpoints show {reference}", advice or _RETRYING
     elif kind is Kind.DEAD_LETTERS:
         command = _dead_letter_command(item, endpoint, reference)
         url = reader.link("dead-letters", endpoint.tenant, consumer=endpoint.name)
@@ -253,6 +256,16 @@ def _endpoint_entry(reader: Reader, item: Item, endpoint: WatchedEndpoint, affec
     if endpoint.blocked_since and kind in (Kind.ENDPOINT_FAILING, Kind.DEAD_LETTERS) and not reader.is_customer:
         advice = advice or _UNBLOCK
     return _Entry(_endpoint_name(reader, endpoint), facts, command, url, advice)
+
+
+def _recovery_advice(reader: Reader, kind: Kind, endpoint: WatchedEndpoint) -> str:
+    """Return advice that fits a failing or recovered endpoint better than its kind's, or an empty string."""
+    if kind is Kind.ENDPOINT_RECOVERED and not reader.is_customer:
+        return "Deliveries succeed again. The command resends the events that failed or that Relay skipped."
+    if kind is not Kind.ENDPOINT_FAILING:
+        return ""
+    advice = _UNSENT_ADVICE.get(endpoint.last_error, "")
+    return _ALLOW_HOST if advice == _NOT_ALLOWED and endpoint.customer is None else advice
 
 
 def _dead_letter_command(item: Item, endpoint: WatchedEndpoint, reference: str) -> str:
@@ -339,8 +352,12 @@ def _describe_past(item: Item) -> Iterator[str]:
 
 
 def _describe_counts(affected: Affected) -> str:
-    counts = ((affected.waiting, "waiting event"), (affected.dead, "dead letter"))
-    return f"It has {' and '.join(count(*each) for each in counts if each[0]) or 'no undelivered events'}."
+    counts = []
+    if affected.waiting:
+        counts.append(count(affected.waiting, "waiting event"))
+    if affected.dead:
+        counts.append(count(affected.dead, "dead letter"))
+    return f"It has {' and '.join(counts)}." if counts else "It has no undelivered events."
 
 
 def _source_entry(reader: Reader, item: Item, source: WatchedSource) -> _Entry:
@@ -379,7 +396,10 @@ def _rejection_facts(item: Item, source: WatchedSource) -> Iterator[str]:
     elif kept is not None:
         yield f"It has kept {count(kept.count, 'unverified request')} since {minute(kept.first_at)}."
         yield f"The first expires at {minute(kept.expires_at)}."
-        yield (not is_scanners and source.rejection) or "Their signatures did not match its secret."
+        if source.rejection and not is_scanners:
+            yield source.rejection
+        else:
+            yield "Their signatures did not match its secret."
         if source.accepted_at is not None:
             yield second_secret_advice(source.provider)
     elif run is not None:

@@ -89,11 +89,11 @@ def write_producers(reader: Reader, item: Item, producers: Sequence[FailingProdu
     if not producers:
         text = "No event has failed for a while. Check that the producers have sent the failed events again."
         return reader.notice(item.kind, "Producers' events no longer fail", text, url=reader.link(""))
-    listed = sorted(producers, key=lambda each: each.first_at, reverse=True)[:_MAX_PRODUCERS]
-    facts = [_describe_producer(reader, each) for each in listed]
+    listed = sorted(producers, key=lambda producer: producer.first_at, reverse=True)[:_MAX_PRODUCERS]
+    facts = [_describe_producer(reader, producer) for producer in listed]
     if omitted := len(producers) - len(listed):
         facts.append(f"And {omitted:,} more.")
-    advice = dict.fromkeys(_PRODUCER_ADVICE[each.cause] for each in listed)
+    advice = dict.fromkeys(_PRODUCER_ADVICE[producer.cause] for producer in listed)
     url = reader.link("")
     if len(producers) == 1 and listed[0].cause is ProducerError.NO_CHANNELS:
         url = reader.link("events", source=listed[0].name, state="not_sent")
@@ -133,13 +133,13 @@ def write_installation(reader: Reader, item: Item, installation: Installation) -
         return reader.notice(
             kind, "The disk has enough space again", f"It had been low since {since}. {space}", advice, url=url
         )
-    found = f"Space has been short since {since}."
+    onset = f"Space has been short since {since}."
     effect = (
         "Every new event gets 503. Deliveries continue."
         if kind is Kind.DISK_FULL
         else f"{space} No event is affected yet."
     )
-    return reader.notice(kind, disk.TITLES[installation.disk.state], f"{found} {effect}", disk.REMEDY, url=url)
+    return reader.notice(kind, disk.TITLES[installation.disk.state], f"{onset} {effect}", disk.REMEDY, url=url)
 
 
 def recovery_start(failure: WidespreadFailure) -> datetime:
@@ -172,8 +172,6 @@ def write_widespread(
 
 
 def _describe_customers(activity: CustomerActivity) -> str:
-    counts, error = (
-        f"{activity.failing:,} of {activity.active:,} recently active customers failing",
-        activity.common_error,
-    )
+    counts = f"{activity.failing:,} of {activity.active:,} recently active customers failing"
+    error = activity.common_error
     return counts if error is None else f"{counts}. Most common error: {error_label(error)} ({error})"

@@ -12,6 +12,7 @@ from urllib.parse import urlencode
 from relay.domain.auth.references import DEFAULT_TENANT
 from relay.domain.notices.notice import Email, Kind, Notice
 from relay.domain.notices.subjects import MAX_COUNTED
+from relay.domain.plurals import count_of
 
 _MAX_NAME_LENGTH = 80
 _MAX_NAMES = 5
@@ -50,7 +51,7 @@ class Reader:
 
     def names(self, texts: Sequence[str], *, by_customer: bool) -> str:
         listed = ", ".join(self.name(text, by_customer=by_customer) for text in texts[:_MAX_NAMES])
-        return f"{listed} and {len(texts) - _MAX_NAMES} more" if texts[_MAX_NAMES:] else listed
+        return f"{listed} and {len(texts) - _MAX_NAMES} more" if len(texts) > _MAX_NAMES else listed
 
     def link(self, path: str, tenant: str | None = None, **query: str) -> str | None:
         """Return the URL of a console page in a tenant, by default the reader's. A customer has only the portal."""
@@ -86,7 +87,7 @@ class Reader:
 
 def one_line(name: str) -> str:
     """Replace control characters, and break up `=?`, which starts an encoded word that could hide them (RFC 2047)."""
-    return "".join(each if each.isprintable() else " " for each in name).replace("=?", "= ?")
+    return "".join(character if character.isprintable() else " " for character in name).replace("=?", "= ?")
 
 
 def minute(time: datetime) -> str:
@@ -98,4 +99,6 @@ def since_option(time: datetime) -> str:
 
 
 def count(number: int, noun: str) -> str:
-    return f"{'at least ' if number >= MAX_COUNTED else ''}{number:,} {noun}{'' if number == 1 else 's'}"
+    """Like `count_of`, for a number that is counted only up to a limit."""
+    text = count_of(number, noun)
+    return f"at least {text}" if number >= MAX_COUNTED else text
