@@ -209,15 +209,16 @@ def _check_standard(received: _Received, prefix: bytes = b"webhook") -> None:
     received.require_fresh(timestamp)
     signed = message_id + b"." + timestamp + b"." + received.body
     offered = _ED25519_SIGNATURE.findall(signature)[:_MAX_ED25519_SIGNATURES]
-    if any(_is_signed_by(key, each, signed) for key in received.public_keys for each in offered):
+    if any(_is_signed_by(key, candidate, signed) for key in received.public_keys for candidate in offered):
         return
-    keys = [key for secret in received.secrets if (key := _standard_key(secret)) is not None]
+    decoded_secrets = [_standard_key(secret) for secret in received.secrets]
+    keys = [key for key in decoded_secrets if key is not None]
     if received.secrets and not keys and not received.public_keys:
         raise _Rejected(
             VerificationFailureReason.SECRET_UNUSABLE, "No registered secret has the format whsec_<base64>."
         )
     received.require_match(
-        [item[3:] for item in signature.split(b" ") if item.startswith(b"v1,")],
+        [item.removeprefix(b"v1,") for item in signature.split(b" ") if item.startswith(b"v1,")],
         (base64.b64encode(hmac.digest(key, signed, "sha256")) for key in keys),
     )
 

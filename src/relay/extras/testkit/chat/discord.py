@@ -146,8 +146,12 @@ def _store(
 
 def _pings(content: str, allowed: object) -> tuple[str, ...]:
     """Return the mentions that would notify someone. By default, a webhook notifies only users."""
-    parse = allowed.get("parse", []) if isinstance(allowed, dict) else ["users"]
-    return tuple(found for kind, pattern in _PINGS.items() if kind in parse for found in pattern.findall(content))
+    allowed_kinds = allowed.get("parse", []) if isinstance(allowed, dict) else ["users"]
+    mentions = []
+    for kind, pattern in _PINGS.items():
+        if kind in allowed_kinds:
+            mentions += pattern.findall(content)
+    return tuple(mentions)
 
 
 def _scripted(script: ScriptedError, call: WebhookCall) -> PlainResponse:

@@ -93,7 +93,9 @@ class FakeChatService:
 
     def messages(self, chat_id: str | None) -> list[Message]:
         """Return one chat's messages, oldest first, or all messages if `chat_id` is None."""
-        return [each for each in self._messages if chat_id is None or each.to == chat_id]
+        if chat_id is None:
+            return list(self._messages)
+        return [message for message in self._messages if message.to == chat_id]
 
     def store(self, message: Message, body: bytes) -> int:
         """Store a message and return its number."""

@@ -109,9 +109,14 @@ def _send(service: FakeChatService, chat: str, payload: Mapping[str, object], bo
 
 def _pings(text: str, entities: list[_Entity]) -> tuple[str, ...]:
     """Return the mentions that would notify someone."""
-    code = [range(each.offset, each.offset + each.length) for each in entities if each.type in ("code", "pre")]
-    mentions = [(found[0], _utf16_length(text[: found.start()])) for found in _MENTION.finditer(text)]
-    return tuple(name for name, offset in mentions if not any(offset in span for span in code))
+    code_entities = [entity for entity in entities if entity.type in ("code", "pre")]
+    mentions = []
+    for mention in _MENTION.finditer(text):
+        offset = _utf16_length(text[: mention.start()])
+        is_in_code = any(entity.offset <= offset < entity.offset + entity.length for entity in code_entities)
+        if not is_in_code:
+            mentions.append(mention[0])
+    return tuple(mentions)
 
 
 def _utf16_length(text: str) -> int:
