@@ -40,6 +40,7 @@ def test_credentials_round_trip(userinfo, encoded):
 def test_custom_authorization_wins_and_is_never_shown_in_the_url():
     config = EndpointConfig("a", "https://a/", **header_options({"AUTHORIZATION": "Basic YTo="}, "Basic YTpi"))
     assert (config.headers, join_url(config)) == ({"AUTHORIZATION": "Basic YTo="}, "https://a/")
+    assert custom_headers(config) == config.headers
 
 
 @pytest.mark.parametrize(
