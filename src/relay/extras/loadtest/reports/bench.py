@@ -9,6 +9,7 @@ import json
 from collections.abc import Iterator
 from dataclasses import asdict, dataclass
 
+from relay.domain.plurals import count_of
 from relay.extras.loadtest.measurement.machine import MAX_IDLE_LOAD
 from relay.extras.loadtest.reports.latency import latency_header, latency_row, status_counts
 from relay.extras.loadtest.scenarios.bench import Baseline, BenchReport, SustainedResult
@@ -94,9 +95,10 @@ def is_reference_machine(report: BenchReport) -> bool:
 
 def text(report: BenchReport) -> str:
     shape, drain = report.plan.shape, report.drain
+    dispatchers = count_of(report.plan.workers, "dispatcher process", "dispatcher processes")
     title = (
-        f"{shape.deliveries:,} deliveries of {shape.payload_bytes} bytes to {shape.endpoints} endpoint(s)"
-        f" by {report.plan.workers} dispatcher process(es)"
+        f"{shape.deliveries:,} deliveries of {shape.payload_bytes} bytes to {count_of(shape.endpoints, 'endpoint')}"
+        f" by {dispatchers}"
     )
     busy = (
         f"dispatcher + PostgreSQL: {drain.dispatcher_us + drain.postgres_us:.1f} µs of CPU time per delivery; "

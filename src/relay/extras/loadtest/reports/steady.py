@@ -9,6 +9,7 @@ import json
 from dataclasses import asdict
 from typing import Any
 
+from relay.domain.plurals import count_of
 from relay.extras.loadtest.measurement.machine import MachineInfo
 from relay.extras.loadtest.reports.latency import ALL_PERCENTILES, latency_header, latency_row, status_counts
 from relay.extras.loadtest.scenarios.steady import LoadSpec, SteadyResult
@@ -44,7 +45,7 @@ def _describe_load(load: LoadSpec) -> str:
     to = (
         f"{load.endpoints_per_event} of {load.endpoints} endpoints round-robin"
         if load.types
-        else f"{load.endpoints} endpoint(s)"
+        else count_of(load.endpoints, "endpoint")
     )
     arrivals = "" if load.arrivals == "constant" else f" ({load.arrivals})"
     return (

@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
+from relay.domain.plurals import count_of
 from relay.extras.loadtest.measurement.histogram import Histogram
 from relay.extras.loadtest.reports import plot
 from relay.extras.loadtest.reports.latency import ALL_PERCENTILES
@@ -164,7 +165,7 @@ def _knob(sweep: SweepResult, knob: Knob, directory: str) -> Iterator[str]:
     yield (
         f"Baseline: {base.dispatchers} dispatcher processes, a claim batch of {base.claim_batch}, a pool of "
         f"{base.pool}, {base.concurrency} concurrent requests per process and {base.in_flight} per endpoint, "
-        f"{knob.endpoints} endpoint(s)."
+        f"{count_of(knob.endpoints, 'endpoint')}."
     )
     yield ""
     yield "| value | deliveries/s | dispatcher, µs each | PostgreSQL, µs each | WAL bytes each | commits each |"

@@ -12,6 +12,7 @@ import os
 import time
 from dataclasses import dataclass
 
+from relay.domain.plurals import count_of
 from relay.extras.loadtest.backlog import BacklogShape
 from relay.extras.loadtest.installation import UNUSED_URL, BenchEnvironment, ProgressCallback, bench_environment
 from relay.extras.loadtest.measurement.costs import record_usage
@@ -143,7 +144,7 @@ async def _measure_drain(plan: BenchPlan, env: BenchEnvironment) -> DrainResult:
     expected = plan.shape.deliveries
     with start_sink() as sink:
         await env.fill(sink.url(Behavior()), plan.shape)
-        env.report(f"draining the backlog with {plan.workers} dispatcher process(es)")
+        env.report(f"draining the backlog with {count_of(plan.workers, 'dispatcher process', 'dispatcher processes')}")
         with env.dispatcher(plan.workers) as dispatcher:
             seconds, cost = await wait_for_drain(env, expected, sink=sink, dispatcher=dispatcher)
         counts = sink.counts()

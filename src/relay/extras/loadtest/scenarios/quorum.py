@@ -13,6 +13,7 @@ from dataclasses import asdict, dataclass
 
 import msgspec
 
+from relay.domain.plurals import count_of
 from relay.extras.loadtest.installation import BenchEnvironment, ProgressCallback, bench_environment
 from relay.extras.loadtest.measurement.machine import MAX_IDLE_LOAD
 from relay.extras.loadtest.processes import child_process
@@ -149,7 +150,7 @@ def text(report: QuorumReport) -> str:
 
 
 def _outcome(steady: SteadyResult) -> str:
-    servers = f"{steady.load.quorum} server{'s' if steady.load.quorum > 1 else ''}"
+    servers = count_of(steady.load.quorum, "server")
     costs = (
         f"gateway {steady.gateway_us:.0f}, dispatcher {steady.dispatcher_us:.0f}, PostgreSQL {steady.postgres_us:.0f}"
     )
