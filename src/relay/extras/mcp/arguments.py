@@ -8,7 +8,7 @@ from __future__ import annotations
 import json
 from contextlib import suppress
 
-from relay.extras.mcp.reader import Json
+from relay.extras.mcp.responses import Json
 
 _FREE_TEXT = ("search", "customer", "endpoint")
 """These can contain any character, so their text is never changed."""

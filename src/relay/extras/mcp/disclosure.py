@@ -9,8 +9,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Mapping
-from typing import Any
+from typing import TYPE_CHECKING
 from urllib.parse import urlsplit
 
 from relay.domain.delivery.request import ErrorClass
@@ -19,6 +18,9 @@ from relay.domain.egress.masking import MASK, looks_random, mask_tokens, url_cre
 from relay.observability.logs.redaction import redact
 from relay.transports.redaction import Redactor, find_credentials
 from relay.wording.limits import LIMIT_DESCRIPTIONS
+
+if TYPE_CHECKING:
+    from relay.api_responses import SourceShown
 
 NAME_LENGTH = 120
 QUOTE_LENGTH = 300
@@ -40,7 +42,7 @@ _CREDENTIALS = (
         re.IGNORECASE,
     ),
 )
-_JSON_STRING = re.compile(r'"(?:[^"\\]|\\.)*"(:)?')
+_JSON_STRING = re.compile(r'"(?:[^"\\]|\\.)*"(?P<colon>:)?')
 _RECEIPT_ASIDE = re.compile(r"\(rcp_[0-9a-f]{32}\)")
 _LIMIT = re.compile("|".join(map(re.escape, LIMIT_DESCRIPTIONS.values())))
 _QUOTATIONS = (re.compile(r'"(?:.*"|.*)', re.DOTALL), re.compile(r"\((?:.*\)|.*)", re.DOTALL))
@@ -59,7 +61,7 @@ class Disclosure:
         if url is None or not _URL.match(url):
             return
         parts, public = urlsplit(url), mask_tokens(url)
-        tokens = [each for each in url_credentials(url) if each not in public]
+        tokens = [token for token in url_credentials(url) if token not in public]
         label = (parts.hostname or "").partition(".")[0]
         if len(label) >= _MIN_HOST_TOKEN_LENGTH and label.isalnum() and looks_random(label):
             tokens.append(label)
@@ -74,7 +76,7 @@ class Disclosure:
         self.learn_url(url)
         self._possible_secrets |= find_credentials((), url)
 
-    def learn_source(self, source: Mapping[str, Any]) -> None:
+    def learn_source(self, source: SourceShown) -> None:
         token = (source.get("ingest_url") or "").rpartition("/")[2]
         self._secrets |= find_credentials([token, source.get("verify_token") or ""])
 
@@ -84,8 +86,9 @@ class Disclosure:
             return None
         examined = text[: limit + _MAX_SECRET_LENGTH]
         masked = self._mask(examined)
-        visible = "".join(each if each.isprintable() or each == "\n" else " " for each in masked[:limit])
-        return visible + TRUNCATED if len(masked) > limit or examined != text else visible
+        visible = "".join(map(_printable, masked[:limit]))
+        is_truncated = len(masked) > limit or examined != text
+        return visible + TRUNCATED if is_truncated else visible
 
     def url(self, url: str) -> str | None:
         return self.text(mask_path(url) if _URL.match(url) else url)
@@ -94,7 +97,7 @@ class Disclosure:
         """Return a filter's fields, operators and numbers. Mask its strings, because it can check for a token."""
         if not pattern:
             return None
-        masked = _JSON_STRING.sub(lambda found: found[0] if found[1] else f'"{MASK}"', json.dumps(pattern))
+        masked = _JSON_STRING.sub(_mask_unless_key, json.dumps(pattern))
         return self.text(masked, QUOTE_LENGTH)
 
     def content(self, text: str | None, limit: int = QUOTE_LENGTH) -> str | None:
@@ -130,20 +133,32 @@ class Disclosure:
         return text
 
 
+def _mask_unless_key(string: re.Match[str]) -> str:
+    return string[0] if string["colon"] else f'"{MASK}"'
+
+
+def _printable(character: str) -> str:
+    return character if character.isprintable() or character == "\n" else " "
+
+
 def _without_quotations(diagnosis: str) -> str:
     """Replace the errors that a diagnosis puts in quotes or parentheses.
 
     An error can contain those characters too, so each kind extends from its first mark to its last.
     """
     examined = _blank(_LIMIT, diagnosis)
-    if not re.search("[()]", without_receipts := _blank(_RECEIPT_ASIDE, examined)):
+    without_receipts = _blank(_RECEIPT_ASIDE, examined)
+    if not re.search("[()]", without_receipts):  # The only parentheses are Relay's own, around receipt IDs.
         examined = without_receipts
-    shown, position = "", 0
-    for start, end in sorted(found.span() for each in _QUOTATIONS if (found := each.search(examined))):
+    matches = [pattern.search(examined) for pattern in _QUOTATIONS]
+    spans = [match.span() for match in matches if match]
+    result, position = "", 0
+    for start, end in sorted(spans):
         if start >= position:
-            shown += f"{diagnosis[position:start]}[{error_code(diagnosis[start + 1 :]) or 'details withheld'}]"
+            replacement = error_code(diagnosis[start + 1 :]) or "details withheld"
+            result += f"{diagnosis[position:start]}[{replacement}]"
         position = max(position, end)
-    return shown + diagnosis[position:]
+    return result + diagnosis[position:]
 
 
 def _blank(pattern: re.Pattern[str], text: str) -> str:

@@ -4,29 +4,36 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Annotated, Literal, cast
+from typing import TYPE_CHECKING, Annotated, Literal
 
 from pydantic import Field
 
 from relay.command_errors import CommandFailed
 from relay.extras.mcp.disclosure import TRUNCATED, error_code
-from relay.extras.mcp.reader import Json, Reader
+from relay.extras.mcp.reader import Reader
 from relay.extras.mcp.responses import (
     Cursor,
+    Json,
     Limit,
     commands,
     completeness,
     continuation,
     meaning,
-    names,
     omitted_rows,
-    pick,
 )
 from relay.wording.repairs import repairs
 from relay.wording.stages import outstanding_first, state_of
 
 if TYPE_CHECKING:
-    from relay.api_responses import DeliveryShown, ReceiptDetail
+    from relay.api_responses import (
+        AttemptShown,
+        DeliveryDetail,
+        DeliveryShown,
+        ExcludedEndpointShown,
+        ReceiptDetail,
+        ReceiptPage,
+        ReceiptShown,
+    )
 
 MAX_DELIVERIES = 5
 MAX_ATTEMPTS = 3
@@ -62,32 +69,57 @@ def search_events(  # noqa: PLR0913 - the tool's parameters
     If match.whole is false, the text is only part of a word, such as 1042 in 10420. Those events end each page.
     """
     filters = {"search": search, "type": event_type, "state": state, "source": source, "since": since, "until": until}
-    page = reader.list_everywhere("receipts", **filters, limit=limit, cursor=cursor)
-    events = [_found(reader, each) for each in page["data"]]
-    events.sort(key=lambda each: each["match"]["whole"] is False)
-    is_found = any(each["match"]["whole"] is not False for each in events)
-    return {"events": events, "hint": None if is_found else _NOT_FOUND, **continuation(page)}
+    page: ReceiptPage = reader.list_everywhere("receipts", **filters, limit=limit, cursor=cursor)
+    whole_matches: list[Json] = []
+    partial_matches: list[Json] = []
+    for receipt in page["data"]:
+        result = _search_result(reader, receipt)
+        match = receipt.get("match")
+        if match and not match["whole"]:
+            partial_matches.append(result)
+        else:
+            whole_matches.append(result)
+    hint = None if whole_matches else _NOT_FOUND
+    return {"events": whole_matches + partial_matches, "hint": hint, **continuation(page)}
 
 
-def _found(reader: Reader, receipt: Json) -> Json:
+def _search_result(reader: Reader, receipt: ReceiptShown) -> Json:
     reader.enter(receipt["tenant"])
-    event, match = _event(reader, receipt), receipt.get("match") or {}
-    if reader.show.payloads and match.get("field") == "payload":
-        reader.find("receipts", receipt["receipt_id"])  # Learn the tokens in its query.
-        # The API's own excerpt can start in the middle of a secret.
-        event["untrusted"]["excerpt"] = reader.show.excerpt(reader.payload(receipt["receipt_id"]) or "", match["text"])
+    event = _event(reader, receipt)
+    if match := receipt.get("match"):
+        event["match"] = {"field": match["field"], "whole": match["whole"]}
+        if reader.show.payloads and match["field"] == "payload":
+            reader.receipt(receipt["receipt_id"])  # Learn the tokens in its query.
+            # The API's own excerpt can start in the middle of a secret.
+            payload = reader.payload(receipt["receipt_id"]) or ""
+            event["untrusted"]["excerpt"] = reader.show.excerpt(payload, match["text"])
     states = Counter(map(state_of, receipt["deliveries"]))
-    states["not_counted"] = receipt["delivery_count"] - states.total()
-    return event | {"match": pick(match, "field", "whole"), "delivery_states": +states}
+    not_counted = receipt["delivery_count"] - states.total()
+    if not_counted > 0:
+        states["not_counted"] = not_counted
+    return event | {"delivery_states": states}
 
 
-def _event(reader: Reader, receipt: Json) -> Json:
-    customer = names(reader, reader.describe_tenant(receipt["tenant"]), customer_name="name", customer_uid="uid")
+def _event(reader: Reader, receipt: ReceiptShown | ReceiptDetail) -> Json:
+    show = reader.show
+    customer = reader.describe_tenant(receipt["tenant"])
+    untrusted = {
+        "event_id": show.text(receipt["event_id"]),
+        "type": show.text(receipt["type"]),
+        "source": show.text(receipt["source"]),
+    }
+    if customer:
+        untrusted["customer_name"] = show.text(customer["name"])
+        untrusted["customer_uid"] = show.text(customer.get("uid"))
     return {
-        **pick(receipt, "receipt_id", "received_at", "outcome", "reason", "erased_at"),
+        "receipt_id": receipt["receipt_id"],
+        "received_at": receipt["received_at"],
+        "outcome": receipt["outcome"],
+        "reason": receipt["reason"],
+        "erased_at": receipt.get("erased_at"),
         "customer": receipt["tenant"],
         "test": receipt.get("test") or None,
-        "untrusted": names(reader, receipt, "event_id", "type", "source") | customer,
+        "untrusted": untrusted,
     }
 
 
@@ -98,87 +130,106 @@ def explain_event(
     endpoint: Annotated[str, Field(description="An endpoint's name or ID. The diagnosis still covers all.")] = "",
 ) -> Json:
     """Say whether an event was delivered and, if not, why. The user can fix the cause, then run the commands."""
-    receipt = reader.find("receipts", receipt_id)
+    receipt = reader.receipt(receipt_id)
     event = _event(reader, receipt)
-    if diagnosis := receipt.get("diagnosis"):
+    has_diagnosis = "diagnosis" in receipt
+    if has_diagnosis:
+        diagnosis = receipt["diagnosis"]
         event["diagnosis_code"] = diagnosis["code"]
         event["untrusted"]["diagnosis"] = reader.show.diagnosis(diagnosis["text"])
-        event["commands"] = commands(reader, [*repairs(cast("ReceiptDetail", receipt)), *_retries(receipt)])
-    selected = [each for each in receipt["deliveries"] if endpoint in ("", each["consumer"], each["endpoint_id"])]
+        event["commands"] = commands(reader, [*repairs(receipt), *_retries(receipt)])
+    selected = receipt["deliveries"]
+    if endpoint:
+        selected = [delivery for delivery in selected if endpoint in (delivery["consumer"], delivery["endpoint_id"])]
     excluded = reader.excluded_endpoints(receipt["receipt_id"], endpoint)
-    others, total = (excluded["data"], excluded["total"]) if excluded else ([], 0)
+    others = excluded["data"] if excluded else []
+    total_others = excluded["total"] if excluded else 0
     if endpoint and excluded and not (selected or others):
         raise CommandFailed("The event's customer has no such endpoint. Omit endpoint, or call list_endpoints.")
+    listed = outstanding_first(selected)[:MAX_DELIVERIES]
     return {
         **event,
-        "deliveries": [_delivery(reader, dict(each)) for each in outstanding_first(selected)[:MAX_DELIVERIES]],
+        "deliveries": [_delivery(reader, delivery, delivery["attempts"]) for delivery in listed],
         "not_sent_to": [_not_sent(reader, other) for other in others[:MAX_DELIVERIES]] or None,
         "withheld": None if reader.show.payloads else _WITHHELD,
         **completeness(
             omitted_rows(len(selected), "deliveries", MAX_DELIVERIES),
-            omitted_rows(total, "endpoints without a delivery", MAX_DELIVERIES),
-            None if diagnosis else "This server is too old to give a diagnosis.",
+            omitted_rows(total_others, "endpoints without a delivery", MAX_DELIVERIES),
+            None if has_diagnosis else "This server is too old to give a diagnosis.",
             None if excluded else "This server is too old to say why other endpoints did not get the event.",
         ),
     }
 
 
-def _not_sent(reader: Reader, excluded: Json) -> Json:
+def _not_sent(reader: Reader, excluded: ExcludedEndpointShown) -> Json:
     """Give the API's reason with the setting behind it. Its text is left out, because it can describe the payload."""
     cause = excluded["reason"]
     endpoint = reader.endpoint(excluded["endpoint_id"])
-    wanted = {cause: ", ".join(endpoint[cause])} if cause in ("event_types", "channels") else {}
-    untrusted = names(reader, endpoint, endpoint="name") | names(reader, wanted, *wanted)
+    untrusted = {"endpoint": reader.show.text(endpoint["name"])}
+    if cause == "event_types":
+        untrusted["event_types"] = reader.show.text(", ".join(endpoint["event_types"]))
+    elif cause == "channels":
+        untrusted["channels"] = reader.show.text(", ".join(endpoint["channels"]))
+    elif cause == "filter":
+        untrusted["filter"] = reader.show.filter(endpoint["filter"])
     return {
         "endpoint_id": endpoint["id"],
         "endpoint_state": endpoint["state"],
         "likely_cause": cause,
         "changed_after_event": excluded["changed_after_event"] or None,
-        "untrusted": untrusted | {"filter": reader.show.filter(cause == "filter" and endpoint["filter"])},
+        "untrusted": untrusted,
         "commands": commands(reader, [("endpoints", "show", endpoint["id"])]) if cause == "filter" else None,
     }
 
 
-def _retries(receipt: Json) -> Iterator[tuple[str, ...]]:
+def _retries(receipt: ReceiptDetail) -> Iterator[tuple[str, ...]]:
     """Yield the commands that end the wait for a retry, once the receiver works."""
-    waiting = [
-        each
-        for each in receipt["deliveries"]
-        if each["endpoint_state"] == "active" and (state_of(each) == "retrying" or each["waiting_for"] == "breaker")
-    ]
-    for each in waiting[:MAX_DELIVERIES]:
-        yield "recover", "--endpoint", each["endpoint_id"], "--since", receipt["received_at"]
+    waiting = [delivery for delivery in receipt["deliveries"] if _waits_for_retry(delivery)]
+    for delivery in waiting[:MAX_DELIVERIES]:
+        yield "recover", "--endpoint", delivery["endpoint_id"], "--since", receipt["received_at"]
 
 
-def _delivery(reader: Reader, delivery: Json) -> Json:
+def _waits_for_retry(delivery: DeliveryShown) -> bool:
+    if delivery["endpoint_state"] != "active":
+        return False
+    return state_of(delivery) == "retrying" or delivery["waiting_for"] == "breaker"
+
+
+def _delivery(reader: Reader, delivery: DeliveryShown | DeliveryDetail, attempt_count: int) -> Json:
     error = error_code(delivery["last_error"])
+    awaited = delivery.get("waiting_for_event")
     return {
         "delivery_id": delivery["id"],
-        "state": state_of(cast("DeliveryShown", delivery)),
-        **pick(delivery, "endpoint_state", "reason", "canceled_by", "waiting_for", "next_attempt_at", "replaced_by"),
-        "waiting_for_event": pick(delivery.get("waiting_for_event") or {}, "receipt_id"),
-        "attempt_count": delivery.get("attempt_count", delivery["attempts"]),
+        "state": state_of(delivery),
+        "endpoint_state": delivery["endpoint_state"],
+        "reason": delivery["reason"],
+        "canceled_by": delivery.get("canceled_by"),
+        "waiting_for": delivery["waiting_for"],
+        "next_attempt_at": delivery["next_attempt_at"],
+        "replaced_by": delivery.get("replaced_by"),
+        "waiting_for_event": {"receipt_id": awaited["receipt_id"]} if awaited else None,
+        "attempt_count": attempt_count,
         "error": error,
         "error_meaning": meaning(error),
-        "untrusted": names(reader, delivery, endpoint="consumer"),
+        "untrusted": {"endpoint": reader.show.text(delivery["consumer"])},
     }
 
 
 def get_attempts(reader: Reader, *, delivery_id: Id, limit: Limit = MAX_ATTEMPTS) -> Json:
     """List a delivery's latest attempts and waits, newest first. explain_event returns the delivery_id."""
-    delivery = reader.find("deliveries", delivery_id)
+    delivery = reader.delivery(delivery_id)
     if reader.show.payloads:
-        reader.find("receipts", delivery["receipt_id"])  # A handler can echo the tokens in the vendor's query.
+        reader.receipt(delivery["receipt_id"])  # A handler can echo the tokens in the vendor's query.
     attempts = delivery["attempts"]
     for attempt in attempts:
         reader.show.learn_url(attempt.get("display_url"))
-    response = _delivery(reader, delivery)
+    response = _delivery(reader, delivery, delivery["attempt_count"])
     response["untrusted"]["last_error"] = reader.show.content(delivery["last_error"])
-    recorded = sum(each["outcome_class"] != "deferred" for each in attempts)
+    recorded = sum(1 for attempt in attempts if attempt["outcome_class"] != "deferred")
     has_gaps = delivery.get("incomplete") or delivery.get("history_omitted") or recorded < delivery["attempt_count"]
     return {
         **response,
-        "attempts": [_attempt(reader, each) for each in reversed(attempts[-limit:])],
+        "attempts": [_attempt(reader, attempt) for attempt in reversed(attempts[-limit:])],
         "withheld": None if reader.show.payloads else _WITHHELD,
         **completeness(
             omitted_rows(len(attempts), "records", limit),
@@ -187,25 +238,38 @@ def get_attempts(reader: Reader, *, delivery_id: Id, limit: Limit = MAX_ATTEMPTS
     }
 
 
-def _attempt(reader: Reader, attempt: Json) -> Json:
+def _attempt(reader: Reader, attempt: AttemptShown) -> Json:
     if attempt["outcome_class"] == "deferred":
-        return pick(attempt, "at", "outcome_class", "reason", "deferred_for_ms")
+        return {
+            "at": attempt["at"],
+            "outcome_class": attempt["outcome_class"],
+            "reason": attempt["reason"],
+            "deferred_for_ms": attempt["deferred_for_ms"],
+        }
     content = reader.show.content
+    transformation = attempt.get("transformation")
     return {
-        **pick(attempt, "attempt", "at", "outcome_class", "status_code", "error_class", "total_ms"),
-        "transformation": pick(attempt.get("transformation") or {}, "result"),
+        "attempt": attempt["attempt"],
+        "at": attempt["at"],
+        "outcome_class": attempt["outcome_class"],
+        "status_code": attempt["status_code"],
+        "error_class": attempt["error_class"],
+        "total_ms": attempt["total_ms"],
+        "transformation": {"result": transformation["result"]} if transformation else None,
         "untrusted": {"reason": content(attempt["reason"]), "response_body": content(attempt["snippet"])},
     }
 
 
 def get_payload(reader: Reader, *, receipt_id: Id) -> Json:
     """Return the start of an event's payload, with recognizable secrets masked."""
-    receipt = reader.find("receipts", receipt_id)
+    receipt = reader.receipt(receipt_id)
     event = _event(reader, receipt)
     if receipt.get("erased_at"):
         return event | completeness("The payload expired or was erased.")
-    event |= pick(receipt, "payload_bytes")
-    if (payload := reader.payload(receipt["receipt_id"])) is None:
+    event["payload_bytes"] = receipt["payload_bytes"]
+    payload = reader.payload(receipt["receipt_id"])
+    if payload is None:
         return event | completeness("The payload is not UTF-8 text.")
-    shown = event["untrusted"]["payload"] = reader.show.content(payload, PAYLOAD_LENGTH) or ""
-    return event | completeness("The payload is truncated." if shown.endswith(TRUNCATED) else None)
+    masked = reader.show.content(payload, PAYLOAD_LENGTH) or ""
+    event["untrusted"]["payload"] = masked
+    return event | completeness("The payload is truncated." if masked.endswith(TRUNCATED) else None)

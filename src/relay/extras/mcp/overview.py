@@ -3,24 +3,39 @@
 from __future__ import annotations
 
 from datetime import datetime, timedelta
-from typing import Literal
+from typing import TYPE_CHECKING, Literal
 
 from relay.api_client import PAGE_SIZE
 from relay.domain.notices.notice import Kind
 from relay.extras.mcp.disclosure import QUOTE_LENGTH
-from relay.extras.mcp.reader import Json, Reader
+from relay.extras.mcp.reader import Reader
 from relay.extras.mcp.responses import (
     MAX_ROWS,
     Cursor,
+    Json,
     Limit,
     commands,
     completeness,
     continuation,
     meaning,
-    names,
     omitted_rows,
-    pick,
 )
+
+if TYPE_CHECKING:
+    from relay.api_responses import (
+        DeadGroupPage,
+        DeadGroupShown,
+        EndpointHealthListed,
+        EndpointHealthPage,
+        EndpointHealthShown,
+        EndpointPage,
+        EndpointShown,
+        LimitedBacklogShown,
+        OpenProblemShown,
+        SignalsShown,
+        SourcePage,
+        SourceShown,
+    )
 
 _DETECTION_MARGIN = timedelta(minutes=1)
 
@@ -28,27 +43,32 @@ _DETECTION_MARGIN = timedelta(minutes=1)
 def list_problems(reader: Reader) -> Json:
     """List one tenant's open problems, unhealthy endpoints and dead letters, with commands that the user can run."""
     reader.enter()
-    signals = reader.get("signals")
-    health = reader.get("endpoint-health", limit=PAGE_SIZE)
-    groups = reader.get("dead-letters/groups", limit=MAX_ROWS)
-    unhealthy = [endpoint for endpoint in health["data"] if _is_unhealthy(endpoint, signals)]
-    waiting = [each for each in health["data"] if each["pending"] and each not in unhealthy]
-    waiting.sort(key=lambda each: -each["pending"])
+    signals: SignalsShown = reader.get("signals")
+    health: EndpointHealthPage = reader.get("endpoint-health", limit=PAGE_SIZE)
+    groups: DeadGroupPage = reader.get("dead-letters/groups", limit=MAX_ROWS)
+    unhealthy, waiting = [], []
+    for endpoint in health["data"]:
+        if _is_unhealthy(endpoint, signals):
+            unhealthy.append(endpoint)
+        elif endpoint["pending"]:
+            waiting.append(endpoint)
+    waiting.sort(key=lambda endpoint: -endpoint["pending"])
     problems, backlogs = signals.get("problems", []), signals.get("limited_backlogs", [])
     is_organization = signals.get("customers") or signals.get("customers_unmeasured")
-    own = {
+    # Build this part first, because describing a problem or a backlog moves the reader to that row's tenant.
+    of_this_tenant = {
         "customer": reader.tenant,
         "dispatchers": signals["processes"]["dispatchers"],
         "late_seconds": signals["late_seconds"],
-        "customers": pick(signals.get("customers") or {}, "active", "failing", "verdict"),
-        "unhealthy_endpoints": [_unhealthy(reader, each) for each in unhealthy[:MAX_ROWS]],
-        "healthy_endpoints_with_backlog": [_status(reader, each) for each in waiting[:MAX_ROWS]] or None,
-        "dead_letters": [_dead_letters(reader, each) for each in groups["data"]],
+        "customers": _customers(signals),
+        "unhealthy_endpoints": [_unhealthy(reader, endpoint) for endpoint in unhealthy[:MAX_ROWS]],
+        "healthy_endpoints_with_backlog": [_status(reader, endpoint) for endpoint in waiting[:MAX_ROWS]] or None,
+        "dead_letters": [_dead_letters(reader, group) for group in groups["data"]],
     }
     return {
-        "problems": [_problem(reader, each) for each in problems[:MAX_ROWS]],
-        "limited_backlogs": [_backlog(reader, each) for each in backlogs[:MAX_ROWS]] or None,
-        **own,
+        "problems": [_problem(reader, problem) for problem in problems[:MAX_ROWS]],
+        "limited_backlogs": [_backlog(reader, backlog) for backlog in backlogs[:MAX_ROWS]] or None,
+        **of_this_tenant,
         **completeness(
             omitted_rows(len(problems), "problems"),
             omitted_rows(len(backlogs), "backlogs"),
@@ -64,65 +84,95 @@ def list_problems(reader: Reader) -> Json:
     }
 
 
-def _is_unhealthy(endpoint: Json, signals: Json) -> bool:
+def _customers(signals: SignalsShown) -> Json | None:
+    customers = signals.get("customers")
+    if not customers:
+        return None
+    return {"active": customers["active"], "failing": customers["failing"], "verdict": customers["verdict"]}
+
+
+def _is_unhealthy(endpoint: EndpointHealthListed, signals: SignalsShown) -> bool:
     """Return whether an endpoint is stopped or listed as failing. Without a complete list, its health decides."""
     if endpoint["state"] != "active":
         return True
     if signals.get("problems_incomplete", True):
-        return bool(endpoint.get("health") == "failing")
+        return endpoint.get("health") == "failing"
     failing = [problem["subject_id"] for problem in signals["problems"] if problem["kind"] == Kind.ENDPOINT_FAILING]
     return endpoint["id"] in failing
 
 
-def _problem(reader: Reader, problem: Json) -> Json:
+def _problem(reader: Reader, problem: OpenProblemShown) -> Json:
     return {
-        **_advised(reader, problem),
-        **pick(problem, "kind", "since", "subject_id"),
-        "untrusted": {name: reader.show.text(problem[name], QUOTE_LENGTH) for name in ("title", "advice")},
+        **_customer_and_command(reader, problem),
+        "kind": problem["kind"],
+        "since": problem["since"],
+        "subject_id": problem["subject_id"],
+        "untrusted": {
+            "title": reader.show.text(problem["title"], QUOTE_LENGTH),
+            "advice": reader.show.text(problem["advice"], QUOTE_LENGTH),
+        },
     }
 
 
-def _backlog(reader: Reader, backlog: Json) -> Json:
-    return _advised(reader, backlog) | pick(backlog, "endpoint_id", "limit", "value", "backlog", "drain_seconds")
+def _backlog(reader: Reader, backlog: LimitedBacklogShown) -> Json:
+    return {
+        **_customer_and_command(reader, backlog),
+        "endpoint_id": backlog["endpoint_id"],
+        "limit": backlog["limit"],
+        "value": backlog["value"],
+        "backlog": backlog["backlog"],
+        "drain_seconds": backlog["drain_seconds"],
+    }
 
 
-def _advised(reader: Reader, row: Json) -> Json:
+def _customer_and_command(reader: Reader, row: OpenProblemShown | LimitedBacklogShown) -> Json:
     reader.enter(row["tenant"])
     command = reader.show.command(row["command"])
-    return {"customer": row["tenant"], "commands": command and [command]}
+    return {"customer": row["tenant"], "commands": [command] if command else None}
 
 
-def _dead_letters(reader: Reader, group: Json) -> Json:
-    action = ("dlq", "list") if group["removed"] else ("events", "resend", "--state", "dead")
-    endpoint = ("--endpoint", group["consumer"]) if group["consumer"] else ()
+def _dead_letters(reader: Reader, group: DeadGroupShown) -> Json:
+    arguments = ["dlq", "list"] if group["removed"] else ["events", "resend", "--state", "dead"]
+    if group["consumer"]:
+        arguments += ["--endpoint", group["consumer"]]
+    arguments += ["--reason", group["reason"]]
+    count_field = "count_at_least" if group["more"] else "count"
     return {
-        **pick(group, "reason", "newest_at"),
-        "count_at_least" if group["more"] else "count": group["count"],
-        "untrusted": names(reader, group, endpoint="consumer"),
-        "commands": commands(reader, [(*action, *endpoint, "--reason", group["reason"])]),
+        "reason": group["reason"],
+        "newest_at": group["newest_at"],
+        count_field: group["count"],
+        "untrusted": {"endpoint": reader.show.text(group["consumer"])},
+        "commands": commands(reader, [arguments]),
     }
 
 
-def _unhealthy(reader: Reader, endpoint: Json) -> Json:
+def _unhealthy(reader: Reader, endpoint: EndpointHealthListed) -> Json:
     status = _status(reader, endpoint)
     if reader.show.payloads and status["last_error"]:
-        health = reader.get(f"endpoints/{endpoint['id']}/health")
+        health: EndpointHealthShown = reader.get(f"endpoints/{endpoint['id']}/health")
         status["untrusted"]["error"] = reader.show.content(health.get("last_error_detail"))
     return status
 
 
-def _status(reader: Reader, endpoint: Json) -> Json:
+def _status(reader: Reader, endpoint: EndpointHealthListed | EndpointShown) -> Json:
     # A disabled endpoint may need a recovery instead, which `explain_event` suggests.
     repairs: list[tuple[str, ...]] = []
+    failing_since = endpoint.get("failing_since")
     if endpoint["state"] == "paused":
         repairs.append(("endpoints", "resume", endpoint["id"]))
-    elif endpoint["state"] == "active" and (since := endpoint.get("failing_since")):
-        start = datetime.fromisoformat(since) - _DETECTION_MARGIN
+    elif endpoint["state"] == "active" and failing_since:
+        start = datetime.fromisoformat(failing_since) - _DETECTION_MARGIN
         repairs.append(("recover", "--endpoint", endpoint["id"], "--since", start.isoformat(timespec="seconds")))
     return {
-        **pick(endpoint, "id", "state", "health", "failing_since", "last_error", "pending", "next_attempt_at"),
+        "id": endpoint["id"],
+        "state": endpoint["state"],
+        "health": endpoint.get("health"),
+        "failing_since": failing_since,
+        "last_error": endpoint.get("last_error"),
+        "pending": endpoint.get("pending"),
+        "next_attempt_at": endpoint.get("next_attempt_at"),
         "error_meaning": meaning(endpoint.get("last_error")),
-        "untrusted": names(reader, endpoint, "name"),
+        "untrusted": {"name": reader.show.text(endpoint["name"])},
         "commands": commands(reader, repairs),
     }
 
@@ -135,11 +185,11 @@ def list_endpoints(
     cursor: Cursor = "",
 ) -> Json:
     """List the endpoints of one customer or all of them, with their health and subscriptions. URLs are masked."""
-    page = reader.list_everywhere("endpoints", state=state, limit=limit, cursor=cursor)
-    return {"endpoints": [_endpoint(reader, each) for each in page["data"]], **continuation(page)}
+    page: EndpointPage = reader.list_everywhere("endpoints", state=state, limit=limit, cursor=cursor)
+    return {"endpoints": [_endpoint(reader, endpoint) for endpoint in page["data"]], **continuation(page)}
 
 
-def _endpoint(reader: Reader, endpoint: Json) -> Json:
+def _endpoint(reader: Reader, endpoint: EndpointShown) -> Json:
     reader.enter(endpoint.get("tenant"))
     show = reader.show
     show.learn_url(endpoint["url"])
@@ -154,7 +204,8 @@ def _endpoint(reader: Reader, endpoint: Json) -> Json:
     }
     return {
         **status,
-        **pick(endpoint, "transport", "ordering"),
+        "transport": endpoint["transport"],
+        "ordering": endpoint.get("ordering"),
         "customer": reader.tenant,
         "blocked_by": endpoint.get("closed_by"),
         "has_filter": bool(endpoint.get("filter")),
@@ -165,16 +216,18 @@ def _endpoint(reader: Reader, endpoint: Json) -> Json:
 def list_sources(reader: Reader, *, limit: Limit = MAX_ROWS, cursor: Cursor = "") -> Json:
     """List the applications and vendors that send events to one tenant, with their latest event and rejection."""
     reader.enter()
-    page = reader.get("sources", limit=limit, cursor=cursor)
-    return {"sources": [_source(reader, each) for each in page["data"]], **continuation(page)}
+    page: SourcePage = reader.get("sources", limit=limit, cursor=cursor)
+    return {"sources": [_source(reader, source) for source in page["data"]], **continuation(page)}
 
 
-def _source(reader: Reader, source: Json) -> Json:
+def _source(reader: Reader, source: SourceShown) -> Json:
     reader.show.learn_source(source)
+    event, rejection = source.get("last_event"), source.get("last_rejection")
     return {
-        **pick(source, "id", "provider"),
+        "id": source["id"],
+        "provider": source.get("provider"),
         "customer": source["tenant"],
-        "last_event": pick(source.get("last_event") or {}, "at", "receipt_id"),
-        "last_rejection": pick(source.get("last_rejection") or {}, "at", "cause"),
-        "untrusted": names(reader, source, "name"),
+        "last_event": {"at": event["at"], "receipt_id": event["receipt_id"]} if event else None,
+        "last_rejection": {"at": rejection["at"], "cause": rejection["cause"]} if rejection else None,
+        "untrusted": {"name": reader.show.text(source["name"])},
     }

@@ -3,14 +3,27 @@
 from __future__ import annotations
 
 from http import HTTPStatus
-from typing import Any
+from typing import TYPE_CHECKING, TypeVar
 from urllib.parse import urlencode
 
 from relay.api_client import PAGE_SIZE, ApiClient, ApiError
 from relay.domain.auth.references import ALL_TENANTS
 from relay.extras.mcp.disclosure import Disclosure
 
-Json = dict[str, Any]
+if TYPE_CHECKING:
+    from relay.api_responses import (
+        DeliveryDetail,
+        EndpointPage,
+        EndpointShown,
+        ExcludedEndpointList,
+        ReceiptDetail,
+        ReceiptPage,
+        SourcePage,
+        TenantShown,
+    )
+
+Response = TypeVar("Response")
+"""The type of a response, which the caller states by annotating the result."""
 
 TENANT_ERRORS = (HTTPStatus.BAD_REQUEST, HTTPStatus.FORBIDDEN, HTTPStatus.NOT_FOUND, HTTPStatus.UNPROCESSABLE_ENTITY)
 
@@ -22,16 +35,17 @@ class Reader:
         self._relay = relay
         self.tenant = tenant
         self.show = show
-        self._endpoints: dict[str | None, list[Json]] = {}
-        self._tenants: dict[str, Json] = {}
+        self._endpoints: dict[str | None, list[EndpointShown]] = {}
+        self._tenants: dict[str, TenantShown | None] = {}
         if tenant is not None:
             relay.act_in(tenant)
 
-    def get(self, path: str, **query: str | int | None) -> Json:
+    def get(self, path: str, **query: str | int | None) -> Response:  # type: ignore[type-var] # see `Response`
         given = {name: value for name, value in query.items() if value not in (None, "")}
-        return dict(self._relay.call("GET", f"/v1/{path}?{urlencode(given)}"))
+        response: Response = self._relay.call("GET", f"/v1/{path}?{urlencode(given)}")
+        return response
 
-    def list_everywhere(self, path: str, **query: str | int | None) -> Json:
+    def list_everywhere(self, path: str, **query: str | int | None) -> Response:  # type: ignore[type-var] # see `Response`
         """Return a page that includes an organization's customers, or every tenant if an operator selected none."""
         try:
             return self.get(path, **query, tenant=ALL_TENANTS)
@@ -40,48 +54,59 @@ class Reader:
                 raise
         return self.get(path, **query)  # If the tenant was not the cause, this fails too.
 
-    def find(self, collection: str, resource_id: str) -> Json:
-        """Return a receipt or a delivery, and continue in its tenant."""
+    def receipt(self, receipt_id: str) -> ReceiptDetail:
+        """Return a receipt, continue in its tenant, and learn the tokens in its query."""
+        receipt: ReceiptDetail = self._find("receipts", receipt_id)
+        self.enter(receipt["tenant"])
+        self.show.learn_query(receipt.get("query") or "")
+        return receipt
+
+    def delivery(self, delivery_id: str) -> DeliveryDetail:
+        """Return a delivery, and continue in its tenant."""
+        delivery: DeliveryDetail = self._find("deliveries", delivery_id)
+        self.enter(delivery.get("tenant"))
+        return delivery
+
+    def _find(self, collection: str, resource_id: str) -> Response:  # type: ignore[type-var] # see `Response`
         try:
-            found = self.get(f"{collection}/{resource_id}")
+            return self.get(f"{collection}/{resource_id}")
         except ApiError as error:
             if not error.is_not_found or self.tenant is not None:
                 raise
             # The API looks in an organization's customers, but not in an operator's other tenants.
-            receipts = self.list_everywhere("receipts", search=resource_id, limit=1)["data"]
-            if not receipts:
+            receipts: ReceiptPage = self.list_everywhere("receipts", search=resource_id, limit=1)
+            if not receipts["data"]:
                 raise
-            self.enter(receipts[0]["tenant"])
-            found = self.get(f"{collection}/{resource_id}")
-        self.enter(found.get("tenant"))
-        self.show.learn_query(found.get("query") or "")
-        return found
+            self.enter(receipts["data"][0]["tenant"])
+            return self.get(f"{collection}/{resource_id}")
 
-    def enter(self, tenant: str | None = None) -> list[Json]:
+    def enter(self, tenant: str | None = None) -> list[EndpointShown]:
         """Continue in this tenant or the current one, and learn its secret URLs. Return its first endpoints."""
         if tenant is not None:
             self.tenant = tenant
             self._relay.act_in(tenant)
         if self.tenant not in self._endpoints:
-            endpoints = self.get("endpoints", limit=PAGE_SIZE)["data"]
-            for endpoint in endpoints:
+            endpoints: EndpointPage = self.get("endpoints", limit=PAGE_SIZE)
+            for endpoint in endpoints["data"]:
                 self.tenant = endpoint.get("tenant", self.tenant)  # Unlike a uid, an ID suits any key.
                 self.show.learn_url(endpoint["url"])
-            self._endpoints[self.tenant] = endpoints
-            for source in self.get_if_allowed("sources", limit=PAGE_SIZE).get("data", ()):
-                self.show.learn_source(source)
+            self._endpoints[self.tenant] = endpoints["data"]
+            sources: SourcePage | None = self.get_if_allowed("sources", limit=PAGE_SIZE)
+            if sources:
+                for source in sources["data"]:
+                    self.show.learn_source(source)
         return self._endpoints[self.tenant]
 
-    def endpoint(self, endpoint_id: str) -> Json:
+    def endpoint(self, endpoint_id: str) -> EndpointShown:
         """Return an endpoint of the current tenant, and learn its secret URL."""
-        for endpoint in self.enter():
-            if endpoint["id"] == endpoint_id:
-                return endpoint
-        endpoint = self.get(f"endpoints/{endpoint_id}")
+        for listed in self.enter():
+            if listed["id"] == endpoint_id:
+                return listed
+        endpoint: EndpointShown = self.get(f"endpoints/{endpoint_id}")
         self.show.learn_url(endpoint["url"])
         return endpoint
 
-    def excluded_endpoints(self, receipt_id: str, endpoint: str) -> Json | None:
+    def excluded_endpoints(self, receipt_id: str, endpoint: str) -> ExcludedEndpointList | None:
         """Return the endpoints that did not get an event, or None if the server is older than 0.7.0."""
         try:
             return self.get(f"receipts/{receipt_id}/excluded-endpoints", endpoint=endpoint)
@@ -90,19 +115,19 @@ class Reader:
                 raise
             return None
 
-    def describe_tenant(self, tenant: str) -> Json:
+    def describe_tenant(self, tenant: str) -> TenantShown | None:
         if tenant not in self._tenants:
             self._tenants[tenant] = self.get_if_allowed(f"tenants/{tenant}")
         return self._tenants[tenant]
 
-    def get_if_allowed(self, path: str, **query: str | int | None) -> Json:
-        """Return an empty object if the key lacks permission. A portal token cannot read sources or tenants."""
+    def get_if_allowed(self, path: str, **query: str | int | None) -> Response | None:
+        """Return None if the key lacks permission. A portal token cannot read sources or tenants."""
         try:
             return self.get(path, **query)
         except ApiError as error:
             if error.status != HTTPStatus.FORBIDDEN:
                 raise
-            return {}
+            return None
 
     def payload(self, receipt_id: str) -> str | None:
         """Return a payload, or None if it is not UTF-8 text. Secrets cannot be masked in other encodings."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 import inspect
 from collections.abc import Callable
 from functools import partial
-from typing import Annotated, Any
+from typing import TYPE_CHECKING, Annotated, Any
 
 from mcp.server import MCPServer
 from mcp.server.mcpserver.exceptions import ToolError
@@ -20,9 +20,12 @@ from relay.extras.mcp.arguments import InvalidArgument, normalize_arguments
 from relay.extras.mcp.disclosure import DIAGNOSIS_LENGTH, Disclosure
 from relay.extras.mcp.events import explain_event, get_attempts, get_payload, search_events
 from relay.extras.mcp.overview import list_endpoints, list_problems, list_sources
-from relay.extras.mcp.reader import TENANT_ERRORS, Json, Reader
-from relay.extras.mcp.responses import MAX_ROWS, NOTICE, completeness, names, render
+from relay.extras.mcp.reader import TENANT_ERRORS, Reader
+from relay.extras.mcp.responses import MAX_ROWS, NOTICE, Json, completeness, render
 from relay.settings import Settings
+
+if TYPE_CHECKING:
+    from relay.api_responses import TenantPage
 
 Tool = Callable[..., Json]
 
@@ -57,7 +60,8 @@ class _StrictServer(MCPServer[Any]):
 def serve(settings: Settings, *, payloads: bool) -> None:
     """Serve requests until stdin closes."""
     server = _StrictServer("relay", instructions=_INSTRUCTIONS, version=__version__, log_level="WARNING")
-    for tool in (*_TOOLS, get_payload) if payloads else _TOOLS:
+    tools = (*_TOOLS, get_payload) if payloads else _TOOLS
+    for tool in tools:
         server.add_tool(
             _bind(tool, settings, payloads=payloads),
             name=tool.__name__,
@@ -105,9 +109,12 @@ def _suggest_customers(settings: Settings, text: str, show: Disclosure) -> None:
     """Raise an error that lists the customers whom the text may mean, if any. Names are not unique, so never guess."""
     with connect(settings, tenant_header=False) as relay:
         reader = Reader(relay, None, show)
-        page = reader.get_if_allowed("tenants", search=text, limit=MAX_ROWS)
-    if rows := [
-        {"customer": each["id"], "untrusted": names(reader, each, "name", "uid")} for each in page.get("data", ())
-    ]:
-        advice = {"error": "Unknown customer. Repeat the call with one of these.", "customers": rows}
-        raise ToolError(render(advice | completeness(page["next_cursor"] and "More customers match.")))
+        page: TenantPage | None = reader.get_if_allowed("tenants", search=text, limit=MAX_ROWS)
+    if not page or not page["data"]:
+        return
+    customers = []
+    for tenant in page["data"]:
+        untrusted = {"name": show.text(tenant["name"]), "uid": show.text(tenant.get("uid"))}
+        customers.append({"customer": tenant["id"], "untrusted": untrusted})
+    advice = {"error": "Unknown customer. Repeat the call with one of these.", "customers": customers}
+    raise ToolError(render(advice | completeness("More customers match." if page["next_cursor"] else None)))
