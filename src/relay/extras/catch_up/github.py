@@ -109,7 +109,11 @@ class GitHub:
         """Return the webhooks of a repository, an organization or an App, by their paths."""
         if path == APP_HOOK:
             return {path: Hook(_decode(self._request("GET", f"{path}/config"), HookConfig))}
-        return {f"{path}/{each.id}": each for page in self._pages(path) for each in _decode(page, list[Hook])}
+        hooks = {}
+        for page in self._pages(path):
+            for hook in _decode(page, list[Hook]):
+                hooks[f"{path}/{hook.id}"] = hook
+        return hooks
 
     def attempts(self, hook: str, since: datetime) -> Iterator[Attempt]:
         """Yield attempts, newest first, through the page that reaches `since`."""

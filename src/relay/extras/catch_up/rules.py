@@ -67,10 +67,12 @@ class Selection(Struct, frozen=True):
     after_restore: bool = False
 
     def includes(self, attempt: Attempt) -> bool:
+        if attempt.delivered_at < self.since:
+            return False
+        if not self.patterns:
+            return True
         matching = matching_patterns(f"{self.type_prefix}.{attempt.type}")
-        return attempt.delivered_at >= self.since and (
-            not self.patterns or any(each in self.patterns for each in matching)
-        )
+        return any(pattern in self.patterns for pattern in matching)
 
 
 def select_missed(hook: str, attempts: Iterable[Attempt], selection: Selection) -> list[MissedEvent]:
@@ -83,8 +85,12 @@ def select_missed(hook: str, attempts: Iterable[Attempt], selection: Selection) 
         by_guid[attempt.guid].append(attempt)
     missed = []
     for group in by_guid.values():
-        original = next((each for each in group if not each.redelivery and selection.includes(each)), None)
-        if original and (selection.after_restore or not any(each.succeeded for each in group)):
+        originals = [attempt for attempt in group if not attempt.redelivery]
+        original = next(filter(selection.includes, originals), None)
+        if original is None:
+            continue
+        has_succeeded = any(attempt.succeeded for attempt in group)
+        if selection.after_restore or not has_succeeded:
             missed.append(MissedEvent(hook, original, tuple(group)))
     return missed
 
@@ -100,10 +106,11 @@ def timed_out_before_move(missed: Sequence[MissedEvent], url_of: Callable[[Misse
         url = url_of(event)
         return not url or INGEST_PATH in url
 
-    timed_out = [each for each in missed if each.original.timed_out]
+    timed_out = [event for event in missed if event.original.timed_out]
     if not timed_out or went_to_relay(timed_out[0]):
         return []
-    return timed_out[: bisect_left(timed_out, True, lo=1, key=went_to_relay)]
+    first_at_relay = bisect_left(timed_out, True, lo=1, key=went_to_relay)
+    return timed_out[:first_at_relay]
 
 
 def deduplication_window(retain_delivered_days: int) -> timedelta:

@@ -7,17 +7,20 @@ GitHub's list counts instead. Relay's deduplication then drops the events that i
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from enum import StrEnum
+from typing import TYPE_CHECKING
 
 from relay.api_client import PAGE_SIZE, ApiClient
 from relay.command_errors import CommandFailed
-from relay.domain.vendors.setup import Document
 from relay.extras.catch_up.github import GitHub
 from relay.extras.catch_up.retries import Retries
 from relay.extras.catch_up.rules import MissedEvent, Selection, select_missed, timed_out_before_move
+
+if TYPE_CHECKING:
+    from relay.api_responses import ReceiptPage, ReceiptShown, SourceShown
 
 _FIRST_BATCH, _BATCH = 3, 50
 _FIRST_POLL_SECONDS, _MAX_POLL_SECONDS = 0.25, 5.0
@@ -52,7 +55,7 @@ class CatchUp:
         self,
         relay: ApiClient,
         github: GitHub,
-        source: Document,
+        source: SourceShown,
         hooks: Sequence[str],
         *,
         retries: Retries,
@@ -75,13 +78,14 @@ class CatchUp:
         for hook in self._hooks:
             attempts = list(self._github.attempts(hook, selection.since))
             self._newest_listed[hook] = attempts[0].delivered_at if attempts else selection.since
-            failed = _oldest_first(select_missed(hook, attempts, selection))
-            absent = [each for each in failed if not (self._uses_receipts and self._has_receipt(each))]
+            absent = _oldest_first(select_missed(hook, attempts, selection))
+            if self._uses_receipts:
+                absent = [event for event in absent if not self._has_receipt(event)]
             skipped += timed_out_before_move(absent, self._github.original_url)
             missed.update(absent)
         redeliveries = [
-            Redelivery(each, Result.TOO_LARGE if each.is_too_large else Result.NOT_REQUESTED)
-            for each in _oldest_first(missed.difference(skipped))
+            Redelivery(event, Result.TOO_LARGE if event.is_too_large else Result.NOT_REQUESTED)
+            for event in _oldest_first(missed.difference(skipped))
         ]
         return redeliveries, skipped
 
@@ -130,7 +134,10 @@ class CatchUp:
         """
         for events in (missed, missed[::-1]):
             rest = having(events, Result.NOT_REQUESTED)
-            if not rest or self._send([min(rest, key=lambda each: len(each.event.attempts))], timeout, on_request):
+            if not rest:
+                return True
+            least_tried = min(rest, key=lambda redelivery: len(redelivery.event.attempts))
+            if self._send([least_tried], timeout, on_request):
                 return True
         return False
 
@@ -164,36 +171,49 @@ class CatchUp:
 
     def _confirm(self, waiting: Sequence[Redelivery]) -> None:
         if self._uses_receipts:
-            for each in waiting:
-                if self._has_receipt(each.event):
-                    each.result, each.error = Result.RECOVERED, None
+            for redelivery in waiting:
+                if self._has_receipt(redelivery.event):
+                    redelivery.result, redelivery.error = Result.RECOVERED, None
             return
         for hook in self._hooks:
-            by_guid = {each.event.original.guid: each for each in waiting if each.event.hook == hook}
-            attempts = self._github.attempts(hook, self._newest_listed[hook])
-            while by_guid and (attempt := next(attempts, None)):
-                # Only an event's newest attempt can be this run's.
-                found = by_guid.pop(attempt.guid, None)
-                if found and attempt.succeeded and attempt not in found.event.attempts:
-                    found.result, found.error = Result.RECOVERED, None
+            self._confirm_at_github(hook, [redelivery for redelivery in waiting if redelivery.event.hook == hook])
+
+    def _confirm_at_github(self, hook: str, waiting: Sequence[Redelivery]) -> None:
+        """Mark the events that have a new, successful attempt. Read no more of GitHub's list than necessary."""
+        unseen = {redelivery.event.original.guid: redelivery for redelivery in waiting}
+        if not unseen:
+            return
+        for attempt in self._github.attempts(hook, self._newest_listed[hook]):
+            # Only an event's newest attempt can be this run's.
+            redelivery = unseen.pop(attempt.guid, None)
+            if redelivery and attempt.succeeded and attempt not in redelivery.event.attempts:
+                redelivery.result, redelivery.error = Result.RECOVERED, None
+            if not unseen:
+                return
 
     def _has_receipt(self, event: MissedEvent) -> bool:
         query = {**self._of_source, "event_id": event.original.guid}
-        return self._retries.read_relay(lambda: any(self._relay.pages("/v1/receipts", query, size=1)))
+
+        def read() -> bool:
+            receipts: Iterator[ReceiptShown] = self._relay.pages("/v1/receipts", query, size=1)
+            return any(receipts)
+
+        return self._retries.read_relay(read)
 
     def _has_repeated_ids(self) -> bool:
         """Return whether the latest events reveal a second webhook, such as an organization's beside a repository's."""
-        page: Document = self._retries.read_relay(
-            lambda: next(self._relay.whole_pages("/v1/receipts", self._of_source, size=PAGE_SIZE))
-        )
-        receipts = page["data"]
-        ids = [each["event_id"] for each in receipts if not each.get("test")]
+        receipts = self._retries.read_relay(self._latest_receipts)
+        ids = [receipt["event_id"] for receipt in receipts if not receipt.get("test")]
         return len(set(ids)) < len(ids)
+
+    def _latest_receipts(self) -> list[ReceiptShown]:
+        pages: Iterator[ReceiptPage] = self._relay.whole_pages("/v1/receipts", self._of_source, size=PAGE_SIZE)
+        return next(pages)["data"]
 
 
 def _oldest_first(events: Iterable[MissedEvent]) -> list[MissedEvent]:
-    return sorted(events, key=lambda each: (each.original.delivered_at, each.original.id))
+    return sorted(events, key=lambda event: (event.original.delivered_at, event.original.id))
 
 
 def having(redeliveries: Sequence[Redelivery], result: Result) -> list[Redelivery]:
-    return [each for each in redeliveries if each.result is result]
+    return [redelivery for redelivery in redeliveries if redelivery.result is result]
