@@ -44,8 +44,8 @@ def _types(root: dict[str, Any], schema: dict[str, Any], fields: list[str]) -> I
         yield from _types(root, alternative, fields)
     if fields:
         child = schema.get("properties", {}).get(fields[0]) or schema.get("items") or schema.get("additionalProperties")
-        for each in (child, *schema.get("patternProperties", {}).values()):
-            if isinstance(each, dict):
-                yield from _types(root, each, fields[1:])
+        for subschema in (child, *schema.get("patternProperties", {}).values()):
+            if isinstance(subschema, dict):
+                yield from _types(root, subschema, fields[1:])
     elif "type" in schema:
         yield schema["type"]

@@ -43,11 +43,20 @@ def _entry(document: Document, item: dict[str, Any]) -> dict[str, Any]:
         raise InvalidFile("This webhook has no operation. Add `post`.")
     operation = _resolve(document, item[method])
     body = _resolve(document, operation.get("requestBody", {}))
-    texts = (each.get(field) for each in (operation, item, body) for field in ("description", "summary"))
     content = _resolve(document, body.get("content", {}))
-    media: object = next((each for media_type, each in content.items() if "json" in media_type.lower()), {})
-    entry = {"description": next(filter(None, texts), None), "example": _example(document, _resolve(document, media))}
+    media: object = next((value for media_type, value in content.items() if "json" in media_type.lower()), {})
+    entry = {
+        "description": _first_description(operation, item, body),
+        "example": _example(document, _resolve(document, media)),
+    }
     return {field: value for field, value in entry.items() if value is not None}
+
+
+def _first_description(*parts: dict[str, Any]) -> object:
+    for part in parts:
+        if text := part.get("description") or part.get("summary"):
+            return text
+    return None
 
 
 def _example(document: Document, media: dict[str, Any]) -> object:

@@ -71,9 +71,9 @@ class Variables:
 
     def __init__(self, environment: Mapping[str, str]) -> None:
         self._environment = environment
-        self._references: dict[str, str] = {}
-        self._paths: set[Path] = set()
-        self._parsed: set[Path] = set()
+        self._references: dict[str, str] = {}  # The `${NAME}` that each value came from.
+        self._paths: set[Path] = set()  # The fields that use a variable, and their ancestors.
+        self._parsed: set[Path] = set()  # The fields whose expanded text became another type.
         self._unset: dict[Path, list[str]] = {}
         self.warnings: list[str] = []
 
@@ -88,15 +88,17 @@ class Variables:
             result = _REFERENCE.sub(lambda match: self._resolve(match, path, document.line(path)), text)
             return self._convert(result, text, path) if path in self._paths else result
 
-        expanded = {key: _map_text(each, (key,), expand_text) for key, each in document.value.items()}
+        expanded = {key: _map_text(section, (key,), expand_text) for key, section in document.value.items()}
         # A URL's path often equals an entry's name. The name is no secret, and messages need it.
         for section in document.value.values():
-            for name in section if isinstance(section, dict) else ():
-                self._references.pop(name, None)
+            if isinstance(section, dict):
+                for name in section:
+                    self._references.pop(name, None)
         return Document(expanded, document.lines)
 
     def are_used_in(self, path: Path) -> bool:
-        if path[::2] == ("endpoints", "url") and self.are_used_in(("sources", path[1], "forward_to")):
+        is_endpoint_url = path[::2] == ("endpoints", "url")  # The entry's name is between the two.
+        if is_endpoint_url and self.are_used_in(("sources", path[1], "forward_to")):
             return True
         return path in self._paths or any(path[:end] in self._parsed for end in range(len(path)))
 
@@ -128,7 +130,12 @@ class Variables:
             return text
         self._parsed.add(path)
         reference = next(match[0] for match in _REFERENCE.finditer(template) if match["name"])
-        _map_text(value, path, lambda part, _: part and self._references.setdefault(part, reference))
+
+        def remember(part: str, _path: Path) -> None:
+            if part:
+                self._references.setdefault(part, reference)
+
+        _map_text(value, path, remember)
         return value
 
     def _resolve(self, match: re.Match[str], path: Path, line: int | None) -> str:
@@ -153,7 +160,7 @@ class Variables:
 
 def _map_text(value: object, path: Path, convert: Callable[[str, Path], object]) -> object:
     if isinstance(value, dict):
-        return {key: _map_text(each, (*path, key), convert) for key, each in value.items()}
+        return {key: _map_text(field, (*path, key), convert) for key, field in value.items()}
     if isinstance(value, list):
-        return [_map_text(each, (*path, str(index)), convert) for index, each in enumerate(value)]
+        return [_map_text(item, (*path, str(index)), convert) for index, item in enumerate(value)]
     return convert(value, path) if isinstance(value, str) else value

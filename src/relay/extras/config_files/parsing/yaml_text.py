@@ -150,10 +150,12 @@ class _Reader:
             if key.value != "<<" or key.style:
                 own[key.value] = value
                 continue
-            for source in value if isinstance(value, list) else [value]:
+            sources = value if isinstance(value, list) else [value]
+            for source in sources:
                 if not isinstance(source, dict):
                     raise InvalidFile("`<<` can merge only mappings.", line)
-                merged.update({name: each for name, each in source.items() if name not in merged})
+                for name, inherited in source.items():
+                    merged.setdefault(name, inherited)
         return merged | own
 
     def _children(self) -> Iterator[yaml.Event]:
@@ -168,8 +170,9 @@ class _Reader:
         if self._values > MAX_VALUES or self._characters > MAX_BYTES:
             raise InvalidFile("The file is too large once its aliases are expanded. Split it by section.", self._line)
         if isinstance(value, dict | list):
-            for each in (*value, *value.values()) if isinstance(value, dict) else value:
-                self._count(each, depth + 1)
+            children = (*value.keys(), *value.values()) if isinstance(value, dict) else value
+            for child in children:
+                self._count(child, depth + 1)
 
 
 def _check_spaces(event: yaml.ScalarEvent) -> None:

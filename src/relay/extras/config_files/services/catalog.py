@@ -68,7 +68,8 @@ def _bounded(size: int) -> int:
 
 
 async def plan_event_types(plan: Plan, catalog: Catalog, given: dict[str, Fields], *, prune: bool) -> None:
-    for name in sorted(catalog.entries.keys() - given.keys()) if prune else ():
+    pruned = sorted(catalog.entries.keys() - given.keys()) if prune else []
+    for name in pruned:
         del catalog.entries[name]
         plan.add("remove", ("event_types", name), partial(event_types.remove_event_type, name=name))
     for name, fields in given.items():
@@ -89,7 +90,7 @@ async def plan_event_types(plan: Plan, catalog: Catalog, given: dict[str, Fields
 
 async def plan_schemas(ctx: Context, plan: Plan, catalog: Catalog, given: Fields, *, prune: bool) -> None:
     added: dict[SchemaName, bytes] = {}
-    checked, restored = {}, 0
+    checked, new_count = {}, 0
     for key, schema in given.items():
         async with plan.checking("schemas", key):
             name, text = schemas.read_name(key), msgspec.json.encode(schema)
@@ -98,8 +99,9 @@ async def plan_schemas(ctx: Context, plan: Plan, catalog: Catalog, given: Fields
             if stored is None or stored.withdrawn_at is not None:
                 checked[name] = await schemas.check_schema(ctx, text)
                 added[name] = text
-                restored += stored is not None
-    if (new := len(added) - restored) and await ctx.schemas.count(ctx.tenant) + new > MAX_SCHEMAS:
+                if stored is None:
+                    new_count += 1  # A withdrawn schema already counts toward the limit.
+    if new_count and await ctx.schemas.count(ctx.tenant) + new_count > MAX_SCHEMAS:
         plan.reject(("schemas",), f"A tenant can have at most {MAX_SCHEMAS:,} schemas, including withdrawn ones.")
     # Add the newest first and withdraw the oldest first, so that no other version is briefly the default.
     for name in sorted(added, key=lambda name: (name.type, -name.number)):
@@ -111,13 +113,19 @@ async def plan_schemas(ctx: Context, plan: Plan, catalog: Catalog, given: Fields
             checked=checked[name],
         )
         plan.add("create", ("schemas", str(name)), put)
-    for name in [name for name in catalog.schemas if prune and str(name) not in given]:
+    if prune:
+        _plan_withdrawals(plan, catalog, given)
+    catalog.schemas.update(added)
+    plan.proposal.schemas.update(added)
+
+
+def _plan_withdrawals(plan: Plan, catalog: Catalog, given: Fields) -> None:
+    unlisted = [name for name in catalog.schemas if str(name) not in given]
+    for name in unlisted:
         del catalog.schemas[name]
         plan.proposal.schemas[name] = None
         withdraw = partial(schemas.withdraw_schema, event_type=name.type, version=format_version(name.number))
         plan.add("remove", ("schemas", str(name)), withdraw)
-    catalog.schemas.update(added)
-    plan.proposal.schemas.update(added)
 
 
 def warn_of_unlisted_schemas(plan: Plan, catalog: Catalog, config: Config) -> None:
@@ -126,8 +134,11 @@ def warn_of_unlisted_schemas(plan: Plan, catalog: Catalog, config: Config) -> No
     A file without `schemas` covers only the event types that it describes.
     """
     has_section = "schemas" in config.model_fields_set
-    covered = (name for name in catalog.newest().values() if has_section or name.type in config.event_types)
-    names = [str(name) for name in covered if str(name) not in config.schemas]
+    names = []
+    for schema in catalog.newest().values():
+        is_covered = has_section or schema.type in config.event_types
+        if is_covered and str(schema) not in config.schemas:
+            names.append(str(schema))
     prune = "--prune" if has_section else "--prune with `schemas: {}`,"
     plan.warnings += (
         f"{name} is not in the file, but stays active: Relay still validates events against it. "
@@ -141,6 +152,7 @@ def warn_of_unlisted_schemas(plan: Plan, catalog: Catalog, config: Config) -> No
 async def check_examples(ctx: Context, plan: Plan, catalog: Catalog) -> None:
     newest = catalog.newest()
     for event_type, entry in catalog.entries.items():
-        if entry["example"] is not None and (name := newest.get(event_type)):
+        name = newest.get(event_type)
+        if name and entry["example"] is not None:
             example = msgspec.json.encode(entry["example"])
             plan.warnings += await schemas.example_warnings(ctx, name, catalog.schemas[name], example)

@@ -67,18 +67,20 @@ _ED25519 = "ed25519"
 _MASKED_SECRET = {"secret": MASK}
 _SCRIPT_DEFAULTS: dict[str, Fields] = {"transformation": {"variables": {}, "enabled": True}}
 _NULL_IF_OMITTED = ("url", *(option.name for option in OPTIONS if option.default_setting and not option.nullable))
+"""The fields for which only a new endpoint accepts null. It means the same as omitting the field."""
 
 
 async def load_endpoints(ctx: Context, sources: AbstractSet[str] | None = None) -> dict[str, Endpoint]:
     """Return the endpoints by name. With `sources`, skip the unrelated ones that the warnings would not check."""
-    found: list[Endpoint] = []
+    loaded: list[Endpoint] = []
     async for endpoint in service.all_endpoints(ctx, ctx.tenant):
-        if sources is None or len(found) <= MAX_CHECKED or {endpoint.config.name, endpoint.config.source} & sources:
-            found.append(endpoint)
-        if len(found) > MAX_ENTRIES:
+        if sources is None or len(loaded) <= MAX_CHECKED or {endpoint.config.name, endpoint.config.source} & sources:
+            loaded.append(endpoint)
+        if len(loaded) > MAX_ENTRIES:
             detail = "The tenant has too many endpoints for a configuration file. Manage them individually."
             raise reject(ErrorCode.LIMIT_REACHED, detail, limit=MAX_ENTRIES)
-    return {each.config.name: each for each in sorted(found, key=lambda each: each.config.name)}
+    loaded.sort(key=lambda endpoint: endpoint.config.name)
+    return {endpoint.config.name: endpoint for endpoint in loaded}
 
 
 async def export_endpoints(ctx: Context, tenant: TenantConfig, *, brief: bool) -> Fields:
@@ -99,22 +101,24 @@ async def export_endpoints(ctx: Context, tenant: TenantConfig, *, brief: bool) -
 
 def export_endpoint(config: EndpointConfig) -> Fields:
     """Return the fields that would create the endpoint, with possible credentials masked."""
-    headers = {
-        name: MASK if value and name.lower() not in PUBLIC_HEADERS else value for name, value in config.headers.items()
-    }
-    shown = config_fields(replace(config, headers=headers), full_url=False)
+    headers = dict(config.headers)
+    for name, value in config.headers.items():
+        if value and name.lower() not in PUBLIC_HEADERS:
+            headers[name] = MASK
+    masked = config_fields(replace(config, headers=headers), full_url=False)
+    masked.pop("name", None)  # The entry's key is the name.
     if config.transformation:
-        shown["transformation"] = shown["transformation"].model_dump(exclude={"revision"})
+        masked["transformation"] = masked["transformation"].model_dump(exclude={"revision"})
     driver = DRIVERS[config.transport]
     if driver.is_webhook:
-        shown["url"] = mask_for_export(config.url)
+        masked["url"] = mask_for_export(config.url)
     if config.oauth2:
-        shown["oauth2"] = shown["oauth2"].model_copy(update={"token_url": mask_for_export(config.oauth2.token_url)})
+        masked["oauth2"] = masked["oauth2"].model_copy(update={"token_url": mask_for_export(config.oauth2.token_url)})
     if driver.has_token:
-        shown |= _MASKED_SECRET  # Relay cannot generate a chat's token.
-    fields = {name: shown[name] for name in EndpointNew.model_fields if name in shown and name != "name"}
+        masked |= _MASKED_SECRET  # Relay cannot generate a chat's token.
+    fields = {name: masked[name] for name in EndpointNew.model_fields if name in masked}
     unsupported = {name for name, _ in option_errors(driver, fields)}
-    unsupported |= CREDENTIALS.keys() - {each.name for each in driver.credentials}
+    unsupported |= CREDENTIALS.keys() - {credential.name for credential in driver.credentials}
     return {name: to_jsonable_python(value) for name, value in fields.items() if name not in unsupported}
 
 
@@ -129,54 +133,56 @@ async def plan_endpoints(
     prune: bool,
 ) -> None:
     """Plan removals last, so that no event is unrouted while one endpoint replaces another."""
-    plan.endpoint_ids = {name: each.id for name, each in existing.items()}
-    pruned = sorted(existing.keys() - given.keys()) if prune else []
+    plan.endpoint_ids = {name: endpoint.id for name, endpoint in existing.items()}
+    unlisted = sorted(existing.keys() - given.keys())
+    pruned = unlisted if prune else []
     # A very large plan can fail between transactions. A tenant over its limit must not keep growing that way.
     replacing = len(pruned) if len(existing) <= (tenant.max_endpoints or 0) else 0
-    patterns = {pattern for each in types for pattern in matching_patterns(each)}
+    patterns = {pattern for event_type in types for pattern in matching_patterns(event_type)}
     has_events = tenant.operational_events or tenant.kind is TenantKind.ORGANIZATION
     events = OperationalEvents.ON if has_events else OperationalEvents.OFF
-    uids = {each.config.uid: name for name, each in existing.items()}
+    uids = {endpoint.config.uid: name for name, endpoint in existing.items()}
     for name, entry in given.items():
         async with plan.checking("endpoints", name):
-            fields = _resolve_key_type(ctx, with_floats(entry), existing.get(name))
+            current = existing.get(name)
+            fields = _resolve_key_type(ctx, with_floats(entry), current)
             if fields.setdefault("name", name) != name:
                 raise invalid_field("name", "The entry's key is the endpoint's name. Remove this field.")
             overlap = parse_body(SecretGiven, {"overlap_seconds": fields.pop("overlap_seconds", None)}).overlap_seconds
             if overlap is not None and fields.get("secret") in (None, MASK):
                 plan.warnings.append(f"{name}: `overlap_seconds` has no effect without `secret`. Add the secret.")
-            if name in existing:
-                config = await _plan_change(ctx, plan, tenant, existing[name], fields, overlap=overlap)
+            if current:
+                config = await _plan_change(ctx, plan, tenant, current, fields, overlap=overlap)
             else:
                 config = await _plan_creation(ctx, plan, tenant, fields, replacing)
-            await verify_credentials(ctx, existing[name].config if name in existing else None, config)
+            await verify_credentials(ctx, current.config if current else None, config)
             if config.uid is not None and uids.setdefault(config.uid, name) != name:
                 raise service.UidTaken
-            plan.proposal.endpoints.append(ProposedEndpoint(existing.get(name), config))
-            plan.subscribers[name] = Subscriber.of(
-                config, existing[name].state if name in existing else EndpointState.ACTIVE
-            )
-            plan.warnings += (
-                f"{name}: {each}" for each in endpoint_warnings(config) + operational_warnings(config, events)
-            )
-            if name not in existing or existing[name].config.filter != config.filter:
+            plan.proposal.endpoints.append(ProposedEndpoint(current, config))
+            plan.subscribers[name] = Subscriber.of(config, current.state if current else EndpointState.ACTIVE)
+            warnings = endpoint_warnings(config) + operational_warnings(config, events)
+            plan.warnings += (f"{name}: {warning}" for warning in warnings)
+            if current is None or current.config.filter != config.filter:
                 plan.warnings += (f"{name}: {warning}" for warning in quoted_number_warnings(config.filter))
-            _warn_of_retries(ctx, plan, tenant, existing.get(name), config, fields)
-            plan.warnings += (
-                f"{name}: {each} matches no event type in the catalog. Check its spelling."
-                for each in config.event_types
-                if patterns
-                and config.source not in plan.vendors
-                and each not in patterns
-                and not each.startswith((RESERVED_PREFIX, SVIX_PREFIX))
-            )
-    for name in () if prune else sorted(existing.keys() - given.keys()):
-        async with plan.checking("endpoints", name):
-            _plan_unlisted(plan, existing[name])
+            _warn_of_retries(ctx, plan, tenant, current, config, fields)
+            _warn_of_unknown_types(plan, config, patterns)
+    if not prune:
+        for name in unlisted:
+            async with plan.checking("endpoints", name):
+                _plan_unlisted(plan, existing[name])
     total = len(existing.keys() | given.keys())
     if tenant.max_endpoints is not None and total > max(tenant.max_endpoints + replacing, len(existing)):
         plan.reject(("endpoints",), f"The tenant's max_endpoints is {tenant.max_endpoints}. Remove an endpoint first.")
     await plan_removals(ctx.client, plan, [existing[name] for name in pruned])
+
+
+def _warn_of_unknown_types(plan: Plan, config: EndpointConfig, catalog_patterns: set[str]) -> None:
+    """Warn about likely typos. The catalog need not list a vendor's event types, or Relay's own."""
+    if not catalog_patterns or config.source in plan.vendors:
+        return
+    for pattern in config.event_types:
+        if pattern not in catalog_patterns and not pattern.startswith((RESERVED_PREFIX, SVIX_PREFIX)):
+            plan.warnings.append(f"{config.name}: {pattern} matches no event type in the catalog. Check its spelling.")
 
 
 def _warn_of_retries(
@@ -195,7 +201,8 @@ def _plan_unlisted(plan: Plan, endpoint: Endpoint) -> None:
     """Keep an endpoint that the file does not list. Its types follow its source's prefix."""
     config = endpoint.config
     fields = links.following_fields(plan, config, config.source)
-    if fields and (names := differing(old := export_endpoint(config), fields)):
+    old = export_endpoint(config) if fields else {}  # Most endpoints have nothing to compare.
+    if names := differing(old, fields):
         change = parse_body(EndpointChange, fields)
         write = partial(service.change_endpoint, endpoint_id=endpoint.id, change=change)
         plan.add("change", ("endpoints", config.name), write, diff(old, fields, names))
@@ -259,7 +266,7 @@ def _default_channels(plan: Plan, tenant: TenantConfig, config: EndpointConfig) 
     channels, endpoint = (tenant.endpoint_defaults or {}).get("channels"), Subscriber.of(config)
     if not channels or not can_pin(endpoint, plan.sources.values()):
         return {}
-    plan.warnings += (f"{config.name}: {each}" for each in default_warnings(endpoint, plan.sources.values()))
+    plan.warnings += (f"{config.name}: {warning}" for warning in default_warnings(endpoint, plan.sources.values()))
     return {"channels": channels}
 
 
@@ -283,8 +290,8 @@ async def _plan_change(
     old, secret = endpoint.config, fields.pop("secret", None)
     if fields.pop("transport", old.transport) != old.transport:
         raise invalid_field("transport", "An endpoint's transport cannot change. Add an endpoint with another name.")
-    # Where only a new endpoint accepts null, it means the same as omitting the field.
-    fields = {name: value for name, value in fields.items() if value is not None or name not in _NULL_IF_OMITTED}
+    nulls = {name for name in _NULL_IF_OMITTED if fields.get(name) is None}
+    fields = {name: value for name, value in fields.items() if name not in nulls}
     fields = _resolve_omitted(ctx, plan, tenant, endpoint, fields)
     requested = parse_body(EndpointChange, fields)
     if requested.headers:
@@ -295,38 +302,53 @@ async def _plan_change(
     new = replace(new, hmac=old.hmac) if is_same_format(old.hmac, new.hmac) else new
     stopped = links.check_conflicts(plan, fields, old, new)
     fields, new = fields | stopped, replace(new, **stopped)
-    plan.warnings += (f"{old.name}: {each}" for each in unsigned_warnings(old, new))
+    plan.warnings += (f"{old.name}: {warning}" for warning in unsigned_warnings(old, new))
     has_default = bool((tenant.endpoint_defaults or {}).get("channels"))
     warnings = recovery_warnings(Subscriber.of(old, endpoint.state), new.channels, has_default=has_default)
-    plan.warnings += (f"{old.name}: {each}" for each in warnings)
+    plan.warnings += (f"{old.name}: {warning}" for warning in warnings)
     visible = differing(export_endpoint(old), export_endpoint(new))
     given = None if secret in (None, MASK) else parse_body(SecretGiven, {"secret": secret, "overlap_seconds": overlap})
     supplied = None if given is None else validation.read_rotation(new, given)
     links.check_link(plan, fields, old, new)
     links.check_secret(plan, fields, new, supplied)
     links.check_signing(plan, old, new, supplied)
-    rotation, rotated = None, diff(_MASKED_SECRET, _MASKED_SECRET, ["secret"])
-    if names := [name for name in fields if name in visible or _value(old, name) != _value(new, name)]:
+    rotation = None
+    # An export masks credentials, so compare the real values too.
+    names = [name for name in fields if name in visible or _value(old, name) != _value(new, name)]
+    if names:
         if {"signature", "hmac"}.intersection(names) and DRIVERS[old.transport].signs:
             rotation = await _rotation_for_format(ctx, plan, endpoint, new, supplied, overlap)
-        # `adaptive_concurrency` can replace `max_in_flight`. Send the file's value with it, or show the new one.
-        sent = {*names, "max_in_flight"} if "adaptive_concurrency" in names else set(names)
-        if "source" in names:  # Becoming a handler would replace the rules that are not sent.
-            sent |= set(RULE_FIELDS)
-        change = parse_body(EndpointChange, {name: fields[name] for name in fields.keys() & (sent | links.LINK_FIELDS)})
-        becomes_adaptive = new.adaptive_concurrency and not old.adaptive_concurrency
-        if becomes_adaptive and new.max_in_flight == old.max_in_flight < ctx.deps.limits.max_in_flight:
-            plan.warnings.append(f"{old.name} keeps `max_in_flight: {old.max_in_flight}`. Raise it to allow growth.")
-        names += (name for name in ("max_in_flight", "sign_as_vendor") if name in visible and name not in names)
+        change = _change_request(fields, names)
+        _warn_of_fixed_limit(ctx, plan, old, new)
+        for side_effect in ("max_in_flight", "sign_as_vendor"):
+            if side_effect in visible and side_effect not in names:
+                names.append(side_effect)
         write = partial(service.change_endpoint, endpoint_id=endpoint.id, change=change, secret=supplied)
-        plan.add(
-            "change", ("endpoints", old.name), write, _diff_endpoint(old, new, names) + (rotated if rotation else [])
-        )
+        diffs = _diff_endpoint(old, new, names)
+        if rotation:
+            diffs += diff(_MASKED_SECRET, _MASKED_SECRET, ["secret"])
+        plan.add("change", ("endpoints", old.name), write, diffs)
     if given and not rotation:
         await _plan_rotation(ctx, plan, endpoint, new, given)
     elif rotation and (old.hmac or new.hmac) and not rotation.overlap_seconds:
         plan.warnings.append(f"{old.name}: The old secret does not fit the new format, so it stops signing at once.")
     return new
+
+
+def _warn_of_fixed_limit(ctx: Context, plan: Plan, old: EndpointConfig, new: EndpointConfig) -> None:
+    becomes_adaptive = new.adaptive_concurrency and not old.adaptive_concurrency
+    if becomes_adaptive and new.max_in_flight == old.max_in_flight < ctx.deps.limits.max_in_flight:
+        plan.warnings.append(f"{old.name} keeps `max_in_flight: {old.max_in_flight}`. Raise it to allow growth.")
+
+
+def _change_request(fields: Fields, changed: list[str]) -> EndpointChange:
+    """Return a request with the changed fields, and those that the write would otherwise replace."""
+    sent = {*changed, *links.LINK_FIELDS}
+    if "adaptive_concurrency" in changed:
+        sent.add("max_in_flight")
+    if "source" in changed:  # Becoming a handler would replace the rules that are not sent.
+        sent.update(RULE_FIELDS)
+    return parse_body(EndpointChange, {name: fields[name] for name in fields.keys() & sent})
 
 
 async def _rotation_for_format(
@@ -362,14 +384,16 @@ def _resolve_omitted(ctx: Context, plan: Plan, tenant: TenantConfig, endpoint: E
     old, source = endpoint.config, entry.get("source", endpoint.config.source)
     is_vendors = isinstance(source, str) and source in plan.vendors
     following = links.following_fields(plan, old, source)
-    current, parts, rules = export_endpoint(old) | following, dict(_SCRIPT_DEFAULTS), {}
+    current = export_endpoint(old) | following
+    parts = dict(_SCRIPT_DEFAULTS)
+    rules: Fields = {}
     defaults = _default_fields(ctx, tenant, old, entry, is_vendors)
     if endpoint.public_key:
         defaults.pop("hmac", None)
     if "adaptive_concurrency" in entry and validation.has_default_in_flight(ctx.deps, old):
         current["max_in_flight"] = defaults["max_in_flight"]  # The change itself moves the limit.
     if entry.get("source") is None:
-        defaults = {name: each for name, each in defaults.items() if name not in links.LINK_FIELDS}
+        defaults = {name: value for name, value in defaults.items() if name not in links.LINK_FIELDS}
     if is_vendors and DRIVERS[old.transport].is_webhook:
         was_handler = _is_linked_to_vendor(endpoint) or source == old.source
         starting = _handler_defaults(ctx, tenant)
@@ -397,10 +421,10 @@ def _default_fields(
     if has_vendor and DRIVERS[old.transport].is_webhook:
         values |= _handler_defaults(ctx, tenant).rules
     initial: Fields = {"name": old.name, "url": old.url, "max_in_flight": in_flight, **values}
-    required = {"url", "secret", "transport", *(each.name for each in driver.required_credentials)}
+    required = {"url", "secret", "transport", *(credential.name for credential in driver.required_credentials)}
     if defaults.get("channels") and not has_vendor:
         required.add("channels")  # A reset would send the receiver another version of its payloads.
-    return {name: each for name, each in export_endpoint(EndpointConfig(**initial)).items() if name not in required}
+    return {name: value for name, value in export_endpoint(EndpointConfig(**initial)).items() if name not in required}
 
 
 def _value(config: EndpointConfig, field: str) -> object:
@@ -410,13 +434,14 @@ def _value(config: EndpointConfig, field: str) -> object:
 def _diff_endpoint(old: EndpointConfig, new: EndpointConfig, names: list[str]) -> list[FieldDiff]:
     """List the parts of a credential separately, so that hiding a secret does not hide a change beside it."""
     before, after = export_endpoint(old), export_endpoint(new)
-    objects = [name for name in ("oauth2", *CREDENTIALS) if before.get(name) and after.get(name)]
-    found = diff(before, after, (name for name in names if name not in objects))
-    for name in objects:
-        stored, given = (_parts(name, _unmasked(each, name)) for each in (old, new))
+    credentials = [name for name in ("oauth2", *CREDENTIALS) if before.get(name) and after.get(name)]
+    diffs = diff(before, after, (name for name in names if name not in credentials))
+    for name in credentials:
+        stored = _parts(name, _unmasked(old, name))
+        given = _parts(name, _unmasked(new, name))
         changed = [part for part in stored | given if stored.get(part) != given.get(part)]
-        found += diff(_parts(name, before[name]), _parts(name, after[name]), changed)
-    return found
+        diffs += diff(_parts(name, before[name]), _parts(name, after[name]), changed)
+    return diffs
 
 
 def _unmasked(config: EndpointConfig, credential: str) -> Fields:
@@ -440,7 +465,7 @@ def _with_plain_values(headers: dict[str, str], stored: EndpointConfig) -> dict[
 
 
 async def _read_destination(ctx: Context, endpoint: Endpoint) -> Destination:
-    found = (await ctx.deps.destinations.read([endpoint.id])).get(endpoint.id)
-    if not isinstance(found, Destination):
+    destination = (await ctx.deps.destinations.read([endpoint.id])).get(endpoint.id)
+    if not isinstance(destination, Destination):
         raise invalid_field(None, "The endpoint's stored secrets cannot be read. Run `relay doctor`.")
-    return found
+    return destination

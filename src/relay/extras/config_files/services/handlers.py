@@ -31,9 +31,14 @@ def changed_rules(
         return _as_json(_from_older_entry(defaults, given))
     if "source" not in entry and _from_older_entry(defaults, given) == current:
         # The handler still has the rules that this entry gave it in 0.4.0, so the omitted ones have not drifted.
-        given = current | {name: each for name, each in given.items() if name != "retry"}
+        given = current | {name: value for name, value in given.items() if name != "retry"}
     rules = defaults.override(defaults.rules if resets else current, given)
-    return _as_json({name: rules[name] for name in FIELDS if name in given or current[name] != getattr(old, name)})
+    changed = {}
+    for name in FIELDS:
+        is_gained = current[name] != getattr(old, name)
+        if name in given or is_gained:
+            changed[name] = rules[name]
+    return _as_json(changed)
 
 
 def _is_ordinary_export(entry: Fields) -> bool:
@@ -55,4 +60,4 @@ def _given(entry: Fields) -> Fields:
 
 
 def _as_json(rules: Rules) -> Fields:
-    return {name: to_jsonable_python(each) for name, each in rules.items()}
+    return {name: to_jsonable_python(value) for name, value in rules.items()}

@@ -46,13 +46,17 @@ async def expand_forwarding(
             name = source if source in given else _handler_name(source, url, existing)
             implied = forwarding_fields(source, plan.vendors[source].provider, url) | {"name": name}
             entries[name] = _merged(implied, entries.get(name, {}), existing.get(name))
-            plan.origins["endpoints", name, *(["url"] if name in given else [])] = ("sources", source, "forward_to")
+            generated = ("endpoints", name, "url") if name in given else ("endpoints", name)
+            plan.origins[generated] = ("sources", source, "forward_to")
     return entries
 
 
 def _handler_name(source: str, url: str, existing: Mapping[str, Endpoint]) -> str:
     """Return the source's name, unless its handler at this URL has another one."""
-    names = [name for name, each in existing.items() if (each.config.source, each.config.url) == (source, url)]
+    names = []
+    for name, endpoint in existing.items():
+        if endpoint.config.source == source and endpoint.config.url == url:
+            names.append(name)
     return names[0] if names and source not in names else source
 
 
@@ -67,8 +71,9 @@ def _merged(implied: Fields, entry: Fields, current: Endpoint | None) -> Fields:
         detail = f"The endpoint {name} does not have this source. Rename it, or set its `source` under `endpoints`."
         raise invalid_field("forward_to", detail)
     # A handler may already verify the profile that it has.
-    is_kept = implied.get("signature") != current.config.signature
-    return {field: each for field, each in implied.items() if not (is_kept and field == "signature")} | entry
+    if implied.get("signature") != current.config.signature:
+        implied = {field: value for field, value in implied.items() if field != "signature"}
+    return implied | entry
 
 
 def implied_link(plan: Plan, config: EndpointConfig, secret: Secret | None) -> Fields:
@@ -76,15 +81,16 @@ def implied_link(plan: Plan, config: EndpointConfig, secret: Secret | None) -> F
 
     The metadata counts only if this file also decides the source's secret, which 0.4.0 then gave to the endpoint.
     """
-    linked, asked = with_requested_link(config, secret, plan.vendors, WEBHOOKS), config.metadata.get(SECRET_SOURCE)
+    linked = with_requested_link(config, secret, plan.vendors, WEBHOOKS)
+    asked = config.metadata.get(SECRET_SOURCE)
     if linked.source is None and asked in plan.supplied_secrets:
         trusted = with_requested_link(replace(config, source=asked), secret, plan.vendors, WEBHOOKS)
         linked = trusted if trusted.sign_as_vendor else linked
     if asked is not None and not linked.sign_as_vendor:
         plan.warnings.append(f"{config.name}: {IGNORED_METADATA}")
-    return (
-        {} if linked.source not in plan.sources else {"source": linked.source, "sign_as_vendor": linked.sign_as_vendor}
-    )
+    if linked.source not in plan.sources:
+        return {}
+    return {"source": linked.source, "sign_as_vendor": linked.sign_as_vendor}
 
 
 def following_fields(plan: Plan, old: EndpointConfig, source: object) -> Fields:
@@ -105,7 +111,9 @@ def check_link(plan: Plan, fields: Fields, old: EndpointConfig | None, new: Endp
         plan.warnings.append(f"{new.name} loses `source: {old.source}`, so it can get the events of every source.")
     if new.source is None or new.source in plan.invalid_sources:
         return
-    if old is not None and new.source == old.source and new.sign_as_vendor <= old.sign_as_vendor:
+    keeps_source = old is not None and new.source == old.source
+    starts_signing = new.sign_as_vendor and not (old and old.sign_as_vendor)
+    if keeps_source and not starts_signing:
         if "source" not in fields:
             plan.warnings.append(f"{new.name} keeps `source: {new.source}`, which the file omits. Export it again.")
     elif new.source not in plan.sources:
@@ -121,14 +129,15 @@ def check_conflicts(plan: Plan, fields: Fields, old: EndpointConfig | None, new:
         return {}
     options = plan.vendor_options.get(vendor.name)
     added = added_conflicts(old, new, options, vendor.secret) if old and LINK_FIELDS.isdisjoint(fields) else []
-    for each in added or find_conflicts(new, options, vendor.secret):
-        plan.warnings.append(f"{new.name}: {describe_conflict(each, is_signing=not added)}")
+    for conflict in added or find_conflicts(new, options, vendor.secret):
+        plan.warnings.append(f"{new.name}: {describe_conflict(conflict, is_signing=not added)}")
     return {"sign_as_vendor": False} if added else {}
 
 
 def check_signing(plan: Plan, old: EndpointConfig, new: EndpointConfig, supplied: Secret | None) -> None:
     """Warn if Relay will replace an endpoint's copy of the vendor's secret with one that the user has not seen."""
-    followed, follows = (follows_secret(each, plan.vendors.get(each.source or "")) for each in (old, new))
+    followed = follows_secret(old, plan.vendors.get(old.source or ""))
+    follows = follows_secret(new, plan.vendors.get(new.source or ""))
     if followed and not follows and supplied is None and (new.source != old.source or not new.sign_as_vendor):
         plan.warnings.append(f"{new.name}: {NEEDS_NEW_SECRET}")
 
@@ -148,14 +157,14 @@ async def warn_of_adoptions(
     ctx: Context, plan: Plan, old_sources: Container[str], existing: dict[str, Endpoint]
 ) -> None:
     """Name the handlers whose deleted source the file creates again. Only the write compares the two sources."""
-    for name, each in existing.items():
-        source = each.config.source or ""
+    for name, endpoint in existing.items():
+        source = endpoint.config.source or ""
         if source not in plan.sources or source in old_sources:
             continue
         if source not in plan.vendors:
-            if each.config.transport in WEBHOOKS and await ctx.sources.was_vendor_source(ctx.tenant, source):
+            if endpoint.config.transport in WEBHOOKS and await ctx.sources.was_vendor_source(ctx.tenant, source):
                 plan.warnings.append(f"{name}: {FORMER_HANDLER}")
-        elif each.config.sign_as_vendor:
+        elif endpoint.config.sign_as_vendor:
             plan.warnings.append(
                 f"{name}: Its source is created again. With another secret, it no longer gets the earlier events. "
                 "With another provider, Relay may turn off `sign_as_vendor`."

@@ -75,6 +75,15 @@ class ConfigDiff(ResponseModel):
     )
     fields: list[FieldDiff]
 
+    @property
+    def section(self) -> str:
+        return self.path[0]
+
+    @property
+    def entry_name(self) -> str:
+        """The name of the entry that changes. A change to the settings has none."""
+        return self.path[1]
+
 
 class ConfigOmission(ResponseModel):
     """The fields that an entry or the settings omit, and that keep a value other than their default."""

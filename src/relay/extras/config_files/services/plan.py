@@ -55,12 +55,16 @@ class Plan:
     # Where the file has the shorthand that an entry or a field comes from. Errors point there.
     origins: dict[Path, Path] = field(default_factory=dict)
 
+    @property
+    def changes(self) -> list[ConfigDiff]:
+        return [change for change, _ in self.steps]
+
     def add(self, action: Action, path: Path, write: Write, fields: Iterable[FieldDiff] = ()) -> None:
         self.steps.append((ConfigDiff(action=action, path=list(path), fields=list(fields)), write))
 
     def add_warnings(self, warnings: Iterable[str]) -> None:
         """Add a write's warnings once, even if its transaction is repeated."""
-        self.warnings += [each for each in warnings if each not in self.warnings]
+        self.warnings += [warning for warning in warnings if warning not in self.warnings]
 
     def resolve_omitted(
         self, path: Path, given: Fields, current: Fields, defaults: Fields, parts: dict[str, Fields] | None = None
@@ -73,9 +77,9 @@ class Plan:
         names = list(resets)
         for name, inner in (parts or {}).items():
             if isinstance(given.get(name), dict) and current.get(name):
-                found = _resets(given[name], current[name], inner)
-                resets[name] = given[name] | found
-                names += (f"{name}.{part}" for part in found)
+                inner_resets = _resets(given[name], current[name], inner)
+                resets[name] = given[name] | inner_resets
+                names += (f"{name}.{part}" for part in inner_resets)
         if self.resets_omitted:
             return given | resets
         if names:
@@ -97,7 +101,7 @@ class Plan:
             if error.problem.kind.status >= 500:
                 raise
             listed: Any = error.problem.extra.get("errors") or [{"pointer": "", "detail": error.problem.detail}]
-            self.errors += (FieldError(self._locate(path, each["pointer"]), each["detail"]) for each in listed)
+            self.errors += (FieldError(self._locate(path, item["pointer"]), item["detail"]) for item in listed)
 
     def _locate(self, path: Path, inner: str) -> str:
         origin = self.origins.get(path) or self.origins.get((*path, inner.removeprefix("/")))
@@ -105,11 +109,17 @@ class Plan:
 
 
 def without_defaults(fields: Fields, defaults: Fields) -> Fields:
-    return {name: each for name, each in fields.items() if name not in defaults or each != defaults[name]}
+    return {name: value for name, value in fields.items() if name not in defaults or value != defaults[name]}
 
 
 def _resets(given: Fields, current: Fields, defaults: Fields) -> Fields:
-    return {name: each for name, each in defaults.items() if name not in given and current.get(name, each) != each}
+    """Return the defaults of the fields that are not given and now have another value."""
+    resets = {}
+    for name, default in defaults.items():
+        is_customized = name in current and current[name] != default
+        if is_customized and name not in given:
+            resets[name] = default
+    return resets
 
 
 def differing(old: Fields, new: Fields) -> list[str]:

@@ -83,7 +83,11 @@ async def _oldest_undelivered(client: Client, endpoint: Endpoint) -> UUID | None
     read = partial(client.deps.store(History).deliveries, endpoint.tenant, endpoint.id, limit=_PAGE_SIZE)
     oldest = NEWEST
     for status in (*_OPEN_STATUSES, DeliveryStatus.DEAD):
-        while older := [each.id for each in (await read(status=status, before=oldest)).items if not each.discarded_at]:
+        while True:
+            page = await read(status=status, before=oldest)
+            older = [delivery.id for delivery in page.items if not delivery.discarded_at]
+            if not older:
+                break
             oldest = min(older)
     return None if oldest == NEWEST else oldest
 

@@ -43,7 +43,7 @@ async def warn_of_source_secret(ctx: Context, plan: Plan, source: SourceRow, sec
         )
     else:
         warnings.append("Relay rejects the replaced secret at once.")
-    plan.warnings += (f"{source.name}: {each}" for each in warnings)
+    plan.warnings += (f"{source.name}: {warning}" for warning in warnings)
 
 
 async def warn_of_endpoint_secret(
@@ -67,7 +67,7 @@ async def warn_of_endpoint_secret(
             warnings.append("The `github` profile has one signature, so the new secret signs it at once.")
         if new.hmac or new.signature not in (SignatureProfile.GITHUB, SignatureProfile.NONE):
             warnings += _describe_signing(ctx, endpoint, current, new, secret, overlap)
-    plan.warnings += (f"{new.name}: {each}" for each in warnings)
+    plan.warnings += (f"{new.name}: {warning}" for warning in warnings)
 
 
 def _describe_signing(

@@ -57,7 +57,7 @@ async def apply_config(ctx: Context, request: ConfigToApply, base_url: str, *, p
     return ConfigApplied(
         tenant=ctx.tenant,
         dry_run=request.dry_run,
-        changes=[change for change, _ in plan.steps],
+        changes=plan.changes,
         omitted=plan.omitted,
         warnings=plan.warnings,
         impact=impact,
@@ -95,14 +95,14 @@ async def _plan_flow(
     sections = config.model_fields_set
     pruned = sections if request.prune else set()
     # A section that the file omits may have more entries than a file can.
-    named = {str(each["source"]) for each in config.endpoints.values() if "source" in each}
+    named = {str(entry["source"]) for entry in config.endpoints.values() if "source" in entry}
     sources = await load_sources(ctx, None if "sources" in sections else named)
     affected = {*config.sources, *(sources if "sources" in pruned else ())}
     existing = await load_endpoints(ctx, None if "endpoints" in sections else affected)
     await plan_sources(ctx, plan, sources, config.sources, base_url, prune="sources" in pruned)
     entries = await expand_forwarding(plan, config.sources, config.endpoints, existing)
     await plan_endpoints(ctx, plan, tenant, existing, entries, types, prune="endpoints" in pruned)
-    plan.steps.sort(key=lambda step: step[0].path[0] == "sources")  # The response lists sections in a file's order.
+    plan.steps.sort(key=lambda step: step[0].section == "sources")  # The response lists sections in a file's order.
     after = replace(before, sources=plan.sources, endpoints=plan.subscribers)
     plan.warnings += (*after.warnings(), *after.disconnected_since(before), *after.unchecked(after.sources))
     if request.dry_run:

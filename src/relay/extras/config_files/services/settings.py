@@ -29,9 +29,10 @@ def export_settings(tenant: TenantRow) -> Fields:
 def brief_settings(ctx: Context, tenant: TenantRow) -> Fields:
     starting = _starting_settings(ctx, tenant)
     changed = without_defaults(export_settings(tenant), starting)
-    return changed | {
-        name: without_defaults(changed[name], starting[name] or {}) for name in _MERGED if changed.get(name)
-    }
+    for name in _MERGED:
+        if changed.get(name):
+            changed[name] = without_defaults(changed[name], starting[name] or {})
+    return changed
 
 
 def _starting_settings(ctx: Context, tenant: TenantRow) -> Fields:

@@ -45,20 +45,23 @@ _VENDOR_DEFAULTS: Fields = {name: None for name in SETTING_NAMES if name != "hma
 
 async def load_sources(ctx: Context, needed: AbstractSet[str] | None = None) -> dict[str, SourceRow]:
     """Return the sources by name. With `needed`, skip the others that the warnings would not check."""
-    found: list[SourceRow] = []
+    loaded: list[SourceRow] = []
     before = NEWEST
     while page := await ctx.sources.sources(ctx.tenant, before=before, limit=_PAGE_SIZE):
-        found += [each for each in page if needed is None or len(found) <= MAX_CHECKED or each.name in needed]
+        if needed is None or len(loaded) <= MAX_CHECKED:
+            loaded += page
+        else:
+            loaded += [source for source in page if source.name in needed]
         before = page[-1].id
-        if len(found) > MAX_ENTRIES:
+        if len(loaded) > MAX_ENTRIES:
             detail = "The tenant has too many sources for a configuration file. Manage them individually."
             raise reject(ErrorCode.LIMIT_REACHED, detail, limit=MAX_ENTRIES)
-    return {each.name: each for each in sorted(found, key=lambda each: each.name)}
+    return {source.name: source for source in sorted(loaded, key=lambda source: source.name)}
 
 
 async def export_sources(ctx: Context, *, brief: bool) -> Fields:
     export = _export_briefly if brief else _export_source
-    return {name: export(each) for name, each in (await load_sources(ctx)).items()}
+    return {name: export(source) for name, source in (await load_sources(ctx)).items()}
 
 
 def _export_briefly(source: SourceRow) -> Fields:
@@ -90,11 +93,11 @@ async def plan_sources(
     ctx: Context, plan: Plan, existing: dict[str, SourceRow], given: dict[str, Fields], base_url: str, *, prune: bool
 ) -> None:
     """Plan the entries, except their `forward_to`, and record the resulting sources for the endpoints' plan."""
-    plan.sources = {name: producer(each) for name, each in existing.items()}
+    plan.sources = {name: producer(source) for name, source in existing.items()}
     plan.vendors = dict(await ctx.sources.vendor_secrets(ctx.tenant))
-    for name, each in existing.items():
-        if each.vendor:
-            plan.vendor_options[name] = stored_options(each.vendor.provider, each.vendor.overrides)
+    for name, source in existing.items():
+        if source.vendor:
+            plan.vendor_options[name] = stored_options(source.vendor.provider, source.vendor.overrides)
     plan.invalid_sources = set(given)
     for name, entry in given.items():
         async with plan.checking("sources", name):
@@ -111,10 +114,12 @@ async def plan_sources(
                 else:
                     await _plan_creation(ctx, plan, name, fields, base_url)
             plan.invalid_sources.remove(name)
-    added = sum("provider" in entry for name, entry in given.items() if name not in existing)
-    if added and added + sum(each.vendor is not None for each in existing.values()) > MAX_VENDOR_SOURCES:
+    new_vendors = [name for name in given.keys() - existing.keys() if "provider" in given[name]]
+    old_vendors = [name for name, source in existing.items() if source.vendor is not None]
+    if new_vendors and len(new_vendors) + len(old_vendors) > MAX_VENDOR_SOURCES:
         plan.reject(("sources",), f"A tenant can have {MAX_VENDOR_SOURCES} vendor sources. Remove one first.")
-    for name in sorted(existing.keys() - given.keys()) if prune else ():
+    pruned = sorted(existing.keys() - given.keys()) if prune else []
+    for name in pruned:
         plan.add("remove", ("sources", name), partial(sources.remove_source, source_id=existing[name].id))
         plan.proposal.removed_sources.add(name)
         del plan.sources[name]
@@ -184,7 +189,7 @@ async def _plan_change(ctx: Context, plan: Plan, source: SourceRow, fields: Fiel
         if secret is not None and vendor.secret not in (None, secret):
             overlap = 0.0 if "secret" in new else ctx.deps.secret_overlap_seconds
             await warn_of_source_secret(ctx, plan, source, secret, overlap)
-        plan.warnings += [f"{source.name}: {each}" for each in await warn_of_waiting_events(ctx, source, secret)]
+        plan.warnings += [f"{source.name}: {text}" for text in await warn_of_waiting_events(ctx, source, secret)]
         _record_vendor(plan, source.name, vendor, overrides, secret)
     names = differing(old | {"secret": None}, new)
     if names:
@@ -206,13 +211,15 @@ async def _write_and_warn(
 
 
 def _record_vendor(plan: Plan, name: str, vendor: VendorRow, overrides: Fields, secret: Secret | None) -> None:
-    old, new = (each.get("type_prefix") or vendor.provider for each in (vendor.overrides, overrides))
+    old_prefix = vendor.overrides.get("type_prefix") or vendor.provider
+    new_prefix = overrides.get("type_prefix") or vendor.provider
     has_new_types = vendor.created_since_0_5 and "type_from" not in overrides
     plan.vendor_options[name] = stored_options(vendor.provider, overrides)
-    plan.sources[name] = Producer(name, new, vendor.provider, has_new_types, "ordering_key_from" not in overrides)
+    lacks_ordering_key = "ordering_key_from" not in overrides
+    plan.sources[name] = Producer(name, new_prefix, vendor.provider, has_new_types, lacks_ordering_key)
     plan.vendors[name] = VendorSecret(name, vendor.provider, secret or vendor.secret, vendor.url_token)
-    if new != old:
-        plan.changed_prefixes[name] = (old, new)
+    if new_prefix != old_prefix:
+        plan.changed_prefixes[name] = (old_prefix, new_prefix)
     if secret is not None or vendor.secret is None:
         plan.supplied_secrets.add(name)
 

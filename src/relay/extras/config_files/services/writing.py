@@ -38,7 +38,8 @@ async def write_plan(client: Client, plan: Plan) -> None:
             if not done:
                 raise
             progress = f"The first {done:,} of {len(steps):,} changes were made."
-            if any((change.action, change.path[0]) == ("remove", "endpoints") for change, _ in steps[:done]):
+            removed_from = {change.section for change, _ in steps[:done] if change.action == "remove"}
+            if "endpoints" in removed_from:
                 progress += (
                     " Check the dead-letter queue for the last events of the removed endpoints. "
                     "`relay events resend --status missing` sends them to another endpoint."
@@ -50,8 +51,8 @@ async def write_plan(client: Client, plan: Plan) -> None:
 
 @command()
 async def _write_together(ctx: Context, plan: Plan, steps: Sequence[tuple[ConfigDiff, Write]]) -> None:
-    paths = [change.path for change, _ in steps]
-    endpoint_ids = await _affected_endpoints(ctx, plan, paths)
+    changes = [change for change, _ in steps]
+    endpoint_ids = await _affected_endpoints(ctx, plan, changes)
     client = replace(ctx.client, is_planned=True)
 
     async def write_all(credentials_version: int | None) -> None:
@@ -63,7 +64,7 @@ async def _write_together(ctx: Context, plan: Plan, steps: Sequence[tuple[Config
             await ctx.endpoints.lock_for_changes(ctx.tenant, endpoint_ids)
             await _write_each(client, [step for step in steps if _phase(plan, step[0]) is not _Phase.UNLOCKED])
 
-    if any(path[0] in ("settings", "sources") for path in paths):
+    if any(change.section in ("settings", "sources") for change in changes):
         await apply_change(ctx, write_all, takes_turn=False)
     else:
         await write_all(None)
@@ -95,14 +96,16 @@ def _watched_tenants(ctx: Context) -> list[str] | None:
     return None if ctx.caller.actor == ANONYMOUS.actor else [ctx.tenant, ctx.caller.actors_tenant]
 
 
-async def _affected_endpoints(ctx: Context, plan: Plan, paths: Sequence[Sequence[str]]) -> set[UUID]:
+async def _affected_endpoints(ctx: Context, plan: Plan, changes: Sequence[ConfigDiff]) -> set[UUID]:
     """Return the existing endpoints that the changes name, and those that follow a named source."""
-    names, sources = ({path[1] for path in paths if path[0] == section} for section in ("endpoints", "sources"))
-    found = {each for name, each in plan.endpoint_ids.items() if name in names}
+    names = {change.entry_name for change in changes if change.section == "endpoints"}
+    sources = {change.entry_name for change in changes if change.section == "sources"}
+    affected = {endpoint_id for name, endpoint_id in plan.endpoint_ids.items() if name in names}
     if sources:
-        endpoints = all_endpoints(ctx, ctx.tenant)
-        found |= {each.id async for each in endpoints if not sources.isdisjoint(named_sources(each.config))}
-    return found
+        async for endpoint in all_endpoints(ctx, ctx.tenant):
+            if not sources.isdisjoint(named_sources(endpoint.config)):
+                affected.add(endpoint.id)
+    return affected
 
 
 def _prefixed(error: ProblemError, sentence: str) -> ProblemError:
