@@ -53,7 +53,7 @@ class Message:
 
     def headers_with(self, reason: str | None) -> list[tuple[str, bytes]]:
         """Return a dead letter's headers. The reason comes last, and replaces an earlier one."""
-        headers = [each for each in self.headers if each[0] != REASON_HEADER]
+        headers = [(name, value) for name, value in self.headers if name != REASON_HEADER]
         return [*headers, (REASON_HEADER, reason.encode())] if reason else headers
 
 

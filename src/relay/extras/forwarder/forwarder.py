@@ -141,8 +141,8 @@ class Forwarder:
         if window.wants_more:
             async with broker_call():
                 messages = await reader.receive(wait=not window.count)
-            for each in messages:
-                window.add(each, self._format.to_item(each))
+            for message in messages:
+                window.add(message, self._format.to_item(message))
             if reader.limit:
                 self._progress.report_failure(f"{_DELAYED} {reader.limit}")
         async with self._posting:
@@ -155,7 +155,8 @@ class Forwarder:
 
     async def _settle(self, reader: Reader, window: Window, outcomes: dict[Message, Outcome]) -> Deferred | None:
         """Acknowledge the accepted messages, dead-letter the rejected ones, and return the first failure."""
-        if accepted := [each for each, outcome in outcomes.items() if isinstance(outcome, Accepted)]:
+        accepted = [message for message, outcome in outcomes.items() if isinstance(outcome, Accepted)]
+        if accepted:
             self._progress.forwarded += len(accepted)
             await self._acknowledge(reader, accepted, window)
         for message, outcome in outcomes.items():
@@ -163,26 +164,27 @@ class Forwarder:
                 if failure := await self._dead_letter(message, outcome):
                     return failure
                 await self._acknowledge(reader, [message], window)
-        return next((each for each in outcomes.values() if isinstance(each, Deferred)), None)
+        return next((outcome for outcome in outcomes.values() if isinstance(outcome, Deferred)), None)
 
     async def _publish_next(self, window: Window) -> dict[Message, Outcome]:
         batch = window.select(time.monotonic())
         if isinstance(batch, tuple):
-            return dict([batch])
+            unreadable, rejection = batch
+            return {unreadable: rejection}
         outcomes = await asyncio.to_thread(publish, self._relay, list(batch.values())) if batch else []
         for item, outcome in zip(batch.values(), outcomes, strict=True):
             if isinstance(outcome, Throttled):
                 window.pause(item.tenant, time.monotonic())
                 self._progress.report_failure(f"{item.tenant}: {outcome.cause}" if item.tenant else outcome.cause)
-        if window.is_full and any(isinstance(each, Throttled) for each in outcomes):
+        if window.is_full and any(isinstance(outcome, Throttled) for outcome in outcomes):
             self._progress.report_failure(f"{_DELAYED} {_WINDOW_FULL}")
         return dict(zip(batch, outcomes, strict=True))
 
     async def _acknowledge(self, reader: Reader, messages: list[Message], window: Window) -> None:
         async with broker_call():
             await reader.acknowledge(messages)
-        for each in messages:
-            window.remove(each)
+        for message in messages:
+            window.remove(message)
         self._retry_seconds = MIN_RETRY_SECONDS
 
     async def _dead_letter(self, message: Message, rejection: Rejected) -> Deferred | None:

@@ -112,12 +112,13 @@ def _quote_fields(item: bytes, *names: str) -> list[str]:
         fields = decode_json(_open, item)
     except (ProblemError, msgspec.ValidationError):
         return []
-    values = {name: decode_string(child(fields, name)) for name in names}
-    return [
-        f"{name} {value[:MAX_SHOWN_CHARACTERS]!r}{'...' if len(value) > MAX_SHOWN_CHARACTERS else ''}"
-        for name, value in values.items()
-        if value is not None
-    ]
+    quoted = []
+    for name in names:
+        value = decode_string(child(fields, name))
+        if value is not None:
+            ellipsis = "..." if len(value) > MAX_SHOWN_CHARACTERS else ""
+            quoted.append(f"{name} {value[:MAX_SHOWN_CHARACTERS]!r}{ellipsis}")
+    return quoted
 
 
 def _complete(body: bytes, defaults: dict[str, object], key: str | None) -> Item | Rejected:

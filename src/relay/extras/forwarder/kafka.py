@@ -58,7 +58,11 @@ class _LastError(logging.Handler):
 
     def emit(self, record: logging.LogRecord) -> None:
         self.text = record.getMessage()
-        self.cause = next((each for each in record.args or () if isinstance(each, Exception)), None)
+        self.cause = None
+        for argument in record.args or ():
+            if isinstance(argument, Exception):
+                self.cause = argument
+                break
 
 
 _last_error = _LastError(logging.WARNING)
@@ -89,7 +93,7 @@ class KafkaTopic:
         self.name = url.topic
         self._group = group
         self._options: dict[str, Any] = {
-            "bootstrap_servers": [str(each) for each in url.brokers],
+            "bootstrap_servers": [str(broker) for broker in url.brokers],
             "client_id": "relay-forward",
             "request_timeout_ms": REQUEST_MS,
             "security_protocol": ("SASL_" if login else "") + ("SSL" if url.tls else "PLAINTEXT"),
@@ -220,10 +224,16 @@ class _Reader:
         return received
 
     async def acknowledge(self, messages: Sequence[Message], /) -> None:
-        for partition, offset in (each.handle for each in messages):
-            del self._held[partition][bisect_left(self._held[partition], offset)]
-        partitions = {each.handle[0] for each in messages} & self._consumer.assignment()
-        offsets = {each: min([self._next_offsets[each], *self._held[each][:1]]) for each in partitions}
+        partitions = set()
+        for message in messages:
+            partition, offset = message.handle
+            held = self._held[partition]
+            del held[bisect_left(held, offset)]
+            partitions.add(partition)
+        offsets = {}
+        for partition in partitions & self._consumer.assignment():
+            held, next_offset = self._held[partition], self._next_offsets[partition]
+            offsets[partition] = min(held[0], next_offset) if held else next_offset
         if offsets:
             # A rebalance makes the next owner read these records again. Reconnecting would only cause another one.
             with suppress(errors.CommitFailedError):
@@ -240,7 +250,9 @@ class _Reader:
 
     def _note_leaderless(self) -> None:
         leader_of = self._consumer._client.cluster.leader_for_partition
-        leaderless = {each.partition for each in self._consumer.assignment() if leader_of(each) in (None, -1)}
+        leaderless = {
+            assigned.partition for assigned in self._consumer.assignment() if leader_of(assigned) in (None, -1)
+        }
         for partition in sorted(leaderless - self._leaderless):
             self._note(f"Partition {partition} has no leader. Its records wait, and the other partitions continue.")
         self._leaderless = leaderless

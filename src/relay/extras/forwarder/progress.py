@@ -55,7 +55,7 @@ class Progress:
     def report_failure(self, cause: str) -> None:
         now = time.monotonic()
         kind = _COUNTDOWN.sub("", cause)
-        self._reported_at = {each: at for each, at in self._reported_at.items() if now < at + REPEAT_SECONDS}
+        self._reported_at = {earlier: at for earlier, at in self._reported_at.items() if now < at + REPEAT_SECONDS}
         if kind not in self._reported_at:
             self._reported_at[kind] = now
             self.note(f"{cause.rstrip('.')}. Retrying.")

@@ -77,10 +77,12 @@ def publish(relay: ApiClient, items: Sequence[Item]) -> list[Outcome]:
 
 
 def _post(relay: ApiClient, items: Sequence[Item]) -> list[Outcome]:
-    response: object = relay.call("POST", "/v1/events/batch", body=b"[%b]" % b",".join(each.json for each in items))
+    body = b"[%b]" % b",".join(item.json for item in items)
+    # Check the response's shape, because a message is deleted once it counts as accepted.
+    response: object = relay.call("POST", "/v1/events/batch", body=body)
     match response:
         case {"data": list(entries)} if len(entries) == len(items):
-            return [_classify(each) for each in entries]
+            return [_classify(entry) for entry in entries]
         case _:
             raise CommandFailed(_NOT_RELAY)
 

@@ -98,7 +98,8 @@ def _sqs(url: str, environ: Mapping[str, str]) -> Queue:
         region = environ.get("AWS_REGION") or environ.get("AWS_DEFAULT_REGION") or "us-east-1"
         url = f"sqs://{region}/{'/'.join(path)}"
     queue = parse_resource("sqs", url)
-    fips, dual_stack = (environ.get(f"AWS_USE_{each}_ENDPOINT", "").lower() == "true" for each in ("FIPS", "DUALSTACK"))
+    fips = environ.get("AWS_USE_FIPS_ENDPOINT", "").lower() == "true"
+    dual_stack = environ.get("AWS_USE_DUALSTACK_ENDPOINT", "").lower() == "true"
     origin = environ.get(variable) or regional_origin("sqs", queue.region, HostVariant(fips, dual_stack))
     if not re.fullmatch(r"https?://[^/?#@]+/?", origin) or isinstance(parse_url(origin), EgressRejection):
         raise ValueError(f"{variable} must have the form https://HOST:PORT")

@@ -223,16 +223,16 @@ class _Reader:
             messages.append(self._delivered.get_nowait())
             size += _size(messages[-1])
         self._delivered_bytes -= size
-        self._held.update(each.handle.consumer_tag for each in messages)
-        self._near_limit += sum(each.handle.redeliveries >= MAX_REDELIVERIES for each in messages)
+        self._held.update(message.handle.consumer_tag for message in messages)
+        self._near_limit += _count_near_limit(messages)
         return messages
 
     async def acknowledge(self, messages: Sequence[Message], /) -> None:
         self._check_subscription()
-        for each in messages:
-            await self._channel.basic_ack(each.handle.delivery_tag)
-        self._held -= Counter(each.handle.consumer_tag for each in messages)
-        self._near_limit -= sum(each.handle.redeliveries >= MAX_REDELIVERIES for each in messages)
+        for message in messages:
+            await self._channel.basic_ack(message.handle.delivery_tag)
+        self._held -= Counter(message.handle.consumer_tag for message in messages)
+        self._near_limit -= _count_near_limit(messages)
         # An ack has no reply. The reply to this call shows that the channel has processed them.
         await self._channel.basic_qos(prefetch_count=self._prefetch)
 
@@ -250,20 +250,27 @@ class _Reader:
 
 def _parse(delivered: DeliveredMessage) -> Message:
     properties = copy(delivered.header.properties)
-    headers = tuple(
-        (name, bytes(value) if isinstance(value, bytes | bytearray) else str(value).encode())
-        for name, value in (properties.headers or {}).items()
-        if value is not None
-    )
-    if properties.message_type and not any(name.lower() == "type" for name, _ in headers):
-        headers += (("type", properties.message_type.encode()),)
-    key = next((value for name, value in headers if name.lower() == ordering_key.HEADER), None)
-    is_at_risk = bool(delivered.redelivered) and "x-delivery-count" in dict(headers)  # Only quorum queues count.
-    count = (properties.headers or {}).get("x-delivery-count") if is_at_risk else None
+    amqp_headers = properties.headers or {}
     properties.headers = None
-    route, redeliveries = (delivered.exchange, delivered.routing_key), count if isinstance(count, int) else 0
+    headers = []
+    for name, value in amqp_headers.items():
+        if isinstance(value, bytes | bytearray):
+            headers.append((name, bytes(value)))
+        elif value is not None:
+            headers.append((name, str(value).encode()))
+    if properties.message_type and not any(name.lower() == "type" for name, _ in headers):
+        headers.append(("type", properties.message_type.encode()))
+    key = next((value for name, value in headers if name.lower() == ordering_key.HEADER), None)
+    count = amqp_headers.get("x-delivery-count")  # Only quorum queues count.
+    is_at_risk = bool(delivered.redelivered) and count is not None
+    redeliveries = count if is_at_risk and isinstance(count, int) else 0
+    route = (delivered.exchange, delivered.routing_key)
     handle = _Handle(delivered.delivery_tag or 0, delivered.consumer_tag, route, properties, redeliveries)
-    return Message(properties.message_id, delivered.body, key, headers, handle, is_at_risk)
+    return Message(properties.message_id, delivered.body, key, tuple(headers), handle, is_at_risk)
+
+
+def _count_near_limit(messages: Sequence[Message]) -> int:
+    return sum(1 for message in messages if message.handle.redeliveries >= MAX_REDELIVERIES)
 
 
 def _size(message: Message) -> int:
@@ -308,11 +315,10 @@ def _properties(message: Message, reason: str | None) -> spec.Basic.Properties:
         properties = copy(message.handle.properties)
     else:
         properties = spec.Basic.Properties(message_id=if_short(message.id or ""))
-    properties.headers = {
-        name: value.decode() if value.isascii() else bytearray(value)
-        for name, value in message.headers_with(reason)
-        if if_short(name) and name not in ("CC", "BCC", "x-death", "x-delivery-count")
-    }
+    properties.headers = {}
+    for name, value in message.headers_with(reason):
+        if if_short(name) and name not in ("CC", "BCC", "x-death", "x-delivery-count"):
+            properties.headers[name] = value.decode() if value.isascii() else bytearray(value)
     properties.delivery_mode = PERSISTENT
     properties.expiration = properties.user_id = None
     return properties

@@ -116,7 +116,7 @@ class _Api:
         return dict(json.loads(response.result.snippet))
 
     async def call_for_each(self, action: str, handles: Sequence[str], **fields: object) -> None:
-        entries = [{"Id": str(index), "ReceiptHandle": each, **fields} for index, each in enumerate(handles)]
+        entries = [{"Id": str(index), "ReceiptHandle": handle, **fields} for index, handle in enumerate(handles)]
         for at in range(0, len(entries), MESSAGES_AT_ONCE):
             await self._call_in_batches(action, entries[at : at + MESSAGES_AT_ONCE])
 
@@ -168,12 +168,12 @@ class _Reader:
             self.limit = _OVER_LIMIT  # Reconnecting would count against every held message's maxReceiveCount.
             return []
         now = time.monotonic()
-        for each in received:
-            self._held[each["ReceiptHandle"]] = _Hold(now, now + self._visibility_seconds / 3)
-            if int(each["Attributes"].get("ApproximateReceiveCount", 1)) >= self._risky_receives:
-                self._near_limit.add(each["ReceiptHandle"])
+        for message in received:
+            self._held[message["ReceiptHandle"]] = _Hold(now, now + self._visibility_seconds / 3)
+            if int(message["Attributes"].get("ApproximateReceiveCount", 1)) >= self._risky_receives:
+                self._near_limit.add(message["ReceiptHandle"])
         self.limit = _TOO_DEEP if self._held and not received and await self._is_too_deep(now) else None
-        return [self._parse(each) for each in received]
+        return [self._parse(message) for message in received]
 
     async def _fetch(self, wait_seconds: int) -> list[dict[str, Any]]:
         response = await self._api.call(
@@ -195,10 +195,10 @@ class _Reader:
         return sum(map(int, counts.values())) > MAX_IN_FLIGHT
 
     async def acknowledge(self, messages: Sequence[Message], /) -> None:
-        handles = [each.handle for each in messages]
+        handles = [message.handle for message in messages]
         async with self._changing:
-            for each in handles:
-                del self._held[each]
+            for handle in handles:
+                del self._held[handle]
             self._near_limit.difference_update(handles)
             await self._api.call_for_each("DeleteMessageBatch", handles)
 
@@ -221,14 +221,15 @@ class _Reader:
     async def _renew(self, due: Sequence[str]) -> None:
         """Hide messages for longer as they age, so that renewing a large backlog takes few calls."""
         async with self._changing:
-            if not (handles := [each for each in due if each in self._held]):
+            handles = [handle for handle in due if handle in self._held]
+            if not handles:
                 return
             now = time.monotonic()
             age = now - self._held[handles[0]].since
             seconds = min(self._visibility_seconds + int(AGE_FACTOR * age), MAX_RENEWAL_SECONDS)
             await self._hide(handles, seconds)
-            for each in handles:
-                self._held[each] = self._held[each]._replace(renew_at=now + seconds / 2)
+            for handle in handles:
+                self._held[handle] = self._held[handle]._replace(renew_at=now + seconds / 2)
 
     async def _hide(self, handles: Sequence[str], seconds: int) -> None:
         await self._api.call_for_each("ChangeMessageVisibilityBatch", handles, VisibilityTimeout=seconds)
@@ -236,11 +237,11 @@ class _Reader:
     def _parse(self, received: dict[str, Any]) -> Message:
         # In a standard queue, a group is a unit of fairness and implies no order.
         key = received["Attributes"]["MessageGroupId"].encode() if self._api.is_fifo else None
-        headers = tuple(
-            (name, value["StringValue"].encode() if value.get("StringValue") else b64decode(value["BinaryValue"]))
-            for name, value in (received.get("MessageAttributes") or {}).items()
-        )
-        return Message(received["MessageId"], received["Body"].encode(), key, headers, received["ReceiptHandle"])
+        headers = []
+        for name, attribute in (received.get("MessageAttributes") or {}).items():
+            text = attribute.get("StringValue")
+            headers.append((name, text.encode() if text else b64decode(attribute["BinaryValue"])))
+        return Message(received["MessageId"], received["Body"].encode(), key, tuple(headers), received["ReceiptHandle"])
 
 
 class _Writer:
@@ -250,7 +251,10 @@ class _Writer:
     async def send(self, message: Message, reason: str | None, /) -> None:
         if not (body := _text(message.body or b"")):
             raise Unsupported("SQS accepts only nonempty UTF-8 text without control characters")
-        headers = [each for each in message.headers_with(reason) if each[1] and _ATTRIBUTE_NAME.fullmatch(each[0])]
+        headers = []
+        for name, value in message.headers_with(reason):
+            if value and _ATTRIBUTE_NAME.fullmatch(name):
+                headers.append((name, value))
         attributes = {name: _attribute(value) for name, value in headers[:MAX_ATTRIBUTES]}
         fifo = {}
         if self._api.is_fifo:

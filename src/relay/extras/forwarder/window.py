@@ -59,7 +59,7 @@ class Window:
     def __init__(self, capacity: Capacity) -> None:
         self.count = self.used_bytes = 0
         self._capacity = capacity
-        self._selected: dict[Message, tuple[int, bytes | None]] = {}
+        self._selected: dict[Message, tuple[int, bytes | None]] = {}  # The position and key of each message.
         self._paused_until: dict[bytes, float] = {}
         # One receive can exceed the capacity and the cache, so a window that fits in memory must never need the file.
         fits_in_memory = capacity.total_bytes <= capacity.memory_bytes
@@ -106,16 +106,16 @@ class Window:
         Keys are compared across tenants, because an ID and a uid can name the same customer.
         """
         tenants = self._tenants()
-        self._paused_until = {each: self._paused_until[each] for each in tenants if each in self._paused_until}
+        self._paused_until = {tenant: self._paused_until[tenant] for tenant in tenants if tenant in self._paused_until}
         (unreadable,) = self._db.execute(_FIRST_UNREADABLE).fetchone()
-        ready = [
-            self._db.execute(_READY, (each, unreadable, BATCH_ITEMS)).fetchall()
-            for each in tenants
-            if self._paused_until.get(each, now) <= now
-        ]
+        unpaused = [tenant for tenant in tenants if self._paused_until.get(tenant, now) <= now]
+        ready = [self._db.execute(_READY, (tenant, unreadable, BATCH_ITEMS)).fetchall() for tenant in unpaused]
+        positions = _fair_batch(ready)
+        if not positions and unreadable is not None:
+            positions = [unreadable]
         self._selected = {}
         batch: dict[Message, Item] = {}
-        for position in _fair_batch(ready) or ([] if unreadable is None else [unreadable]):
+        for position in positions:
             (pickled,) = self._db.execute("select pickled from content where position = ?", (position,)).fetchone()
             message, item = pickle.loads(pickled)  # noqa: S301 - only this process can write the file
             self._selected[message] = (position, _key(item) if isinstance(item, Item) else None)
