@@ -11,13 +11,16 @@ import time
 import urllib.request
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from relay.domain.auth.credentials import Proof
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import SignatureProfile
 from relay.domain.endpoints.signing import Headers, Signer, create_signer
 from relay.extras.loadtest import backlog
+
+if TYPE_CHECKING:
+    from relay.api_responses import KeyCreated, SourceCreated
 
 SOURCE = "bench"
 SECRET_VARIABLE = "RELAY_LOADTEST_SECRET"  # noqa: S105 - the name of a variable, not a secret
@@ -37,20 +40,20 @@ def create_source(url: str, method: Proof) -> str:
 
     This also creates an admin API key, which has the side effect of disabling anonymous access.
     """
-    admin = _post(f"{url}/v1/keys", {"name": "bench-admin", "scopes": ["admin"]}, {})["secret"]
-    source = _post(f"{url}/v1/sources", {"name": SOURCE, "auth": [method]}, {"Authorization": f"Bearer {admin}"})
+    key: KeyCreated = _post(f"{url}/v1/keys", {"name": "bench-admin", "scopes": ["admin"]}, {})
+    as_admin = {"Authorization": f"Bearer {key['secret']}"}
+    source: SourceCreated = _post(f"{url}/v1/sources", {"name": SOURCE, "auth": [method]}, as_admin)
     return str(source["secret"])
 
 
-def _post(url: str, document: Mapping[str, Any], headers: Mapping[str, str]) -> dict[str, Any]:
+def _post(url: str, document: Mapping[str, object], headers: Mapping[str, str]) -> Any:  # noqa: ANN401 - the caller knows the type
     body = json.dumps(document).encode()
     request = urllib.request.Request(url, body, {"Content-Type": "application/json", **headers})  # noqa: S310 - our own gateway
     try:
         with NO_PROXY.open(request, timeout=_TIMEOUT_SECONDS) as response:
-            result: dict[str, Any] = json.load(response)
+            return json.load(response)
     except OSError as error:
         raise RuntimeError(f"could not create a credential: {error}") from error
-    return result
 
 
 @dataclass(frozen=True, slots=True)

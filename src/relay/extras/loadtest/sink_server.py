@@ -134,8 +134,8 @@ async def serve(ports: int, pem_file: str | None, seed: int) -> None:
     ]
     loop.add_signal_handler(signal.SIGUSR1, lambda: print_json(asdict(state.counts)))
     loop.add_signal_handler(signal.SIGUSR2, print_json, state.arrivals)
-    for each in (signal.SIGTERM, signal.SIGINT):
-        loop.add_signal_handler(each, stop.set)
+    for stop_signal in (signal.SIGTERM, signal.SIGINT):
+        loop.add_signal_handler(stop_signal, stop.set)
     gc.freeze()  # A collection that scanned every server would delay arrivals.
     print_json({"ports": [server.sockets[0].getsockname()[1] for server in servers]})
     await stop.wait()

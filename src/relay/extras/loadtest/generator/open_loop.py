@@ -108,11 +108,9 @@ class LoadGenerator:
         self._bodies = bodies
         self._authenticator = authenticator
         self._is_dead = receivers.is_dead if receivers.dead else None
-        self._prebuilt = (
-            [self._build_request(index) for index in range(len(bodies))]
-            if authenticator.is_reusable and bodies.fit_in_memory
-            else []
-        )
+        self._prebuilt: list[bytes] = []
+        if authenticator.is_reusable and bodies.fit_in_memory:
+            self._prebuilt = [self._build_request(index) for index in range(len(bodies))]
         self._results = LoadResults()
         self._completed = 0
         self._done = asyncio.Event()

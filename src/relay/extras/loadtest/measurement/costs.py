@@ -48,12 +48,13 @@ class UsageRecorder:
 
         Raise `RuntimeError` if no sample was taken while the load generator was running.
         """
-        posting = [index for index, each in enumerate(self.samples) if each.posting]
+        posting = [index for index, sample in enumerate(self.samples) if sample.posting]
         if not posting:
             raise RuntimeError("the load ended before resource usage could be sampled")
         after = self.samples[posting[-1] + 1 :]
-        last = next((each for each in after if not each.backlog), self.samples[-1])
-        return last.usage.since(self.samples[max(posting[0] - 1, 0)].usage)
+        last = next((sample for sample in after if not sample.backlog), self.samples[-1])
+        before = self.samples[max(posting[0] - 1, 0)]
+        return last.usage.since(before.usage)
 
 
 @contextlib.asynccontextmanager

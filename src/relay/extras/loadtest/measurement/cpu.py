@@ -60,9 +60,9 @@ def tree(root: int) -> list[ProcessInfo]:
     """Return a process and its current descendants."""
     processes = list_processes()
     members = {root}
-    while children := {each.pid for each in processes if each.parent in members} - members:
+    while children := {process.pid for process in processes if process.parent in members} - members:
         members |= children
-    return [each for each in processes if each.pid in members]
+    return [process for process in processes if process.pid in members]
 
 
 def child_seconds(*arguments: str) -> float | None:
@@ -71,6 +71,6 @@ def child_seconds(*arguments: str) -> float | None:
     Their descendants are included. Return None if no child matches.
     """
     pattern = f" {' '.join(arguments)} "
-    children = (each for each in list_processes() if each.parent == os.getpid())
-    found = [each.pid for each in children if pattern in f"{each.command} "]
-    return sum(tree_seconds(pid) for pid in found) if found else None
+    children = (process for process in list_processes() if process.parent == os.getpid())
+    pids = [child.pid for child in children if pattern in f"{child.command} "]
+    return sum(tree_seconds(pid) for pid in pids) if pids else None

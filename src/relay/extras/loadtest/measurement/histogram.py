@@ -46,8 +46,8 @@ class Histogram:
     @classmethod
     def from_seconds(cls, seconds: Iterable[float]) -> Histogram:
         result = cls()
-        for each in seconds:
-            result.record(each)
+        for duration in seconds:
+            result.record(duration)
         return result
 
     def record(self, seconds: float) -> None:

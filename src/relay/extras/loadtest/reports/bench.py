@@ -138,8 +138,8 @@ def _baseline_components(floor: Baseline) -> dict[str, float]:
 def _row(name: str, rate: float, components: dict[str, float], wal_usage: object = None) -> str:
     """Format a table row. `wal_usage` provides the WAL bytes and commits, if they were measured."""
     other = components.pop("machine") - sum(components.values())
-    values = [components.get(each) for each in ("gateway", "dispatcher", "postgres", "sink", "load")]
-    cells = [f"{rate:12,.0f}", *(_cell(each, ".1f") for each in (*values, max(other, 0.0)))]
+    values = [components.get(component) for component in ("gateway", "dispatcher", "postgres", "sink", "load")]
+    cells = [f"{rate:12,.0f}", *(_cell(value, ".1f") for value in (*values, max(other, 0.0)))]
     cells += [_cell(getattr(wal_usage, "wal_bytes", None), ",.0f"), _cell(getattr(wal_usage, "commits", None), ".4f")]
     return f"{name:{_WIDTH}}" + "".join(cells)
 
@@ -161,8 +161,8 @@ def _load_lines(sustained: SustainedResult) -> Iterator[str]:
 
 def _verdicts(report: BenchReport) -> Iterator[str]:
     yield f"targets (for an idle machine with {CORES} cores):"
-    for each in targets(report):
-        yield f"  {each.name}: {each.measured:,g}, target {each.wanted}: {'met' if each.met else 'missed'}"
+    for target in targets(report):
+        yield f"  {target.name}: {target.measured:,g}, target {target.wanted}: {'met' if target.met else 'missed'}"
     if not is_reference_machine(report):
         yield (
             f"  the targets may not apply to this machine: load average {report.busy:.1f} before the run, "
@@ -171,5 +171,5 @@ def _verdicts(report: BenchReport) -> Iterator[str]:
 
 
 def as_json(report: BenchReport) -> str:
-    results = {"targets": [asdict(each) for each in targets(report)], "quiet": is_reference_machine(report)}
+    results = {"targets": [asdict(target) for target in targets(report)], "quiet": is_reference_machine(report)}
     return json.dumps({**asdict(report), **results})

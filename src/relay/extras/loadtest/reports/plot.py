@@ -58,22 +58,30 @@ class LineSeries:
     name: str
     points: tuple[tuple[float, float], ...]
 
+    @property
+    def last_quantile(self) -> float:
+        return self.points[-1][0]
+
+    @property
+    def last_latency(self) -> float:
+        return self.points[-1][1]
+
 
 def bar_chart(title: str, x_label: str, values: Sequence[Bar], *, height: int = 280) -> str:
     """Draw a bar chart that starts at zero, with each value above its bar."""
     axis_y, plot_height = height - BOTTOM, height - BOTTOM - TOP
-    top = _round_up(max((each.value for each in values), default=1.0))
+    top = _round_up(max((bar.value for bar in values), default=1.0))
     pitch = (WIDTH - LEFT - RIGHT) / max(1, len(values))
     bar_width = min(72.0, pitch * 0.62)
     parts = _grid_lines([top * quarter / 4 for quarter in range(5)], lambda value: axis_y - plot_height * value / top)
-    for index, each in enumerate(values):
-        middle, bar_height = LEFT + pitch * (index + 0.5), plot_height * each.value / top
-        kind = "bar chosen" if each.highlighted else "bar"
+    for index, bar in enumerate(values):
+        middle, bar_height = LEFT + pitch * (index + 0.5), plot_height * bar.value / top
+        kind = "bar chosen" if bar.highlighted else "bar"
         size = f'width="{bar_width:.1f}" height="{bar_height:.1f}" rx="2"'
         parts += [
             f'<rect class="{kind}" x="{middle - bar_width / 2:.1f}" y="{axis_y - bar_height:.1f}" {size}/>',
-            _text(middle, axis_y - bar_height - 6, f"{each.value:,.0f}", "value", anchor="middle"),
-            _text(middle, axis_y + 18, each.name, anchor="middle"),
+            _text(middle, axis_y - bar_height - 6, f"{bar.value:,.0f}", "value", anchor="middle"),
+            _text(middle, axis_y + 18, bar.name, anchor="middle"),
         ]
     parts.append(_text((LEFT + WIDTH - RIGHT) / 2, height - 10, x_label, anchor="middle"))
     return _svg(title, height, parts)
@@ -81,11 +89,13 @@ def bar_chart(title: str, x_label: str, values: Sequence[Bar], *, height: int = 
 
 def percentile_chart(title: str, x_label: str, lines: Sequence[LineSeries], *, height: int = 320) -> str:
     """Draw latency by percentile on logarithmic axes. Up to `MAX_SERIES` lines are drawn, each labeled at its end."""
-    nines = max((_nines(quantile) for line in lines for quantile, _ in line.points), default=3.0)
-    ticks = [each for each in (0.0, 0.5, 0.9, 0.99, 0.999, 0.9999) if _nines(each) <= nines]
+    points = [point for line in lines for point in line.points]
+    nines = max((_nines(quantile) for quantile, _ in points), default=3.0)
+    ticks = [quantile for quantile in (0.0, 0.5, 0.9, 0.99, 0.999, 0.9999) if _nines(quantile) <= nines]
     axis_y, plot_height = height - BOTTOM, height - BOTTOM - TOP
-    values = [value for line in lines for _, value in line.points] or [1.0]
-    low, high = 10.0 ** math.floor(math.log10(min(values))), 10.0 ** math.ceil(math.log10(max(values) * 1.001))
+    latencies = [latency for _, latency in points] or [1.0]
+    low = 10.0 ** math.floor(math.log10(min(latencies)))
+    high = 10.0 ** math.ceil(math.log10(max(latencies) * 1.001))
     plot_width = WIDTH - LEFT - RIGHT - 110
 
     def x(value: float) -> float:
@@ -102,11 +112,13 @@ def percentile_chart(title: str, x_label: str, lines: Sequence[LineSeries], *, h
         parts.append(f'<line class="grid" x1="{x(tick):.1f}" x2="{x(tick):.1f}" y1="{TOP}" y2="{axis_y}"/>')
         parts.append(_text(x(tick), axis_y + 18, f"{tick * 100:g} %", anchor="middle"))
     label_y = -math.inf
-    for color, line in sorted(enumerate(lines[:MAX_SERIES]), key=lambda each: -each[1].points[-1][1]):
+    colored_lines = list(enumerate(lines[:MAX_SERIES]))
+    colored_lines.sort(key=lambda colored: colored[1].last_latency, reverse=True)  # Place the labels from the top down.
+    for color, line in colored_lines:
         coordinates = " ".join(f"{x(at):.1f},{y(value):.1f}" for at, value in line.points)
-        label_y = max(label_y + 15, y(line.points[-1][1]))
+        label_y = max(label_y + 15, y(line.last_latency))
         parts.append(f'<polyline class="line s{color}" points="{coordinates}"/>')
-        parts.append(_text(x(line.points[-1][0]) + 8, label_y + 4, line.name, f"t{color}"))
+        parts.append(_text(x(line.last_quantile) + 8, label_y + 4, line.name, f"t{color}"))
     parts.append(_text(LEFT + plot_width / 2, height - 10, x_label, anchor="middle"))
     return _svg(title, height, parts)
 

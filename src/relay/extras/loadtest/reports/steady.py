@@ -68,17 +68,16 @@ def _receivers(steady: SteadyResult) -> list[str]:
 def _backlog_and_memory(steady: SteadyResult) -> list[str]:
     lines = []
     if steady.queue is not None:
-        backlog, unanswered = (
-            ", ".join(f"{each:,}" for each in counts) for counts in (steady.queue.owed, steady.queue.unanswered)
-        )
+        backlog = ", ".join(f"{count:,}" for count in steady.queue.owed)
+        unanswered = ", ".join(f"{count:,}" for count in steady.queue.unanswered)
         flat = "flat" if steady.queue.is_flat else "growing: Relay is not keeping up"
         lines.append(
             f"after each quarter of the run: backlog {backlog}; requests awaiting a response {unanswered} ({flat})"
         )
-    for name, each in steady.memory.items():
-        growth = f", {each.slope_per_minute:+.2f} MiB per minute" if steady.load.seconds >= MIN_GROWTH_SECONDS else ""
+    for name, mib in steady.memory.items():
+        growth = f", {mib.slope_per_minute:+.2f} MiB per minute" if steady.load.seconds >= MIN_GROWTH_SECONDS else ""
         lines.append(
-            f"{name} memory: {each.start:.1f} MiB before, {each.middle:.1f} halfway, {each.end:.1f} at the end{growth}"
+            f"{name} memory: {mib.start:.1f} MiB before, {mib.middle:.1f} halfway, {mib.end:.1f} at the end{growth}"
         )
     return lines
 

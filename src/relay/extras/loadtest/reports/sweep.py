@@ -30,7 +30,7 @@ from relay.extras.loadtest.scenarios.sweep import (
 MIN_GAIN = 1.1
 """The smallest speedup for which a change is recommended. `gain_threshold` raises it if the runs were noisy."""
 
-SECTION = re.compile(r"(<!-- sweep: made by [^>]*-->\n\n)(.*?)(\n<!-- sweep: end -->)", re.DOTALL)
+SECTION = re.compile(r"(?P<start><!-- sweep: made by [^>]*-->\n\n)(.*?)(?P<end>\n<!-- sweep: end -->)", re.DOTALL)
 TIMES_PLOT = "times.svg"
 _QUANTILES = (0.0, 0.25, 0.5, 0.75, 0.9, 0.95, 0.98, 0.99, 0.995, 0.998, 0.999)
 
@@ -53,12 +53,12 @@ class Recommendation:
 
 def noise(sweep: SweepResult) -> float | None:
     """Return the relative variation between the baseline runs, or None if there are fewer than two."""
-    rates = [each.drained.rate for each in _baseline_runs(sweep) if each.drained is not None]
+    rates = [run.drained.rate for run in _baseline_runs(sweep) if run.drained is not None]
     return max(rates) / min(rates) - 1 if len(rates) > 1 else None
 
 
 def _baseline_runs(sweep: SweepResult) -> list[StepResult]:
-    return [each for each in sweep.measured if each.step.configuration == BASELINE and not each.step.delay]
+    return [result for result in sweep.measured if result.step.is_baseline]
 
 
 def gain_threshold(sweep: SweepResult) -> float:
@@ -68,24 +68,23 @@ def gain_threshold(sweep: SweepResult) -> float:
 
 def recommendations(sweep: SweepResult) -> list[Recommendation]:
     """Rank the varied settings by possible speedup, skipping any whose default value was not measured."""
-    found = []
+    ranked = []
     for knob in sweep.plan.knobs:
         rates = {_value(knob, step.configuration): drained.rate for step, drained in _drains(sweep, knob)}
         current = _value(knob, knob.base)
         if len(rates) > 1 and current in rates:
             best, worst = max(rates, key=rates.__getitem__), min(rates, key=rates.__getitem__)
-            found.append(
-                Recommendation(knob, current, best, rates[best] / rates[current], worst, rates[worst] / rates[current])
-            )
-    return sorted(found, key=lambda each: -each.gain)
+            gain, loss = rates[best] / rates[current], rates[worst] / rates[current]
+            ranked.append(Recommendation(knob, current, best, gain, worst, loss))
+    return sorted(ranked, key=lambda recommendation: -recommendation.gain)
 
 
 def _drains(sweep: SweepResult, knob: Knob) -> list[tuple[SweepStep, DrainMeasurement]]:
-    return [(each.step, each.drained) for each in results_for_knob(sweep, knob) if each.drained is not None]
+    return [(result.step, result.drained) for result in results_for_knob(sweep, knob) if result.drained is not None]
 
 
 def _steadies(sweep: SweepResult) -> list[tuple[SweepStep, SteadyResult]]:
-    return [(each.step, each.steady) for each in sweep.measured if each.steady is not None]
+    return [(result.step, result.steady) for result in sweep.measured if result.steady is not None]
 
 
 def _value(knob: Knob, configuration: SweepConfiguration) -> int:
@@ -138,11 +137,11 @@ def _recommendations_table(sweep: SweepResult) -> Iterator[str]:
         yield ""
     yield "| setting | current | fastest value | relative rate | slowest value | relative rate | recommendation |"
     yield "|---|---|---|---|---|---|---|"
-    for each in recommendations(sweep):
-        verdict = f"**set it to {each.best:,}**" if is_idle and each.gain >= threshold else "no change"
+    for row in recommendations(sweep):
+        verdict = f"**set it to {row.best:,}**" if is_idle and row.gain >= threshold else "no change"
         yield (
-            f"| {_knob_label(each.knob)} | {each.current:,} | {each.best:,} | {each.gain:.2f} x | {each.worst:,} |"
-            f" {each.loss:.2f} x | {verdict} |"
+            f"| {_knob_label(row.knob)} | {row.current:,} | {row.best:,} | {row.gain:.2f} x | {row.worst:,} |"
+            f" {row.loss:.2f} x | {verdict} |"
         )
     yield ""
     yield f"A change is recommended only if it gains at least {threshold:.2f} x. Smaller gains are within the noise."
@@ -199,23 +198,25 @@ def _loads(sweep: SweepResult, directory: str) -> Iterator[str]:
     yield "|---|---|---|---|" + "---|" * (len(ALL_PERCENTILES) + 2)
     for _, steady in steadies:
         load = steady.load
-        flat = "" if steady.queue is None else "flat" if steady.queue.is_flat else "grows"
+        backlog = ""
+        if steady.queue is not None:
+            backlog = "flat" if steady.queue.is_flat else "grows"
         start = f"| {load.rate:,.0f} | {load.gateways} | {load.dispatchers} |"
-        for until, times, rest in (
-            ("202", steady.answered_ms, (flat, f"{steady.lost}, {steady.duplicates}")),
-            ("endpoint's 200", steady.arrived_ms, ("", "")),
-        ):
-            yield (
-                f"{start} {until} | " + " | ".join([*(f"{times[name]:.1f}" for name in ALL_PERCENTILES), *rest]) + " |"
-            )
+        errors = f"{steady.lost}, {steady.duplicates}"
+        yield f"{start} 202 | {_percentile_cells(steady.answered_ms)} | {backlog} | {errors} |"
+        yield f"{start} endpoint's 200 | {_percentile_cells(steady.arrived_ms)} |  |  |"
     yield ""
 
 
+def _percentile_cells(milliseconds: dict[str, float]) -> str:
+    return " | ".join(f"{milliseconds[name]:.1f}" for name in ALL_PERCENTILES)
+
+
 def _errors(sweep: SweepResult) -> Iterator[str]:
-    if found := sweep.errors():
+    if errors := sweep.errors():
         yield "### Errors"
         yield ""
-        yield from (f"- {each}" for each in found)
+        yield from (f"- {error}" for error in errors)
         yield ""
 
 
@@ -281,7 +282,7 @@ def replace_section(text: str, content: str) -> str:
     """Replace the generated section of a page. Raise `LookupError` if it has none."""
     if not SECTION.search(text):
         raise LookupError("the page has no sweep section")
-    return SECTION.sub(lambda found: found[1] + content + found[3], text)
+    return SECTION.sub(lambda match: match["start"] + content + match["end"], text)
 
 
 def check_page(page: Path) -> None:

@@ -165,7 +165,7 @@ async def _measure_drain(plan: BenchPlan, env: BenchEnvironment) -> DrainResult:
 async def _collect_baseline(env: BenchEnvironment, clients: list[ChildProcess], **components: ChildProcess) -> Baseline:
     """Wait for each baseline process's result and combine them."""
     before = await env.usage(**components)
-    lines = [each.read_json() for each in clients]
+    lines = [client.read_json() for client in clients]
     usage = (await env.usage(**components)).since(before)
     done = sum(int(line["done"]) for line in lines)
     cost = usage.per_item(done)

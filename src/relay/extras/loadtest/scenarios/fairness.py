@@ -166,7 +166,9 @@ def text(report: FairnessReport) -> str:
 
 
 def _outcome(report: FairnessReport) -> str:
-    results = [steady for each in report.rounds for steady in (each.alone, each.hanging, each.dead)]
+    results: list[SteadyResult] = []
+    for test_round in report.rounds:
+        results += (test_round.alone, test_round.hanging, test_round.dead)
     statuses = sum((Counter(steady.answers) for steady in results), Counter[str]())
     lost, duplicates = sum(steady.lost for steady in results), sum(steady.duplicates for steady in results)
     return f"{status_counts(statuses)}; lost {lost}, duplicates {duplicates}"

@@ -65,8 +65,8 @@ class FanOutReport:
 
         Each ratio is the median over all rounds.
         """
-        clock = [each.shared.clock_us / each.own.clock_us for each in self.rounds]
-        cpu = [each.shared.cpu_us / each.own.cpu_us for each in self.rounds]
+        clock = [pair.shared.clock_us / pair.own.clock_us for pair in self.rounds]
+        cpu = [pair.shared.cpu_us / pair.own.cpu_us for pair in self.rounds]
         return {"clock": round(statistics.median(clock), 2), "processor": round(statistics.median(cpu), 2)}
 
     @property
@@ -100,7 +100,7 @@ def _measure_drain(plan: FanOutPlan, shape: BacklogShape, env: BenchEnvironment)
             for _ in range(plan.workers)
         ]
         before = env.postgres_seconds()
-        lines = [each.read_json() for each in workers]
+        lines = [worker.read_json() for worker in workers]
         postgres = env.postgres_seconds() - before
     done, closed = (sum(int(line[key]) for line in lines) for key in ("done", "closed"))
     if (done, closed) != (shape.deliveries, shape.events):
@@ -110,7 +110,7 @@ def _measure_drain(plan: FanOutPlan, shape: BacklogShape, env: BenchEnvironment)
         )
     clock = max(float(line["seconds"]) for line in lines)
     cpu_seconds = sum(float(line["cpu_seconds"]) for line in lines)
-    return AckCost(*(round(each / done * 1e6, 1) for each in (clock, cpu_seconds, postgres)))
+    return AckCost(*(round(seconds / done * 1e6, 1) for seconds in (clock, cpu_seconds, postgres)))
 
 
 def text(report: FanOutReport) -> str:

@@ -81,7 +81,7 @@ async def queue(dsn: str, batch: int) -> None:
     done, closed, started = 0, 0, _StartTime()
     async for claim in claims_of(store, batch):
         if claim.deliveries:
-            recorded = await store.record([delivered(each) for each in claim.deliveries])
+            recorded = await store.record([delivered(delivery) for delivery in claim.deliveries])
             done += len(claim.deliveries)
             closed += len(recorded.closed)
     _report(done, started, closed)
@@ -101,7 +101,7 @@ async def claims_of(store: Queue, batch: int) -> AsyncIterator[Claim]:
             claim = await store.claims.claim(due[:count], batch=batch, token=new_id(), lease_seconds=600)
             due = due[count:]
             if is_only_page:
-                due += [each for each, left in claim.remainders.items() if left.seconds <= 0]
+                due += [endpoint for endpoint, left in claim.remainders.items() if left.seconds <= 0]
             yield claim
         if after == FIRST_ENDPOINT:
             if is_idle:

@@ -275,8 +275,12 @@ def _generator_arguments(load: LoadSpec, url: str, due_at: Path, parts: int) -> 
     }
     if load.auth is not None:
         arguments["--auth"] = load.auth
-    sizes = [text for size in load.sizes for text in ("--payload-bytes", str(size))]
-    return [*(str(each) for pair in arguments.items() for each in pair), *sizes]
+    command_line = []
+    for flag, value in arguments.items():
+        command_line += [flag, str(value)]
+    for size in load.sizes:
+        command_line += ["--payload-bytes", str(size)]
+    return command_line
 
 
 async def _generator_environ(load: LoadSpec, url: str) -> dict[str, str]:

@@ -135,6 +135,11 @@ class SweepStep:
     rate: float = 0.0
     again: bool = False
 
+    @property
+    def is_baseline(self) -> bool:
+        """Whether the step uses the default configuration, with endpoints that respond at once."""
+        return self.configuration == BASELINE and not self.delay
+
 
 @dataclass(frozen=True, slots=True)
 class StepResult:
@@ -147,8 +152,10 @@ class StepResult:
 
     def errors(self) -> list[str]:
         """Return a message for each failure of the step."""
-        lost = [] if self.steady is None else self.steady.errors()
-        return [*lost, *([self.fault] if self.fault else [])]
+        errors = [] if self.steady is None else list(self.steady.errors())
+        if self.fault:
+            errors.append(self.fault)
+        return errors
 
 
 @dataclass(slots=True)
@@ -168,7 +175,7 @@ class SweepResult:
 
     def errors(self) -> list[str]:
         """Return the error messages of all steps, each prefixed with a description of its step."""
-        return [f"{describe_step(each.step)}: {fault}" for each in self.measured for fault in each.errors()]
+        return [f"{describe_step(result.step)}: {fault}" for result in self.measured for fault in result.errors()]
 
 
 def encode(sweep: SweepResult) -> str:
@@ -181,20 +188,30 @@ def steps(plan: SweepPlan) -> list[SweepStep]:
 
     The baseline configuration runs first, halfway and last. Every other step runs once.
     """
-    found: list[SweepStep] = []
+    drains = _drain_steps(plan)
+    baseline = next((step for step in drains if step.is_baseline), None)
+    loads = []
+    for gateways, dispatchers in plan.loads:
+        loads += [SweepStep(SweepConfiguration(gateways, dispatchers), rate=rate) for rate in plan.rates]
+    if baseline is None:
+        return drains + loads
+    drains.remove(baseline)
+    ordered = [baseline, *drains, *loads]
+    repeat = replace(baseline, again=True)
+    middle = len(ordered) // 2
+    return [*ordered[:middle], repeat, *ordered[middle:], repeat]
+
+
+def _drain_steps(plan: SweepPlan) -> list[SweepStep]:
+    """Return a step for each value of each setting, without duplicate measurements."""
+    drains: list[SweepStep] = []
     for knob in plan.knobs:
         events = max(1, round(plan.events * knob.share))
         for configuration in knob.configurations():
             step = SweepStep(configuration, knob.name, events, knob.endpoints, knob.delay)
-            if not any(_same_measurement(step, each) for each in found):
-                found.append(step)
-    drains = [step for step in found if step.configuration == BASELINE and not step.delay]
-    base = drains[:1]
-    found = base + [step for step in found if step not in base]
-    found += [SweepStep(SweepConfiguration(*processes), rate=rate) for processes in plan.loads for rate in plan.rates]
-    again = [replace(step, again=True) for step in base]
-    middle = len(found) // 2
-    return [*found[:middle], *again, *found[middle:], *again]
+            if not any(_same_measurement(step, earlier) for earlier in drains):
+                drains.append(step)
+    return drains
 
 
 def _same_measurement(one: SweepStep, other: SweepStep) -> bool:
@@ -207,15 +224,14 @@ def results_for_knob(sweep: SweepResult, knob: Knob) -> list[StepResult]:
     The same result can appear under several settings, because identical configurations are measured only once.
     """
     configurations = set(knob.configurations())
-    found = [
-        each
-        for each in sweep.measured
-        if each.step.configuration in configurations
-        and (each.step.endpoints, each.step.delay) == (knob.endpoints, knob.delay)
-        and not each.step.rate
-        and not each.step.again
-    ]
-    return sorted(found, key=lambda each: int(getattr(each.step.configuration, knob.name)))
+    results = []
+    for result in sweep.measured:
+        step = result.step
+        is_first_drain = not step.rate and not step.again
+        has_knobs_workload = step.endpoints == knob.endpoints and step.delay == knob.delay
+        if is_first_drain and has_knobs_workload and step.configuration in configurations:
+            results.append(result)
+    return sorted(results, key=lambda result: int(getattr(result.step.configuration, knob.name)))
 
 
 def run(plan: SweepPlan, on_progress: ProgressCallback, save: Callable[[SweepResult], None]) -> SweepResult:
