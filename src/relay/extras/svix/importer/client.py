@@ -136,7 +136,7 @@ class SvixClient:
     def _failure(self, response: httpx.Response) -> CommandFailed:
         detail = (json_object(response) or {}).get("detail") or response.reason_phrase
         if isinstance(detail, list):
-            detail = "; ".join(f"{'.'.join(map(str, each['loc'][1:]))}: {each['msg']}" for each in detail)
+            detail = "; ".join(f"{'.'.join(map(str, error['loc'][1:]))}: {error['msg']}" for error in detail)
         text = f"{self.server.name} returned {response.status_code}: {detail}"
         if response.status_code in _ITEM_STATUSES:
             return Rejected(text)

@@ -44,7 +44,7 @@ class Copies:
     def load(self, key: str = "id", **query: str) -> None:
         self.items = self.target.by_key(key, self.path, **query)
         records = self.target.by_key("id", f"/import{self.path}")
-        self.records = {each: record for each, record in records.items() if each in self.items}
+        self.records = {copy_key: record for copy_key, record in records.items() if copy_key in self.items}
 
     def path_of(self, key: str) -> str:
         return f"{self.path}/{quote(key, safe='')}"

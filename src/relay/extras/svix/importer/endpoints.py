@@ -78,30 +78,33 @@ class EndpointImport:
             item.skip(rejection)
             if is_stopped:
                 item.reasons.append(_OUTDATED)
-            gaps, copied = {*self._known_gaps, *self._gaps}, {}
+            gaps = {*self._known_gaps, *self._gaps}
+            facts = {}
         else:
-            gaps, copied = set(self._gaps), {"version": self._original.get("updatedAt"), **self._fingerprints}
+            gaps = set(self._gaps)
+            facts = {"version": self._original.get("updatedAt"), **self._fingerprints}
         for explanation in self._gaps.values():
             if explanation == _NO_PRIVATE_KEY and self._state == "active":
                 self.warnings.append(_OTHER_KEY)
             else:
                 item.reasons.append(explanation)
         item.paused = self._state == "paused"
-        self._copies.finish(item.id, gaps=sorted(gaps) or None, **copied)
+        self._copies.finish(item.id, gaps=sorted(gaps) or None, **facts)
 
     def _create(self) -> None:
         key, headers = self._read_original()
         self._find_gaps(key, headers["sensitive"])
         self._take_fingerprints(key, headers)
         paused = bool(self._gaps) and not self._wanted["disabled"]
-        whole = self._whole(key, headers)
+        body = self._full_body(key, headers)
         if self._script.get("code"):
-            whole["importedScript"] = self._script
+            body["importedScript"] = self._script
         if key.startswith(PUBLIC_PREFIX):
             # A rotation keeps the kind of key, so the placeholder for an Ed25519 key is one too.
-            whole["secret"] = PrivateKey(secrets.token_bytes(SEED_BYTES)).secret().expose()
-        self._copies.create(self.item.id, {**whole, "paused": paused})
-        self.item.outcome, self._state = "created", "paused" if paused else None
+            body["secret"] = PrivateKey(secrets.token_bytes(SEED_BYTES)).secret().expose()
+        self._copies.create(self.item.id, {**body, "paused": paused})
+        self.item.outcome = "created"
+        self._state = "paused" if paused else None
 
     def _update(self) -> None:
         copies, path = self._copies, self._path
@@ -118,9 +121,9 @@ class EndpointImport:
         if self._gaps.keys() - self._known_gaps:
             self._stop()
 
-        whole = self._whole(key, headers)
+        body = self._full_body(key, headers)
         credentials = {"transformation": ("PATCH", f"{path}/transformation", self._script)} if self._script else {}
-        if whole["secret"] and not compared["matches"]:
+        if body["secret"] and not compared["matches"]:
             credentials["secret"] = ("POST", f"{path}/secret/rotate", {"key": key})
         if header_changes := fields.header_changes(headers, copied, compared["differentHeaders"]):
             credentials["headers"] = ("PATCH", f"{path}/headers", {"headers": header_changes})
@@ -132,7 +135,7 @@ class EndpointImport:
             key_digest = compared.get("keyDigest", "") if "secret" in credentials else digest(key)
             self._release_if_as_imported(key_digest, copied if "headers" in credentials else headers, changed)
             copies.require_unprotected(self.item.id, [*credentials, *changed])
-            copies.check(whole)
+            copies.check(body)
         if hidden and fields.origin(self._wanted["url"]) != fields.origin(self._copy["url"]):
             self._pause_for_move()
         self._apply(list(credentials.values()), changed)
@@ -158,8 +161,7 @@ class EndpointImport:
         if current.get("url") == PLACEHOLDER_URL:
             del current["url"]
         script = self._copied_script() if self._script else self._original_script
-        found = fields.fingerprint(key_digest, headers, current, script)
-        if found == self._record.get("fingerprint"):
+        if fields.fingerprint(key_digest, headers, current, script) == self._record.get("fingerprint"):
             self._copies.unedited.add(self.item.id)
 
     def _is_paused_for_gap(self) -> bool:
@@ -181,8 +183,10 @@ class EndpointImport:
         changed = {name: value for name, value in changed.items() if name != "disabled"}
         if enable and self._state != "active":
             changed = {**changed, "disabled": False}
-        for write in [*writes, ("PATCH", self._path, changed)] if changed else writes:
-            self._copies.write(self.item.id, *write)
+        if changed:
+            writes = [*writes, ("PATCH", self._path, changed)]
+        for method, path, body in writes:
+            self._copies.write(self.item.id, method, path, body)
             self.item.outcome = "updated"
         if enable:
             self._state = "active"
@@ -200,7 +204,7 @@ class EndpointImport:
         self._gaps |= self._rejected.gaps
         return key, fields.without_headers(headers, self._rejected.headers)
 
-    def _whole(self, key: str, headers: Json) -> Json:
+    def _full_body(self, key: str, headers: Json) -> Json:
         secret = None if key.startswith(PUBLIC_PREFIX) or "secret" in self._rejected.fields else key
         return {**self._wanted, "secret": secret, "headers": headers["headers"]}
 
@@ -250,9 +254,12 @@ class EndpointImport:
         """Stop a skipped copy that sends requests that Svix would not send, unless only a user's edit causes that."""
         may_be_outdated = not self._copies.is_protected(self.item.id) or self._has_changed_in_svix()
         recorded = self._record.get("credentials")
-        has_old_credentials = self._has_other_credentials and (
-            recorded != self._fingerprints["credentials"] if recorded else may_be_outdated
-        )
+        if not self._has_other_credentials:
+            has_old_credentials = False
+        elif recorded:
+            has_old_credentials = recorded != self._fingerprints["credentials"]
+        else:
+            has_old_credentials = may_be_outdated
         is_narrowed = fields.is_narrower(self._wanted, fields.endpoint_fields(self._copy))
         is_misdirected = self._wanted["disabled"] or is_narrowed or self._wanted["url"] != self._copy["url"]
         if not (has_old_credentials or (may_be_outdated and is_misdirected)):

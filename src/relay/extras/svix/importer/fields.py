@@ -13,7 +13,9 @@ from relay.extras.svix.rules.urls import split_url
 
 
 def event_type_fields(item: Json) -> Json:
-    flags = item.get("featureFlags") or ([item["featureFlag"]] if item.get("featureFlag") else None)
+    flags = item.get("featureFlags")
+    if not flags and item.get("featureFlag"):
+        flags = [item["featureFlag"]]
     return {
         "name": item["name"],
         "description": item.get("description") or "",
@@ -59,7 +61,7 @@ def without_headers(headers: Json, names: Collection[str]) -> Json:
     """Leave out the shown headers that have these lowercase names."""
     return {
         **headers,
-        "headers": {name: each for name, each in headers["headers"].items() if name.lower() not in names},
+        "headers": {name: value for name, value in headers["headers"].items() if name.lower() not in names},
     }
 
 
@@ -78,10 +80,13 @@ def origin(url: str) -> tuple[str, str | None, int | None]:
 
 def is_narrower(wanted: Json, current: Json) -> bool:
     """Return whether `wanted` excludes an event type or a channel that `current` receives. None stands for all."""
-    return any(
-        wanted.get(name) and (not current[name] or set(current[name]) - set(wanted[name]))
-        for name in ("eventTypes", "channels")
-    )
+    for name in ("eventTypes", "channels"):
+        if not wanted.get(name):
+            continue
+        receives_all = not current[name]
+        if receives_all or not set(current[name]) <= set(wanted[name]):
+            return True
+    return False
 
 
 def has_edits(copy: Json, record: Json, original: Json) -> bool:

@@ -63,8 +63,8 @@ class Importer:
         with ThreadPoolExecutor(WORKERS) as pool:
             try:
                 self._copy_applications(pool)
-                for leftovers in self._leftovers:
-                    self._disable(*leftovers)
+                for application, endpoints, keys in self._leftovers:
+                    self._disable(application, endpoints, keys)
             finally:
                 self._stop()
 
@@ -93,12 +93,16 @@ class Importer:
 
     def _find_leftover_applications(self, applications: Copies, label: str) -> None:
         labels = {key: record.get("source") for key, record in applications.records.items()}
-        own = set(labels) if self.options.only_source else own_applications(label, applications.originals, labels)
-        self.report.warnings += (Item("applications", key, reasons=[_UNKNOWN_SOURCE]) for key in labels.keys() - own)
-        if not own:
+        if self.options.only_source:
+            from_source = set(labels)
+        else:
+            from_source = own_applications(label, applications.originals, labels)
+        unknown = labels.keys() - from_source
+        self.report.warnings += (Item("applications", key, reasons=[_UNKNOWN_SOURCE]) for key in unknown)
+        if not from_source:
             self._pause_similar(applications, similar_applications(label, labels))
-        deleted = self._deleted(applications, own)
-        applications.release_uids(own)
+        deleted = self._deleted(applications, from_source)
+        applications.release_uids(from_source)
         for key in deleted:
             # These get the new label first, while the other applications still connect the old one to this source.
             applications.finish(key, source=label)
@@ -167,9 +171,9 @@ class Importer:
             endpoints.limit = applications.records.get(key, {}).get("maxEndpoints")
         return endpoints
 
-    def _deleted(self, copies: Copies, own: Collection[str]) -> list[str]:
-        """Return those of the source's `own` copies whose originals were deleted."""
-        missing = [key for key in own if key not in copies.originals]
+    def _deleted(self, copies: Copies, keys: Collection[str]) -> list[str]:
+        """Return those of the `keys` whose originals were deleted."""
+        missing = [key for key in keys if key not in copies.originals]
         for key in missing:
             if self.source.find(copies.path_of(key)).get("id") == key:
                 raise CommandFailed(f"Svix's list at {copies.path} is incomplete: it lacks {key}.")

@@ -64,6 +64,6 @@ class Report:
         document: dict[str, Any] = {str(kind): counts for kind, counts in self.counts.items()}
         for name, items in (("problems", self.problems), ("leftovers", self.leftovers), ("warnings", self.warnings)):
             document[name] = [
-                asdict(each) for each in sorted(items, key=lambda item: (item.application or "", item.id))
+                asdict(item) for item in sorted(items, key=lambda item: (item.application or "", item.id))
             ]
         return document

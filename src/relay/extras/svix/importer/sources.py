@@ -29,10 +29,19 @@ def source_label(server: Server) -> str:
 
 def similar_applications(label: str, labels: Mapping[str, str | None]) -> list[str]:
     """Return the ids in `labels` that were imported with the same URL and JWT subject, and any token."""
-    return [key for key, each in labels.items() if each and each.partition("-")[0] == label.partition("-")[0]]
+    organization = _organization_hash(label)
+    similar = []
+    for key, other_label in labels.items():
+        if other_label and _organization_hash(other_label) == organization:
+            similar.append(key)
+    return similar
+
+
+def _organization_hash(label: str) -> str:
+    return label.partition("-")[0]
 
 
 def own_applications(label: str, listed: Collection[str], labels: Mapping[str, str | None]) -> set[str]:
     """Return the ids in `labels` that came from the source with this label, which now has the `listed` ones."""
     own_labels = {label, *(labels.get(key) for key in listed)} - {None}
-    return {key for key, each in labels.items() if key in listed or each in own_labels}
+    return {key for key, other_label in labels.items() if key in listed or other_label in own_labels}
