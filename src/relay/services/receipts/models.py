@@ -71,36 +71,20 @@ class DeliveryBase(ResponseModel):
     history_omitted: bool = Field(False, description=_OMITTED_HELP)
     generation: int
     acked_at: Timestamp | None = Field(examples=["2026-11-30T09:05:00.164Z"])
-    next_attempt_at: Timestamp | None
-    scheduled_for: Timestamp | None = Field(None, description=_SCHEDULED_HELP)
-    waiting_for: str | None
-    waiting_for_event: AwaitedEventShown | None = Field(None, description=_AWAITED_HELP)
-    reason: DeadReason | None
-    boundary: Boundary = Field(examples=["B4"])
-    last_error: str | None
-    redriven_at: Timestamp | None
-    awaits_resend: SkipJsonSchema[bool] = Field(False, exclude=True)  # Only pages use it.
-    discarded_at: Timestamp | None
-
-
-class DeliveryShown(DeliveryBase):
-    """The delivery of an event to one endpoint."""
-
-    attempts: int = Field(description="The total number of attempts, including those before a resend.", examples=[1])
-
-    # The rest only add descriptions to inherited fields.
     next_attempt_at: Timestamp | None = Field(
         description=(
             "When the next attempt is due. Null if no attempt is scheduled, or if it is unknown when the endpoint "
             "will be available, as behind a rate-limited backlog."
         )
     )
+    scheduled_for: Timestamp | None = Field(None, description=_SCHEDULED_HELP)
     waiting_for: str | None = Field(
         description=(
             "What the delivery is waiting for: `scheduled`, `retry`, `ack`, `order`, or the name of the limit that "
             "blocks it. Null if it is not waiting."
         )
     )
+    waiting_for_event: AwaitedEventShown | None = Field(None, description=_AWAITED_HELP)
     reason: DeadReason | None = Field(description="Why the delivery became a dead letter.")
     boundary: Boundary = Field(
         description=(
@@ -109,10 +93,18 @@ class DeliveryShown(DeliveryBase):
         ),
         examples=["B4"],
     )
+    last_error: str | None
     redriven_at: Timestamp | None = Field(
         description="When the delivery was last resent, on request or because no acknowledgment arrived."
     )
+    awaits_resend: SkipJsonSchema[bool] = Field(False, exclude=True)  # Only pages use it.
     discarded_at: Timestamp | None = Field(description="When the dead letter was discarded.")
+
+
+class DeliveryShown(DeliveryBase):
+    """The delivery of an event to one endpoint."""
+
+    attempts: int = Field(description="The total number of attempts, including those before a resend.", examples=[1])
 
 
 class DeliveryListed(DeliveryShown):
