@@ -97,8 +97,8 @@ OLD_SPELLINGS: Mapping[str, OldSpelling] = {
     "endpoints add": OldSpelling("endpoints create"),
     "event-types put": OldSpelling("event-types create"),
     "schemas put": OldSpelling("schemas create"),
-    **{f"{each} change": OldSpelling(f"{each} update") for each in ("endpoints", "sources")},
-    **{f"{each} remove": OldSpelling(f"{each} delete") for each in ("endpoints", "sources", "event-types")},
+    **{f"{group} change": OldSpelling(f"{group} update") for group in ("endpoints", "sources")},
+    **{f"{group} remove": OldSpelling(f"{group} delete") for group in ("endpoints", "sources", "event-types")},
     "schemas withdraw": OldSpelling("schemas delete"),
     "sources rotate": OldSpelling("sources rotate-secret"),
     "keys revoke": OldSpelling("keys delete"),
@@ -106,8 +106,8 @@ OLD_SPELLINGS: Mapping[str, OldSpelling] = {
     "tenants change": OldSpelling("admin tenants update"),
     "tenants remove": OldSpelling("admin tenants delete"),
     **{
-        each: OldSpelling(f"admin {each}")
-        for each in (
+        name: OldSpelling(f"admin {name}")
+        for name in (
             *("audit", "aws-identity", "backup", "config", "export-attempts", "import", "loadtest", "mark-restored"),
             *("ops-files", "outbox", "replays", "restore", "secret-key", "tenants", "testkit", "verify"),
         )

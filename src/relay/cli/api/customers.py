@@ -47,7 +47,11 @@ def tenant_columns(relay: ApiClient, streams: Streams, rows: Sequence[Row]) -> C
         return {}
     tenants = list(dict.fromkeys(row["tenant"] for row in rows))
     names = {tenant: _name(relay, tenant) for tenant in tenants[:MAX_NAMED]}
-    return {"customer": lambda row: names.get(row["tenant"], ""), "tenant": lambda row: row["tenant"]}
+
+    def tenant_id(row: Resource) -> str:
+        return row["tenant"]
+
+    return {"customer": lambda row: names.get(tenant_id(row), ""), "tenant": tenant_id}
 
 
 def first_two_tenants(relay: ApiClient, kind: TenantKind) -> list[TenantShown]:

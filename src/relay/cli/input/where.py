@@ -45,10 +45,10 @@ def _only_unset(_: str) -> None:
 
 
 _PARSERS: Mapping[str, Callable[[str], object]] = {
-    **{each.name: click.types.convert_type(value_type(each)) for each in OPTIONS},
+    **{option.name: click.types.convert_type(value_type(option)) for option in OPTIONS},
     **dict.fromkeys(("name", "url", "uid", "source"), click.STRING),
     "transport": click.Choice(list(DRIVERS)),
-    "state": click.Choice([each.value for each in EndpointState]),
+    "state": click.Choice([state.value for state in EndpointState]),
     "sign_as_vendor": click.BOOL,
     "event_types": partial(_list, str),
     "channels": partial(_list, str),
@@ -58,12 +58,12 @@ _PARSERS: Mapping[str, Callable[[str], object]] = {
     "retry.preset": click.Choice(list(PRESETS)),
     **{f"retry.{name}": parse for name, parse in RETRY_NUMBERS.items()},
     **{
-        f"hmac.{each.name}": click.Choice(each.choices) if each.choices else click.STRING
-        for each in ENDPOINT_HMAC_FIELDS
+        f"hmac.{field.name}": click.Choice(field.choices) if field.choices else click.STRING
+        for field in ENDPOINT_HMAC_FIELDS
     },
 }
 _ALWAYS_SET = {"name", "transport", "state", "sign_as_vendor", "event_types"} | {
-    each.name for each in OPTIONS if not each.nullable
+    option.name for option in OPTIONS if not option.nullable
 }
 
 

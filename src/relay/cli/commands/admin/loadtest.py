@@ -161,7 +161,7 @@ def bench_command(
 @click.option("--seconds", type=Seconds(1), default=10.0, show_default=True, help="Duration of the load.")
 @click.option(
     "--arrivals",
-    type=click.Choice([each.value for each in Arrivals]),
+    type=click.Choice([arrivals.value for arrivals in Arrivals]),
     default=Arrivals.CONSTANT.value,
     show_default=True,
     help="Send events at even or random intervals.",
@@ -250,7 +250,7 @@ def _load(options: _SteadyOptions) -> steady.LoadSpec:
 @click.option(
     "--knob",
     "knobs",
-    type=click.Choice([each.name for each in sweep.KNOBS]),
+    type=click.Choice([knob.name for knob in sweep.KNOBS]),
     multiple=True,
     help="Setting to vary. Repeatable. Defaults to all.",
 )

@@ -55,19 +55,22 @@ def command(
     actions = [action for action in (body, watch, cancel) if action]
     if len(actions) != 1 or (body and "since" not in body):
         raise click.UsageError("Pass --since to start a recovery, or pass only --watch or --cancel.")
-    recovery: RecoveryShown
-    if watch:
-        recovery = relay.call("GET", _path(watch))
-    elif cancel:
-        recovery = relay.call("DELETE", _path(cancel))
-    else:
-        recovery = relay.call("POST", relay.scoped(PATH), body={**body, "include_customers": True})
+    recovery = _request(relay, body, watch=watch, cancel=cancel)
     if not watch:
         streams.mark_done(f"recovery {recovery['id']} is {recovery['status']}")
     if cancel or no_wait:
         _show(recovery, streams)
     else:
         _watch(relay, recovery, streams)
+
+
+def _request(relay: ApiClient, body: dict[str, object], *, watch: str | None, cancel: str | None) -> RecoveryShown:
+    """Read, cancel or start a recovery."""
+    if watch:
+        return relay.call("GET", _path(watch))
+    if cancel:
+        return relay.call("DELETE", _path(cancel))
+    return relay.call("POST", relay.scoped(PATH), body={**body, "include_customers": True})
 
 
 def _path(recovery_id: str) -> str:

@@ -73,7 +73,7 @@ def command(
     from RABBITMQ_USERNAME and RABBITMQ_PASSWORD. An outbox's password comes from its URL or from PGPASSWORD.
     """
     if is_outbox_url(url):
-        if id_prefix or any(each is not None for each in (event_type, type_from, dead_letter, group)):
+        if id_prefix or any(option is not None for option in (event_type, type_from, dead_letter, group)):
             raise click.UsageError("An outbox takes no --type, --type-from, --dead-letter, --id-prefix or --group.")
         use_bundled_client()
         with connect(read_settings()) as relay:

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing
 from datetime import UTC, datetime, timedelta
 from itertools import count
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, cast
 
 import click
 import httpx
@@ -214,7 +214,8 @@ def _find_hooks(github: GitHub, path: str, source: SourceShown, streams: Streams
 def _warnings(relay: ApiClient, source: SourceShown, selection: Selection) -> Iterator[str]:
     endpoints: Iterator[EndpointShown] = relay.pages("/v1/endpoints")
     debounced = [endpoint for endpoint in endpoints if endpoint.get("latest_only")]
-    for endpoint in review_setup(source, {"data": debounced, "next_cursor": None}).subscribers:
+    setup = review_setup(source, {"data": debounced, "next_cursor": None})
+    for endpoint in cast("list[EndpointShown]", setup.subscribers):
         yield f"{endpoint['name']} uses `latest_only`, so a recovered event can replace a newer one."
     if selection.after_restore:
         yield "Handlers may get these events again, and erased payloads come back. Repeat your erasures afterward."

@@ -6,9 +6,10 @@ stdin, because other users of the machine can see command-line arguments.
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from contextlib import nullcontext
 from functools import cache
-from typing import TYPE_CHECKING, Any, cast
+from typing import TYPE_CHECKING, Any
 
 import click
 import msgspec
@@ -175,21 +176,29 @@ def _update_one(relay: ApiClient, streams: Streams, path: str, edit: EndpointEdi
             raise CommandFailed(f"The endpoint has no header {name}. Run `relay endpoints show` to list its headers.")
     body = edit.body_for(current)
     if dry_run:
-        changed = cast("EndpointShown", {**current(), **body})  # The endpoint as the change would leave it.
+        endpoint = current()
         show_dry_run(relay, streams, path, body)
+        _warn_of_resets(relay, streams, edit, endpoint, unsaved=body)
+        return
+    before = None if streams.json else current()
+    with previewing(relay, streams, path, body) if edit.can_affect_events else nullcontext():
+        current.cache_clear()  # A preview can take seconds. Keep a header that someone added meanwhile.
+        changed: EndpointShown = relay.call("PATCH", path, body=edit.body_for(current))
+    streams.mark_done("the endpoint was updated")
+    if before is None:
+        show_endpoint(changed, streams)
     else:
-        before = None if streams.json else current()
-        with previewing(relay, streams, path, body) if edit.can_affect_events else nullcontext():
-            current.cache_clear()  # A preview can take seconds. Keep a header that someone added meanwhile.
-            changed = relay.call("PATCH", path, body=edit.body_for(current))
-        streams.mark_done("the endpoint was updated")
-        if before is None:
-            show_endpoint(changed, streams)
-        else:
-            show_changes(before, changed, body, streams)
+        show_changes(before, changed, body, streams)
+    _warn_of_resets(relay, streams, edit, changed, unsaved={})
+
+
+def _warn_of_resets(
+    relay: ApiClient, streams: Streams, edit: EndpointEdit, endpoint: EndpointShown, *, unsaved: Mapping[str, object]
+) -> None:
+    """Warn as if the endpoint already had the `unsaved` values of a dry run."""
     if edit.reset:
         with best_effort(streams):
-            streams.warn(*reset_warnings(relay, edit, changed["tenant"], changed))
+            streams.warn(*reset_warnings(relay, edit, endpoint["tenant"], {**endpoint, **unsaved}))
 
 
 def _mask_given_secret(response: EndpointCreated | SecretRotated, given: str | None, streams: Streams) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from datetime import UTC, datetime
 from typing import TYPE_CHECKING
 from uuid import uuid4
@@ -27,6 +28,7 @@ from relay.domain import ids
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.references import DEFAULT_TENANT
 from relay.domain.auth.source_names import InvalidName, check_name, check_tenant_id
+from relay.settings import Settings
 from relay.web import timestamps
 
 if TYPE_CHECKING:
@@ -159,13 +161,17 @@ def create(
         if endpoint is not None:
             with connect(settings) as relay:
                 body["endpoint"] = find_id(relay, "endpoint", endpoint)
-        with connect(settings, tenant_header=False) as relay, errors_as_options(CREDENTIAL_FIELD_OPTIONS):
-            created = relay.call("POST", PATH, body={name: value for name, value in body.items() if value is not None})
+        created = _create_through_api(settings, body)
     streams.mark_done(f"key {created['id']} was created (its secret, for RELAY_API_KEY, is shown only once)")
     _show(streams, created)
     if not streams.json:
         streams.line("\nThe secret is shown only once. To use it with the CLI, run:")
         streams.line(f"export RELAY_API_KEY={created['secret']}")
+
+
+def _create_through_api(settings: Settings, body: Mapping[str, object]) -> KeyCreated:
+    with connect(settings, tenant_header=False) as relay, errors_as_options(CREDENTIAL_FIELD_OPTIONS):
+        return relay.call("POST", PATH, body={name: value for name, value in body.items() if value is not None})
 
 
 def _create_locally(

@@ -211,13 +211,12 @@ def _blockers(receipt: ReceiptDetail) -> set[tuple[str, int, str]]:
 def _wait_for_close(relay: ApiClient, path: str, seconds: float) -> ReceiptDetail:
     """Return the receipt as soon as it closes, or its current state after `seconds`."""
     try:
-        receipt: ReceiptDetail = relay.call("GET", f"{path}/wait?timeout={seconds:.3f}")
+        return relay.call("GET", f"{path}/wait?timeout={seconds:.3f}")
     except ApiError as error:
         if error.status != OVERLOADED:
             raise
         time.sleep(min(POLL_INTERVAL_SECONDS, seconds))
-        receipt = relay.call("GET", path)
-    return receipt
+        return relay.call("GET", path)
 
 
 def _why_open(receipt: ReceiptDetail, timeout: float) -> Iterator[str]:
