@@ -14,7 +14,7 @@ from contextlib import contextmanager, nullcontext
 from ipaddress import ip_address
 from pathlib import Path
 from types import MappingProxyType
-from typing import Any, Generic, NotRequired, TypedDict, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Generic, NotRequired, TypedDict, TypeVar, cast
 from urllib.parse import urlencode, urlsplit
 
 import httpx
@@ -27,6 +27,9 @@ from relay.domain.causes import causes
 from relay.portability.tls import client_context
 from relay.settings import Settings
 from relay.settings.files import normalized_pem
+
+if TYPE_CHECKING:
+    from relay.api_responses import Problem, ProblemErrorsItem
 
 Response = TypeVar("Response")
 """The type of a response, which the caller must state: `endpoint: EndpointShown = relay.call("GET", path)`."""
@@ -70,9 +73,7 @@ class Unreachable(NoResponse):
 class ApiError(CommandFailed):
     """An error response. `problem` is None if the response is not Relay's, whatever its status."""
 
-    def __init__(
-        self, text: str, status: int, problem: Mapping[str, Any] | None = None, retry_after_seconds: int = 0
-    ) -> None:
+    def __init__(self, text: str, status: int, problem: Problem | None = None, retry_after_seconds: int = 0) -> None:
         super().__init__(text)
         self.status = status
         self.problem = problem
@@ -315,7 +316,7 @@ def _root_cause(error: BaseException) -> BaseException:
     return causes(error)[-1]
 
 
-def _error_message(response: httpx.Response, problem: dict[str, Any] | None, server: str) -> str:
+def _error_message(response: httpx.Response, problem: Problem | None, server: str) -> str:
     if problem is None:
         return f"{server} returned {describe(response)}, which is unexpected. Check that RELAY_URL points to Relay."
     reason = problem.get("reason")
@@ -336,6 +337,6 @@ def _error_message(response: httpx.Response, problem: dict[str, Any] | None, ser
     return text
 
 
-def _format_field_error(error: Mapping[str, Any]) -> str:
+def _format_field_error(error: ProblemErrorsItem) -> str:
     pointer = error.get("pointer")
     return f"{pointer}: {error.get('detail')}" if pointer else str(error.get("detail"))

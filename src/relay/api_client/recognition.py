@@ -8,9 +8,12 @@ JSON object with one of `FIELDS`, or a download of a known type. A deletion has 
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any
+from typing import TYPE_CHECKING, Any, cast
 
 import httpx
+
+if TYPE_CHECKING:
+    from relay.api_responses import Problem
 
 FIELDS: Mapping[str, type] = {
     "id": str,
@@ -45,10 +48,10 @@ def is_relays_success(response: httpx.Response) -> bool:
     return any(isinstance(document.get(name), FIELDS[name]) for name in names)
 
 
-def parse_problem(response: httpx.Response) -> dict[str, Any] | None:
+def parse_problem(response: httpx.Response) -> Problem | None:
     document = json_object(response) or {}
     code = document.get("code")
-    return document if isinstance(code, str) and code.islower() else None
+    return cast("Problem", document) if isinstance(code, str) and code.islower() else None
 
 
 def json_object(response: httpx.Response) -> dict[str, Any] | None:

@@ -187,6 +187,8 @@ class BulkUpdate:
 
 
 def _affects_every_endpoint(error: ApiError) -> bool:
-    problem = error.problem or {}
-    is_denied = error.status == HTTPStatus.UNAUTHORIZED or problem.get("scope") == "admin"
-    return is_denied or problem.get("code") == "upgrade_in_progress"
+    if error.status == HTTPStatus.UNAUTHORIZED:
+        return True
+    if error.problem is None:
+        return False
+    return error.problem.get("scope") == "admin" or error.problem["code"] == "upgrade_in_progress"

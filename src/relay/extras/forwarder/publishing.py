@@ -71,7 +71,7 @@ def publish(relay: ApiClient, items: Sequence[Item]) -> list[Outcome]:
                 return [_classify({"error": error.problem})]
             if error.status == 413:
                 return [Rejected(ErrorCode.PAYLOAD_TOO_LARGE, _PROXY_LIMIT)]
-        if isinstance(error, ApiError) and error.problem and error.problem["code"] == ErrorCode.RATE_LIMITED:
+        if isinstance(error, ApiError) and error.problem and error.problem["code"] == ErrorCode.RATE_LIMITED.value:
             return [_classify({"error": error.problem})] * len(items)
         return [Deferred(str(error))] * len(items)
 

@@ -98,7 +98,9 @@ def _omitted_lines(omitted: list[ConfigOmission]) -> Iterator[str]:
 
 
 def _file_errors(error: ApiError, document: yaml_text.Document, variables: Variables) -> Iterator[InvalidFile]:
-    for field_error in (error.problem or {}).get("errors", ()):
+    if error.problem is None:
+        return
+    for field_error in error.problem.get("errors", []):
         if field_error["pointer"].startswith("/config/"):
             path = yaml_text.parse_pointer(field_error["pointer"])[1:]
             detail = variables.redact(field_error["detail"])

@@ -172,7 +172,8 @@ def _fetch_events(
             seen.update(event["receipt_id"] for event in batch)
             yield batch
     except ApiError as error:
-        if state not in _WIDER_STATES or (error.problem or {}).get("code") != "bad_filter":
+        is_bad_filter = error.problem is not None and error.problem["code"] == "bad_filter"
+        if not (is_bad_filter and state in _WIDER_STATES):
             raise
         wider = {**query, "state": _WIDER_STATES[state]}
         remaining = None if limit is None else limit - len(seen)

@@ -332,7 +332,8 @@ def _explain_missing_organization() -> Iterator[None]:
     try:
         yield
     except ApiError as error:
-        if organizations := (error.problem or {}).get("organizations"):
+        organizations = error.problem.get("organizations") if error.problem else None
+        if organizations:
             commands = " or ".join(f"`{repeat_in(organization)}`" for organization in organizations)
             raise error.with_message(f"Name the customer's organization. For example, run {commands}.") from error
         if click.get_current_context().params.get("kind") is None:
