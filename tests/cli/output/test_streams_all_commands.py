@@ -234,6 +234,7 @@ RESPONSES = {
             "added": 0,
             "failed": 0,
             "breakdown": [],
+            "coverage": {"gaps": []},
             "assumptions": [],
         }
     },
@@ -245,6 +246,7 @@ RESPONSES = {
             "added": 0,
             "failed": 0,
             "breakdown": [],
+            "coverage": {"gaps": []},
             "assumptions": [],
         }
     },
