@@ -74,15 +74,32 @@ def test_patterns_give_the_results_of_node():
         (r"^(?=.*[\<[\]&&])\w+.\cJ$", "a[\n", "a!\n"),
         (r"(?x) ^ (?P<digits> \d+ ) $", "12", "1 2"),
         (r"(?i)^.{0,8000}$", "ab", "a\nb"),
+        (r"(?i)^\d\s.{0,8000}$", "1\ufeff", "1\x85"),
+        (r"(?s)^\s.$", "\ufeff\n", "\x85\n"),
+        (r"(?is)^\W$", "-", "k"),
+        (r"^[]-a]$", "-", "_"),
     ],
 )
 def test_pattern_that_the_image_of_0_6_0_accepted_keeps_its_meaning(pattern, valid, invalid, dialect):
     assert matches(pattern, [valid, invalid], dialect) == [True, False]
 
 
-def test_schema_that_only_ecma_262_mode_compiles_is_accepted_despite_native_syntax():
-    schema = compiled({"allOf": [{"pattern": "(?s)^a"}, {"pattern": "^[^]*$"}]})
-    assert (schema.is_valid("a"), schema.is_valid("b")) == (True, False)
+@pytest.mark.parametrize("sibling", ["(?s).*", "[^]]*", "(?s)(?!~).*", r"(?![\<])", "(?i)^.{0,8000}"])
+def test_rust_syntax_does_not_change_other_patterns(sibling):
+    for pattern in ["^.+$", r"\bfoo", r"^\s$", r"(?i)^\W$", r"^(a)?\1b$", "^[^]*[b]$"]:
+        schema = compiled({"allOf": [{"pattern": sibling}, {"pattern": pattern}]})
+        assert [schema.is_valid(text) for text in TEXTS] == matches(pattern, TEXTS), pattern
+
+
+def test_patterns_of_both_syntaxes_keep_their_meaning_in_one_schema():
+    patterns = ["(?s)^a.$", "^[^]*$", r"^(?![\<])", r"(?<![\>])$"]
+    schema = compiled({"allOf": [{"pattern": pattern} for pattern in patterns]})
+    assert [schema.is_valid(text) for text in ("a\n", "b\n", "a>")] == [True, False, False]
+
+
+def test_property_patterns_that_are_rewritten_alike_both_apply():
+    schema = compiled({"patternProperties": {"[^]]": {"minimum": 1}, r"[^\]]": {"maximum": 1}}})
+    assert [schema.is_valid({"a": number}) for number in (0, 1, 2)] == [False, True, False]
 
 
 def test_broken_pattern_is_ignored_only_in_an_unused_condition():

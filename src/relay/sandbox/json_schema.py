@@ -8,7 +8,7 @@ Patterns normally run in linear time. A complex pattern has a lookaround or a ba
 `MAX_PATTERN_BYTES`. Only the sandbox process may run one, because its CPU limit is the only bound.
 
 Patterns follow ECMA-262. Version 0.6.0 also stored patterns that work only in the native syntax of the Rust engines.
-A schema with such a pattern is compiled in that syntax.
+Each is rewritten on its own, so that it does not change the meaning of the schema's other patterns.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from collections.abc import Callable, Iterable
 from contextlib import suppress
 from decimal import Decimal, InvalidOperation
 from itertools import islice
-from typing import TYPE_CHECKING, Literal, NoReturn, Protocol
+from typing import TYPE_CHECKING, NoReturn, Protocol
 
 import msgspec
 
@@ -28,7 +28,7 @@ from relay.domain.events.unicode import allow_lone_surrogates, replace_lone_surr
 from relay.domain.schemas.dialects import DEFAULT_DIALECT, Dialect, dialect_of
 from relay.domain.schemas.limits import own_patterns, walk_schema
 from relay.domain.schemas.pattern_errors import explain_refusal, is_too_large
-from relay.domain.schemas.patterns import backtracks, for_backtracking_engine, for_native_syntax, needs_native_syntax
+from relay.domain.schemas.patterns import as_in_version_0_6, backtracks, for_backtracking_engine, without_rust_syntax
 from relay.portability.imports import LazyModule
 from relay.web.json_bodies import check_utf8
 from relay.web.problems import MAX_FIELD_ERRORS, FieldError, ProblemError, pointer
@@ -52,8 +52,6 @@ _MAX_INTEGER_DIGITS = 1_000
 """Integers with more digits are parsed as `Decimal`, because parsing an `int` takes quadratic time."""
 
 MAX_EXPLAINED_SCHEMA_BYTES = 16 * 1024
-
-_Syntax = Literal["ecma262", "engine"]
 
 
 class InvalidJson(ValueError):
@@ -104,63 +102,64 @@ def compile_schema(schema: object) -> CompiledSchema:
 
     Outside the sandbox process, the schema must already have passed the limit checks in `relay.domain`.
     """
-    if _needs_native_syntax(schema):
-        return _compile(_rewritten(schema, for_native_syntax), _linear("engine"))
-    return _compile(schema, _linear("ecma262"))
+    options = jsonschema_rs.RegexOptions(size_limit=MAX_PATTERN_BYTES, dfa_size_limit=MAX_PATTERN_BYTES)
+    return _compile(_rewritten(schema, without_rust_syntax), options)
 
 
 def compile_with_complex_patterns(schema: object) -> CompiledSchema:
     """Compile a schema in the sandbox process. Raises `SchemaCompileError`."""
     try:
-        return _compile_in_either_syntax(schema)
+        return _compile_for_backtracking(schema)
     except _PatternRefused as refused:
         # Version 0.6.0 stored schemas with a broken pattern in such an `if`, because its compiler skipped them.
         if (reduced := _without_unused_conditions(schema)) != schema:
             with suppress(SchemaCompileError):
-                return _compile_in_either_syntax(reduced)
-        originals = {for_backtracking_engine(pattern): pattern for pattern in _patterns(schema)}
-        reason = explain_refusal(originals.get(refused.pattern, refused.pattern), _compiles)
+                return _compile_for_backtracking(reduced)
+        reason = explain_refusal(_as_written(refused.pattern, schema), _compiles)
         raise SchemaCompileError(FieldError(refused.error.pointer, _truncate(reason))) from None
 
 
-def _compile_in_either_syntax(schema: object) -> CompiledSchema:
-    """Compile with the backtracking engine. If both syntaxes fail, raise the error for ECMA-262."""
-    is_native = _needs_native_syntax(schema)
-    if is_native:
-        with suppress(SchemaCompileError):
-            return _compile_natively(schema)
+def _as_written(refused_pattern: str, schema: object) -> str:
+    """Return the schema's pattern from which the refused one was rewritten."""
+    for pattern in _patterns(schema):
+        rewritten = for_backtracking_engine(pattern)
+        if refused_pattern in (rewritten, as_in_version_0_6(rewritten)):
+            return pattern
+    return refused_pattern
+
+
+def _compile_for_backtracking(schema: object) -> CompiledSchema:
+    """Compile with the backtracking engine. Refused patterns get a second try, in the form that 0.6.0 compiled."""
+    schema = _rewritten(schema, for_backtracking_engine)
     try:
-        return _compile(_rewritten(schema, for_backtracking_engine), _backtracking("ecma262"))
+        return _compile(schema, _backtracking())
     except _PatternRefused as refused:
-        # Version 0.6.0 gave backtracking patterns straight to the engine, and its compiled `.` was smaller.
-        if not is_native and (backtracks(refused.pattern) or is_too_large(refused.pattern, _compiles)):
-            with suppress(SchemaCompileError):
-                return _compile_natively(schema)
-        raise
+        if not _deserves_second_try(refused.pattern):
+            raise
+        retried = {refused.pattern}
+    # The compiler reports only the first pattern that it refuses.
+    for pattern in set(_patterns(schema)) - retried:
+        if not _compiles(pattern) and _deserves_second_try(pattern):
+            retried.add(pattern)
+    schema = _rewritten(schema, lambda pattern: as_in_version_0_6(pattern) if pattern in retried else pattern)
+    return _compile(schema, _backtracking())
 
 
-def _compile_natively(schema: object) -> CompiledSchema:
-    return _compile(_rewritten(schema, for_native_syntax), _backtracking("engine"))
+def _deserves_second_try(refused_pattern: str) -> bool:
+    return backtracks(refused_pattern) or is_too_large(refused_pattern, _compiles)
 
 
 def _compiles(pattern: str) -> bool:
     try:
-        _validator({"pattern": pattern}, _backtracking("ecma262"), mask=None)
+        _validator({"pattern": pattern}, _backtracking(), mask=None)
     except jsonschema_rs.ValidationError:
         return False
     return True
 
 
-def _linear(syntax: _Syntax) -> _PatternOptions:
-    return jsonschema_rs.RegexOptions(size_limit=MAX_PATTERN_BYTES, dfa_size_limit=MAX_PATTERN_BYTES, syntax=syntax)
-
-
-def _backtracking(syntax: _Syntax) -> _PatternOptions:
+def _backtracking() -> _PatternOptions:
     return jsonschema_rs.FancyRegexOptions(
-        backtrack_limit=sys.maxsize,
-        size_limit=MAX_COMPLEX_PATTERN_BYTES,
-        dfa_size_limit=MAX_PATTERN_BYTES,
-        syntax=syntax,
+        backtrack_limit=sys.maxsize, size_limit=MAX_COMPLEX_PATTERN_BYTES, dfa_size_limit=MAX_PATTERN_BYTES
     )
 
 
@@ -173,19 +172,28 @@ def _patterns(schema: object) -> Iterable[str]:
         yield from own_patterns(subschema)
 
 
-def _needs_native_syntax(schema: object) -> bool:
-    return any(map(needs_native_syntax, _patterns(schema)))
-
-
 def _rewritten(schema: object, rewrite: Callable[[str], str]) -> object:
-    """Return a copy of the schema with every pattern rewritten."""
+    """Return the schema with every pattern rewritten. The original is not changed."""
+    if all(rewrite(pattern) == pattern for pattern in _patterns(schema)):
+        return schema
     schema = copy.deepcopy(schema)
     for subschema in _subschemas(schema):
         if isinstance(pattern := subschema.get("pattern"), str):
             subschema["pattern"] = rewrite(pattern)
         if isinstance(properties := subschema.get("patternProperties"), dict):
-            subschema["patternProperties"] = {rewrite(name): value for name, value in properties.items()}
+            subschema["patternProperties"] = _with_rewritten_names(properties, rewrite)
     return schema
+
+
+def _with_rewritten_names(properties: dict[str, object], rewrite: Callable[[str], str]) -> dict[str, object]:
+    """Rewrite the keys of `patternProperties`. If two become equal, both of their subschemas still apply."""
+    rewritten: dict[str, object] = {}
+    for name, subschema in properties.items():
+        pattern = rewrite(name)
+        while pattern in rewritten:
+            pattern += "(?:)"
+        rewritten[pattern] = subschema
+    return rewritten
 
 
 def _without_unused_conditions(schema: object) -> object:

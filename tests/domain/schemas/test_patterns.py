@@ -7,10 +7,10 @@ import pytest
 from relay.domain.schemas.limits import analyze_schema
 from relay.domain.schemas.patterns import (
     MAX_PATTERN_WEIGHT,
+    as_in_version_0_6,
     backtracks,
     for_backtracking_engine,
-    for_native_syntax,
-    needs_native_syntax,
+    without_rust_syntax,
 )
 
 
@@ -26,8 +26,9 @@ def test_only_boundaries_and_the_classes_of_a_backtracking_pattern_are_rewritten
     assert re.findall(for_backtracking_engine(r"\b[a-z]"), "éab c") == ["a", "c"]
 
 
-def test_native_syntax_gets_no_set_operators_or_control_escapes():
-    assert for_native_syntax(r"\[\cJ[^]a[&&\]+--]\d") == r"\[\x0a[^\]a\[\&\&\]+-\-][0-9]"
+def test_refused_pattern_gets_the_form_of_0_6_0():
+    assert as_in_version_0_6(r"(?i).{9}\.[.]") == r"(?i)[^\n]{9}\.[.]"
+    assert as_in_version_0_6(r"\cJ(?!x).[\<]") == r"(?=)(?-x)\x0a(?!x).[\<]"
 
 
 def test_lookarounds_and_backreferences_backtrack():
@@ -35,11 +36,22 @@ def test_lookarounds_and_backreferences_backtrack():
     assert not backtracks("(?<n>a)(?:b)")
 
 
-@pytest.mark.parametrize("pattern", ["(?s).", "(?is:.)", "(?s-i).", r"^\[[^]]+\]$", r"[]\[a]"])
-def test_dot_all_flag_and_leading_bracket_need_the_native_syntax(pattern):
-    assert needs_native_syntax(pattern)
+@pytest.mark.parametrize(
+    ("pattern", "rewritten"),
+    [
+        (r".(?s).\.[.]", r".(?s)[\s\S]\.[.]"),
+        ("(?is:(.).).", r"(?is:([\s\S])[\s\S])."),
+        ("((?s).).", r"((?s)[\s\S])."),
+        ("(?s-i)(?-s:.).", r"(?s-i)(?-s:.)[\s\S]"),
+        ("#(?sx)( # :) [\n.)", "#(?sx)( \n[\\s\\S])"),
+        (r"^\[[^]]+\]$", r"^\[[^\]]+\]$"),
+        (r"[]\[a][]-a]", r"[\]\[a][\]\-a]"),
+    ],
+)
+def test_rust_syntax_is_rewritten(pattern, rewritten):
+    assert without_rust_syntax(pattern) == rewritten
 
 
-@pytest.mark.parametrize("pattern", ["^[^]*$", r"[^]*\]", "[^]+[a-z]", r"\[]a]", "[(?s)]", r"\(?s:", "(?-s:.)"])
-def test_other_patterns_do_not_need_the_native_syntax(pattern):
-    assert not needs_native_syntax(pattern)
+@pytest.mark.parametrize("pattern", ["^[^]*$", r"[^]*\]", "[^]+[a-z]", r"\[]a]", "[(?s)].", r"\(?s:.", "(?-s:.)"])
+def test_other_patterns_are_not_rewritten(pattern):
+    assert without_rust_syntax(pattern) == pattern

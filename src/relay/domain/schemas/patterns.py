@@ -1,8 +1,9 @@
-"""Estimate the cost of a schema's regular expressions, and recognize those that are not written in ECMA-262."""
+"""Estimate the cost of a schema's regular expressions, and rewrite those that the compiler would misread."""
 
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator
 
 MAX_PATTERN_WEIGHT = 100_000
 """The weight of any pattern that is far too expensive for the event loop, or whose cost is unknown."""
@@ -12,23 +13,30 @@ _UNKNOWN_COST = re.compile(r"\\[pP]|\{[0-9,]*[\s#]|[{,][0-9]{10}")
 """A Unicode property, which is slow to compile, or a repetition count with spaces, a comment or many digits."""
 
 _BACKTRACKS = re.compile(r"\(\?<?[=!]|\\[1-9k]")
-_TOKENS = re.compile(
+_TOKEN = re.compile(
     r"""
     \\.
-    | (?P<native> \(\?[a-zA-Z]*s[a-zA-Z-]*[:)] | \[\^?\](?:\\.|[^][\\])*\] )
+    | (?P<bracket_class> \[\^?\](?:\\.|[^][\\])*\] )
     | \[(?:\\.|[^]\\])*\]?
+    | \(\? (?P<flags_on>[a-zA-Z]*) (?:-(?P<flags_off>[a-zA-Z]*))? [:)]
+    | .
     """,
     re.VERBOSE | re.DOTALL,
 )
-"""An escape, a construct that needs the engine's own syntax, or an ordinary class."""
+"""An escape, a class whose first member is `]`, any other class, flags such as `(?s)` or `(?i-s:`, or one character."""
+
+_COMMENT_OR_TOKEN = re.compile(r"\#[^\n]* |" + _TOKEN.pattern, _TOKEN.flags)
+_LEADING_BRACKET = re.compile(r"\]-?")
+_RUST_SYNTAX_HINT = re.compile(r"\[\^?\]|\(\?[a-zA-Z]*[sx]")
+
+_UNTRANSLATED_PREFIX = "(?=)(?-x)"
+"""Matches the empty string. The compiler does not translate a pattern that has both a lookaround and a flag."""
 
 _BOUNDARIES = {
     r"\b": r"(?:(?<=\w)(?!\w)|(?<!\w)(?=\w))",
     r"\B": r"(?:(?<=\w)(?=\w)|(?<!\w)(?!\w))",
 }
 _BOUNDARY_OR_SKIPPED = re.compile(r"\\[bB]\{|\\.|\[(?:\\.|[^]\\])*\]?", re.DOTALL)
-_NATIVE_CLASS = re.compile(r"\\.|(?P<start>\[\^?)(?P<members>\]?(?:\\.|[^]\\])*)", re.DOTALL)
-_CLASS_OPERATOR = re.compile(r"(?P<operator>[][&~]|^-|(?<=[^\\]-)-)|\\.", re.DOTALL)
 _CONTROL_ESCAPE = re.compile(r"\\c(?P<letter>[A-Za-z])|\\.", re.DOTALL)
 
 _ASCII_RANGES = {
@@ -54,9 +62,38 @@ def backtracks(pattern: str) -> bool:
     return _BACKTRACKS.search(pattern) is not None
 
 
-def needs_native_syntax(pattern: str) -> bool:
-    """Return whether the pattern has `(?s)` or a class such as `[^]]`, which ECMA-262 mode accepts but misreads."""
-    return any(token["native"] for token in _TOKENS.finditer(pattern))
+def without_rust_syntax(pattern: str) -> str:
+    """Rewrite the Rust syntax that the compiler accepts but misreads: `[^]]`, `.` under `(?s)`, and `(?x)` comments."""
+    if not _RUST_SYNTAX_HINT.search(pattern):
+        return pattern
+    parts = []
+    for token, flags in _tokens_with_flags(pattern):
+        if token["bracket_class"]:
+            # A hyphen after the leading bracket does not make a range.
+            parts.append(_LEADING_BRACKET.sub(lambda start: re.escape(start[0]), token[0], count=1))
+        elif token[0] == "." and "s" in flags:
+            parts.append(r"[\s\S]")
+        elif token[0].startswith("#") and "x" in flags:
+            continue
+        else:
+            parts.append(token[0])
+    return "".join(parts)
+
+
+def _tokens_with_flags(pattern: str) -> Iterator[tuple[re.Match[str], set[str]]]:
+    """Yield each token with the flags that apply to it. A flag lasts until the end of its group."""
+    flags: set[str] = set()
+    outer_flags: list[set[str]] = []
+    position = 0
+    while token := (_COMMENT_OR_TOKEN if "x" in flags else _TOKEN).match(pattern, position):
+        yield token, flags
+        position = token.end()
+        opens_group = token[0].startswith("(") and not token[0].endswith(")")
+        if opens_group:
+            outer_flags.append(flags)
+        elif token[0] == ")" and outer_flags:
+            flags = outer_flags.pop()
+        flags = flags.union(token["flags_on"] or "").difference(token["flags_off"] or "")
 
 
 def for_backtracking_engine(pattern: str) -> str:
@@ -64,28 +101,19 @@ def for_backtracking_engine(pattern: str) -> str:
 
     It leaves `\b` as it is for this engine. It changes nothing in a backtracking pattern with an extension like `(?i)`.
     """
-    pattern = _BOUNDARY_OR_SKIPPED.sub(lambda part: _BOUNDARIES.get(part[0], part[0]), pattern)
+    pattern = _BOUNDARY_OR_SKIPPED.sub(lambda part: _BOUNDARIES.get(part[0], part[0]), without_rust_syntax(pattern))
     return _with_ascii_classes(pattern) if backtracks(pattern) else pattern
 
 
-def for_native_syntax(pattern: str) -> str:
-    r"""Keep the meaning that 0.6.0 gave a pattern: `\cJ` works, and classes are ASCII and have no set operators."""
-    pattern = _CONTROL_ESCAPE.sub(_as_hex_escape, pattern)
-    return _with_ascii_classes(_NATIVE_CLASS.sub(_without_operators, pattern))
+def as_in_version_0_6(refused_pattern: str) -> str:
+    """Return a pattern as 0.6.0 compiled it: untranslated if it backtracks, and otherwise with a smaller `.`."""
+    if backtracks(refused_pattern):
+        return _UNTRANSLATED_PREFIX + _CONTROL_ESCAPE.sub(_as_hex_escape, refused_pattern)
+    return _TOKEN.sub(lambda token: r"[^\n]" if token[0] == "." else token[0], refused_pattern)
 
 
 def _as_hex_escape(escape: re.Match[str]) -> str:
     return rf"\x{ord(escape['letter']) % 32:02x}" if escape["letter"] else escape[0]
-
-
-def _without_operators(part: re.Match[str]) -> str:
-    if not part["start"]:
-        return part[0]
-    return part["start"] + _CLASS_OPERATOR.sub(_escape_operator, part["members"])
-
-
-def _escape_operator(member: re.Match[str]) -> str:
-    return "\\" + member[0] if member["operator"] else member[0]
 
 
 def _with_ascii_classes(pattern: str) -> str:
