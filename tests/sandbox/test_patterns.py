@@ -97,6 +97,11 @@ def test_patterns_of_both_syntaxes_keep_their_meaning_in_one_schema():
     assert [schema.is_valid(text) for text in ("a\n", "b\n", "a>")] == [True, False, False]
 
 
+@pytest.mark.parametrize("pattern", [r"(?i)(?=.*\W)", r"(?i)(?=.*[\W_])"])
+def test_letters_are_word_characters_when_case_is_ignored(pattern):
+    assert matches(pattern, ["Ask", "a-b", "é"]) == [False, True, True]
+
+
 def test_property_patterns_that_are_rewritten_alike_both_apply():
     schema = compiled({"patternProperties": {"[^]]": {"minimum": 1}, r"[^\]]": {"maximum": 1}}})
     assert [schema.is_valid({"a": number}) for number in (0, 1, 2)] == [False, True, False]

@@ -46,6 +46,14 @@ _ASCII_RANGES = {
     r"\W": "\\x00-/:-@\\x5b-\\x5e`\\x7b-\U0010ffff",
 }
 
+_CASELESS_ASCII_RANGES = {
+    **_ASCII_RANGES,
+    r"\W": "\\x00-/:-@\\x5b-\\x5e`\\x7b-\u017e\u0180-\u2129\u212b-\U0010ffff",
+}
+"""Under `(?i)`, a range with the long s (U+017F) or the Kelvin sign (U+212A) would also match `s` or `k`."""
+
+_IGNORES_CASE = re.compile(r"\(\?[a-zA-Z]*i")
+
 
 def pattern_weight(pattern: str) -> int:
     """Bound a pattern's cost by its length times each `{m,n}` count, as if all repetitions were nested."""
@@ -117,11 +125,12 @@ def _as_hex_escape(escape: re.Match[str]) -> str:
 
 
 def _with_ascii_classes(pattern: str) -> str:
+    ascii_ranges = _CASELESS_ASCII_RANGES if _IGNORES_CASE.search(pattern) else _ASCII_RANGES
     parts: list[str] = []
     in_class = False
     for part in re.findall(r"\\?.", pattern, re.DOTALL):
         in_class = part == "[" or (in_class and part != "]")
-        ranges = _ASCII_RANGES.get(part)
+        ranges = ascii_ranges.get(part)
         if ranges is None:
             parts.append(part)
         elif in_class:
