@@ -142,10 +142,10 @@ def _targets(backlog: Backlog, arrivals: float, per_second: float) -> list[float
     """Return the sends per second that a command may allow. A new command allows the first."""
     recent, size = backlog.recent_per_second, backlog.due + backlog.parked
     if recent <= per_second:
-        return [max(recent + size / each, 2 * per_second) for each in TARGET_DRAIN_SECONDS]
+        return [max(recent + size / seconds, 2 * per_second) for seconds in TARGET_DRAIN_SECONDS]
     # The average is steadier than the recent rate, but an earlier burst inflates it.
     demand = recent if arrivals > 2 * recent else max(arrivals, per_second)
-    return [each * demand for each in HEADROOMS]
+    return [headroom * demand for headroom in HEADROOMS]
 
 
 def _is_behind(backlog: Backlog, limit: BacklogLimit) -> bool:

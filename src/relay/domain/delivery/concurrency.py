@@ -68,13 +68,17 @@ class AdaptiveConcurrency:
 
     def next_limit(self, limit: int, seconds: float, *, is_limited: bool) -> int:
         """Return the limit after a response that took `seconds`. `is_limited` means that all slots were in use."""
-        self._error_budget, self._errors_in_a_row = min(self._error_budget + 1, MAX_ERROR_BUDGET), 0
+        self._error_budget = min(self._error_budget + 1, MAX_ERROR_BUDGET)
+        self._errors_in_a_row = 0
         self._sample.append(seconds)
         if len(self._sample) == SAMPLE_SIZE:
             self._finish_sample(limit)
             if self.is_congested and limit > MIN_LIMIT:
                 return max(MIN_LIMIT, limit - SAMPLE_SIZE // 2)
-        return limit + 1 if is_limited and (limit < MIN_LIMIT or not self.is_congested) else limit
+        may_grow = limit < MIN_LIMIT or not self.is_congested
+        if is_limited and may_grow:
+            return limit + 1
+        return limit
 
     def _finish_sample(self, limit: int) -> None:
         mean = sum(self._sample) / SAMPLE_SIZE

@@ -123,7 +123,11 @@ def check_custom_headers(headers: Mapping[str, str]) -> tuple[tuple[str, str], .
 
 def mask_headers(headers: Mapping[str, str]) -> dict[str, str]:
     """Mask the values that look like a credential, or whose header name suggests one."""
-    return {name: MASK if value and is_credential(name, value) else value for name, value in headers.items()}
+    masked = dict(headers)
+    for name, value in headers.items():
+        if value and is_credential(name, value):
+            masked[name] = MASK
+    return masked
 
 
 def mentions_credential(text: str) -> bool:

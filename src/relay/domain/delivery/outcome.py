@@ -427,9 +427,9 @@ def _permanent_failure(classification: Classification) -> Decision:
 def _feedback(
     classification: Classification, *, hold_seconds: float = 0.0, disable: bool = False
 ) -> EndpointFeedback | None:
-    return (
-        None if classification.responded is None else EndpointFeedback(classification.responded, hold_seconds, disable)
-    )
+    if classification.responded is None:
+        return None
+    return EndpointFeedback(classification.responded, hold_seconds, disable)
 
 
 def _hold_seconds(requested_delay: float, retry: RetryPolicy) -> float:
@@ -439,5 +439,8 @@ def _hold_seconds(requested_delay: float, retry: RetryPolicy) -> float:
 
 def retry_after_seconds(result: SendResult, now: datetime) -> float:
     """Return the longest valid `Retry-After` in seconds, capped, or 0 if there is none."""
-    delays = [retry_after.parse(value, now) or 0.0 for name, value in result.headers if name == "retry-after"]
-    return min(max(delays, default=0.0), RETRY_AFTER_CAP_SECONDS)
+    longest = 0.0
+    for name, value in result.headers:
+        if name == "retry-after":
+            longest = max(longest, retry_after.parse(value, now) or 0.0)
+    return min(longest, RETRY_AFTER_CAP_SECONDS)

@@ -36,8 +36,10 @@ def to_text(lines: bytes) -> str | None:
 
 def from_text(text: str | None) -> dict[str, str]:
     """Parse stored text. The values of a repeated header are joined with commas."""
+    if not text:
+        return {}
     headers: dict[str, str] = {}
-    for line in text.split("\n") if text else ():
+    for line in text.split("\n"):
         name, _, value = line.partition(": ")
         headers[name] = f"{headers[name]}, {value}" if name in headers else value
     return headers

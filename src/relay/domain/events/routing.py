@@ -72,8 +72,10 @@ def check_event_type(text: str) -> str:
 def check_pattern(text: str) -> str:
     """Return the pattern unchanged, or raise `InvalidPattern`."""
     max_length = MAX_EVENT_TYPE_LENGTH + (len(".*") if ALL in text else 0)
-    if "[" in text and len(text) <= max_length and _PATTERN.fullmatch(spelled := re.sub(r"[][]+", "_", text)):
-        raise InvalidPattern(f"brackets in a vendor's event type become underscores, so use {spelled}")
+    if "[" in text and len(text) <= max_length:
+        spelled = re.sub(r"[][]+", "_", text)
+        if _PATTERN.fullmatch(spelled):
+            raise InvalidPattern(f"brackets in a vendor's event type become underscores, so use {spelled}")
     if len(text) > max_length or not _PATTERN.fullmatch(text):
         raise InvalidPattern(
             "a pattern must be an event type, a prefix such as invoice.* or orders/*, a suffix such as *.created, "
@@ -155,9 +157,9 @@ class RuleSet:
         tenant_rules = self._of(tenant)
         by_pattern, prefix_separators, suffix_separators = tenant_rules.index
         candidates = matching_patterns(event_type, prefix_separators, suffix_separators)
-        found = [by_pattern[pattern] for pattern in candidates if pattern in by_pattern]
+        matches = [by_pattern[pattern] for pattern in candidates if pattern in by_pattern]
         # A single list is already sorted and has no duplicates.
-        positions = found[0] if len(found) == 1 else sorted(set(chain.from_iterable(found)))
+        positions = matches[0] if len(matches) == 1 else sorted(set(chain.from_iterable(matches)))
         return tuple([tenant_rules.rules[position] for position in positions])
 
     def with_changes(self, version: int, rules: Iterable[Rule], removed: Iterable[tuple[str, UUID]] = ()) -> RuleSet:
@@ -171,7 +173,7 @@ class RuleSet:
             changes.setdefault(tenant, {})[endpoint] = None
         for rule in rules:
             changes.setdefault(rule.tenant, {})[rule.endpoint_id] = rule
-        changed = {tenant: tuple(_apply_changes(self.for_tenant(tenant), each)) for tenant, each in changes.items()}
+        changed = {tenant: tuple(_apply_changes(self.for_tenant(tenant), by_id)) for tenant, by_id in changes.items()}
         rule_set = RuleSet(version, ())
         rule_set._tenants = self._tenants.with_changes(
             {tenant: _TenantRules(listed) if listed else None for tenant, listed in changed.items()}
@@ -202,9 +204,13 @@ class _TenantRules:
     @property
     def index(self) -> _Index:
         if self._index is None:
-            first: dict[UUID, int] = {}
-            rules = tuple([(first.setdefault(rule.endpoint_id, n), rule.patterns) for n, rule in enumerate(self.rules)])
-            self._index = (_shared_index if len(rules) <= MAX_SHARED_RULES else _build_index)(rules)
+            first_positions: dict[UUID, int] = {}
+            entries = []
+            for position, rule in enumerate(self.rules):
+                first_position = first_positions.setdefault(rule.endpoint_id, position)
+                entries.append((first_position, rule.patterns))
+            build = _shared_index if len(entries) <= MAX_SHARED_RULES else _build_index
+            self._index = build(tuple(entries))
         return self._index
 
 

@@ -36,4 +36,4 @@ def nearest_subject(header: bytes) -> str:
     except UnicodeDecodeError:
         text = header.decode("latin-1")  # JavaScript's fetch sends this encoding.
     text = text.strip()[:MAX_SUBJECT_CHARACTERS].rstrip()
-    return "".join(each if each.isprintable() else "\N{REPLACEMENT CHARACTER}" for each in text)
+    return "".join(character if character.isprintable() else "\N{REPLACEMENT CHARACTER}" for character in text)

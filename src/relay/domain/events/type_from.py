@@ -67,7 +67,8 @@ def _parse_field(text: str) -> TypeField:
         path = text.split(".")
     if path[0] == "$":
         raise InvalidTypeFrom("JSONPath is not supported: omit the $, as in body:event.type")
-    if len(path) > MAX_PATH_DEPTH or not all(step and step.isprintable() and step == step.strip() for step in path):
+    has_valid_steps = all(step and step.isprintable() and step == step.strip() for step in path)
+    if len(path) > MAX_PATH_DEPTH or not has_valid_steps:
         raise InvalidTypeFrom(
             f"put 1 to {MAX_PATH_DEPTH} field names without surrounding spaces after the colon, such as body:event.type"
         )

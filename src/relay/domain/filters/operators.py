@@ -42,7 +42,9 @@ def equals(value: object, other: object) -> bool:
 
 def _equals_lazily(value: object, other: object) -> bool:
     if isinstance(value, LazyObject) and isinstance(other, dict):
-        return value.has_only(set(other)) and all(equals(value.get(key, MISSING), each) for key, each in other.items())
+        return value.has_only(set(other)) and all(
+            equals(value.get(key, MISSING), member) for key, member in other.items()
+        )
     if isinstance(value, LazyArray) and isinstance(other, list):
         return len(value) == len(other) and all(map(equals, value, other))
     return False

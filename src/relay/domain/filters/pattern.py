@@ -225,7 +225,7 @@ def _has_fraction(pattern: object) -> bool:
 def _exact_time_tests(pattern: object) -> list[Test]:
     """Give the exact time of arrival only to the operators whose operand has a fraction."""
     parts = [{name: member} for name, member in pattern.items()] if isinstance(pattern, dict) else [pattern]
-    return [_event_field(exact_time if _has_fraction(each) else FIELDS["time"], compile_value(each)) for each in parts]
+    return [_event_field(exact_time if _has_fraction(part) else FIELDS["time"], compile_value(part)) for part in parts]
 
 
 def _event_field(read: Callable[[FilterInput], object], test: Test) -> Test:

@@ -59,7 +59,9 @@ class Condition(NamedTuple):
     @property
     def operator(self) -> str | None:
         """The comparison operator of a simple condition, if it has one."""
-        return next((key for key in self.pattern if key in OPERATORS), None) if isinstance(self.pattern, dict) else None
+        if not isinstance(self.pattern, dict):
+            return None
+        return next((key for key in self.pattern if key in OPERATORS), None)
 
     @property
     def operand(self) -> Any:  # noqa: ANN401 - any JSON value
@@ -72,7 +74,7 @@ class Condition(NamedTuple):
     @property
     def is_positive(self) -> bool:
         """Whether the condition asks for its operand, as opposed to excluding it."""
-        return self.holds is (self.operator not in ("$neq", "$nin"))
+        return not self.holds if self.operator in ("$neq", "$nin") else self.holds
 
     @property
     def compares_times(self) -> bool:
@@ -98,9 +100,9 @@ class Solver:
     def can_match(self, conditions: Conditions, shape: Shape | None) -> bool:
         """Return whether a value of the shape might meet all conditions. None is the shape of a missing value."""
         if isinstance(shape, Text):
-            return any(self._can_be_text(each, shape) for each in self._alternatives(conditions))
+            return any(self._can_be_text(alternative, shape) for alternative in self._alternatives(conditions))
         if isinstance(shape, Record):
-            return any(self._can_be_object(each, shape) for each in self._alternatives(conditions))
+            return any(self._can_be_object(alternative, shape) for alternative in self._alternatives(conditions))
         return self._any_meets([MISSING], conditions) or (shape is not None and self._can_be_present(conditions))
 
     def _can_be_present(self, conditions: Conditions) -> bool:
@@ -110,81 +112,100 @@ class Solver:
     def _can_be_single(self, conditions: Conditions) -> bool:
         """Return whether a value other than an array might meet the conditions."""
         return any(
-            self._any_meets([None, True, False, *_numbers_to_try(each)], each)
-            or self._can_be_text(each, Text(lambda *_: True))
-            or self._can_be_object(each, None)
-            for each in self._alternatives(conditions)
+            self._any_meets([None, True, False, *_numbers_to_try(alternative)], alternative)
+            or self._can_be_text(alternative, Text(lambda *_: True))
+            or self._can_be_object(alternative, None)
+            for alternative in self._alternatives(conditions)
         )
 
     def _can_be_time(self, conditions: Conditions) -> bool:
         """Return whether conditions compare instants, and some instant meets those. Its spelling is not checked."""
-        on_instant = [each for each in conditions if each.compares_times and all(map(parse_time, each.operands))]
-        texts = (text for each in on_instant for text in each.operands)
-        return any(each.compares_times for each in conditions) and self._any_meets(_times_to_try(texts), on_instant)
+        on_times = [condition for condition in conditions if condition.compares_times]
+        if not on_times:
+            return False
+        on_instant = [condition for condition in on_times if all(map(parse_time, condition.operands))]
+        texts = (text for condition in on_instant for text in condition.operands)
+        return self._any_meets(_times_to_try(texts), on_instant)
 
     def _can_be_text(self, conditions: Conditions, shape: Text) -> bool:
         if self._can_be_time(conditions):
             return True
-        texts = [text for each in conditions for text in each.operands if isinstance(text, str)]
+        texts = [operand for operand in _all_operands(conditions) if isinstance(operand, str)]
         if any(map(_lists_every_value, conditions)):
             return self._any_meets((text for text in texts if shape.fits(text, True, True)), conditions)
-        prefixes, suffixes = (
-            [each for each in conditions if each.operator == key] for key in ("$startsWith", "$endsWith")
-        )
-        substrings = [each for each in conditions if each.is_containment and isinstance(each.operand, str)]
-        # The remaining conditions select ranges in the sort order.
-        ranges = [each for each in conditions if each not in suffixes and each not in substrings]
-        excluded = [each for each in substrings if not each.is_positive]
-        required = [
-            [part for part in each.operands if shape.fits(part, each in prefixes, each in suffixes)]
-            for each in (*prefixes, *suffixes, *substrings)
-            if each.is_positive
-        ]
+        prefixes, suffixes, substrings = [], [], []
+        ranges = []  # These conditions, which include the prefixes, select ranges in the sort order.
+        for condition in conditions:
+            if condition.operator == "$endsWith":
+                suffixes.append(condition)
+            elif condition.is_containment and isinstance(condition.operand, str):
+                substrings.append(condition)
+            else:
+                ranges.append(condition)
+                if condition.operator == "$startsWith":
+                    prefixes.append(condition)
+        excluded = [condition for condition in substrings if not condition.is_positive]
+        # The text must contain one part from each of these lists. Every text contains the empty string.
+        required = [[""]]
+        for condition in (*prefixes, *suffixes, *substrings):
+            if condition.is_positive:
+                at_start, at_end = condition in prefixes, condition in suffixes
+                required.append([part for part in condition.operands if shape.fits(part, at_start, at_end)])
         return (
             self._any_meets(_range_starts(texts), ranges)
             and self._any_meets(["", *texts], suffixes)
-            and all(self._any_meets(parts, excluded) for parts in ([""], *required))
+            and all(self._any_meets(parts, excluded) for parts in required)
         )
 
     def _can_be_object(self, conditions: Conditions, shape: Record | None) -> bool:
+        """Return whether an object might meet the conditions. Without a `shape`, it can have any fields."""
         if exact := _exact_values(conditions, dict):
-            return self._any_meets((each for each in exact if shape is None or _has_shape(each, shape)), conditions)
+            if shape is None:
+                return self._any_meets(exact, conditions)
+            return self._any_meets((value for value in exact if _has_shape(value, shape)), conditions)
+        aliases = shape.aliases if shape else {}
+        on_object = []
         by_field: dict[str, list[Condition]] = {}
-        for pattern, holds in conditions:
-            if names_fields(pattern):
-                ((name, member),) = pattern.items()
-                by_field.setdefault(shape.aliases.get(name, name) if shape else name, []).append(
-                    Condition(member, holds)
-                )
-        on_object = [each for each in conditions if not names_fields(each.pattern)]
-        return self._any_meets([{_UNIQUE: None}], on_object) and all(
-            self.can_match(members, shape.fields.get(name) if shape else AnyJson())
-            for name, members in by_field.items()
-        )
+        for condition in conditions:
+            if names_fields(condition.pattern):
+                ((name, member),) = condition.pattern.items()  # A simple condition names only one field.
+                by_field.setdefault(aliases.get(name, name), []).append(Condition(member, condition.holds))
+            else:
+                on_object.append(condition)
+        if not self._any_meets([{_UNIQUE: None}], on_object):
+            return False
+        for name, on_field in by_field.items():
+            field_shape = shape.fields.get(name) if shape else AnyJson()
+            if not self.can_match(on_field, field_shape):
+                return False
+        return True
 
     def _can_be_array(self, conditions: Conditions) -> bool:
         if exact := _exact_values(conditions, list):
             return self._any_meets(exact, conditions)
         # An item is directly in the array. A leaf can also be in a nested array.
         on_array, on_items, on_leaves = [], [], []
-        for each in conditions:
-            if each.is_containment:
-                on_items.append(Condition({"$eq": each.operand}, each.is_positive))
-            elif each.operator or each.pattern == []:
-                on_array.append(each)
-            elif isinstance(each.pattern, list):
-                on_items.append(Condition(each.pattern[0], each.holds))
+        for condition in conditions:
+            if condition.is_containment:
+                on_items.append(Condition({"$eq": condition.operand}, condition.is_positive))
+            elif condition.operator or condition.pattern == []:
+                on_array.append(condition)
+            elif isinstance(condition.pattern, list):
+                on_items.append(Condition(condition.pattern[0], condition.holds))
             else:
-                on_leaves.append(each)
-        no_item, no_leaf = ([each for each in group if not each.holds] for group in (on_items, on_leaves))
-        return (
-            self._any_meets([[_UNIQUE]], on_array)
-            and all(self._can_be_present([each, *no_item, *no_leaf]) for each in on_items if each.holds)
-            and all(self._can_be_single([each, *no_leaf]) for each in on_leaves if each.holds)
-        )
+                on_leaves.append(condition)
+        if not self._any_meets([[_UNIQUE]], on_array):
+            return False
+        # A negated condition applies to every element. Each of the others needs just one element of its own.
+        on_every_item = [condition for condition in on_items if not condition.holds]
+        on_every_leaf = [condition for condition in on_leaves if not condition.holds]
+        for condition in on_items:
+            if condition.holds and not self._can_be_present([condition, *on_every_item, *on_every_leaf]):
+                return False
+        return all(self._can_be_single([condition, *on_every_leaf]) for condition in on_leaves if condition.holds)
 
     def _any_meets(self, values: Iterable[object], conditions: Conditions) -> bool:
-        self._work.spend(sum(1 + len(repr(each.pattern)) // _CHARACTERS_PER_STEP for each in conditions))
+        self._work.spend(sum(1 + len(repr(condition.pattern)) // _CHARACTERS_PER_STEP for condition in conditions))
         tests = [(compile_value(pattern), holds) for pattern, holds in conditions]
         for value in values:
             self._work.spend(len(tests))
@@ -219,7 +240,9 @@ def _split(condition: Condition, *, for_array: bool) -> list[Conditions]:
             case _:
                 return []
     conditions = [Condition(part, holds) for part in parts]
-    return [conditions] if is_conjunction is holds else [[each] for each in conditions]
+    # By De Morgan's laws, a negated disjunction needs all of its negated parts, and a negated conjunction just one.
+    needs_all = is_conjunction == holds
+    return [conditions] if needs_all else [[choice] for choice in conditions]
 
 
 def _members(pattern: object, *, for_array: bool) -> list[Any]:
@@ -242,8 +265,18 @@ def _lists_every_value(condition: Condition) -> bool:
 
 
 def _exact_values(conditions: Conditions, kind: type) -> list[Any]:
-    operands = (each.operand for each in conditions if each.operator in ("$eq", "$neq") and each.is_positive)
-    return [each for each in operands if isinstance(each, kind)]
+    """Return the operands of this type that a value is required to equal."""
+    values = []
+    for condition in conditions:
+        is_equality = condition.operator in ("$eq", "$neq") and condition.is_positive
+        if is_equality and isinstance(condition.operand, kind):
+            values.append(condition.operand)
+    return values
+
+
+def _all_operands(conditions: Conditions) -> Iterator[Any]:
+    for condition in conditions:
+        yield from condition.operands
 
 
 def _has_shape(value: object, shape: Shape) -> bool:
@@ -251,7 +284,7 @@ def _has_shape(value: object, shape: Shape) -> bool:
         return (
             isinstance(value, dict)
             and value.keys() == shape.fields.keys()
-            and all(_has_shape(value[name], each) for name, each in shape.fields.items())
+            and all(_has_shape(value[name], field_shape) for name, field_shape in shape.fields.items())
         )
     return isinstance(shape, AnyJson) or (isinstance(value, str) and shape.fits(value, True, True))
 
@@ -259,9 +292,10 @@ def _has_shape(value: object, shape: Shape) -> bool:
 def _numbers_to_try(conditions: Conditions) -> Iterator[float]:
     """Yield the lowest number, and each numeric operand with the next higher number."""
     yield -math.inf
-    for number in (value for each in conditions for value in each.operands if type(value) in (int, float)):
-        yield number
-        yield math.nextafter(number, math.inf) if abs(number) < _MAX_FRACTIONAL else int(number) + 1
+    for operand in _all_operands(conditions):
+        if type(operand) in (int, float):  # `isinstance` would include booleans.
+            yield operand
+            yield math.nextafter(operand, math.inf) if abs(operand) < _MAX_FRACTIONAL else int(operand) + 1
 
 
 def _times_to_try(texts: Iterable[str]) -> Iterator[str]:

@@ -6,7 +6,7 @@ import json
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from functools import lru_cache, partial, reduce
+from functools import lru_cache, partial
 from typing import Any
 
 from relay.domain.events.routing import ALL, MAX_EVENT_TYPE_LENGTH, TYPE_SYNTAX
@@ -88,14 +88,16 @@ def named_types(pattern: object, *, in_type: bool = False) -> Iterator[str]:
     """Yield the types that a filter compares the event's type with. The operand of `$startsWith` gets a wildcard."""
     if in_type and isinstance(pattern, str):
         yield pattern
-    for each in pattern if isinstance(pattern, list) else ():
-        yield from named_types(each, in_type=in_type)
-    for name, member in pattern.items() if isinstance(pattern, dict) else ():
-        is_choice = name in ("$in", "$nin") and isinstance(member, list)
-        if is_choice or name in ("type", "topic", "$and", "$or", "$not", "$eq", "$neq"):
-            yield from named_types(member, in_type=in_type or name in ("type", "topic"))
-        elif name == "$startsWith":
-            yield from (each + ALL for each in named_types(member, in_type=in_type))
+    elif isinstance(pattern, list):
+        for item in pattern:
+            yield from named_types(item, in_type=in_type)
+    elif isinstance(pattern, dict):
+        for name, member in pattern.items():
+            is_choice = name in ("$in", "$nin") and isinstance(member, list)
+            if is_choice or name in ("type", "topic", "$and", "$or", "$not", "$eq", "$neq"):
+                yield from named_types(member, in_type=in_type or name in ("type", "topic"))
+            elif name == "$startsWith":
+                yield from (prefix + ALL for prefix in named_types(member, in_type=in_type))
 
 
 def _can_match(solver: Solver, *patterns: object) -> bool:
@@ -124,19 +126,24 @@ def _warning(text: str, event_types: tuple[str, ...]) -> str | None:
 def _time_limits(pattern: object, *, in_time: bool = False) -> Iterator[str]:
     """Yield the strings that bound the time of arrival."""
     if isinstance(pattern, list):
-        for each in pattern:
-            yield from _time_limits(each, in_time=in_time)
-    for name, member in pattern.items() if isinstance(pattern, dict) else ():
-        if name in ("time", "$and", "$or", "$not"):
-            yield from _time_limits(member, in_time=in_time or name == "time")
-        elif in_time and name in ("$gt", "$gte", "$lt", "$lte") and isinstance(member, str):
-            yield member
+        for item in pattern:
+            yield from _time_limits(item, in_time=in_time)
+    elif isinstance(pattern, dict):
+        for name, member in pattern.items():
+            if name in ("time", "$and", "$or", "$not"):
+                yield from _time_limits(member, in_time=in_time or name == "time")
+            elif in_time and name in ("$gt", "$gte", "$lt", "$lte") and isinstance(member, str):
+                yield member
 
 
 def _impossible_field(pattern: object, path: tuple[str, ...], can_match: Callable[[object], bool]) -> tuple[str, ...]:
     """Return the path to the deepest field whose conditions cannot match even on their own."""
-    for name, member in pattern.items() if isinstance(pattern, dict) else ():
-        alone = reduce(lambda inner, key: {key: inner}, reversed(path), {name: member})
+    if not isinstance(pattern, dict):
+        return path
+    for name, member in pattern.items():
+        alone = {name: member}
+        for parent in reversed(path):
+            alone = {parent: alone}
         if not name.startswith("$") and not can_match(alone):
             return _impossible_field(member, (*path, name), can_match)
     return path
@@ -145,8 +152,8 @@ def _impossible_field(pattern: object, path: tuple[str, ...], can_match: Callabl
 def _subscription(event_types: Sequence[str]) -> object:
     """Return a filter that matches the event types."""
     choices = [
-        {"$in": [each for each in event_types if ALL not in each]},
-        {"$startsWith": [each[:-1] for each in event_types if each.endswith(ALL)]},
-        {"$endsWith": [each[1:] for each in event_types if each.startswith(ALL)]},
+        {"$in": [pattern for pattern in event_types if ALL not in pattern]},
+        {"$startsWith": [pattern[:-1] for pattern in event_types if pattern.endswith(ALL)]},
+        {"$endsWith": [pattern[1:] for pattern in event_types if pattern.startswith(ALL)]},
     ]
     return {"type": {"$or": choices}}

@@ -63,7 +63,7 @@ def encode_body(payload: bytes, content_type: str) -> tuple[bytes, str]:
     charset = label if _KNOWN_CHARSET.fullmatch(label) else "ascii"
     try:
         if kind == _FORM and type(value) is not str:
-            fields = [(_well_formed(name), _well_formed(each)) for name, each in _form_fields(value)]
+            fields = [(_well_formed(name), _well_formed(text)) for name, text in _form_fields(value)]
             return urlencode(fields, encoding=charset).encode(), "ascii"
         return _well_formed(text).encode(charset), charset
     except UnicodeEncodeError as error:
@@ -98,5 +98,10 @@ def _form_fields(payload: object) -> list[tuple[str, str]]:
                 )
             if len(fields) == MAX_FORM_FIELDS:
                 raise InvalidBody(_TOO_MANY_FIELDS)
-            fields.append((name, "" if value is None else value if isinstance(value, str) else str(value).lower()))
+            if isinstance(value, str):
+                fields.append((name, value))
+            elif value is None:
+                fields.append((name, ""))
+            else:
+                fields.append((name, str(value).lower()))  # Python writes `True` where JSON has `true`.
     return fields

@@ -64,10 +64,10 @@ def _changed_properties(code: str) -> list[str]:
     parameter = _PARAMETER.search(code)
     if parameter is None:
         return []
-    names = [each["name"] for each in _CHANGE.finditer(code) if each["owner"] == parameter[1]]
-    for each in islice(_EXTENSION.finditer(code), _MAX_WARNINGS):
-        if parameter[1] in each.groups():
-            names += _object_keys(code, each.end())
+    names = [change["name"] for change in _CHANGE.finditer(code) if change["owner"] == parameter[1]]
+    for extension in islice(_EXTENSION.finditer(code), _MAX_WARNINGS):
+        if parameter[1] in extension.groups():
+            names += _object_keys(code, extension.end())
     return names
 
 

@@ -57,7 +57,9 @@ def check_output(given: ScriptInput, properties: bytes, body: bytes | None, *, m
         if not given.is_http and (method != given.method or url != given.url or returned.headers):
             raise _InvalidOutput("`method`, `url` and `headers` can change only for an HTTP endpoint")  # noqa: TRY301 - like the checks below
         method, url = _check_method(method), _check_url(url, given.url)
-        headers = _check_headers(returned.headers or {}, given) if returned.headers or given.required_headers else {}
+        headers: dict[str, str] = {}
+        if returned.headers or given.required_headers:
+            headers = _check_headers(returned.headers or {}, given)
         encoded, charset = _encode(given, body, find_content_type(headers), max_body_bytes)
         return Transformed(method, url, headers, encoded, charset=charset)
     except (_InvalidOutput, ValueError, msgspec.DecodeError, RecursionError) as error:

@@ -44,4 +44,7 @@ def describe_run(outcome: ScriptOutcome, *, generation: int, attempt: int, revis
 
 def find_run(runs: Sequence[ScriptRun], *, generation: int, attempt: int) -> ScriptRun | None:
     """Return the run that applies to an attempt. `runs` is oldest first."""
-    return next((run for run in reversed(runs) if run.generation == generation and run.attempt <= attempt), None)
+    for run in reversed(runs):
+        if run.generation == generation and run.attempt <= attempt:
+            return run
+    return None

@@ -27,10 +27,17 @@ def has_secrets(script: Script) -> bool:
 
 
 def code_has_secret(code: str) -> bool:
-    return any(_is_secret(each["name"] or "", each["text"]) for each in _ASSIGNMENT.finditer(code) if each["text"])
+    for assignment in _ASSIGNMENT.finditer(code):
+        name, text = assignment["name"] or "", assignment["text"]
+        if text and _is_secret(name, text):
+            return True
+    return False
 
 
 def _is_secret(name: str, text: str) -> bool:
     text = _PLACEHOLDER.sub("", text).strip()
+    if len(text) < _MIN_LENGTH:
+        return False
+    # Reading each word as a query finds a credential in a URL or a form, such as `token=...`.
     queries = [f"?{word}" for word in text.split()]
-    return len(text) >= _MIN_LENGTH and (is_credential(name, text) or list(map(mask_tokens, queries)) != queries)
+    return is_credential(name, text) or any(mask_tokens(query) != query for query in queries)

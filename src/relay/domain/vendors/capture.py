@@ -37,7 +37,7 @@ _MIN_SEARCHED_LENGTH = 8
 """A shorter secret would occur in other text by accident, so only a whole value is compared with it."""
 
 _JWT = re.compile(r"eyJ[\w-]+\.")
-_BODY_SIGNATURE = re.compile(r"([\w-]{1,20}=)?([A-Za-z0-9+/]{27,128}={0,2})")
+_BODY_SIGNATURE = re.compile(r"(?P<prefix>[\w-]{1,20}=)?(?P<digest>[A-Za-z0-9+/]{27,128}={0,2})")
 _FORMAT_BY_LENGTH = {
     40: ("sha1", "hex"),
     64: ("sha256", "hex"),
@@ -61,23 +61,35 @@ def capture(
     options: VendorOptions, request: VendorRequest, scheme: Scheme, secret: str, active: Sequence[Secret], now: float
 ) -> Original:
     """Describe a request that `scheme` verified with `secret`. `active` are the source's secrets as they are saved."""
-    verified = [each for each in options.schemes if each is scheme or _verifies(each, request, secret, now)]
-    lists = [options.provider.secret_parts(each.expose()) for each in active]
-    signed_again = [each.header for each in verified if each.can_sign(secret)]
-    original = _capture_headers(options, request, signed_again, [part for parts in lists for part in parts])
+    verified, signed_again = [], []
+    for candidate in options.schemes:
+        if candidate is scheme or _verifies(candidate, request, secret, now):
+            verified.append(candidate)
+            if candidate.can_sign(secret):
+                signed_again.append(candidate.header)
+    # A saved secret can be a list, with a part for each of the vendor's accounts.
+    all_parts: list[str] = []
+    account_secrets: list[str] = []
+    for saved in active:
+        parts = options.provider.secret_parts(saved.expose())
+        all_parts += parts
+        if options.provider.split_secret and not account_secrets and secret in parts:
+            account_secrets = parts
+    original = _capture_headers(options, request, signed_again, all_parts)
     body_signatures = _find_body_signatures(original, request.body, secret)
-    proofs = tuple(each for each in original.proofs if each[0] not in body_signatures)
-    accounts = next(parts for parts in lists if secret in parts) if options.provider.split_secret else []
+    proofs = tuple((name, value) for name, value in original.proofs if name not in body_signatures)
+    accounts = []
+    for part in account_secrets:
+        has_signed = part == secret or _verifies(scheme, request, part, now)
+        accounts.append((fingerprint(part), has_signed))
     return replace(
         original,
-        layouts={each.header: each.layout(request) for each in verified},
+        layouts={used.header: used.layout(request) for used in verified},
         body_signatures=tuple(body_signatures.values()),
         proofs=proofs,
         body_sha256=original.body_sha256 if proofs else b"",
         has_standard_secret=secret.startswith(STANDARD_PREFIX),
-        accounts=tuple(
-            (fingerprint(each), each == secret or _verifies(scheme, request, each, now)) for each in accounts
-        ),
+        accounts=tuple(accounts),
     )
 
 
@@ -90,29 +102,35 @@ def _capture_headers(
     options: VendorOptions, request: VendorRequest, skipped: Collection[str], secrets: Sequence[str]
 ) -> Original:
     url_token = request.url.partition("?")[0].rstrip("/").rpartition("/")[2]
-    searched = [each for each in (*secrets, url_token) if len(each) >= _MIN_SEARCHED_LENGTH]
-    declared, found = options.declared_headers, []
+    searched = [secret for secret in (*secrets, url_token) if len(secret) >= _MIN_SEARCHED_LENGTH]
+    declared = options.declared_headers
+    candidates = []
     for name, value in request.text_headers():
         kind = declared.get(name) or header_kind(name)
         if kind not in (HeaderKind.ORDINARY, HeaderKind.PROOF) or name in skipped or value in secrets:
             continue
-        if not value[:7].lower().startswith(("basic ", "bearer ")) and not any(each in value for each in searched):
-            found.append((name not in declared, len(name) + len(value.encode()) + 4, name, value, kind))
+        if value[:7].lower().startswith(("basic ", "bearer ")) or any(secret in value for secret in searched):
+            continue
+        is_undeclared = name not in declared
+        size = len(name) + len(value.encode()) + 4  # The colon, the space and the line ending take four bytes.
+        candidates.append((is_undeclared, size, name, value, kind))
     headers: list[tuple[str, str]] = []
     proofs: list[tuple[str, str]] = []
     bytes_left = MAX_BYTES
     # The declared headers come first, and then the shortest.
-    for _, size, name, value, kind in sorted(found)[:MAX_HEADERS]:
-        if size <= bytes_left:
-            bytes_left -= size
-            (proofs if kind is HeaderKind.PROOF or (name not in declared and _JWT.match(value)) else headers).append(
-                (name, value)
-            )
+    for is_undeclared, size, name, value, kind in sorted(candidates)[:MAX_HEADERS]:
+        if size > bytes_left:
+            continue
+        bytes_left -= size
+        if kind is HeaderKind.PROOF or (is_undeclared and _JWT.match(value)):
+            proofs.append((name, value))
+        else:
+            headers.append((name, value))
     passed = {*dict(headers), *dict(proofs), *skipped, *read_tokens(options, request)}
     return Original(
         options.provider.name,
         tuple(headers),
-        has_omitted_headers=len(headers) + len(proofs) < len(found),
+        has_omitted_headers=len(headers) + len(proofs) < len(candidates),
         proofs=tuple(proofs),
         body_sha256=hashlib.sha256(request.body).digest() if proofs else b"",
         spellings=_unusual_spellings(request, passed.difference(options.spellings)),
@@ -121,8 +139,14 @@ def _capture_headers(
 
 
 def _unusual_spellings(request: VendorRequest, names: Collection[str]) -> tuple[str, ...]:
-    arrived = by_lowercase(each.decode("latin-1") for each in request.header_names) if names else {}
-    return tuple(spelled for name, spelled in arrived.items() if name in names and spelled != usual_spelling(name))
+    if not names:
+        return ()
+    arrived = by_lowercase(name.decode("latin-1") for name in request.header_names)
+    unusual = []
+    for name, spelled in arrived.items():
+        if name in names and spelled != usual_spelling(name):
+            unusual.append(spelled)
+    return tuple(unusual)
 
 
 def _withheld(request: VendorRequest, passed: set[str]) -> tuple[str, ...]:
@@ -135,13 +159,15 @@ def _withheld(request: VendorRequest, passed: set[str]) -> tuple[str, ...]:
 def _find_body_signatures(original: Original, body: bytes, secret: str) -> dict[str, BodySignature]:
     """Find the proofs that Relay can compute. This hashes the body at most once for each algorithm."""
     digests: dict[str, bytes] = {}
-    found = {}
+    signatures = {}
     for name, value in original.proofs:
         match = _BODY_SIGNATURE.fullmatch(value)
-        if match is None or len(match[2]) not in _FORMAT_BY_LENGTH:
+        if match is None or len(match["digest"]) not in _FORMAT_BY_LENGTH:
             continue
-        algorithm, encoding = _FORMAT_BY_LENGTH[len(match[2])]
-        digest = digests[algorithm] = digests.get(algorithm) or hmac.digest(secret.encode(), body, algorithm)
-        if hmac.compare_digest(match[2], digest.hex() if encoding == "hex" else b64encode(digest).decode()):
-            found[name] = BodySignature(name, match[1] or "", algorithm, encoding)
-    return found
+        algorithm, encoding = _FORMAT_BY_LENGTH[len(match["digest"])]
+        if algorithm not in digests:
+            digests[algorithm] = hmac.digest(secret.encode(), body, algorithm)
+        expected = digests[algorithm].hex() if encoding == "hex" else b64encode(digests[algorithm]).decode()
+        if hmac.compare_digest(match["digest"], expected):
+            signatures[name] = BodySignature(name, match["prefix"] or "", algorithm, encoding)
+    return signatures

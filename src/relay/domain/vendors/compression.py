@@ -28,7 +28,7 @@ class UnreadableBody(ValueError):
 
 def decompress(body: bytes, content_encoding: bytes, limit: int) -> bytes:
     """Return the readable body. Raise `ExpandsTooFar` or `UnreadableBody`."""
-    coding = b",".join(each for each in content_encoding.lower().replace(b",", b" ").split() if each != b"identity")
+    coding = b",".join(word for word in content_encoding.lower().replace(b",", b" ").split() if word != b"identity")
     if not coding:
         return body
     for window_bits in _FORMATS.get(coding, ()):

@@ -45,7 +45,9 @@ def readable_content(
     A repeated name becomes an array. A form whose only field is `payload`, as from GitHub or Slack, is that JSON text.
     """
     fields = _read_fields(payload, content_type) if FORM_HEADER in forwarded else None
-    return (_wrapped_json(fields) or _as_object(fields)) if fields else payload
+    if not fields:
+        return payload
+    return _wrapped_json(fields) or _as_object(fields)
 
 
 def readable_payload(
@@ -73,9 +75,14 @@ def _read_form_value(request: VendorRequest, place: TypeField) -> bytes:
     if inner := _wrapped_json(fields):
         return VendorRequest(request.method, "", [], inner).read_bytes(place)
     wanted, *steps = place.path
-    values = [value for name, value in fields if len(name) <= MAX_FIELD_BYTES and _text(name) == wanted]
-    if len(values) > 1:
-        index = int(steps.pop(0)) if steps and steps[0].isdecimal() else len(values)
+    values = []
+    for name, value in fields:
+        if len(name) <= MAX_FIELD_BYTES and _text(name) == wanted:
+            values.append(value)
+    if len(values) > 1:  # A repeated field is an array, so the next step must be an index.
+        if not steps or not steps[0].isdecimal():
+            return b""
+        index = int(steps.pop(0))
         values = values[index : index + 1]
     match values, steps:
         case [bytes(text)], [] if len(text) <= MAX_FIELD_BYTES:
@@ -86,17 +93,22 @@ def _read_form_value(request: VendorRequest, place: TypeField) -> bytes:
 
 
 def _wrapped_json(fields: _Fields) -> bytes | None:
-    if len(fields) != 1 or fields[0][0] != b"payload" or not isinstance(value := fields[0][1], bytes):
+    """Return the JSON text of a form whose only field is `payload`."""
+    if len(fields) != 1:
+        return None
+    name, value = fields[0]
+    if name != b"payload" or not isinstance(value, bytes):
         return None
     inner = _as_utf8(value).removeprefix(BOM_UTF8)
     return inner if _OPENING.match(inner) and _is_json(inner) else None
 
 
 def _as_object(fields: _Fields) -> dict[str, object]:
-    values: dict[str, list[object]] = {}
+    by_name: dict[str, list[object]] = {}
     for name, value in fields:
-        values.setdefault(_text(name), []).append(_text(value) if isinstance(value, bytes) else _describe_file(value))
-    return {name: each[0] if len(each) == 1 else each for name, each in values.items()}
+        readable = _text(value) if isinstance(value, bytes) else _describe_file(value)
+        by_name.setdefault(_text(name), []).append(readable)
+    return {name: values[0] if len(values) == 1 else values for name, values in by_name.items()}
 
 
 def _describe_file(file: dict[str, str | bytes | None]) -> dict[str, str | None]:
@@ -108,7 +120,12 @@ def _file_text(part: str | bytes) -> str:
 
 
 def _count_control_characters(fields: _Fields) -> int:
-    return sum(len(text.translate(None, _NOT_CONTROL)) for field in fields for text in field if isinstance(text, bytes))
+    count = 0
+    for name, value in fields:
+        count += len(name.translate(None, _NOT_CONTROL))
+        if isinstance(value, bytes):
+            count += len(value.translate(None, _NOT_CONTROL))
+    return count
 
 
 def _read_fields(body: bytes, content_type: str) -> _Fields | None:
@@ -122,22 +139,25 @@ def _read_fields(body: bytes, content_type: str) -> _Fields | None:
 def _read_parts(body: bytes, boundary: bytes) -> _Fields | None:
     """Read a multipart form (RFC 7578). Return None unless it is complete."""
     delimiter = b"\r\n--" + boundary
+    # The first delimiter needs no line break before it, so it can start two bytes before the body.
     end = -2 if body.startswith(delimiter[2:]) else body.find(delimiter)
     if end == -1:
         return None
     fields: _Fields = []
     while True:
         start = end + len(delimiter)
-        if len(fields) == MAX_FORM_FIELDS or (end := body.find(delimiter, start)) < 0:
-            return fields if body.startswith(b"--", start) else None
+        end = body.find(delimiter, start)
+        if end < 0 or len(fields) == MAX_FORM_FIELDS:
+            is_closed = body.startswith(b"--", start)
+            return fields if is_closed else None
         blank_line = body.find(b"\r\n\r\n", start, end)
         if not start <= blank_line <= start + _MAX_PART_HEADER_BYTES:
             return None
         head, content = body[start:blank_line], body[blank_line + 4 : end]
         lines = (line.partition(":") for line in _text(head).split("\r\n"))
         headers = {name.lower(): value.strip() for name, _, value in lines}
-        found = _PARAMETER.findall(headers.get("content-disposition", ""))
-        parameters = {name.lower(): quoted.replace('\\"', '"') or token for name, quoted, token in found}
+        matches = _PARAMETER.findall(headers.get("content-disposition", ""))
+        parameters = {name.lower(): quoted.replace('\\"', '"') or token for name, quoted, token in matches}
         if "name" not in parameters:
             return None
         if "filename" in parameters:

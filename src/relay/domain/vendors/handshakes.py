@@ -71,7 +71,10 @@ def probe(request: VendorRequest) -> Reply | None:
 
 
 def meta_subscription(request: VendorRequest, verify_token: str) -> Reply | Rejection | None:
-    if request.method != "GET" or (query := request.query()).get(b"hub.mode") != b"subscribe":
+    if request.method != "GET":
+        return None
+    query = request.query()
+    if query.get(b"hub.mode") != b"subscribe":
         return None
     if not verify_token or not hmac.compare_digest(verify_token.encode(), query.get(b"hub.verify_token", b"")):
         return Rejection.VERIFY_TOKEN_MISMATCH
@@ -95,7 +98,10 @@ def twitch_callback_verification(request: VendorRequest, _secret: str) -> Reply 
 
 def x_challenge(request: VendorRequest, secret: str) -> Reply | Rejection | None:
     """Sign a token, if `XHmac` would reject it as a body."""
-    if request.method != "GET" or not (token := request.query().get(b"crc_token")):
+    if request.method != "GET":
+        return None
+    token = request.query().get(b"crc_token")
+    if not token:
         return None
     if not secret:
         return Rejection.SECRET_MISSING

@@ -27,7 +27,7 @@ class OptionField:
         """The values and labels of a form's menu. The default is empty, because storing it can need an upgrade."""
         if self.kind is bool:
             return [("", "Default"), ("true", "Yes"), ("false", "No")]
-        return [(each if index else "", each) for index, each in enumerate(self.choices)]
+        return [("" if index == 0 else choice, choice) for index, choice in enumerate(self.choices)]
 
     @property
     def explicit_menu(self) -> list[tuple[str, str]]:
@@ -130,7 +130,7 @@ SENDING_FIELDS = (
 )
 """The parts of a format that only its sender must know."""
 
-HASHES = tuple(each for each in ALGORITHMS if each != ED25519)
+HASHES = tuple(algorithm for algorithm in ALGORITHMS if algorithm != ED25519)
 UPPERCASE_HEX = "hex_uppercase"
 SENT_ENCODINGS = (*ENCODINGS, UPPERCASE_HEX)
 

@@ -36,10 +36,10 @@ from relay.domain.vendors.schemes import (
 )
 from relay.domain.vendors.spelling import known_spellings
 
-OPTION_NAMES = (*(each.name for each in FIELDS), "forward_headers", "hmac")
+OPTION_NAMES = (*(option.name for option in FIELDS), "forward_headers", "hmac")
 SCHEME_OPTIONS = {"hmac": "hmac", "secret_header": "api_key"}
 """The options that say how a source uses its secret, each with the provider that accepts it."""
-HMAC_NAMES = tuple(each.name for each in HMAC_FIELDS)
+HMAC_NAMES = tuple(option.name for option in HMAC_FIELDS)
 
 MAX_FORWARD_HEADERS = 16
 MAX_TYPE_PREFIX_LENGTH = 64
@@ -113,7 +113,7 @@ def find_provider(name: str) -> Provider:
         f"unknown provider{f' (did you mean {similar[0]}?)' if similar else ''}. For an unlisted vendor, "
         "use standard (Standard Webhooks or Svix), hmac (a signature in a header), basic (a password), "
         "api_key (a key in a header) or token (only a secret URL), and set type_prefix to the vendor's name. "
-        f"The listed vendors are {', '.join(sorted(each.name for each in PROVIDERS.values() if each.checked))}",
+        f"The listed vendors are {', '.join(sorted(vendor.name for vendor in PROVIDERS.values() if vendor.checked))}",
     )
 
 
@@ -172,7 +172,9 @@ def keep_equivalent(
         return replace(options, _overrides={}), response  # Without a challenge, the options omit its response.
 
     kept, wanted = dict(new), meaning(new)
-    for name in OPTION_NAMES if wanted else ():
+    if wanted is None:
+        return kept
+    for name in OPTION_NAMES:
         if old.get(name) != new.get(name) and meaning(kept | {name: old.get(name)}) == wanted:
             kept[name] = old.get(name)
     return kept
@@ -192,7 +194,7 @@ def check_secret(provider: Provider, text: str) -> Secret:
 
 def check_key(options: VendorOptions, secret: Secret | None) -> None:
     """Raise `InvalidOption` if no signature could match the secret, as when it does not fit `hmac.key_encoding`."""
-    if secret is None or all(each.accepts_key(secret.expose()) for each in options.schemes):
+    if secret is None or all(scheme.accepts_key(secret.expose()) for scheme in options.schemes):
         return
     if options.provider.name == "hmac":
         raise InvalidOption("secret", "the secret must fit hmac.key_encoding, and an Ed25519 key must have 32 bytes")
@@ -281,7 +283,7 @@ def _check_prefix(value: object) -> str:
 def _declare_headers(
     schemes: Sequence[Scheme], places: Sequence[TypeFrom | str], forwarded: Sequence[str]
 ) -> dict[str, HeaderKind]:
-    read = [each.name for each in places if isinstance(each, TypeHeader)]
+    read = [place.name for place in places if isinstance(place, TypeHeader)]
     signed = [name for scheme in schemes for name in scheme.signed_headers]
     kinds = {
         name: HeaderKind.ORDINARY
@@ -291,7 +293,7 @@ def _declare_headers(
     kinds |= {name: HeaderKind.PROOF for name in signed if header_kind(name) is HeaderKind.SECRET}
     kinds |= {name: HeaderKind.PROOF for name in forwarded if _is_signature(name)}
     return kinds | {
-        each.header: HeaderKind.SECRET if isinstance(each, Password) else HeaderKind.PROOF for each in schemes
+        scheme.header: HeaderKind.SECRET if isinstance(scheme, Password) else HeaderKind.PROOF for scheme in schemes
     }
 
 
@@ -304,15 +306,15 @@ def _parse_forwarded(value: object, schemes: Sequence[Scheme]) -> tuple[str, ...
     option = "forward_headers"
     if not isinstance(value, list | tuple) or len(value) > MAX_FORWARD_HEADERS:
         raise InvalidOption(option, f"use a list of at most {MAX_FORWARD_HEADERS} header names")
-    names = tuple(dict.fromkeys(check_header_name(option, each) for each in value))
-    passwords = [each.header for each in schemes if isinstance(each, Password)]
+    names = tuple(dict.fromkeys(check_header_name(option, item) for item in value))
+    passwords = [scheme.header for scheme in schemes if isinstance(scheme, Password)]
     for name in names:
         if name in passwords:
             raise InvalidOption(option, f"remove {name}: it holds the source's secret, which handlers already get")
         if (
             _is_signature(name)
             or header_kind(name) is HeaderKind.SECRET
-            or any(name == each.header for each in schemes)
+            or any(name == scheme.header for scheme in schemes)
         ):
             continue
         if CREDENTIAL_NAME.search(name) or _OTHER_CREDENTIAL.search(name):
@@ -350,7 +352,8 @@ def parse_hmac(value: object) -> Hmac:
     _check_signed_text(scheme)
     _check_timestamp(scheme)
     prefixes = (scheme.prefix, scheme.timestamp_prefix or "")
-    if _IN_A_SIGNATURE.search(scheme.separator) or (scheme.separator and any(scheme.separator in p for p in prefixes)):
+    is_in_a_prefix = any(scheme.separator in prefix for prefix in prefixes)
+    if scheme.separator and (is_in_a_prefix or _IN_A_SIGNATURE.search(scheme.separator)):
         raise InvalidOption("hmac.separator", "use punctuation that occurs in neither a signature nor a prefix")
     return replace(scheme, lists_signatures=_expects_list(scheme))
 
@@ -362,12 +365,12 @@ def _expects_list(scheme: Hmac) -> bool:
 
 def _check_signed_text(scheme: Hmac) -> None:
     option, others = "hmac.signed_text", []
-    for each in PLACEHOLDER.findall(scheme.signed_text):
-        if not each.startswith(HEADER_PLACEHOLDER):
-            others.append(each)
-        elif check_header_name(option, each[len(HEADER_PLACEHOLDER) : -1]) == scheme.header:
-            raise InvalidOption(option, f"remove {each}: a signature cannot sign its own header")
-    if sorted(others) != ["{body}", *(each for each in ("{timestamp}", "{url}") if each in others)]:
+    for placeholder in PLACEHOLDER.findall(scheme.signed_text):
+        if not placeholder.startswith(HEADER_PLACEHOLDER):
+            others.append(placeholder)
+        elif check_header_name(option, placeholder[len(HEADER_PLACEHOLDER) : -1]) == scheme.header:
+            raise InvalidOption(option, f"remove {placeholder}: a signature cannot sign its own header")
+    if sorted(others) != ["{body}", *(optional for optional in ("{timestamp}", "{url}") if optional in others)]:
         raise InvalidOption(
             option, "use {body} once, {timestamp} and {url} at most once, any {header:NAME}, and no other placeholder"
         )

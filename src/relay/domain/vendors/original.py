@@ -70,7 +70,10 @@ def original_as_headers(original: Original | None) -> Headers:
 
 def find_original(forwarded: Iterable[tuple[str, str]]) -> Original | None:
     """Return None for an event that came from no vendor, or that a version before 0.5.0 stored."""
-    return next((_decode(value) for name, value in forwarded if name == HEADER and value), None)
+    for name, value in forwarded:
+        if name == HEADER and value:
+            return _decode(value)
+    return None
 
 
 def withheld_headers(forwarded: Headers) -> list[str]:
@@ -83,7 +86,7 @@ def without_signatures(forwarded: Iterable[tuple[str, str]]) -> Headers:
     """Return an event's stored headers without its tokens, or anything that was derived from a vendor's key."""
     stored = tuple(forwarded)
     original = find_original(stored)
-    others = tuple(each for each in stored if each[0] != HEADER)
-    return others + original_as_headers(
-        original and msgspec.structs.replace(original, proofs=(), accounts=(), encrypted_tokens=b"")
-    )
+    others = tuple((name, value) for name, value in stored if name != HEADER)
+    if original is None:
+        return others
+    return others + original_as_headers(msgspec.structs.replace(original, proofs=(), accounts=(), encrypted_tokens=b""))

@@ -64,7 +64,7 @@ def receive(
     if request.method != "POST":
         return probe(request) or Rejection.METHOD_NOT_ALLOWED
     if provider.needs_secret:
-        parts = [Secret(text) for each in secrets for text in provider.secret_parts(each.expose())]
+        parts = [Secret(text) for secret in secrets for text in provider.secret_parts(secret.expose())]
         signer = _authenticate_either_body(options.schemes, parts, request, now)
         if isinstance(signer, Rejection):
             return signer

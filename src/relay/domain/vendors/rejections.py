@@ -99,7 +99,8 @@ class Usage:
     fingerprints: frozenset[bytes] = frozenset()
 
     def plus(self, size: int, *, is_repeat: bool = False) -> Usage:
-        return Usage(self.count + (not is_repeat), self.size + size, self.fingerprints)
+        count = self.count if is_repeat else self.count + 1
+        return Usage(count, self.size + size, self.fingerprints)
 
     def admits(self, cause: Rejection, size: int, *, is_repeat: bool = False) -> bool:
         """Return whether one more fits. Unsigned and stale requests leave half for those that met a wrong secret."""
@@ -133,5 +134,11 @@ def is_worth_keeping(options: VendorOptions, method: str, cause: Rejection) -> b
 
 def needed_headers(options: VendorOptions, headers: Sequence[tuple[bytes, bytes]]) -> list[tuple[bytes, bytes]]:
     """Drop the headers that a retry cannot need. Unknown ones stay, because the fix may be to name one in an option."""
-    named = json.dumps([options.to_json(), [scheme.header for scheme in options.schemes]]).lower().encode()
-    return [(name, value) for name, value in headers if not name.startswith(_UNNEEDED_HEADERS) or name in named]
+    scheme_headers = [scheme.header for scheme in options.schemes]
+    # Searching the options as text finds a header's name in any of them.
+    options_text = json.dumps([options.to_json(), scheme_headers]).lower().encode()
+    needed = []
+    for name, value in headers:
+        if name in options_text or not name.startswith(_UNNEEDED_HEADERS):
+            needed.append((name, value))
+    return needed

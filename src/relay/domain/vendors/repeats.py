@@ -51,8 +51,11 @@ def event_headers(options: VendorOptions, request: KeptRequest) -> tuple[tuple[b
     places = (*options.ids, *types, options.subject_from, options.ordering_key_from)
     names = {place.name for place in places if isinstance(place, TypeHeader)}
     names |= {*options.forward_headers, options.provider.hook_header, "content-type", "content-encoding"}
-    found = (each for each in request.headers if each[0].decode("latin-1") in names or _NAMES_AN_EVENT.search(each[0]))
-    return tuple(sorted(found, key=lambda header: header[0]))
+    headers = []
+    for name, value in request.headers:
+        if name.decode("latin-1") in names or _NAMES_AN_EVENT.search(name):
+            headers.append((name, value))
+    return tuple(sorted(headers, key=lambda header: header[0]))
 
 
 def fingerprint(options: VendorOptions, request: KeptRequest, scope: str) -> bytes:
@@ -74,14 +77,14 @@ def max_repeats(request: KeptRequest, size_limit: int) -> int:
 def add_repeat(repeats: Sequence[Copy], new: NewRejection) -> Sequence[Copy] | None:
     """Return the repeats with this one among them, or None if it does not fit."""
     repeat = Copy(new.received_at, new.request).with_body(b"")
-    if any(each.request == repeat.request for each in repeats):
+    if any(earlier.request == repeat.request for earlier in repeats):
         return repeats
     added = [*repeats, repeat]
     return added if len(added) <= new.max_repeats and size_of(added) <= MAX_REPEAT_BYTES else None
 
 
 def size_of(repeats: Sequence[Copy]) -> int:
-    return sum(each.request.size for each in repeats)
+    return sum(repeat.request.size for repeat in repeats)
 
 
 def shown_cause(causes: Sequence[str]) -> str:

@@ -224,4 +224,4 @@ def _combine_repeated(headers: Sequence[tuple[bytes, bytes]]) -> dict[bytes, byt
     values: dict[bytes, list[bytes]] = {}
     for name, value in headers:
         values.setdefault(name, []).append(value)
-    return {name: b", ".join(each) for name, each in values.items()}
+    return {name: b", ".join(repeats) for name, repeats in values.items()}

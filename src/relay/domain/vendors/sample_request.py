@@ -73,10 +73,10 @@ def sample_request(options: VendorOptions, given: SampleParts, unique: UUID, now
     # The handler reads the vendor's own places, even if the source reads others.
     vendors = parse_options(options.provider.name, options.to_json() | {"type_from": None, "id_from": None})
     defaults = dict.fromkeys((*vendors.ids, *options.ids), str(unique))
-    for each in (options, vendors):
-        if draft.type(each) == UNKNOWN_TYPE or (given.payload is None and not wanted):
-            defaults |= next(iter(_placements(each, default_type)), {})
-    for scheme in [each for each in options.schemes if isinstance(each, Hmac)]:
+    for reader in (options, vendors):
+        if draft.type(reader) == UNKNOWN_TYPE or (given.payload is None and not wanted):
+            defaults |= next(iter(_placements(reader, default_type)), {})
+    for scheme in [scheme for scheme in options.schemes if isinstance(scheme, Hmac)]:
         signed = [TypeHeader(name) for name in scheme.signed_headers if name != scheme.timestamp_header]
         defaults = {**dict.fromkeys(signed, str(unique)), **defaults}
         if scheme.timestamp_field and not draft.request().field(scheme.timestamp_field):
@@ -91,8 +91,10 @@ def sample_request(options: VendorOptions, given: SampleParts, unique: UUID, now
 
 def guesses_type(options: VendorOptions, given: SampleParts) -> bool:
     """Return whether a payload gets the default type, because the vendor names the type in a header."""
-    needed = {part.name for entry in options.types[:1] for part in entry if isinstance(part, TypeHeader)}
-    return given.payload is not None and given.type is None and not needed <= given.headers.keys()
+    if given.payload is None or given.type is not None or not options.types:
+        return False
+    needed = {part.name for part in options.types[0] if isinstance(part, TypeHeader)}
+    return not needed.issubset(given.headers)
 
 
 def _vendors_type(options: VendorOptions, sample: Sample, text: str) -> str:
@@ -151,15 +153,20 @@ def _with_type(draft: _Draft, options: VendorOptions, wanted: str, *, is_sample:
 
 def _placements(options: VendorOptions, event_type: str) -> list[dict[TypeFrom, str]]:
     """Return the ways to divide a type among the source's places, best first."""
-    found = []
+    placements = []
     for entry in options.types:
         pieces = event_type.split(".", len(entry) - 1)
-        pairs = list(zip(entry, pieces, strict=False))
-        if len(pairs) == len(entry) and all(part == piece for part, piece in pairs if isinstance(part, str)):
-            found.append({part: piece for part, piece in pairs if not isinstance(part, str)})
-            if len(found[-1]) < len(entry):  # A literal word, such as Slack's `command`, decides.
-                return found[-1:]
-    return found
+        if len(pieces) != len(entry):
+            continue
+        # Each part of an entry is a place in the request, or a literal word that the type must have.
+        pairs = list(zip(entry, pieces, strict=True))
+        if any(part != piece for part, piece in pairs if isinstance(part, str)):
+            continue
+        placement = {part: piece for part, piece in pairs if not isinstance(part, str)}
+        if len(placement) < len(entry):  # A literal word, such as Slack's `command`, decides.
+            return [placement]
+        placements.append(placement)
+    return placements
 
 
 def _with_field(text: bytes, path: Sequence[str], value: str | int) -> bytes:
@@ -175,7 +182,9 @@ def _with_field(text: bytes, path: Sequence[str], value: str | int) -> bytes:
     if isinstance(parent, dict):
         parent[step] = msgspec.Raw(_with_field(bytes(parent.get(step, empty)), rest, value))
     elif step.isdecimal() and (index := int(step)) <= len(parent):
-        parent[index : index + 1] = [msgspec.Raw(_with_field(bytes([*parent, empty][index]), rest, value))]
+        if index == len(parent):
+            parent.append(msgspec.Raw(empty))
+        parent[index] = msgspec.Raw(_with_field(bytes(parent[index]), rest, value))
     else:
         return text
     return msgspec.json.encode(parent)

@@ -166,7 +166,7 @@ class Hmac(Scheme):
     def layout(self, request: VendorRequest) -> Layout:
         timestamp = self._timestamp(request).decode() if "{timestamp}" in self.signed_text else ""
         example = timestamp if len(timestamp) <= _MAX_TEMPLATE_LENGTH else ""
-        candidates = (each.decode("latin-1") for each in self._items(request, self.prefix))
+        candidates = (item.decode("latin-1") for item in self._items(request, self.prefix))
         signature = next(filter(self._encoded_signature.fullmatch, candidates), None)
         if signature is None or b"{" in request.header(self.header):  # A brace could pass for a placeholder.
             return Layout(timestamp=example)
@@ -251,15 +251,20 @@ class Hmac(Scheme):
             return self._any_verifies(ed25519_verifier(key), message, signatures)
         digest = hmac.digest(key, message, self.algorithm)
         if self.encoding == "hex":
-            return any(hmac.compare_digest(digest.hex().encode(), each.lower()) for each in signatures)
-        return any(hmac.compare_digest(b64encode(digest), each) for each in signatures)
+            return any(hmac.compare_digest(digest.hex().encode(), signature.lower()) for signature in signatures)
+        return any(hmac.compare_digest(b64encode(digest), signature) for signature in signatures)
 
     def _any_verifies(
         self, verifies: Callable[[bytes, bytes], bool] | None, message: bytes, signatures: list[bytes]
     ) -> bool:
+        if verifies is None:
+            return False
         decode = KEY_ENCODINGS[self.encoding]
-        decoded = (decode(each.decode("latin-1")) for each in signatures[:MAX_ED25519_SIGNATURES])
-        return verifies is not None and any(each and verifies(each, message) for each in decoded)
+        for encoded in signatures[:MAX_ED25519_SIGNATURES]:
+            signature = decode(encoded.decode("latin-1"))
+            if signature and verifies(signature, message):
+                return True
+        return False
 
 
 class StandardWebhooks(Hmac):

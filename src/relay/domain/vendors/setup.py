@@ -48,7 +48,7 @@ def review_setup(source: Document, endpoints: Document, now: datetime | None = N
     provider = PROVIDERS[source["provider"]]
     producer = Producer(source["name"], source["type_prefix"] or provider.name, provider.name)
     solver = Solver(MAX_STEPS)
-    subscribers = [each for each in endpoints["data"] if read_subscriber(each).receives(producer, solver)]
+    subscribers = [endpoint for endpoint in endpoints["data"] if read_subscriber(endpoint).receives(producer, solver)]
     is_partial = endpoints["next_cursor"] is not None
     status = source_status(source, now, is_unreceived=not subscribers and not is_partial)
     return Setup(provider, status, producer.start + ALL, subscribers, is_partial)
@@ -70,7 +70,10 @@ def source_status(source: Document, now: datetime | None = None, *, is_unreceive
 def _is_silent(source: Document, now: datetime) -> bool:
     if (seconds := source.get("expect_every_seconds")) is None:
         return False
-    times = [source["created_at"], *(each["at"] for each in (source["last_event"], source["last_duplicate"]) if each)]
+    times = [
+        source["created_at"],
+        *(event["at"] for event in (source["last_event"], source["last_duplicate"]) if event),
+    ]
     return bool((now - max(map(datetime.fromisoformat, times))).total_seconds() >= seconds)
 
 
@@ -79,9 +82,9 @@ def _is_rejecting(rejection: Document | None, *accepted: Document | None) -> boo
     if rejection is None or rejection["cause"] == Rejection.SECRET_MISSING:
         return False
     rejected_at = datetime.fromisoformat(rejection["at"])
-    return all(rejected_at > datetime.fromisoformat(each["at"]) for each in accepted if each)
+    return all(rejected_at > datetime.fromisoformat(event["at"]) for event in accepted if event)
 
 
 def read_subscriber(endpoint: Document) -> Subscriber:
     """Read an endpoint from the API, which has fewer fields in earlier releases."""
-    return Subscriber(**{each.name: endpoint[each.name] for each in fields(Subscriber) if each.name in endpoint})
+    return Subscriber(**{field.name: endpoint[field.name] for field in fields(Subscriber) if field.name in endpoint})

@@ -22,9 +22,9 @@ def spellings(url: str) -> Iterator[bytes]:
     """Yield the likeliest spellings first. There can be very many, so the caller must stop early."""
     base, mark, query = url.partition("?")
     bases = _with_and_without_port(base)
-    for each in chain([query], _other_queries(query)):
+    for spelled_query in chain([query], _other_queries(query)):
         for start in bases:
-            yield f"{start}{mark}{each}".encode()
+            yield f"{start}{mark}{spelled_query}".encode()
 
 
 def _other_queries(query: str) -> Iterator[str]:
@@ -39,12 +39,14 @@ def _other_queries(query: str) -> Iterator[str]:
     for index, field in enumerate(escaped[-1]):
         positions.setdefault(field.partition("=")[0], []).append(index)
     orders = chain([sorted(positions), reversed(positions)], permutations(positions))
-    reordered = ([index for name in names for index in positions[name]] for names in orders)
-    for each in chain([list(range(len(sent)))], reordered):
+    yield from map("&".join, forms)
+    for names in orders:
+        indexes = [index for name in names for index in positions[name]]
         for fields in forms:
-            yield "&".join([fields[index] for index in each])
+            yield "&".join([fields[index] for index in indexes])
     # An application may have escaped only some of the values.
-    yield from map("&".join, product(*map(dict.fromkeys, zip(*forms, strict=True))))
+    spellings_by_field = [dict.fromkeys(variants) for variants in zip(*forms, strict=True)]
+    yield from map("&".join, product(*spellings_by_field))
 
 
 def _escape(field: str, safe: str) -> str:

@@ -63,7 +63,9 @@ class SigningSource:
 
     @property
     def secrets(self) -> list[Secret]:
-        return [each for each in (self.secret, self.previous_secret) if each] if self.secret else []
+        if not self.secret:
+            return []
+        return [self.secret, self.previous_secret] if self.previous_secret else [self.secret]
 
 
 class SignedRequest(NamedTuple):
@@ -104,11 +106,15 @@ def sign_as_vendor(  # noqa: PLR0913 - the parts of a request, by keyword
     keys = _select_secrets(options, original, secrets)
     schemes = _select_schemes(options, original, keys[0], [*dict(forwarded), *dict(original.headers)]) if keys else []
     url = _with_query(url, dict(forwarded).get(QUERY_HEADER, ""))
+
+    # Collect the vendor's headers that are passed on.
     passed = dict.fromkeys(_id_headers(options, original, schemes), encode_header_id(event_id))
     tokens = _tokens(original, token_key)
     passed |= vendor_headers(forwarded) | dict(original.headers) | tokens
     if original.has_omitted_headers:
         passed.update([HEADERS_OMITTED])
+
+    # Sign the request as it will be sent. A proof is a signature that only the vendor can compute.
     sent = {"host": urlsplit(url).netloc, "content-length": str(len(body))}
     sent |= {name.lower(): value for name, value in headers} | passed
     is_same_body = original.proofs and (body_sha256 or hashlib.sha256(body).digest()) == original.body_sha256
@@ -118,16 +124,19 @@ def sign_as_vendor(  # noqa: PLR0913 - the parts of a request, by keyword
         url, body = scheme.refresh(VendorRequest("POST", url, pairs, body), now)
     request = VendorRequest("POST", url, pairs, body)
     authentication: dict[str, str] = {}
-    for scheme in [*(_further_schemes(options, original) if schemes else ()), *schemes]:
+    further_schemes = _further_schemes(options, original) if schemes else []
+    for scheme in further_schemes + schemes:
         authentication.update(scheme.sign(request, keys, now, original.layouts.get(scheme.header, USUAL_LAYOUT)))
     if keys and not schemes and not original.is_test:
         schemes = _passed_on(options, original, proofs)
-        authentication = {each.header: proofs[each.header] for each in schemes}
-    covered = [name for each in schemes for name in each.signed_headers]
+        authentication = {scheme.header: proofs[scheme.header] for scheme in schemes}
+
+    # Separate the authentication, with the headers that it covers, from the other headers.
+    covered = [name for scheme in schemes for name in scheme.signed_headers]
     private = frozenset(authentication).difference(covered).union(proofs, tokens)
     passed |= proofs
     authentication = {name: passed[name] for name in covered if name in passed} | authentication
-    others = tuple(each for each in passed.items() if each[0] not in authentication)
+    others = tuple((name, value) for name, value in passed.items() if name not in authentication)
     known, arrived = options.spellings, by_lowercase(original.spellings)
     spellings = {name: known.get(name) or arrived.get(name) or usual_spelling(name) for name in passed | authentication}
     return SignedRequest(url, body, tuple(authentication.items()), others, private, spellings)
@@ -153,8 +162,8 @@ def _select_secrets(options: VendorOptions, original: Original, secrets: Sequenc
         return []
     if not secrets:
         raise CannotSign("the source's secret is missing or cannot be decrypted; set it again", is_temporary=True)
-    lists = [options.provider.secret_parts(each.expose()) for each in secrets]
-    selected = [secret for each in lists for secret in _of_same_account(each, original)]
+    lists = [options.provider.secret_parts(secret.expose()) for secret in secrets]
+    selected = [part for parts in lists for part in _of_same_account(parts, original)]
     if not selected:
         raise CannotSign("the secret of the account that signed this event was removed; add it to the source's list")
     return list(dict.fromkeys(selected))
@@ -165,43 +174,52 @@ def _of_same_account(secrets: list[str], original: Original) -> list[str]:
     if not original.accounts:
         return secrets
     has_signed = dict(original.accounts)
-    if same := [each for each in secrets if has_signed.get(fingerprint(each))]:
+    if same := [secret for secret in secrets if has_signed.get(fingerprint(secret))]:
         return same
-    new = [each for each in secrets if fingerprint(each) not in has_signed]
-    in_same_place = [each for each, (_, signed) in zip(secrets, original.accounts, strict=False) if signed]
-    return [each for each in in_same_place if each in new] or new
+    new = [secret for secret in secrets if fingerprint(secret) not in has_signed]
+    in_same_place = [secret for secret, (_, signed) in zip(secrets, original.accounts, strict=False) if signed]
+    replacements = [secret for secret in in_same_place if secret in new]
+    return replacements or new
 
 
 def _select_schemes(options: VendorOptions, original: Original, secret: str, sent: Sequence[str]) -> list[Scheme]:
     """Return the schemes that the vendor used. If they are unknown or outdated, return all that fit the secret."""
-    usable = [each for each in options.schemes if each.can_sign(secret)]
-    used = [each for each in usable if each.header in original.layouts]
+    usable = [scheme for scheme in options.schemes if scheme.can_sign(secret)]
+    used = [scheme for scheme in usable if scheme.header in original.layouts]
     is_standard = secret.startswith(STANDARD_PREFIX)
     if used and is_standard == original.has_standard_secret:
         return used
-    usable = [each for each in usable if isinstance(each, Hmac) and each.comes_with in sent] or usable
+    hmacs = [scheme for scheme in usable if isinstance(scheme, Hmac)]
+    indicated_by_headers: list[Scheme] = [scheme for scheme in hmacs if scheme.comes_with in sent]
+    usable = indicated_by_headers or usable
+    if not is_standard:
+        return usable
     # GitLab sends a secret token in plain text, but never a signing token.
-    return [each for each in usable if not (is_standard and isinstance(each, PlainSecret))] or usable
+    signatures = [scheme for scheme in usable if not isinstance(scheme, PlainSecret)]
+    return signatures or usable
 
 
 def _id_headers(options: VendorOptions, original: Original, schemes: Sequence[Scheme]) -> list[str]:
     """Return the headers that get the event's ID, unless the vendor's own values were kept."""
-    names = [name for each in schemes for name in each.id_headers]
+    names = [name for scheme in schemes for name in scheme.id_headers]
     if original.is_test or not (original.layouts or original.headers):
-        names += [each.name for each in options.ids if isinstance(each, TypeHeader)]
+        names += [place.name for place in options.ids if isinstance(place, TypeHeader)]
     return names
 
 
 def _further_schemes(options: VendorOptions, original: Original) -> list[Scheme]:
-    found = {each.header: each for each in options.provider.also_signs}
-    for each in original.body_signatures:
-        found[each.header] = Hmac(each.header, algorithm=each.algorithm, encoding=each.encoding, prefix=each.prefix)
-    return list(found.values())
+    """Return the schemes of the signatures that a vendor sends besides those that Relay verifies."""
+    by_header = {scheme.header: scheme for scheme in options.provider.also_signs}
+    for signature in original.body_signatures:
+        by_header[signature.header] = Hmac(
+            signature.header, algorithm=signature.algorithm, encoding=signature.encoding, prefix=signature.prefix
+        )
+    return list(by_header.values())
 
 
 def _passed_on(options: VendorOptions, original: Original, proofs: dict[str, str]) -> list[Scheme]:
     """Return the public-key schemes whose signatures are still valid, or raise `CannotSign`."""
-    schemes = [each for each in options.schemes if each.header in dict(original.proofs)]
+    schemes = [scheme for scheme in options.schemes if scheme.header in dict(original.proofs)]
     if not schemes:
         cause = "the event was stored without the vendor's signature"
     elif options.signs_url:
@@ -215,13 +233,15 @@ def _passed_on(options: VendorOptions, original: Original, proofs: dict[str, str
 
 def _with_query(url: str, query: str) -> str:
     """Add the vendor's parameters. Most vendors do not sign them, so they cannot replace the URL's own."""
-    base, _, own = url.partition("?")
-    taken = {_parameter_name(each) for each in own.split("&") if each} | {_METHOD_OVERRIDE}
-    added = "&".join(each for each in query.split("&") if _parameter_name(each) not in taken)
+    base, _, url_query = url.partition("?")
+    taken = {_parameter_name(field) for field in url_query.split("&") if field} | {_METHOD_OVERRIDE}
+    added = "&".join(field for field in query.split("&") if _parameter_name(field) not in taken)
     # The sender would escape these characters after the URL is signed.
     added = _NOT_IN_A_QUERY.sub(lambda match: quote(match[0]), added)
     fits = len(url) + len(added) < MAX_URL_CHARACTERS  # Otherwise, the request has `Relay-Query-Omitted`.
-    return f"{base}?{own}{'&' if own else ''}{added}" if added and fits else url
+    if not added or not fits:
+        return url
+    return f"{base}?{url_query}&{added}" if url_query else f"{base}?{added}"
 
 
 def _parameter_name(field: str) -> str:

@@ -94,7 +94,7 @@ class TwilioHmac(Scheme):
         if is_form and b"bodySHA256" not in request.query() and isinstance(self._signed_fields(request), bytes):
             return request.url, request.body
         base, _, query = request.url.partition("?")
-        fields = [each for each in query.split("&") if each and not each.startswith("bodySHA256=")]
+        fields = [field for field in query.split("&") if field and not field.startswith("bodySHA256=")]
         fields.append(f"bodySHA256={hashlib.sha256(request.body).hexdigest()}")
         return f"{base}?{'&'.join(fields)}", request.body
 

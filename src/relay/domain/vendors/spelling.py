@@ -68,6 +68,6 @@ def known_spellings(provider: Provider, overrides: Mapping[str, Any]) -> dict[st
 
 def _declared(provider: Provider) -> list[str]:
     signed = [
-        name for each in (*provider.schemes, *provider.also_signs) for name in (each.header, *each.signed_headers)
+        name for scheme in (*provider.schemes, *provider.also_signs) for name in (scheme.header, *scheme.signed_headers)
     ]
     return [*signed, *provider.forward_headers, *_HEADER_PLACE.findall(" ".join((*provider.types, *provider.ids)))]

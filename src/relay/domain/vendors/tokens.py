@@ -20,9 +20,15 @@ MAX_BYTES = 4_096
 
 
 def read_tokens(options: VendorOptions, request: VendorRequest) -> dict[str, Secret]:
-    tokens, bytes_left = {}, MAX_BYTES
-    for name, value in request.text_headers() if options.token_headers else ():
-        if name in options.token_headers and (size := len(value.encode())) <= bytes_left:
+    if not options.token_headers:
+        return {}
+    tokens = {}
+    bytes_left = MAX_BYTES
+    for name, value in request.text_headers():
+        if name not in options.token_headers:
+            continue
+        size = len(value.encode())
+        if size <= bytes_left:
             tokens[name] = Secret(value)
             bytes_left -= size
     return tokens
