@@ -49,7 +49,8 @@ def declared_options(config: type[Any], kind: type[D]) -> tuple[D, ...]:
     options = []
     for field in fields(config):
         hint, *metadata = get_args(hints[field.name]) or (None,)
-        if metadata and isinstance(option := metadata[0], kind):
+        option = metadata[0] if metadata else None
+        if isinstance(option, kind):
             types: tuple[Any, ...] = get_args(hint) or (hint,)
             nullable = NoneType in types
             options.append(

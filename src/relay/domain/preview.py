@@ -60,4 +60,4 @@ def _settings(config: EndpointConfig) -> dict[str, object]:
 
 def interleave(groups: Iterable[Iterable[T]]) -> list[T]:
     """Take one item from each group in turn, without repeats, so that a large group cannot crowd out a small one."""
-    return [each for each in dict.fromkeys(chain.from_iterable(zip_longest(*groups))) if each is not None]
+    return [item for item in dict.fromkeys(chain.from_iterable(zip_longest(*groups))) if item is not None]

@@ -43,7 +43,12 @@ class SharedMap(Mapping[_Key, _Value]):
     def with_changes(self, changes: Mapping[_Key, _Value | None]) -> SharedMap[_Key, _Value]:
         """Return a copy with these values. None removes a key."""
         copy: SharedMap[_Key, _Value] = SharedMap()
-        copy._size = self._size + sum((value is not None) - (key in self) for key, value in changes.items())
+        copy._size = self._size
+        for key, value in changes.items():
+            if key in self:
+                copy._size -= 1
+            if value is not None:
+                copy._size += 1
         recent = {**self._recent, **changes}
         if len(recent) <= MAX_RECENT:
             copy._table, copy._recent = self._table, recent

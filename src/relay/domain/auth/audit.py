@@ -115,21 +115,23 @@ _Config = EndpointConfig | SourceConfig | TenantConfig
 
 
 def _changes(old: _Config, new: _Config) -> Iterator[FieldChange]:
-    for each in fields(old):
-        before, after = getattr(old, each.name), getattr(new, each.name)
-        if _comparable(before) != _comparable(after) and each.name not in _INTERNAL_FIELDS:
-            hidden = each.name in _SENSITIVE_FIELDS
-            yield FieldChange(each.name, hidden) if hidden else FieldChange(each.name, hidden, before, after)
+    for field in fields(old):
+        before, after = getattr(old, field.name), getattr(new, field.name)
+        if _comparable(before) != _comparable(after) and field.name not in _INTERNAL_FIELDS:
+            hidden = field.name in _SENSITIVE_FIELDS
+            yield FieldChange(field.name, hidden) if hidden else FieldChange(field.name, hidden, before, after)
 
 
 def _comparable(value: object) -> object:
     """Mark the booleans in a JSON value, because Python considers `True` equal to 1."""
     if isinstance(value, Mapping):
-        return {key: _comparable(each) for key, each in value.items()}
-    return [_comparable(each) for each in value] if isinstance(value, list) else (value, isinstance(value, bool))
+        return {key: _comparable(member) for key, member in value.items()}
+    if isinstance(value, list):
+        return [_comparable(item) for item in value]
+    return value, isinstance(value, bool)
 
 
 def config_details(config: EndpointConfig) -> Mapping[str, object]:
     """Return a new endpoint's configuration for the audit log, without sensitive fields."""
     omitted = _SENSITIVE_FIELDS | _INTERNAL_FIELDS | {"name"}
-    return {each.name: getattr(config, each.name) for each in fields(EndpointConfig) if each.name not in omitted}
+    return {field.name: getattr(config, field.name) for field in fields(EndpointConfig) if field.name not in omitted}

@@ -109,14 +109,20 @@ class CredentialSet:
         self, changes: Mapping[UUID, Source | VendorSource | None]
     ) -> dict[str, tuple[UUID, ...] | None]:
         """Return the IDs of the signing sources, oldest first, for each name that the changes affect."""
-        found: dict[str, set[UUID]] = {}
+        ids_by_name: dict[str, set[UUID]] = {}
+
+        def ids_of(name: str) -> set[UUID]:
+            if name not in ids_by_name:
+                ids_by_name[name] = set(self._signing_ids.get(name) or ())
+            return ids_by_name[name]
+
         for source_id, new in changes.items():
-            for source, update in ((self._by_id.get(source_id), set.discard), (new, set.add)):
-                if isinstance(source, Source) and Proof.HMAC in source.auth:
-                    if source.name not in found:
-                        found[source.name] = set(self._signing_ids.get(source.name) or ())
-                    update(found[source.name], source_id)
-        return {name: tuple(sorted(source_ids)) or None for name, source_ids in found.items()}
+            old = self._by_id.get(source_id)
+            if isinstance(old, Source) and Proof.HMAC in old.auth:
+                ids_of(old.name).discard(source_id)
+            if isinstance(new, Source) and Proof.HMAC in new.auth:
+                ids_of(new.name).add(source_id)
+        return {name: tuple(sorted(source_ids)) or None for name, source_ids in ids_by_name.items()}
 
     def source(self, tenant: str, name: str) -> Source | None:
         return self._sources.get((tenant, name))
@@ -131,8 +137,12 @@ class CredentialSet:
         if name_or_id.startswith(ids.SOURCE):
             with suppress(ids.InvalidId):
                 source_ids.append(ids.parse(ids.SOURCE, name_or_id))
-        found = map(self._by_id.get, source_ids)
-        return [each for each in found if isinstance(each, Source) and Proof.HMAC in each.auth]
+        sources = []
+        for source_id in source_ids:
+            source = self._by_id.get(source_id)
+            if isinstance(source, Source) and Proof.HMAC in source.auth:
+                sources.append(source)
+        return sources
 
     def signer(self, secret_id: UUID) -> Signer | None:
         _, secret = self._signing_secrets.get(secret_id) or (None, None)
@@ -150,7 +160,9 @@ class CredentialSet:
     def ingest_url(self, token: str) -> tuple[VendorSource | None, float]:
         """Return the source of a current or previous ingest URL, and the URL's expiry on the monotonic clock."""
         vendor, until = self._by_url.get(hash_secret(token)) or (None, 0.0)
-        return vendor and self._with_restriction(vendor), until
+        if vendor is None:
+            return None, until
+        return self._with_restriction(vendor), until
 
     def owner_of(self, vendor: VendorSource) -> Owner:
         """Return the organization, tenant and source whose shares of a gateway the source's requests use."""
@@ -172,13 +184,15 @@ class CredentialSet:
         if presented.bearer is not None:
             return self._authenticate_bearer(presented.bearer, presented, now)
         if presented.signed is not None:
-            source, _ = self._signing_secrets.get(presented.signed[1]) or (None, None)
-            failure = _UNSIGNED
-            if source is not None and source.name != presented.signed[0]:
-                return failure
+            name, secret_id = presented.signed
+            source, _ = self._signing_secrets.get(secret_id) or (None, None)
+            if source is None or source.name != name:
+                return _UNSIGNED
         else:
-            source, failure = self._source_by_subject(presented.subjects), _INVALID if presented.subjects else _MISSING
-        return failure if source is None else self._authenticate_source(source, None, presented, now, bearer=False)
+            source = self._source_by_subject(presented.subjects)
+            if source is None:
+                return _INVALID if presented.subjects else _MISSING
+        return self._authenticate_source(source, None, presented, now, bearer=False)
 
     def _authenticate_vendor(self, revision: VendorRevision) -> Identity | AuthFailure:
         vendor = self.vendor_by_id(revision.source_id)
@@ -204,13 +218,10 @@ class CredentialSet:
             return _INVALID
         if key.source is None:
             # Reject a request that is signed by a source but carries an API key that belongs to no source.
-            return (
-                _INVALID
-                if presented.signed
-                else Identity(
-                    key.tenant, key.actor, key.actor, effective_scopes(key.scopes), None, key.expiry, key.endpoint
-                )
-            )
+            if presented.signed:
+                return _INVALID
+            scopes = effective_scopes(key.scopes)
+            return Identity(key.tenant, key.actor, key.actor, scopes, None, key.expiry, key.endpoint)
         source = self.source(key.tenant, key.source)
         return _INVALID if source is None else self._authenticate_source(source, key, presented, now, bearer=True)
 
@@ -220,7 +231,7 @@ class CredentialSet:
         satisfied = {Proof.BEARER} if bearer else set()
         if presented.signed is not None:
             name, secret_id = presented.signed
-            signers = {each.secret_id for each in source.secrets if each.is_active(now)}
+            signers = {secret.secret_id for secret in source.secrets if secret.is_active(now)}
             if name != source.name:
                 return _INVALID
             if secret_id not in signers:
@@ -243,22 +254,21 @@ class CredentialSet:
 class _SourceIndex:
     """The entries that some sources have in the lookup tables of a `CredentialSet`."""
 
-    def __init__(self, found: Iterable[Source | VendorSource | None]) -> None:
-        listed = list(found)
-        sources = [each for each in listed if isinstance(each, Source)]
+    def __init__(self, entries: Iterable[Source | VendorSource | None]) -> None:
+        listed = list(entries)
+        sources = [entry for entry in listed if isinstance(entry, Source)]
+        vendors = [entry for entry in listed if isinstance(entry, VendorSource)]
         secrets = [(source, secret) for source in sources for secret in source.secrets]
         self.by_name = {(source.tenant, source.name): source for source in sources}
-        self.vendors = {(each.tenant, each.name): each for each in listed if isinstance(each, VendorSource)}
+        self.vendors = {(vendor.tenant, vendor.name): vendor for vendor in vendors}
         self.by_subject = {source.certificate_subject: source for source in sources if Proof.MTLS in source.auth}
         self.by_secret = {secret.sha256: (source, secret) for source, secret in secrets if secret.sha256 is not None}
-        self.signing_secrets = {each.secret_id: (source, each) for source, each in secrets if each.secret_id}
-        # The current credential comes last, so a URL that a rotation kept does not expire.
-        self.by_url = {
-            each.url_sha256: (vendor, each.until)
-            for vendor in listed
-            if isinstance(vendor, VendorSource)
-            for each in reversed(vendor.credentials)
-        }
+        self.signing_secrets = {secret.secret_id: (source, secret) for source, secret in secrets if secret.secret_id}
+        self.by_url: dict[bytes, tuple[VendorSource, float]] = {}
+        for vendor in vendors:
+            # The current credential comes last, so a URL that a rotation kept does not expire.
+            for credential in reversed(vendor.credentials):
+                self.by_url[credential.url_sha256] = (vendor, credential.until)
 
 
 _K = TypeVar("_K")

@@ -74,7 +74,7 @@ def _parse_macs(signature: str) -> tuple[bytes, ...]:
     """Return the `v1` signatures in a `Relay-Signature` header, ignoring other versions."""
     parts: Iterable[str] = signature.split(",", _MAX_SIGNATURES)[:_MAX_SIGNATURES]
     matches = [_V1.fullmatch(part.strip(" \t")) for part in parts]
-    return tuple(bytes.fromhex(each[1]) for each in matches if each)
+    return tuple(bytes.fromhex(match[1]) for match in matches if match)
 
 
 def fingerprint(path: str, idempotency_key: str | None, event_type: str | None) -> bytes:

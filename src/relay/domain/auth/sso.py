@@ -41,8 +41,8 @@ class Role:
         if self.claim == "email":
             address = _verified_email(claims)
             return address is not None and self.value.lower() in (address, f"*@{address.rpartition('@')[2]}")
-        found = _find_claim(claims, self.claim)
-        return self.value in found if isinstance(found, list) else self.value == found
+        claimed = _find_claim(claims, self.claim)
+        return self.value in claimed if isinstance(claimed, list) else self.value == claimed
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,10 +57,10 @@ class UserSession:
 
 def parse_role(text: str) -> Role:
     """Parse `CLAIM=VALUE:TENANT:SCOPE`, or raise `ValueError`."""
-    found = _ROLE.fullmatch(text)
-    if found is None or not text.isprintable():
+    match = _ROLE.fullmatch(text)
+    if match is None or not text.isprintable():
         raise ValueError("write a role as CLAIM=VALUE:TENANT:SCOPE")
-    return Role(found[1], found[2], found[3], Scope(found[4]))
+    return Role(match[1], match[2], match[3], Scope(match[4]))
 
 
 def issuer_names(issuer: str) -> tuple[str, ...]:
@@ -75,7 +75,8 @@ def find_role(roles: Iterable[Role], claims: Claims) -> Role | None:
 def missing_claim(roles: Iterable[Role], claims: Claims) -> str | None:
     """Return a claim that the ID token lacks and that could change the user's role, or None if the token decides it."""
     for role in roles:
-        for name in sorted(_EMAIL_CLAIMS) if role.claim in _EMAIL_CLAIMS else (role.claim,):
+        needed = sorted(_EMAIL_CLAIMS) if role.claim in _EMAIL_CLAIMS else [role.claim]
+        for name in needed:
             if _find_claim(claims, name) is _ABSENT:
                 return name
         if role.matches(claims):
@@ -87,9 +88,10 @@ def add_user_info(roles: Iterable[Role], claims: Claims, info: Claims) -> Claims
     """Add the claims that the provider left out of the ID token."""
     merged = {**info, **claims}
     # Both sources can have an object of the same name, each with other members.
-    for name in (role.claim for role in roles):
-        if _find_claim(merged, name) is _ABSENT and (found := _find_claim(info, name)) is not _ABSENT:
-            merged[name] = found
+    for role in roles:
+        value = _find_claim(info, role.claim)
+        if value is not _ABSENT and _find_claim(merged, role.claim) is _ABSENT:
+            merged[role.claim] = value
     # An address and its verification must come from the same source.
     source = claims if "email" not in info or _EMAIL_CLAIMS.issubset(claims) else info
     others = {name: value for name, value in merged.items() if name not in _EMAIL_CLAIMS}
@@ -104,8 +106,8 @@ def explain_no_role(roles: Sequence[Role], claims: Claims) -> str:
 
 def explain_claim(name: str, claims: Claims) -> str:
     """Say why the roles that use a claim do not match."""
-    found = _find_claim(claims, name)
-    if found is _ABSENT:
+    value = _find_claim(claims, name)
+    if value is _ABSENT:
         elsewhere = claims.get("_claim_names")
         if name == "groups" and (claims.get("hasgroups") or (isinstance(elsewhere, dict) and name in elsewhere)):
             return (
@@ -118,18 +120,21 @@ def explain_claim(name: str, claims: Claims) -> str:
         )
     if name == "email" and (problem := _email_problem(claims)):
         return problem
-    shown = json.dumps(found)
-    if len(shown) > _MAX_SHOWN_LENGTH:
-        shown = f"{shown[:_MAX_SHOWN_LENGTH]}..."
-    if not isinstance(found, str | list):
-        return f"Your '{name}' claim is {shown}, but a role matches only text or a list of texts."
-    return f"No role matches your '{name}' claim, {shown}. Ask an operator to add one to RELAY_OIDC_ROLES."
+    quoted = json.dumps(value)
+    if len(quoted) > _MAX_SHOWN_LENGTH:
+        quoted = f"{quoted[:_MAX_SHOWN_LENGTH]}..."
+    if not isinstance(value, str | list):
+        return f"Your '{name}' claim is {quoted}, but a role matches only text or a list of texts."
+    return f"No role matches your '{name}' claim, {quoted}. Ask an operator to add one to RELAY_OIDC_ROLES."
 
 
 def readable_name(claims: Claims) -> str | None:
     """Return the user's name, if any. A verified address comes first, because users can often edit other names."""
     names = (_verified_email(claims), *map(claims.get, _NAME_CLAIMS))
-    return next((name for name in names if isinstance(name, str) and name.strip() and name.isprintable()), None)
+    for name in names:
+        if isinstance(name, str) and name.strip() and name.isprintable():
+            return name
+    return None
 
 
 def display_name(claims: Claims) -> str:
@@ -143,8 +148,10 @@ def _find_claim(claims: Claims, path: str) -> object:
     name = path
     while name := name.rpartition(".")[0]:
         inner = claims.get(name)
-        if isinstance(inner, dict) and (found := _find_claim(inner, path[len(name) + 1 :])) is not _ABSENT:
-            return found
+        if isinstance(inner, dict):
+            value = _find_claim(inner, path.removeprefix(f"{name}."))
+            if value is not _ABSENT:
+                return value
     return _ABSENT
 
 

@@ -86,7 +86,7 @@ class SeenTypes:
     receipts: dict[str, UUID]
 
     def plus(self, later: SeenTypes) -> SeenTypes:
-        earlier = [pair for pair in self.receipts.items() if pair[0] not in later.receipts]
+        earlier = [(name, receipt) for name, receipt in self.receipts.items() if name not in later.receipts]
         return SeenTypes(dict([*earlier, *later.receipts.items()][-MAX_SEEN_TYPES:]))
 
 
@@ -100,9 +100,14 @@ class PayloadLimit:
     size: int
     is_default: bool = False
 
-    def for_source(self, own: int | None, *, allows_large_events: bool, is_restricted: bool) -> int:
-        """Return a source's largest body in bytes. `own` is its `max_payload_bytes`."""
-        limit = own or (MAX_SOURCE_PAYLOAD_BYTES if allows_large_events and self.is_default else self.size)
+    def for_source(self, max_payload_bytes: int | None, *, allows_large_events: bool, is_restricted: bool) -> int:
+        """Return the largest body in bytes for a source with this `max_payload_bytes`."""
+        if max_payload_bytes:
+            limit = max_payload_bytes
+        elif allows_large_events and self.is_default:
+            limit = MAX_SOURCE_PAYLOAD_BYTES
+        else:
+            limit = self.size
         return min(limit, self.size) if is_restricted else limit
 
 
@@ -156,10 +161,12 @@ class VendorSource:
         return replace(self, revision=replace(self.revision, is_restricted=True))
 
     def size_limit(self, installation: PayloadLimit) -> int:
-        own = self.options.max_payload_bytes if self.options else None
+        max_payload_bytes = self.options.max_payload_bytes if self.options else None
         is_signed = self.options is not None and self.options.provider.needs_secret
         return installation.for_source(
-            own, allows_large_events=self.created_since_0_5 and is_signed, is_restricted=self.revision.is_restricted
+            max_payload_bytes,
+            allows_large_events=self.created_since_0_5 and is_signed,
+            is_restricted=self.revision.is_restricted,
         )
 
     @property
@@ -172,11 +179,17 @@ class VendorSource:
 
     def secrets(self, now: float) -> list[Secret]:
         """Return the active secrets that can be decrypted, newest first. `now` is monotonic time."""
-        return [secret for secret, until in self._decrypted if secret is not None and now < until]
+        return [secret for secret, until in self._decrypted if now < until]
 
     @cached_property
-    def _decrypted(self) -> list[tuple[Secret | None, float]]:
-        return [(self.decrypt(each.ciphertext), each.until) for each in self.credentials if each.ciphertext]
+    def _decrypted(self) -> list[tuple[Secret, float]]:
+        """The secrets that can be decrypted, each with its expiry."""
+        decrypted = []
+        for credential in self.credentials:
+            secret = self.decrypt(credential.ciphertext) if credential.ciphertext else None
+            if secret is not None:
+                decrypted.append((secret, credential.until))
+        return decrypted
 
 
 def stored_options(

@@ -71,14 +71,14 @@ def mask_tokens(url: str) -> str:
 
 def url_credentials(url: str) -> list[str]:
     """Return the values that `mask_url` hides, as they are written in the URL."""
-    found: list[str] = []
+    values: list[str] = []
 
     def collect(value: str) -> str:
-        found.append(value)
+        values.append(value)
         return value
 
     _replace_credentials(url, collect)
-    return [value for value in found if value not in ("", MASK)]
+    return [value for value in values if value not in ("", MASK)]
 
 
 def mask_echoes(text: str, url: str) -> str:
@@ -95,7 +95,9 @@ def mask_error(text: str | None, url: str | None = None) -> str | None:
 
     The tokens are those in the path of `url`, if it is known, and those in anything that looks like a path.
     """
-    return text and _PATH_IN_TEXT.sub(lambda path: mask_url(path[0]), mask_echoes(text, url or ""))
+    if not text:
+        return text
+    return _PATH_IN_TEXT.sub(lambda path: mask_url(path[0]), mask_echoes(text, url or ""))
 
 
 def looks_random(text: str) -> bool:
@@ -122,16 +124,20 @@ def _is_random(text: str) -> bool:
         return len(text) > _MAX_ID_DIGITS
     pieces = _WORD_OR_NUMBER.findall(text)
     words = [piece for piece in pieces if piece.isalpha() and len(piece) > 2]
-    if _HEXADECIMAL.fullmatch(text) or len(pieces) - len(words) > _MAX_FRAGMENTS:
+    fragment_count = len(pieces) - len(words)
+    if _HEXADECIMAL.fullmatch(text) or fragment_count > _MAX_FRAGMENTS:
         return True
     if len(text) < _LONG:
-        return len(pieces) > 2 and any(not _VOWEL.search(word) or _UNPRONOUNCEABLE.search(word) for word in words)
-    return (
-        sum(map(str.isdigit, pieces)) > 1
-        or sum(map(len, words)) < _MIN_WORD_SHARE * len(text)
-        or len(_VOWEL.findall(text)) < _MIN_VOWEL_SHARE * sum(map(len, words))
-        or any(len(word) > _MAX_WORD_LENGTH or _UNPRONOUNCEABLE.search(word) for word in words)
-    )
+        if len(pieces) <= 2:
+            return False
+        return any(not _VOWEL.search(word) or _UNPRONOUNCEABLE.search(word) for word in words)
+    numbers = [piece for piece in pieces if piece.isdigit()]
+    letters_in_words = sum(map(len, words))
+    has_few_words = letters_in_words < _MIN_WORD_SHARE * len(text)
+    has_few_vowels = len(_VOWEL.findall(text)) < _MIN_VOWEL_SHARE * letters_in_words
+    if len(numbers) > 1 or has_few_words or has_few_vowels:
+        return True
+    return any(len(word) > _MAX_WORD_LENGTH or _UNPRONOUNCEABLE.search(word) for word in words)
 
 
 def _replace_credentials(url: str, replace: Callable[[str], str]) -> str:

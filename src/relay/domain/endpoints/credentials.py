@@ -49,7 +49,7 @@ def split_credentials(config: EndpointConfig) -> tuple[EndpointConfig, ReceiverC
         client_secret=oauth2.client_secret if oauth2 else None,
         token_params=oauth2.params if oauth2 else {},
         has_url_credentials=config.has_url_credentials and URL_AUTHORIZATION in config.headers,
-        secrets={name: each.secrets for name, each in config.credentials.items() if each.secrets},
+        secrets={name: credential.secrets for name, credential in config.credentials.items() if credential.secrets},
     )
     if tls and tls.client_key:
         tls = replace(tls, client_key=MASKED_SECRET)
@@ -57,8 +57,8 @@ def split_credentials(config: EndpointConfig) -> tuple[EndpointConfig, ReceiverC
         params = dict.fromkeys(oauth2.params, MASK)
         oauth2 = replace(oauth2, token_url=mask_url(oauth2.token_url), client_secret=MASKED_SECRET, params=params)
     declared = {
-        name: replace(each, secrets=dict.fromkeys(each.secrets, MASKED_SECRET))
-        for name, each in config.credentials.items()
+        name: replace(credential, secrets=dict.fromkeys(credential.secrets, MASKED_SECRET))
+        for name, credential in config.credentials.items()
     }
     headers = dict.fromkeys(config.headers, MASK)
     return replace(config, url=url, headers=headers, tls=tls, oauth2=oauth2, credentials=declared), credentials
@@ -81,8 +81,8 @@ def restore_credentials(masked: EndpointConfig, credentials: ReceiverCredentials
             params=credentials.token_params,
         )
     declared = {
-        name: replace(each, secrets=credentials.secrets.get(name, each.secrets))
-        for name, each in masked.credentials.items()
+        name: replace(credential, secrets=credentials.secrets.get(name, credential.secrets))
+        for name, credential in masked.credentials.items()
     }
     return replace(
         masked,
@@ -103,6 +103,6 @@ def masked_fields(config: EndpointConfig) -> list[str]:
         "headers": MASK in config.headers.values(),
         "tls": tls is not None and tls.client_key == MASKED_SECRET,
         "oauth2": oauth2 is not None and (oauth2.client_secret == MASKED_SECRET or MASK in oauth2.token_url),
-        **{name: MASKED_SECRET in each.secrets.values() for name, each in config.credentials.items()},
+        **{name: MASKED_SECRET in credential.secrets.values() for name, credential in config.credentials.items()},
     }
     return [name for name, masked in is_masked.items() if masked]

@@ -60,7 +60,7 @@ def _is_handler(given: Mapping[str, Any]) -> bool:
 
 
 def _fits(own: Mapping[str, Any], given: Mapping[str, Any]) -> bool:
-    profile = next((each for each in SignatureProfile if each == given.get("signature")), SignatureProfile.NONE)
+    profile = next((known for known in SignatureProfile if known == given.get("signature")), SignatureProfile.NONE)
     if profile is SignatureProfile.NONE:
         return True
     try:

@@ -79,13 +79,18 @@ class Subscriber:
 
     def receives(self, source: Producer, solver: Solver | None = None) -> bool:
         """Return whether the endpoint can get some of the source's events."""
-        return (
-            self.source in (None, source.name)
-            and (self.state, self.when_disabled) != (EndpointState.DISABLED, WhenDisabled.SKIP)
-            and not (self.channels and source.type_prefix)
-            and any(source.can_send(each) for each in self.event_types if self.source or each != NOTICE_TYPE)
-            and can_match_source(self.filter, self.event_types, source.name, source.start, solver)
-        )
+        if self.source not in (None, source.name):
+            return False
+        if self.state == EndpointState.DISABLED and self.when_disabled == WhenDisabled.SKIP:
+            return False
+        if self.channels and source.type_prefix:  # A vendor's events have no channels.
+            return False
+        patterns: Iterable[str] = self.event_types
+        if not self.source:  # This pattern then asks for Relay's own notices.
+            patterns = (pattern for pattern in self.event_types if pattern != NOTICE_TYPE)
+        if not any(map(source.can_send, patterns)):
+            return False
+        return can_match_source(self.filter, self.event_types, source.name, source.start, solver)
 
 
 def link_warnings(endpoint: Subscriber, source: Producer | None, solver: Solver | None = None) -> list[str]:
@@ -118,14 +123,16 @@ def latest_only_warnings(endpoint: Subscriber, sources: Iterable[Producer], solv
     """Warn about the vendors whose events `latest_only` cannot replace, or may replace with an older state."""
     if not endpoint.latest_only:
         return []
-    solver, warnings = solver or Solver(MAX_STEPS), []
-    vendors = [each for each in sources if each.provider and endpoint.receives(each, solver)]
-    if keyless := sorted(f'"{each.name}"' for each in vendors if each.lacks_ordering_key):
+    solver = solver or Solver(MAX_STEPS)
+    vendors = [source for source in sources if source.provider]
+    received = [vendor for vendor in vendors if endpoint.receives(vendor, solver)]
+    warnings = []
+    if keyless := sorted(f'"{vendor.name}"' for vendor in received if vendor.lacks_ordering_key):
         warnings.append(
             f"`latest_only` replaces no events from {_listed(keyless)}, because they have no ordering key. "
             "Set the source's `ordering_key_from`."
         )
-    if keyed := sorted(f'"{each.name}"' for each in vendors if not each.lacks_ordering_key):
+    if keyed := sorted(f'"{vendor.name}"' for vendor in received if not vendor.lacks_ordering_key):
         warnings.append(
             f"Events from {_listed(keyed)} can arrive out of order, and `latest_only` keeps the last to arrive. "
             "Have your handler fetch the current state from the vendor."
@@ -136,8 +143,10 @@ def latest_only_warnings(endpoint: Subscriber, sources: Iterable[Producer], solv
 def _reads_inside(pattern: object, path: tuple[str, ...]) -> bool:
     """Return whether a filter has a condition on a field of the value at `path`."""
     if isinstance(pattern, list):
-        return any(_reads_inside(each, path) for each in pattern)
-    for name, member in pattern.items() if isinstance(pattern, dict) else ():
+        return any(_reads_inside(item, path) for item in pattern)
+    if not isinstance(pattern, dict):
+        return False
+    for name, member in pattern.items():
         if name.startswith("$"):
             if _reads_inside(member, path):
                 return True
@@ -147,10 +156,10 @@ def _reads_inside(pattern: object, path: tuple[str, ...]) -> bool:
 
 
 def _wrong_types(source: Producer, patterns: Sequence[str], *, in_filter: bool = False) -> Iterator[str]:
-    if wrong := [each for each in dict.fromkeys(patterns) if not source.can_send(each)]:
-        suggested = [_with_start(source, each) for each in wrong]
+    if wrong := [pattern for pattern in dict.fromkeys(patterns) if not source.can_send(pattern)]:
+        suggested = [_with_start(source, pattern) for pattern in wrong]
         if in_filter:  # A filter has $startsWith instead of a wildcard.
-            suggested = [each.removesuffix(ALL) for each in suggested]
+            suggested = [pattern.removesuffix(ALL) for pattern in suggested]
         remedy = "In the filter, use" if in_filter else "Subscribe to"
         yield (
             f'The source "{source.name}" never sends {_listed(wrong)}, because its types start with "{source.start}". '
@@ -160,7 +169,8 @@ def _wrong_types(source: Producer, patterns: Sequence[str], *, in_filter: bool =
 
 def _former_type(source: Producer, endpoint: Subscriber) -> Iterator[str]:
     """Warn about an endpoint that asks for the events that had no type in 0.4.0."""
-    provider, former = PROVIDERS.get(source.provider or ""), f"{source.start}unknown"
+    provider = PROVIDERS.get(source.provider or "")
+    former = f"{source.start}unknown"
     is_renamed = source.has_new_types and provider and provider.former_types is not None
     if is_renamed and former in (*endpoint.event_types, *named_types(endpoint.filter)):
         yield f"Events that were {former} before version 0.5.0 have their own types at {source.name}. Use those."
@@ -190,35 +200,48 @@ class Flow:
 
     @cached_property
     def is_complete(self) -> bool:
-        patterns = sum(len(each.event_types) for each in self.endpoints.values())
+        patterns = sum(len(endpoint.event_types) for endpoint in self.endpoints.values())
         return max(len(self.sources), len(self.endpoints)) <= MAX_CHECKED and patterns <= _MAX_PATTERNS
 
     def with_endpoint(self, name: str, endpoint: Subscriber | None) -> Flow:
         """Return the flow after an endpoint is replaced or removed. An incomplete flow stays as it is."""
-        others = {key: each for key, each in self.endpoints.items() if key != name}
-        return replace(self, endpoints=others | ({name: endpoint} if endpoint else {})) if self.is_complete else self
+        if not self.is_complete:
+            return self
+        endpoints = dict(self.endpoints)
+        endpoints.pop(name, None)
+        if endpoint:
+            endpoints[name] = endpoint
+        return replace(self, endpoints=endpoints)
 
     def with_source(self, name: str, source: Producer | None) -> Flow:
         """Return the flow after a source is replaced or removed. An incomplete flow stays as it is."""
-        others = {key: each for key, each in self.sources.items() if key != name}
-        return replace(self, sources=others | ({name: source} if source else {})) if self.is_complete else self
+        if not self.is_complete:
+            return self
+        sources = dict(self.sources)
+        sources.pop(name, None)
+        if source:
+            sources[name] = source
+        return replace(self, sources=sources)
 
     def source_warnings(self, name: str) -> list[str]:
         """Return the warnings about a source and the endpoints that name it."""
         source = self.sources.get(name)
         if source is None and len(self.sources) > MAX_CHECKED:
             return []
-        linked = (each for each in self.endpoints.values() if each.source == name)
-        warnings = [f"{each.name}: {text}" for each in linked for text in link_warnings(each, source, self._solver)]
+        warnings = []
+        for endpoint in self._endpoints_naming(name):
+            warnings += [f"{endpoint.name}: {text}" for text in link_warnings(endpoint, source, self._solver)]
         if source is None:
             return warnings
-        for each in (each for each in self.endpoints.values() if each.source is None):
-            debouncing = latest_only_warnings(each, [source], self._solver) if self.is_complete else []
-            warnings += (f"{each.name}: {text}" for text in (*_former_type(source, each), *debouncing))
+        for endpoint in self._endpoints_naming(None):
+            texts = list(_former_type(source, endpoint))
+            if self.is_complete:
+                texts += latest_only_warnings(endpoint, [source], self._solver)
+            warnings += [f"{endpoint.name}: {text}" for text in texts]
         return [*warnings, *self._unreceived(source)]
 
     def warnings_by_source(self) -> dict[str, list[str]]:
-        names = {*self.sources, *(each.source for each in self.endpoints.values() if each.source)}
+        names = {*self.sources, *(endpoint.source for endpoint in self.endpoints.values() if endpoint.source)}
         return {name: self.source_warnings(name) for name in sorted(names)[: 2 * MAX_CHECKED]}
 
     def warnings(self) -> list[str]:
@@ -228,36 +251,59 @@ class Flow:
         """Warn if an incomplete flow shows no endpoint for these sources, other than the endpoint `without`."""
         if self.is_complete:
             return []
-        needed = (each for each in names if not self._may_send_to_customers(self.sources.get(each, Producer(each))))
-        if unknown := [f'"{name}"' for name in needed if not self._known_receivers.get(name, set()) - {without}]:
+        unknown = []
+        for name in names:
+            if self._may_send_to_customers(self.sources.get(name, Producer(name))):
+                continue
+            receivers = self._known_receivers.get(name, set()) - {without}
+            if not receivers:
+                unknown.append(f'"{name}"')
+        if unknown:
             return [f"The tenant has too many sources or endpoints to check that anything receives {_listed(unknown)}."]
         return []
 
     def unreceived_since(self, before: Flow) -> list[str]:
         """Warn about the sources that a change has left without an endpoint."""
-        return [text for each in self.sources.values() for text in self._unreceived(each) if before._is_received(each)]
+        warnings = []
+        for source in self.sources.values():
+            unreceived = list(self._unreceived(source))
+            if unreceived and before._is_received(source):
+                warnings += unreceived
+        return warnings
 
     def disconnected_since(self, before: Flow) -> list[str]:
         """Warn about the endpoints without a `source` whose types no longer match, because a prefix has changed."""
-        changed = [(old, new) for name, new in self.sources.items() if (old := before.sources.get(name, new)) != new]
-        return [
-            f'{each.name}: It no longer gets the events of "{new.name}", whose types now start with "{new.start}". '
-            "Change its event types or filter."
-            for old, new in (changed if self.is_complete else ())
-            for each in self.endpoints.values()
-            if each.source is None and not each.receives(new, self._solver) and each.receives(old, self._solver)
-        ]
+        if not self.is_complete:
+            return []
+        warnings = []
+        for name, new in self.sources.items():
+            old = before.sources.get(name, new)
+            if old == new:
+                continue
+            for endpoint in self._endpoints_naming(None):
+                is_disconnected = not endpoint.receives(new, self._solver) and endpoint.receives(old, self._solver)
+                if is_disconnected:
+                    warnings.append(
+                        f'{endpoint.name}: It no longer gets the events of "{new.name}", '
+                        f'whose types now start with "{new.start}". Change its event types or filter.'
+                    )
+        return warnings
 
     @cached_property
     def _known_receivers(self) -> dict[str, set[str]]:
         """Each source's receivers that are cheap to find: its own endpoints, and a few that take every type."""
-        found: dict[str, set[str]] = {name: set() for name in self.sources}
-        general = [each for each in self.endpoints.values() if each.source is None and ALL in each.event_types]
-        pairs = [(each, self.sources.get(each.source or "")) for each in self.endpoints.values()]
-        for each, source in (*pairs, *product(general[:_MAX_GENERAL], self.sources.values())):
-            if source is not None and each.receives(source, self._solver):
-                found[source.name].add(each.name)
-        return found
+        receivers: dict[str, set[str]] = {name: set() for name in self.sources}
+        general = [endpoint for endpoint in self._endpoints_naming(None) if ALL in endpoint.event_types]
+        candidates = [(endpoint, self.sources.get(endpoint.source or "")) for endpoint in self.endpoints.values()]
+        candidates += product(general[:_MAX_GENERAL], self.sources.values())
+        for endpoint, source in candidates:
+            if source is not None and endpoint.receives(source, self._solver):
+                receivers[source.name].add(endpoint.name)
+        return receivers
+
+    def _endpoints_naming(self, source: str | None) -> list[Subscriber]:
+        """Return the endpoints whose `source` has this value."""
+        return [endpoint for endpoint in self.endpoints.values() if endpoint.source == source]
 
     def _may_send_to_customers(self, source: Producer) -> bool:
         return self.is_organization and source.type_prefix is None
@@ -265,10 +311,12 @@ class Flow:
     def _is_received(self, source: Producer) -> bool:
         if self._may_send_to_customers(source) or not self.is_complete:
             return True
-        return any(each.receives(source, self._solver) for each in self.endpoints.values())
+        return any(endpoint.receives(source, self._solver) for endpoint in self.endpoints.values())
 
     def _unreceived(self, source: Producer) -> Iterator[str]:
         if source.type_prefix != HEARTBEAT_PREFIX and not self._is_received(source):
-            has_own = any(each.source == source.name for each in self.endpoints.values())
-            remedy = "Check its endpoints' types, filters and states." if has_own else "Give an endpoint this source."
+            if self._endpoints_naming(source.name):
+                remedy = "Check its endpoints' types, filters and states."
+            else:
+                remedy = "Give an endpoint this source."
             yield f'No endpoint receives the events of "{source.name}". {remedy}'

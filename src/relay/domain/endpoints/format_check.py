@@ -49,15 +49,15 @@ def compare_format(
     trimmed = captured.body if "content-length" in captured.headers else captured.body.rstrip(b"\r\n")
     copies = [captured._replace(body=body) for body in dict.fromkeys((captured.body, trimmed))]
     prefixes = (scheme.prefix, "") if scheme.shares_prefix else (scheme.prefix,)
-    verifiers = [replace(scheme, prefix=each, tolerance_seconds=math.inf) for each in prefixes]
+    verifiers = [replace(scheme, prefix=prefix, tolerance_seconds=math.inf) for prefix in prefixes]
     # The verifier accepts hex in either case.
     has_encoding = _signature_pattern(scheme).search(captured.headers[scheme.header][:MAX_SIGNATURE_HEADER_BYTES])
     if has_encoding and any(
-        verifier.verify(_request(each, url), secret, 0) is None for verifier, each in product(verifiers, copies)
+        verifier.verify(_request(copy, url), secret, 0) is None for verifier, copy in product(verifiers, copies)
     ):
         return list(_spellings(hmac, captured, secret, url))
     for change, variant in _variants(scheme, named):
-        if any(_has_signature(variant, each, secret, url) for each in copies):
+        if any(_has_signature(variant, copy, secret, url) for copy in copies):
             if change:
                 message = f"The signature does not match. It would with these hmac fields: {json.dumps(change)}"
                 return [Difference("signature_mismatch", message, change)]

@@ -91,13 +91,14 @@ def window_start(attempts: Sequence[RecentAttempt], *, now: datetime, window_sec
 
 def rates(attempts: Iterable[RecentAttempt], *, since: datetime, until: datetime) -> AttemptStats:
     """Return statistics for the attempts that started at or after `since`."""
-    counted = [each for each in attempts if each.at >= since and each.outcome_class is not OutcomeClass.DEFERRED]
-    times = [each.total_ms for each in counted if each.total_ms is not None]
+    in_window = (attempt for attempt in attempts if attempt.at >= since)
+    counted = [attempt for attempt in in_window if attempt.outcome_class is not OutcomeClass.DEFERRED]
+    times = [attempt.total_ms for attempt in counted if attempt.total_ms is not None]
     return AttemptStats(
         since=since,
         until=until,
         attempts=len(counted),
-        succeeded=sum(each.outcome_class is OutcomeClass.SUCCESS for each in counted),
+        succeeded=sum(attempt.outcome_class is OutcomeClass.SUCCESS for attempt in counted),
         p50_ms=quantile(times, 0.5) if times else None,
         p95_ms=quantile(times, 0.95) if times else None,
     )
@@ -106,10 +107,10 @@ def rates(attempts: Iterable[RecentAttempt], *, since: datetime, until: datetime
 def time_buckets(attempts: Iterable[RecentAttempt], *, since: datetime, until: datetime) -> list[TimeBucket]:
     length = (until - since) / TIME_BUCKETS
     counts: list[Counter[OutcomeClass]] = [Counter() for _ in range(TIME_BUCKETS)]
-    for each in attempts:
-        if since <= each.at <= until:
-            index = int((each.at - since) / length) if length else TIME_BUCKETS - 1
-            counts[min(index, TIME_BUCKETS - 1)][each.outcome_class] += 1
+    for attempt in attempts:
+        if since <= attempt.at <= until:
+            index = int((attempt.at - since) / length) if length else TIME_BUCKETS - 1
+            counts[min(index, TIME_BUCKETS - 1)][attempt.outcome_class] += 1
     return [
         TimeBucket(since + index * length, {kind: counter[kind] for kind in OutcomeClass})
         for index, counter in enumerate(counts)
@@ -120,11 +121,11 @@ def failures(attempts: Iterable[RecentAttempt]) -> list[FailureGroup]:
     """Group failures by cause, most frequent first. `attempts` must be ordered newest first."""
     last: dict[FailureCause, RecentAttempt] = {}
     counts: Counter[FailureCause] = Counter()
-    for each in attempts:
-        if each.outcome_class in {OutcomeClass.RETRYABLE, OutcomeClass.PERMANENT}:
-            reason = each.reason and _MEASUREMENT.sub("", each.reason)
-            cause = FailureCause(each.outcome_class, reason, each.status_code, each.error_class)
-            last.setdefault(cause, each)
+    for attempt in attempts:
+        if attempt.outcome_class in {OutcomeClass.RETRYABLE, OutcomeClass.PERMANENT}:
+            reason = None if attempt.reason is None else _MEASUREMENT.sub("", attempt.reason)
+            cause = FailureCause(attempt.outcome_class, reason, attempt.status_code, attempt.error_class)
+            last.setdefault(cause, attempt)
             counts[cause] += 1
     return [_group(cause, count, last[cause]) for cause, count in counts.most_common()]
 

@@ -41,21 +41,23 @@ def named_sources(config: EndpointConfig) -> list[str]:
 
 def held_sources(url: str, secret: Secret | None, vendors: Vendors) -> list[str]:
     """Return the sources that have this secret. An endpoint that posts to a source is only its sender."""
-    return [
-        name
-        for name, each in vendors.items()
-        if each.matches(secret) and not (each.url_token and each.url_token in url)
-    ]
+    names = []
+    for name, vendor in vendors.items():
+        posts_to_source = vendor.url_token and vendor.url_token in url
+        if vendor.matches(secret) and not posts_to_source:
+            names.append(name)
+    return names
 
 
 def handled_sources(config: EndpointConfig, secret: Secret, vendors: Vendors) -> list[str]:
     """Return the sources whose events a stored endpoint signs as their vendor does. It only shares others' secrets."""
     names_vendor = not vendors.keys().isdisjoint(named_sources(config))
-    return [
-        name
-        for name in held_sources(config.url, secret, vendors)
-        if _signs_like(config, vendors[name]) and (names_vendor or _gets_events_of(config, vendors[name]))
-    ]
+    names = []
+    for name in held_sources(config.url, secret, vendors):
+        vendor = vendors[name]
+        if _signs_like(config, vendor) and (names_vendor or _gets_events_of(config, vendor)):
+            names.append(name)
+    return names
 
 
 def with_stored_link(
@@ -69,8 +71,10 @@ def with_stored_link(
     if not held or not gets_api_events(config):
         return config
     condition: dict[str, object] = {"metadata": {"source": {"$in": sorted(held)}}}
-    own: dict[str, Any] = config.filter or {}
-    return replace(config, filter={**own, "$and": [*own.get("$and", ()), condition]} if own else condition)
+    if not config.filter:
+        return replace(config, filter=condition)
+    existing: dict[str, Any] = config.filter
+    return replace(config, filter={**existing, "$and": [*existing.get("$and", ()), condition]})
 
 
 def with_requested_link(
@@ -83,9 +87,8 @@ def with_requested_link(
     """
     held = [name for name in held_sources(config.url, secret, vendors) if has_vendor_profile(config, vendors[name])]
     filtered = filtered_source(config)
-    is_generated = (filtered == config.name and filtered in vendors) or filtered == _followed_source(
-        config, vendors, webhooks
-    )
+    is_named_after_source = filtered == config.name and filtered in vendors
+    is_generated = is_named_after_source or filtered == _followed_source(config, vendors, webhooks)
     source = config.source or _choose(config, held) or (filtered if is_generated else None)
     return _with_link(config, source, secret, vendors, webhooks) if source else config
 
@@ -97,14 +100,18 @@ def gets_api_events(config: EndpointConfig) -> bool:
 
 def without_implied_link(config: EndpointConfig, source: str) -> EndpointConfig:
     """Remove a former source from the filter, which would otherwise match nothing, and from the metadata."""
-    metadata = {name: value for name, value in config.metadata.items() if (name, value) != (SECRET_SOURCE, source)}
-    kept = {key: each for key, each in (config.filter or {}).items() if (key, each) != ("metadata", {"source": source})}
-    return replace(config, filter=kept or None, metadata=metadata)
+    metadata = dict(config.metadata)
+    if metadata.get(SECRET_SOURCE) == source:
+        del metadata[SECRET_SOURCE]
+    conditions = dict(config.filter or {})
+    if conditions.get("metadata") == {"source": source}:
+        del conditions["metadata"]
+    return replace(config, filter=conditions or None, metadata=metadata)
 
 
 def _signs_like(config: EndpointConfig, vendor: VendorSecret) -> bool:
     provider = PROVIDERS.get(vendor.provider)
-    is_standard = provider is not None and any(isinstance(each, StandardWebhooks) for each in provider.schemes)
+    is_standard = provider is not None and any(isinstance(scheme, StandardWebhooks) for scheme in provider.schemes)
     return has_vendor_profile(config, vendor) or (is_standard and config.signature in STANDARD_PROFILES)
 
 

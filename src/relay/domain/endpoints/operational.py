@@ -10,9 +10,8 @@ from relay.domain.endpoints.flow import Subscriber
 from relay.domain.events.operational import NOTICE_TYPE, RESERVED_PREFIX, SVIX_PREFIX, OperationalType
 from relay.domain.events.routing import ALL, matching_patterns
 
-_OPERATIONAL_PATTERNS = frozenset(
-    pattern for each in OperationalType for pattern in matching_patterns(each) if pattern.startswith(RESERVED_PREFIX)
-)
+_MATCHING_PATTERNS = {pattern for event_type in OperationalType for pattern in matching_patterns(event_type)}
+_OPERATIONAL_PATTERNS = frozenset(pattern for pattern in _MATCHING_PATTERNS if pattern.startswith(RESERVED_PREFIX))
 
 _RECEIVER_DEFAULTS = frozenset({
     "ack", "delay_seconds", "disable_after_seconds", "latest_only", "max_age_seconds", "method", "on_dead_letter",
@@ -30,7 +29,7 @@ class OperationalEvents(StrEnum):
 
 
 def wants_only_notices(event_types: Sequence[str]) -> bool:
-    return bool(event_types) and all(each == NOTICE_TYPE for each in event_types)
+    return bool(event_types) and all(pattern == NOTICE_TYPE for pattern in event_types)
 
 
 def for_own_endpoint(defaults: Mapping[str, Any], event_types: Sequence[str]) -> Mapping[str, Any]:
@@ -41,14 +40,15 @@ def for_own_endpoint(defaults: Mapping[str, Any], event_types: Sequence[str]) ->
 
 
 def operational_patterns(event_types: Sequence[str]) -> list[str]:
-    return [each for each in event_types if each in _OPERATIONAL_PATTERNS or each.startswith(SVIX_PREFIX)]
+    return [pattern for pattern in event_types if pattern in _OPERATIONAL_PATTERNS or pattern.startswith(SVIX_PREFIX)]
 
 
 def subscription_warnings(endpoint: Subscriber, events: OperationalEvents) -> list[str]:
     """Warn about a subscription that does not do what it seems to."""
     warnings = []
     has_notices = NOTICE_TYPE in endpoint.event_types
-    if (patterns := operational_patterns(endpoint.event_types)) and events is not OperationalEvents.ON:
+    patterns = operational_patterns(endpoint.event_types)
+    if patterns and events is not OperationalEvents.ON:
         cause = (
             f"A customer gets no operational events, so {patterns[0]} matches none."
             if events is OperationalEvents.CUSTOMER

@@ -15,27 +15,31 @@ from relay.domain.filters.warnings import can_match_source
 def can_pin(endpoint: Subscriber, sources: Iterable[Producer]) -> bool:
     """Return False for an endpoint that asks only for vendors' or Relay's own events, which have no channels."""
     if endpoint.source is not None:
-        return any(each.name == endpoint.source and each.type_prefix is None for each in sources)
+        return any(source.name == endpoint.source and source.type_prefix is None for source in sources)
     vendors = received_vendors(endpoint, sources)
     if vendors and not can_match_source(endpoint.filter, endpoint.event_types, "key:any", "", None):
         return False
-    starts, own = tuple(each.start for each in vendors), {NOTICE_TYPE, *operational_patterns(endpoint.event_types)}
-    return not all(each in own or each.startswith(starts) for each in endpoint.event_types)
+    vendor_prefixes = tuple(vendor.start for vendor in vendors)
+    relay_patterns = {NOTICE_TYPE, *operational_patterns(endpoint.event_types)}
+    return not all(pattern in relay_patterns or pattern.startswith(vendor_prefixes) for pattern in endpoint.event_types)
 
 
 def received_vendors(endpoint: Subscriber, sources: Iterable[Producer]) -> list[Producer]:
     """Return the vendors whose events the endpoint gets as long as it has no channels."""
     unpinned = replace(endpoint, channels=())
-    return [each for each in sources if each.type_prefix and unpinned.receives(each)]
+    return [source for source in sources if source.type_prefix and unpinned.receives(source)]
 
 
 def default_warnings(pinned: Subscriber, sources: Iterable[Producer]) -> list[str]:
     """Warn if the default channels keep a vendor's events from an endpoint that also wants other events."""
-    return [
-        f'The default `channels` exclude vendors\' events, such as those of "{each.name}". '
+    vendors = received_vendors(pinned, sources)
+    if not vendors:
+        return []
+    warning = (
+        f'The default `channels` exclude vendors\' events, such as those of "{vendors[0].name}". '
         "To get them, remove `channels`, or give another endpoint that `source`."
-        for each in received_vendors(pinned, sources)[:1]
-    ]
+    )
+    return [warning]
 
 
 def recovery_warnings(old: Subscriber, channels: Collection[str], *, has_default: bool) -> list[str]:

@@ -134,7 +134,9 @@ def changed_by_customer(
     `supplied` names the credentials whose real values were in the request. Sending the current URL again does not count
     as choosing it.
     """
-    owned = {*access.owned(old), *supplied, *(["url"] if new.url != old.url else [])}
+    owned = {*access.owned(old), *supplied}
+    if new.url != old.url:
+        owned.add("url")
     if _script(new) != _script(old):
         new = _with_customer_script(new)
         owned.add("transformation")
@@ -143,27 +145,33 @@ def changed_by_customer(
     new_urls = changed_urls(old, new)
     # A declared credential can name a server too.
     has_new_credentials = new.credentials != old.credentials
-    if has_new_credentials or any(_origin(url) != _origin(_urls(old).get(name, "")) for name, url in new_urls.items()):
-        new = replace(
-            new,
-            headers={
-                name: value
-                for name, value in new.headers.items()
-                if header_field(name) in owned or _is_public(name, value)
-            },
-            tls=new.tls if "tls" in owned else None,
-            oauth2=new.oauth2 if "oauth2" in owned else None,
-        )
+    if has_new_credentials or _has_new_origin(old, new_urls):
+        new = _with_only_owned_credentials(new, owned)
     fields = [*(access.entry(name) for name in _credentials(new) if name in owned), *_unchanged_entries(old, new)]
     # `implied_links` can give the secret of the named source to an endpoint that is not `public_only`.
     asks_for_secret = new.metadata.get(SECRET_SOURCE) not in (None, old.metadata.get(SECRET_SOURCE))
     directs_signature = new.sign_as_vendor and any(
         getattr(new, name) != getattr(old, name) for name in PROTECTED_FIELDS
     )
-    public_only = old.public_only or (
-        access.is_restricted and (bool(new_urls) or has_new_credentials or asks_for_secret or directs_signature)
-    )
+    chooses_recipient = bool(new_urls) or has_new_credentials or asks_for_secret or directs_signature
+    public_only = old.public_only or (access.is_restricted and chooses_recipient)
     return replace(new, public_only=public_only, portal_fields=tuple(dict.fromkeys(fields)))
+
+
+def _has_new_origin(old: EndpointConfig, new_urls: dict[str, str]) -> bool:
+    old_urls = _urls(old)
+    return any(_origin(url) != _origin(old_urls.get(name, "")) for name, url in new_urls.items())
+
+
+def _with_only_owned_credentials(config: EndpointConfig, owned: Collection[str]) -> EndpointConfig:
+    headers = {}
+    for name, value in config.headers.items():
+        is_owned = header_field(name) in owned
+        if is_owned or _is_public(name, value):
+            headers[name] = value
+    tls = config.tls if "tls" in owned else None
+    oauth2 = config.oauth2 if "oauth2" in owned else None
+    return replace(config, headers=headers, tls=tls, oauth2=oauth2)
 
 
 def _is_public(header: str, value: str) -> bool:
@@ -178,7 +186,10 @@ def _unchanged_entries(old: EndpointConfig, new: EndpointConfig) -> tuple[str, .
 
 def changed_urls(old: EndpointConfig | None, new: EndpointConfig) -> dict[str, str]:
     """Return the endpoint's `url` and `token_url`, if they differ from those of `old`."""
-    return {name: url for name, url in _urls(new).items() if old is None or _urls(old).get(name) != url}
+    if old is None:
+        return _urls(new)
+    old_urls = _urls(old)
+    return {name: url for name, url in _urls(new).items() if old_urls.get(name) != url}
 
 
 def has_customer_credentials(config: EndpointConfig) -> bool:
@@ -223,7 +234,9 @@ def adds_private_url(old: EndpointConfig, new: EndpointConfig) -> bool:
 
 def exposes_url(config: EndpointConfig) -> bool:
     """Return whether a customer's script could read a credential in the URL that the script's owner did not set."""
-    return masked_url(config) != config.url and any(
+    if masked_url(config) == config.url:
+        return False
+    return any(
         "transformation" in owned and "url" not in owned for owned in (SESSION.owned(config), _KEY.owned(config))
     )
 

@@ -34,9 +34,9 @@ def is_same(path: str, first: object, second: object) -> bool:
 def _typed(value: object) -> object:
     """Return a form in which 10 equals 10.0, but true does not equal 1."""
     if isinstance(value, dict):
-        return {name: _typed(each) for name, each in value.items()}
+        return {name: _typed(member) for name, member in value.items()}
     if isinstance(value, list):
-        return [_typed(each) for each in value]
+        return [_typed(item) for item in value]
     return isinstance(value, bool), value
 
 

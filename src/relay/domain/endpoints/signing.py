@@ -179,7 +179,8 @@ def create_signer(
         return Signer(profile, tuple(_HmacKey(standard_key(text) or text.encode()) for text in texts))
     if profile is SignatureProfile.STRIPE:
         # A Stripe source can share a list of secrets with its endpoint, whose handler verifies with just one of them.
-        texts += [each for text in texts for each in stripe_secrets(text) if each != text]
+        for text in tuple(texts):
+            texts += [part for part in stripe_secrets(text) if part != text]
     keys = tuple(_key(profile, text) for text in texts)
     hmac_keys = tuple(key for key in keys if isinstance(key, _HmacKey))
     if profile is SignatureProfile.GITHUB:

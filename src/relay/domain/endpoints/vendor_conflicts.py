@@ -25,7 +25,7 @@ CHANGED_BODY = (
 def has_public_key(options: VendorOptions, secret: Secret | None) -> bool:
     if secret is None:
         return any(map(_needs_public_key, options.schemes))
-    return bool(options.schemes) and not any(each.can_sign(secret.expose()) for each in options.schemes)
+    return bool(options.schemes) and not any(scheme.can_sign(secret.expose()) for scheme in options.schemes)
 
 
 def find_conflicts(config: EndpointConfig, options: VendorOptions | None, secret: Secret | None) -> list[str]:
@@ -37,13 +37,15 @@ def find_conflicts(config: EndpointConfig, options: VendorOptions | None, secret
         conflicts.append("every event is a dead letter, because only the vendor can sign another URL")
     if is_public and config.transformation and config.transformation.enabled:
         conflicts.append("a body that the script changes is a dead letter, because only the vendor can sign it")
-    custom = {*map(str.lower, config.headers), *(["authorization"] if config.oauth2 else [])}
+    custom = {name.lower() for name in config.headers}
+    if config.oauth2:
+        custom.add("authorization")
     has_vendors_profile = config.signature is VENDOR_PROFILES.get(options.provider.name)
     for scheme in options.schemes:
         # A public key's list has the vendor's old timestamp, so a retry would fail the endpoint's own check too.
         is_listed = isinstance(scheme, StandardWebhooks) and config.signature in STANDARD_PROFILES and not is_public
-        own = custom if is_listed or has_vendors_profile else custom | SIGNATURE_HEADERS[config.signature]
-        if scheme.header in own and not isinstance(scheme, Password):
+        endpoint_headers = custom if is_listed or has_vendors_profile else custom | SIGNATURE_HEADERS[config.signature]
+        if scheme.header in endpoint_headers and not isinstance(scheme, Password):
             conflicts.append(f"the vendor's {scheme.header} header conflicts with the endpoint's own")
     return conflicts
 
@@ -52,7 +54,7 @@ def added_conflicts(
     old: EndpointConfig, new: EndpointConfig, options: VendorOptions | None, secret: Secret | None
 ) -> list[str]:
     known = find_conflicts(old, options, secret)
-    return [each for each in find_conflicts(new, options, secret) if each not in known]
+    return [conflict for conflict in find_conflicts(new, options, secret) if conflict not in known]
 
 
 def describe_conflict(conflict: str, *, is_signing: bool) -> str:

@@ -15,7 +15,7 @@ _BEFORE_FORMULA = re.compile(r'^(?=[\t\r\n])|(?:^|(?<=[;\t\r\n]))(?=[ "]*[-=+@\u
 def csv_lines(rows: Iterable[Iterable[object]]) -> str:
     """Return a line for each row. None is an empty cell, and an apostrophe precedes anything like a formula."""
     lines = io.StringIO()
-    csv.writer(lines).writerows(
-        [_BEFORE_FORMULA.sub("'", cell) if isinstance(cell, str) else cell for cell in row] for row in rows
-    )
+    writer = csv.writer(lines)
+    for row in rows:
+        writer.writerow([_BEFORE_FORMULA.sub("'", cell) if isinstance(cell, str) else cell for cell in row])
     return lines.getvalue()

@@ -148,7 +148,7 @@ class Report:
         return Kind.EVENTS_LOST if self.lost else finding.end
 
     def recent_news(self, now: datetime) -> tuple[datetime, ...]:
-        return tuple(each for each in self.news if now < each + REMINDER_TIME)
+        return tuple(sent_at for sent_at in self.news if now < sent_at + REMINDER_TIME)
 
 
 @dataclass(frozen=True, slots=True)
@@ -165,7 +165,7 @@ class Memory:
 
     def unfinished(self) -> set[str]:
         """Return the keys of the problems whose end has yet to reach the recipient."""
-        return {key for key, each in self.reports.items() if each.ended_at is None or each.unconfirmed}
+        return {key for key, report in self.reports.items() if report.ended_at is None or report.unconfirmed}
 
     def awaiting(self, keys: Collection[str], receipt: UUID | None) -> Memory:
         """Record the notice that carries these reports."""
@@ -173,7 +173,7 @@ class Memory:
         return replace(self, reports={**self.reports, **changed})
 
     def confirming(self, arrived: Collection[UUID]) -> Memory:
-        return self.awaiting([key for key, each in self.reports.items() if each.unconfirmed in arrived], None)
+        return self.awaiting([key for key, report in self.reports.items() if report.unconfirmed in arrived], None)
 
 
 class Item(NamedTuple):
@@ -194,12 +194,8 @@ class Review(NamedTuple):
 
 def review(findings: Sequence[Finding], memory: Memory, now: datetime, *, may_end: bool = True) -> Review:
     """Choose the most urgent news. A report without a finding is forgotten, as when its subject is deleted."""
-    suspected = {
-        each.key: memory.suspected.get(each.key, now)
-        for each in findings
-        if each.problem is not None and each.problem.needs_confirmation
-    }
-    reports = {key: each for key, each in memory.reports.items() if each.ended_at and now < each.ended_at + MEMORY_TIME}
+    suspected = _suspected_since(findings, memory, now)
+    reports = _recently_ended(memory, now)
     due, joining = [], []
     for finding in findings:
         problem, previous = finding.problem, memory.open_report(finding.key)
@@ -208,7 +204,7 @@ def review(findings: Sequence[Finding], memory: Memory, now: datetime, *, may_en
         if previous is not None:
             previous = previous.counting_losses(problem, now)
             is_over = finding.is_over or (problem is None and previous.lost > 0)
-            over_since = None if is_due else previous.over_since or (now if is_over else None)
+            over_since = _over_since(previous, now, is_due=is_due, is_over=is_over)
             reports[finding.key] = previous = replace(previous, over_since=over_since)
             if may_end and is_over and over_since and now >= over_since + previous.settle_time:
                 ending = replace(previous, sent_at=now, ended_at=now)
@@ -221,10 +217,44 @@ def review(findings: Sequence[Finding], memory: Memory, now: datetime, *, may_en
                 due.append(item)
             elif age >= problem.delay / 2:  # It is halfway to a notice of its own, so it joins one that is due anyway.
                 joining.append(item)
-    first = min(due, key=lambda item: list(Kind).index(item.kind), default=None)
-    items = [item for item in (*due, *joining) if first and _share_a_notice(item, first)]
-    reports |= {each.finding.key: each.report for each in items}
+    items = _most_urgent(due, joining)
+    reports |= {item.finding.key: item.report for item in items}
     return Review(items, replace(memory, reports=reports, suspected=suspected))
+
+
+def _suspected_since(findings: Sequence[Finding], memory: Memory, now: datetime) -> dict[str, datetime]:
+    """Return when each problem that needs confirmation was first found."""
+    suspected = {}
+    for finding in findings:
+        if finding.problem is not None and finding.problem.needs_confirmation:
+            suspected[finding.key] = memory.suspected.get(finding.key, now)
+    return suspected
+
+
+def _recently_ended(memory: Memory, now: datetime) -> dict[str, Report]:
+    reports = {}
+    for key, report in memory.reports.items():
+        is_recent = report.ended_at is not None and now < report.ended_at + MEMORY_TIME
+        if is_recent:
+            reports[key] = report
+    return reports
+
+
+def _over_since(previous: Report, now: datetime, *, is_due: bool, is_over: bool) -> datetime | None:
+    """Return when a reported problem was first found to be over. Only a return that is due resets that time."""
+    if is_due:
+        return None
+    if previous.over_since is None and is_over:
+        return now
+    return previous.over_since
+
+
+def _most_urgent(due: Sequence[Item], joining: Sequence[Item]) -> list[Item]:
+    """Return the items that share a notice with the most urgent one that is due. `Kind` is in order of urgency."""
+    if not due:
+        return []
+    first = min(due, key=lambda item: list(Kind).index(item.kind))
+    return [item for item in (*due, *joining) if _share_a_notice(item, first)]
 
 
 def _share_a_notice(item: Item, other: Item) -> bool:
@@ -247,7 +277,9 @@ def _start(problem: Problem, last: Report | None, now: datetime) -> Report:
     new = replace(new, kept=problem.kept, expires_at=problem.expires_at, lost=int(problem.has_losses))
     if last is None or (last.ended_at and now >= last.ended_at + RETURN_TIME):
         return new
-    news = last.recent_news(now) + ((now,) if _is_news(problem, last) else ())
+    news = last.recent_news(now)
+    if _is_news(problem, last):
+        news = (*news, now)
     if last.ended_at is None:
         return replace(new, since=last.since, returns=last.returns, news=news, lost=last.lost)
     return replace(new, returns=last.returns + 1, news=news)
@@ -255,4 +287,4 @@ def _start(problem: Problem, last: Report | None, now: datetime) -> Report:
 
 def retry_delay(earlier_failures: int, *, is_rejected: bool) -> timedelta:
     """Return the wait after a failed email. Even a rejection is retried, because the server may be misconfigured."""
-    return timedelta(hours=1) if is_rejected else timedelta(seconds=5 << min(earlier_failures, 5))
+    return timedelta(hours=1) if is_rejected else timedelta(seconds=5 * 2 ** min(earlier_failures, 5))

@@ -184,8 +184,11 @@ class Observer:
             problem = Problem(Kind.ENDPOINT_FAILING, failing_since, self.delay, is_blocking=is_blocking)
         else:
             return finding
-        letters = endpoint.dead_letters
-        grew_at = self.now if endpoint.misses_events else letters.last_at if letters else None
+        grew_at = None
+        if endpoint.misses_events:
+            grew_at = self.now
+        elif endpoint.dead_letters:
+            grew_at = endpoint.dead_letters.last_at
         return replace(finding, problem=replace(problem, grew_at=grew_at, cause=endpoint.last_error))
 
     def _has_only_bad_events(self, endpoint: WatchedEndpoint, failing_since: datetime) -> bool:
@@ -344,8 +347,8 @@ class Observer:
         finding = Finding(Topic.PRODUCERS, tenant, Kind.PRODUCER_RECOVERED, is_over=not tenant.producers)
         if self.is_customer or not tenant.producers:
             return finding
-        since, newest = max((each.first_at, each.id) for each in tenant.producers)
-        grew_at = max(each.last_at for each in tenant.producers)
+        since, newest = max((producer.first_at, producer.id) for producer in tenant.producers)
+        grew_at = max(producer.last_at for producer in tenant.producers)
         problem = Problem(Kind.PRODUCER_FAILING, since, self._rejecting_delay, grew_at=grew_at, cause=str(newest))
         return replace(finding, problem=problem)
 

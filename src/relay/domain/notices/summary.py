@@ -54,9 +54,13 @@ def is_grouped(kind: str, *, blocks_events: bool) -> bool:
 
 def summarize(tenants: Iterable[WatchedTenant], now: datetime, *, is_complete: bool) -> ProblemSummary:
     """List the problems in the order of their notices. Grouped ones come last, so that they crowd out no others."""
-    found = [each for tenant in tenants for each in _problems_of(tenant, now)]
-    found.sort(key=lambda each: (is_grouped(each.kind, blocks_events=each.blocks_events), list(Kind).index(each.kind)))
-    return ProblemSummary(found[:MAX_PROBLEMS], is_complete and len(found) <= MAX_PROBLEMS)
+    problems = [problem for tenant in tenants for problem in _problems_of(tenant, now)]
+    problems.sort(key=_rank)
+    return ProblemSummary(problems[:MAX_PROBLEMS], is_complete and len(problems) <= MAX_PROBLEMS)
+
+
+def _rank(problem: OpenProblem) -> tuple[bool, int]:
+    return is_grouped(problem.kind, blocks_events=problem.blocks_events), list(Kind).index(problem.kind)
 
 
 def _with_evidence(found: OpenProblem, endpoint: WatchedEndpoint) -> OpenProblem:
@@ -96,6 +100,9 @@ def _problems_of(tenant: WatchedTenant, now: datetime) -> Iterator[OpenProblem]:
                 has_mismatches=isinstance(subject, WatchedSource) and subject.mismatches is not None,
             )
         elif problem.kind is Kind.PRODUCER_FAILING:
-            yield from (replace(found, since=each.first_at, name=each.name, producer=each) for each in tenant.producers)
+            yield from (
+                replace(found, since=producer.first_at, name=producer.name, producer=producer)
+                for producer in tenant.producers
+            )
         else:
             yield replace(found, event_type=next(iter(tenant.unrouted_types), None))

@@ -218,7 +218,7 @@ class _Analysis:
                     path.append((following.schema, self._in_place(location, following.schema)))
 
     def _in_place(self, pointer: str, schema: dict[str, object]) -> Iterator[_Child]:
-        return (each for each in self._applied(pointer, schema) if each.in_place)
+        return (child for child in self._applied(pointer, schema) if child.in_place)
 
     def _applied(self, pointer: str, schema: dict[str, object]) -> Iterator[_Child]:
         """Yield the direct subschemas and `$ref` targets that validation uses. Entries of `$defs` are skipped."""
@@ -288,7 +288,7 @@ def _check_depth(schema: dict[str, object]) -> None:
         value, depth = stack.pop()
         if depth > MAX_JSON_DEPTH:
             raise InvalidSchema("", f"the schema's JSON is nested more than {MAX_JSON_DEPTH} levels deep")
-        stack += [(each, depth + 1) for each in _json_children(value) if isinstance(each, dict | list)]
+        stack += [(child, depth + 1) for child in _json_children(value) if isinstance(child, dict | list)]
 
 
 def _identifier(schema: dict[str, object], dialect: Dialect) -> str | None:
@@ -333,14 +333,14 @@ def _children(pointer: str, schema: dict[str, object]) -> Iterator[_Child]:
     for keyword, value in schema.items():
         location = f"{pointer}/{keyword}"
         if keyword in _ARRAY_KEYWORDS and isinstance(value, list):
-            for number, each in enumerate(value):
-                yield _Child(f"{location}/{number}", each, _ARRAY_KEYWORDS[keyword])
+            for number, subschema in enumerate(value):
+                yield _Child(f"{location}/{number}", subschema, _ARRAY_KEYWORDS[keyword])
         elif keyword in _SINGLE_KEYWORDS:
             yield _Child(location, value, _SINGLE_KEYWORDS[keyword])
         elif keyword in _OBJECT_KEYWORDS and isinstance(value, dict):
-            for name, each in value.items():
+            for name, subschema in value.items():
                 yield _Child(
-                    f"{location}/{name.replace('~', '~0').replace('/', '~1')}", each, _OBJECT_KEYWORDS[keyword]
+                    f"{location}/{name.replace('~', '~0').replace('/', '~1')}", subschema, _OBJECT_KEYWORDS[keyword]
                 )
 
 

@@ -49,7 +49,7 @@ def needles(text: str) -> list[bytes]:
     """Return the folded strings to look for: the text as typed, with composed accents, and without printed escapes."""
     visible = _PRINTED_CODE_POINT.sub(lambda it: chr(int(it[it.lastindex], 16)) if it.lastindex else it[0], text)
     # Whitespace alone would match the spaces that `fold` adds.
-    decoded = [each for each in (visible, _unescape(visible)) if each.strip(WHITESPACE)]
+    decoded = [spelling for spelling in (visible, _unescape(visible)) if spelling.strip(WHITESPACE)]
     return list(dict.fromkeys(map(fold, (text, unicodedata.normalize("NFC", text), *decoded))))
 
 

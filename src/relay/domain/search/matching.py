@@ -62,7 +62,7 @@ class SearchText:
             folded = fold(text)
             if found := _best_occurrence(folded, self.needles):
                 at, end = original_span(text, folded[: found.at], folded[found.at : found.end])
-                pieces = (each.encode(errors="ignore") for each in (text[:at], text[at:end], text[end:]))
+                pieces = (piece.encode(errors="ignore") for piece in (text[:at], text[at:end], text[end:]))
                 return _excerpt(field, *pieces, whole=found.whole)
         return None
 
@@ -82,22 +82,22 @@ def _spellings(text: str, *, in_form: bool) -> list[bytes]:
     """Return the byte strings that stand for the text, in lowercase."""
     found = [text]
     for only_ascii in (True, False):
-        escapes = {ord(each): json.dumps(each, ensure_ascii=only_ascii)[1:-1] for each in set(text)}
+        escapes = {ord(character): json.dumps(character, ensure_ascii=only_ascii)[1:-1] for character in set(text)}
         found.append(text.translate(escapes | {ord("/"): "\\/"}))  # PHP
         for optional in _OPTIONAL_ESCAPES:
             code_points = {code: f"\\u{code:04x}" for code in map(ord, optional)}
             found.append(text.translate(escapes | code_points))
     if in_form:
         found += [quote(text, safe=""), quote_plus(text)]
-    return list(dict.fromkeys(each.encode().lower() for each in found))
+    return list(dict.fromkeys(spelling.encode().lower() for spelling in found))
 
 
 def _best_occurrence(data: bytes, wanted: Iterable[bytes]) -> _Occurrence | None:
     first = None
-    for each in islice(_occurrences(data, wanted), _MAX_OCCURRENCES):
-        if each.whole:
-            return each
-        first = first or each
+    for occurrence in islice(_occurrences(data, wanted), _MAX_OCCURRENCES):
+        if occurrence.whole:
+            return occurrence
+        first = first or occurrence
     return first
 
 
@@ -114,4 +114,4 @@ def _excerpt(field: MatchField, before: bytes, text: bytes, after: bytes, *, who
 
 
 def _printable(data: bytes) -> str:
-    return "".join(each if each.isprintable() else " " for each in data.decode(errors="ignore"))
+    return "".join(character if character.isprintable() else " " for character in data.decode(errors="ignore"))

@@ -47,14 +47,14 @@ class Prefilter(NamedTuple):
 
 
 def prefilter(needles: Sequence[bytes]) -> Prefilter:
-    texts = [each.decode(errors="surrogatepass") for each in needles]
+    texts = [needle.decode(errors="surrogatepass") for needle in needles]
     pieces = _with_lead(_common_pieces(texts))
     return Prefilter(
         [_like_pattern(text) for text in texts],
         _ascii_codes(texts),
         _letter_patterns(pieces),
-        [_regex(each, in_form=False) for each in pieces],
-        [_regex(each, in_form=True) for each in pieces],
+        [_regex(piece, in_form=False) for piece in pieces],
+        [_regex(piece, in_form=True) for piece in pieces],
     )
 
 
@@ -99,10 +99,13 @@ def _letter_patterns(pieces: Sequence[str]) -> list[bytes]:
 def _common_pieces(needles: Sequence[str]) -> list[str]:
     """Sample pieces that every needle has. The last comes first, because values differ more than names and prefixes."""
     text = needles[0].strip(" ")
-    starts = (max(end - _PIECE_LENGTH, 0) for end in range(len(text), 0, -_PIECE_LENGTH))
-    pieces = (text[start : start + _PIECE_LENGTH].strip(" ") for start in starts)
-    common = [piece for piece in pieces if all(piece in each for each in needles)]
-    return common[:: 1 + len(common) // _MAX_PIECES]
+    common = []
+    for end in range(len(text), 0, -_PIECE_LENGTH):
+        piece = text[max(end - _PIECE_LENGTH, 0) : end].strip(" ")
+        if all(piece in needle for needle in needles):
+            common.append(piece)
+    stride = 1 + len(common) // _MAX_PIECES
+    return common[::stride]
 
 
 def _with_lead(pieces: list[str]) -> list[str]:
@@ -141,12 +144,13 @@ def _characters_at(folded: str, at: int) -> tuple[str, bool]:
 @cache
 def _originals() -> Mapping[str, list[tuple[str, str, str]]]:
     """Map a letter to the other characters whose folded form has it, with that form's text before and after it."""
-    found = defaultdict(list)
-    for original in (*SAME_LETTERS, *(each for each in map(chr, range(_CASED_CODE_POINTS)) if each != each.casefold())):
+    cased = [character for character in map(chr, range(_CASED_CODE_POINTS)) if character != character.casefold()]
+    by_letter = defaultdict(list)
+    for original in (*SAME_LETTERS, *cased):
         folded = fold_case(original)
         for at, letter in enumerate(folded):
-            found[letter].append((original, folded[:at], folded[at + 1 :]))
-    return found
+            by_letter[letter].append((original, folded[:at], folded[at + 1 :]))
+    return by_letter
 
 
 @lru_cache(maxsize=1024)
@@ -154,15 +158,15 @@ def _any_character(characters: str, in_form: bool) -> str:
     """Match one of the characters, either itself or as a JSON escape. Nested JSON repeats an escape's backslash."""
 
     def literal(text: str) -> str:
-        return "".join(_byte(each, in_form=in_form) for each in text.encode())
+        return "".join(_byte(byte, in_form=in_form) for byte in text.encode())
 
     backslashes = "(?:" + literal("\\") + ")+"
     escapes = []
-    for each in characters:
-        units = each.encode("utf-16-be").hex(" ", 2).split()
+    for character in characters:
+        units = character.encode("utf-16-be").hex(" ", 2).split()
         escapes.append(backslashes.join(literal(f"u{unit}") for unit in units))
-        if each in _SHORT_ESCAPES:
-            escapes.append(literal(json.dumps(each)[-2]))
+        if character in _SHORT_ESCAPES:
+            escapes.append(literal(json.dumps(character)[-2]))
     return _either([*map(literal, characters), backslashes + _either(escapes)])
 
 

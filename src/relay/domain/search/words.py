@@ -6,6 +6,7 @@ Words never decide whether an event matches. They decide how soon a search finds
 from __future__ import annotations
 
 import re
+import string
 from collections.abc import Collection
 
 from relay.domain.search.folding import decode_form, is_form
@@ -19,7 +20,10 @@ _ASSIGNED_ID = re.compile(r"evt_[0-9a-f]{32}")
 """Such an ID has no parts to search for, and the index of event IDs finds all of it."""
 
 _JOINERS = b"_-.@"
-_SPACE_OUT = bytes(b if b > 127 or chr(b).isalnum() or b in _JOINERS else 32 for b in range(256)).lower()
+_TOKEN_BYTES = (string.ascii_letters + string.digits).encode() + _JOINERS + bytes(range(128, 256))
+_SPACE_OUT = bytes(byte if byte in _TOKEN_BYTES else ord(" ") for byte in range(256)).lower()
+"""A translation table that lowercases the bytes of tokens, and turns all others into spaces."""
+
 _SPACE_JOINERS = bytes.maketrans(_JOINERS, b" " * len(_JOINERS))
 
 
@@ -47,4 +51,9 @@ def tokens(text: bytes) -> set[bytes]:
 def words(runs: Collection[bytes]) -> set[bytes]:
     """Return tokens without their outer punctuation, and the numbers within them: `ord_1042.` has two words."""
     numbers = filter(bytes.isdigit, b" ".join(runs).translate(_SPACE_JOINERS).split())
-    return {word for each in (*runs, *numbers) if len(word := each.strip(_JOINERS)) >= MIN_WORD_BYTES}
+    long_enough = set()
+    for run in (*runs, *numbers):
+        word = run.strip(_JOINERS)
+        if len(word) >= MIN_WORD_BYTES:
+            long_enough.add(word)
+    return long_enough

@@ -28,7 +28,7 @@ def read_tags(encoded: bytes) -> tuple[str, ...]:
     if len(encoded) > MAX_BYTES:
         return (TOO_LARGE,)
     values = map(bytes, _split(encoded)) if encoded.startswith(b"[") else [encoded]
-    return tuple(dict.fromkeys(storable_tag(_as_text(each)) for each in values if each != b"null"))
+    return tuple(dict.fromkeys(storable_tag(_as_text(value)) for value in values if value != b"null"))
 
 
 def _as_text(value: bytes) -> str:

@@ -23,7 +23,9 @@ class Broadcast:
     """A listener that forwards each event to its listeners, in order, and skips those that would ignore the event."""
 
     def __init__(self, listeners: Sequence[Listener]) -> None:
-        self._listeners = {kind: [each for each in listeners if _handles(each, kind)] for kind in EVENT_TYPES}
+        self._listeners: dict[type[TelemetryEvent], list[Listener]] = {}
+        for kind in EVENT_TYPES:
+            self._listeners[kind] = [listener for listener in listeners if _handles(listener, kind)]
 
     def __call__(self, event: TelemetryEvent) -> None:
         for listener in self._listeners[type(event)]:

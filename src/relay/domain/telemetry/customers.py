@@ -80,7 +80,7 @@ class InstallationActivity:
     @property
     def widespread_failures(self) -> int:
         """The number of organizations with a widespread failure. One that shows only in the total counts as one."""
-        return sum(each.is_widespread for each in self.organizations.values()) or int(self.total.is_widespread)
+        return sum(activity.is_widespread for activity in self.organizations.values()) or int(self.total.is_widespread)
 
 
 def installation_activity(groups: Mapping[str, Sequence[CustomerGroup]]) -> InstallationActivity:
