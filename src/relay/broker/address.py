@@ -65,7 +65,9 @@ def parse_broker_url(url: str) -> BrokerAddress:
     authority = parse_authority(url)
     scheme = "" if authority is None else authority.scheme.lower()
     if authority is None or scheme not in _SCHEMES:
-        raise InvalidBrokerUrl(f"the broker URL must start with one of {', '.join(f'{each}://' for each in _SCHEMES)}")
+        raise InvalidBrokerUrl(
+            f"the broker URL must start with one of {', '.join(f'{known}://' for known in _SCHEMES)}"
+        )
     uses_tls, uses_sentinel = _SCHEMES[scheme]
     if "@" in authority.remainder:
         # Do not quote the URL, because it may contain part of a password.
@@ -122,9 +124,12 @@ def _path(path: str, *, uses_sentinel: bool) -> tuple[str | None, int]:
                 "a Sentinel URL must end with the primary's name: redis+sentinel://host:26379/mymaster"
             )
         service = names.pop(0)
-    if len(names) > 1 or not all(name.isascii() and name.isdecimal() for name in names):
+    if not names:
+        return service, 0
+    database = names[0]
+    if len(names) > 1 or not (database.isascii() and database.isdecimal()):
         raise InvalidBrokerUrl(f"{path!r} in the broker URL is not a database number: use a path such as /0")
-    return service, int(names[0]) if names else 0
+    return service, int(database)
 
 
 def _file(text: str) -> str:

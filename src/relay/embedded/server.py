@@ -101,7 +101,8 @@ class EmbeddedServer:
         with translate_os_errors(self._layout), contextlib.ExitStack() as cleanup:
             cleanup.callback(running.lock.release)
             running.trimmer.stop()
-            (abort_server if immediate else stop_server)(running.postmaster, self._spec.timing)
+            stop = abort_server if immediate else stop_server
+            stop(running.postmaster, self._spec.timing)
             remove_socket_dir(running.sockets)
 
     @property

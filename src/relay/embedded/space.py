@@ -54,7 +54,10 @@ class SpaceKeeper:
     def _shrink_wal(self, servers: Mapping[Path, PsqlClient]) -> None:
         """Remove excess WAL before it makes Relay reject events. An idle server would keep it indefinitely."""
         space = self._volume.measure()
-        if not space.is_nearly_full or (before := wal_bytes(self._volume)) <= 1.5 * self._limit * space.servers:
+        if not space.is_nearly_full:
+            return
+        before = wal_bytes(self._volume)
+        if before <= 1.5 * self._limit * space.servers:
             return
         for cluster in sorted(servers, key=is_standby):
             shrink_wal(servers[cluster], is_standby=is_standby(cluster))

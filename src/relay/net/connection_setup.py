@@ -154,7 +154,11 @@ class ConnectionSetup:
     def describe_missing_ipv6(self, system_error: int | None) -> str | None:
         """Return a message if the error means that this machine cannot reach an IPv6-only host."""
         pin = self._proxy_pin or self._pin
-        if system_error not in errors.NO_ROUTE_ERRNOS or pin is None or not all(":" in each for each in pin.addresses):
+        if (
+            system_error not in errors.NO_ROUTE_ERRNOS
+            or pin is None
+            or not all(":" in address for address in pin.addresses)
+        ):
             return None
         return (
             f"the host has only IPv6 addresses, and this machine cannot connect over IPv6: {os.strerror(system_error)}"

@@ -29,12 +29,20 @@ _INTERESTS = {
     pycurl.POLL_OUT: WRITE,
     pycurl.POLL_INOUT: READ | WRITE,
 }
-ACTIONS = tuple(
-    (pycurl.CSELECT_IN if events & READ else 0)
-    | (pycurl.CSELECT_OUT if events & WRITE else 0)
-    | (pycurl.CSELECT_ERR if events & BROKEN else 0)
-    for events in range(32)
-)
+
+
+def _action_flags(events: int) -> int:
+    flags = 0
+    if events & READ:
+        flags |= pycurl.CSELECT_IN
+    if events & WRITE:
+        flags |= pycurl.CSELECT_OUT
+    if events & BROKEN:
+        flags |= pycurl.CSELECT_ERR
+    return flags
+
+
+ACTIONS = tuple(_action_flags(events) for events in range(32))
 """libcurl's action flags, indexed by the five low bits of the poll event: in, pri, out, err, hup."""
 
 FinishedTransfer = tuple[pycurl.Curl, int, str]
@@ -191,12 +199,14 @@ class MultiHandle:
         positions = {fd: index for index, fd in enumerate(self._unserved)}
         self._unserved = []
         event_counts = self._event_counts
-        return sorted(
-            ready,
-            key=lambda each: (
-                positions.get(each[0], len(positions)) if event_counts.get(each[0], 0) >= FLOOD_CHECK_INTERVAL else -1
-            ),
-        )
+
+        def rank(event: tuple[int, int]) -> int:
+            fd, _ = event
+            if event_counts.get(fd, 0) < FLOOD_CHECK_INTERVAL:
+                return -1
+            return positions.get(fd, len(positions))
+
+        return sorted(ready, key=rank)
 
     def _check_idle(self) -> None:
         """Check idle connections for unexpected data before they can be reused.

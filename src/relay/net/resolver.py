@@ -209,7 +209,7 @@ class Resolver:
 
     def _build_resolution(self, lookup: _Lookup) -> Resolution:
         if not lookup.addresses:
-            error = next((each for each in lookup.errors if each != ares.ARES_ENODATA), ares.ARES_ENODATA)
+            error = next((code for code in lookup.errors if code != ares.ARES_ENODATA), ares.ARES_ENODATA)
             return self._failure(_class_of(error), _MESSAGES.get(error, "the hostname could not be resolved"))
         limits = self._limits
         fresh_until = self._clock() + min(max(lookup.min_ttl, limits.min_ttl), limits.max_ttl)
@@ -217,7 +217,7 @@ class Resolver:
 
     def _time_out(self, lookup: _Lookup, callback: OnResolved) -> None:
         """Report a timeout to one caller. The DNS lookup continues, and its result is still cached."""
-        lookup.waiting = [each for each in lookup.waiting if each[0] is not callback]
+        lookup.waiting = [waiter for waiter in lookup.waiting if waiter[0] is not callback]
         callback(self._failure(ErrorClass.DNS_TIMEOUT, _MESSAGES[ares.ARES_ETIMEOUT]))
 
     def _failure(self, error: ErrorClass, detail: str) -> Resolution:

@@ -424,7 +424,11 @@ class HttpSender(Generic[Token]):
 
     def _sweep_silent(self, now: float) -> None:
         started_before = now - self._limits.sweep_seconds
-        slow = [each for each in self._live.values() if (each.active_since or now) < started_before]
+        slow = []
+        for transfer in self._live.values():
+            active_since = transfer.active_since or now
+            if active_since < started_before:
+                slow.append(transfer)
         fds = [transfer.socket_cache.get() for transfer in slow]
         shared = progress.shared_descriptors(fds)
         for transfer, fd in zip(slow, fds, strict=True):

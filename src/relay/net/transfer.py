@@ -259,7 +259,8 @@ class Transfer(Generic[Token]):
             self._prevent_reuse()
         # Parsing a 2xx response's headers would add a tenth to the cost of a send.
         is_requested = self.request.options is not None and self.request.options.keep_success_headers
-        headers = response.parse_headers(self._header_lines) if status and (status >= 300 or is_requested) else ()
+        needs_headers = status is not None and (status >= 300 or is_requested)
+        headers = response.parse_headers(self._header_lines) if needs_headers else ()
         lines = b"" if status is None else response.lines_to_store(self._header_lines, is_success=status < 300)
         return SendResult(status, error, headers, self._snippet, detail, self._phases(now), None, lines)
 

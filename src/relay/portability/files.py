@@ -44,8 +44,12 @@ def is_on_volume(path: Path) -> bool | None:
         point = re.sub(rb"\\([0-7]{3})", lambda octal: bytes([int(octal[1], 8)]), escaped)
         types[Path(os.fsdecode(point))] = kind
     resolved = path.resolve()
-    mount = next((each for each in (resolved, *resolved.parents) if each in types and each != each.parent), None)
-    return mount is not None and types[mount] not in (b"tmpfs", b"ramfs")
+    # The nearest mount point decides.
+    for directory in (resolved, *resolved.parents):
+        is_root = directory == directory.parent
+        if directory in types and not is_root:
+            return types[directory] not in (b"tmpfs", b"ramfs")
+    return False
 
 
 def fsync_leaves_drive_cache() -> bool:

@@ -80,11 +80,12 @@ def interface_addresses(ipv4_routes: Path = IPV4_ROUTES, ipv6_addresses: Path = 
     known: set[Address] = {*_ipv4(_lines(ipv4_routes)), *_ipv6(_lines(ipv6_addresses))}
     if not has_procfs():
         known |= parse_ifconfig(run_system_tool("ifconfig", "-a"))
-    return frozenset(each for each in known if not each.is_loopback)
+    return frozenset(address for address in known if not address.is_loopback)
 
 
 def parse_ifconfig(output: str) -> set[Address]:
-    return {address for text in _IFCONFIG_ADDRESS.findall(output) if (address := _parse_address(text))}
+    addresses = map(_parse_address, _IFCONFIG_ADDRESS.findall(output))
+    return {address for address in addresses if address is not None}
 
 
 def _lines(table: Path) -> list[str]:

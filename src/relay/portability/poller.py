@@ -40,7 +40,9 @@ class Poller(Protocol):
 
 def open_poller(loop: asyncio.AbstractEventLoop, on_ready: Callable[[], None]) -> Poller:
     """Return a poller that calls `on_ready` from the event loop while a socket is ready."""
-    return (_EpollPoller if hasattr(select, "epoll") else _LoopPoller)(loop, on_ready)
+    if hasattr(select, "epoll"):
+        return _EpollPoller(loop, on_ready)
+    return _LoopPoller(loop, on_ready)
 
 
 class _EpollPoller:

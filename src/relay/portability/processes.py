@@ -73,7 +73,10 @@ def run_system_tool(name: str, *arguments: str) -> str:
 
 def list_processes() -> list[ProcessInfo]:
     """Return all visible processes except zombies."""
-    return [found for pid in psutil.pids() if (found := read_process(pid))] if _has_process_table() else []
+    if not _has_process_table():
+        return []
+    processes = map(read_process, psutil.pids())
+    return [process for process in processes if process is not None]
 
 
 def read_process(pid: int) -> ProcessInfo | None:

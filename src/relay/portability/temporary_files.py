@@ -16,7 +16,11 @@ def disk_directory(usual: Sequence[str] = _USUAL, mounts: Path = _MOUNTS) -> str
         lines = mounts.read_bytes().splitlines()
     except OSError:  # Only Linux has this file.
         lines = []
-    in_memory = {line.split()[2] for line in lines if b" - tmpfs " in line or b" - ramfs " in line}
+    in_memory = set()
+    for line in lines:
+        if b" - tmpfs " in line or b" - ramfs " in line:
+            major_and_minor = line.split()[2]
+            in_memory.add(major_and_minor)
     for directory in (os.environ.get("TMPDIR", ""), *usual):
         if os.access(directory, os.W_OK | os.X_OK):
             device = Path(directory).stat().st_dev

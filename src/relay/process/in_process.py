@@ -55,7 +55,7 @@ class InProcessWorker:
             leaving=self._shutdown.leaving,
             stop=self._shutdown.stop,
             close_listener=self._shutdown.close_listener,
-            log_writer=next(each for each in logging.getLogger().handlers if isinstance(each, LogHandler)),
+            log_writer=next(handler for handler in logging.getLogger().handlers if isinstance(handler, LogHandler)),
             ready=self._ready.set,
         )
 

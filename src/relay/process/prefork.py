@@ -76,15 +76,15 @@ class ForkedWorkers:
             load = partial(_load, roles, worker_ends, loader_end)
             self._loader = _fork(load, close=[report, *(pair[0] for pair in pairs)]), report
         finally:
-            for each in (loader_end, *worker_ends):
-                each.close()
+            for end in (loader_end, *worker_ends):
+                end.close()
 
     async def take(self, role: Role) -> ForkedWorker | None:
         """Return a waiting worker, or None if this role has none. Raise `CannotRun` if the loader failed."""
         async with self._lock:
             if self._loader is not None:
                 await self._adopt(*self._loader)
-        worker = next((each for each in self._waiting if each.role is role), None)
+        worker = next((waiting for waiting in self._waiting if waiting.role is role), None)
         if worker is not None:
             self._waiting.remove(worker)
         return worker
@@ -134,8 +134,8 @@ def _fork(body: Callable[[], int], *, close: Sequence[socket.socket]) -> int:
     status = EXIT_CRASHED
     try:
         os.setsid()  # Only the parent receives Ctrl-C.
-        for each in close:
-            each.close()
+        for inherited in close:
+            inherited.close()
         status = body()
     except Exception:  # noqa: BLE001 - The interpreter would print it too.
         traceback.print_exc()
@@ -157,7 +157,7 @@ def _load(roles: Sequence[Role], controls: Sequence[socket.socket], report: sock
         for role, control in zip(roles, controls, strict=True):
             run = partial(_run_when_started, role, import_module(role.module).program, control)
             gc.freeze()
-            pids.append(_fork(run, close=[report, *(each for each in controls if each is not control)]))
+            pids.append(_fork(run, close=[report, *(other for other in controls if other is not control)]))
     except ImportError as error:
         result = import_error_message(error)
     with suppress(ConnectionError):  # The parent has exited.

@@ -64,4 +64,6 @@ def _handled_signals() -> list[signal.Signals]:
     SIGINT is always handled. A shell without job control makes background processes ignore it, but a user who sends it
     explicitly expects the process to stop.
     """
-    return [each for each in STOP_SIGNALS if each is not signal.SIGHUP or signal.getsignal(each) is not signal.SIG_IGN]
+    if signal.getsignal(signal.SIGHUP) is signal.SIG_IGN:
+        return [number for number in STOP_SIGNALS if number is not signal.SIGHUP]
+    return list(STOP_SIGNALS)

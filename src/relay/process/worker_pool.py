@@ -70,7 +70,10 @@ class WorkerSpec:
 
     def arguments(self, slot: int) -> list[str]:
         """Return a worker's arguments, except for its file descriptors."""
-        return [f"--slot={slot}", *([] if self.metrics_dir is None else [f"--metrics-dir={self.metrics_dir}"])]
+        arguments = [f"--slot={slot}"]
+        if self.metrics_dir is not None:
+            arguments.append(f"--metrics-dir={self.metrics_dir}")
+        return arguments
 
     def command(self, slot: int, control_fd: int) -> list[str]:
         """Return a worker's command line. `-P` keeps the working directory off the module search path."""
@@ -188,9 +191,11 @@ class WorkerPool:
         done, pending = await asyncio.wait(ready, timeout=START_TIMEOUT_SECONDS, return_when=asyncio.FIRST_EXCEPTION)
         for future in pending:
             future.cancel()
-        errors = [error for future in done if (error := future.exception()) is not None]
-        if errors:
-            raise errors[0]
+        # Retrieve every exception, or asyncio would log the others.
+        errors = [future.exception() for future in done]
+        for error in errors:
+            if error is not None:
+                raise error
         if pending:
             raise CannotRun(
                 f"The {self._spec.role} was not ready within {START_TIMEOUT_SECONDS:.0f} s. See its log above."

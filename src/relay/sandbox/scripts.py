@@ -207,7 +207,9 @@ def _clean_lines(lines: tuple[str, ...]) -> tuple[str, ...]:
 
 def _failure(response: Response) -> ScriptFailure | None:
     failure = response.failure
-    return failure and ScriptFailure(failure.kind, clean_message(failure.message), failure.line)
+    if failure is None:
+        return None
+    return ScriptFailure(failure.kind, clean_message(failure.message), failure.line)
 
 
 def _log_loss(detail: str, _is_retry: bool) -> None:

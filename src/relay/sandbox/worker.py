@@ -164,7 +164,7 @@ def _weight(schema: object, *, is_stored: bool) -> int | None:
 
 def _cached(text: bytes) -> CompiledSchema:
     if text not in _compiled:
-        seconds = sum(each.seconds for each in _compiled.values())
+        seconds = sum(entry.seconds for entry in _compiled.values())
         if len(_compiled) >= _MAX_CACHED_SCHEMAS or seconds > _MAX_CACHED_SECONDS:
             _compiled.clear()
         _compiled[text] = _compile(parse_json(text))

@@ -250,11 +250,10 @@ def read(
             invalid.add(row.field)
             values[row.field] = None if row.default is None else row.kind.parse(row.default)
     settings = Settings(**values, origins=MappingProxyType(origins))
-    problems += [
-        SettingProblem(env_var_name(check.fields[0]), check.message(settings))
-        for check in _CHECKS
-        if invalid.isdisjoint(check.fields) and not check.is_satisfied(settings)
-    ]
+    for check in _CHECKS:
+        can_be_checked = invalid.isdisjoint(check.fields)
+        if can_be_checked and not check.is_satisfied(settings):
+            problems.append(SettingProblem(env_var_name(check.fields[0]), check.message(settings)))
     if problems:
         raise SettingsError(tuple(problems))
     return fit_to_memory(settings)
@@ -262,8 +261,8 @@ def read(
 
 def without_unused(environ: Mapping[str, str], used: Collection[str]) -> dict[str, str]:
     """Remove the variables of all settings except the fields in `used`. Unknown names stay, so `read` rejects them."""
-    rows = _BY_NAME | _BY_FILE
-    return {name: text for name, text in environ.items() if name not in rows or rows[name].field in used}
+    unused = {name for name, row in (_BY_NAME | _BY_FILE).items() if row.field not in used}
+    return {name: text for name, text in environ.items() if name not in unused}
 
 
 def check_database(settings: Settings) -> None:
@@ -311,7 +310,7 @@ def security_warnings(settings: Settings) -> tuple[str, ...]:
 
 def _overly_broad(networks: Iterable[parsers.Network]) -> str:
     """Return a comma-separated list of the networks that are larger than any private range."""
-    return ", ".join(str(each) for each in networks if each.prefixlen < _WIDEST_PREFIX[each.version])
+    return ", ".join(str(network) for network in networks if network.prefixlen < _WIDEST_PREFIX[network.version])
 
 
 def _non_blank(texts: Mapping[str, str]) -> dict[str, str]:
@@ -347,8 +346,12 @@ def _read_secret_files(
 
 
 def _unknown_names(environ: Mapping[str, str]) -> list[str]:
-    unknown = (name for name in environ if name.startswith(_PREFIX) and name not in _BY_NAME and name not in _BY_FILE)
-    return sorted(name for name in unknown if not _is_service_link(name, environ))
+    unknown = []
+    for name in environ:
+        is_setting = name in _BY_NAME or name in _BY_FILE
+        if name.startswith(_PREFIX) and not is_setting and not _is_service_link(name, environ):
+            unknown.append(name)
+    return sorted(unknown)
 
 
 def _unknown(name: str) -> SettingProblem:
@@ -358,7 +361,8 @@ def _unknown(name: str) -> SettingProblem:
     nearest = _nearest(name.removeprefix(_PREFIX), known)
     if not nearest:
         return SettingProblem(name, "is not a setting: unset it, or run `relay admin config` to list the settings")
-    suggestions = " or ".join(filter(None, (", ".join(nearest[:-1]), *nearest[-1:])))
+    *others, last = nearest
+    suggestions = f"{', '.join(others)} or {last}" if others else last
     return SettingProblem(name, f"is not a setting: did you mean {suggestions}?")
 
 

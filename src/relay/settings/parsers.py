@@ -174,7 +174,7 @@ BIND: SettingType[BindAddress] = SettingType("host:port or [IPv6]:port, port 0 t
 
 
 def _items(text: str) -> list[str]:
-    return [item for item in (part.strip() for part in text.split(",")) if item]
+    return [item.strip() for item in text.split(",") if item.strip()]
 
 
 def _parse_items(text: str, parse: Callable[[str], T]) -> tuple[T, ...]:
@@ -382,7 +382,7 @@ def _show_database_url(value: Secret) -> str:
     text = value.expose()
     if conninfo.is_url(text):
         return mask(text)
-    return conninfo.join({name: MASK if "password" in name else each for name, each in conninfo.split(text).items()})
+    return conninfo.join({name: MASK if "password" in name else value for name, value in conninfo.split(text).items()})
 
 
 def _database_host(text: str) -> None:

@@ -194,13 +194,12 @@ class Postmaster:
 
 def find_strays(cluster: Path) -> list[int]:
     """Return the pids of running servers whose data directory at this path has been deleted or replaced."""
-    return [
-        found.pid
-        for found in list_processes()
-        if _is_server(found)
-        and _is_same_path(_directory_argument(found), cluster)
-        and _works_elsewhere(found.pid, cluster)
-    ]
+    strays = []
+    for server in filter(_is_server, list_processes()):
+        was_started_here = _is_same_path(_directory_argument(server), cluster)
+        if was_started_here and _works_elsewhere(server.pid, cluster):
+            strays.append(server.pid)
+    return strays
 
 
 def _is_same_path(directory: Path | None, cluster: Path) -> bool:
@@ -223,9 +222,10 @@ def find_orphans(cluster_name: str) -> list[int]:
     They are identified by the `cluster_name` in their process titles. Children of a running server are excluded.
     """
     processes = list_processes()
-    servers = {found.pid for found in processes if _is_server(found)}
+    servers = {process.pid for process in processes if _is_server(process)}
     title = f"postgres: {cluster_name}: "
-    return [found.pid for found in processes if found.command.startswith(title) and found.parent not in servers]
+    children = [process for process in processes if process.command.startswith(title)]
+    return [child.pid for child in children if child.parent not in servers]
 
 
 def stop_orphans(cluster_name: str, timeout: float) -> bool:

@@ -162,7 +162,7 @@ class EmbeddedReplicas:
 
     def _keep_space(self, progress: StartupProgress) -> None:
         self._space = self._space or SpaceKeeper(Volume(self._layout.home))
-        running = {self._cluster(name): each.client() for name, each in self._servers.items() if each.alive()}
+        running = {self._cluster(name): server.client() for name, server in self._servers.items() if server.alive()}
         self._space.step(running, progress.report)
 
     def _cluster(self, name: str) -> Path:

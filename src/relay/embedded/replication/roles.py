@@ -40,16 +40,21 @@ def is_gone(cluster: Path) -> bool:
 def read_roles(data_dir: Path, names: tuple[str, ...], programs: PostgresPrograms) -> ServerRoles:
     """Read the servers' roles. Raise `UnusableDataDirectory` if there is more than one primary."""
     clusters = {name: ServerPaths(data_dir, name).cluster for name in names}
-    gone = tuple(name for name, cluster in clusters.items() if is_gone(cluster))
-    standbys = tuple(name for name, cluster in clusters.items() if name not in gone and is_standby(cluster))
-    primaries = [name for name in names if name not in gone and name not in standbys]
+    gone, standbys, primaries = [], [], []
+    for name, cluster in clusters.items():
+        if is_gone(cluster):
+            gone.append(name)
+        elif is_standby(cluster):
+            standbys.append(name)
+        else:
+            primaries.append(name)
     if len(primaries) > 1:
         checkpoints = "; ".join(f"{name}: {describe_checkpoint(programs, clusters[name])}" for name in primaries)
         raise UnusableDataDirectory(
             f"{' and '.join(primaries)} in {ServerPaths(data_dir).home} both claim to be the primary ({checkpoints}). "
             "Move the unwanted data directory elsewhere. Relay then rebuilds that server from the remaining primary."
         )
-    return ServerRoles(primaries[0] if primaries else None, standbys, gone)
+    return ServerRoles(primaries[0] if primaries else None, tuple(standbys), tuple(gone))
 
 
 def check_standalone(data_dir: Path) -> None:
@@ -69,8 +74,11 @@ def check_standalone(data_dir: Path) -> None:
         )
     if is_standby(layout.cluster):
         raise UnusableDataDirectory(f"{layout.cluster} is a standby, not the primary. {advice}.")
-    clusters = {name: ServerPaths(data_dir, name).cluster for name in others}
-    other_primaries = [name for name, cluster in clusters.items() if not is_gone(cluster) and not is_standby(cluster)]
+    other_primaries = []
+    for name in others:
+        cluster = ServerPaths(data_dir, name).cluster
+        if not is_gone(cluster) and not is_standby(cluster):
+            other_primaries.append(name)
     if other_primaries:
         raise UnusableDataDirectory(
             f"{' and '.join(other_primaries)} in {layout.home} took over from {layout.replica} as the primary, "

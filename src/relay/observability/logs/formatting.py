@@ -118,7 +118,7 @@ class LogHandler(logging.Handler):
 
     def write_entries(self, entries: Sequence[LogEntry]) -> None:
         """Format and write a batch of entries with one timestamp."""
-        important = any(each.level >= logging.WARNING for each in entries)
+        important = any(entry.level >= logging.WARNING for entry in entries)
         self._put(self._formatter.batch(self._clock(), entries), len(entries), important=important)
 
     def flush(self) -> None:
@@ -291,8 +291,10 @@ def _json(lines: Sequence[Mapping[str, object]]) -> str:
 
 
 def _json_safe(value: object) -> str | int | float | None:
-    if value is None or isinstance(value, int | float):
-        return value if isinstance(value, float | None) or value.bit_length() < 64 else str(value)
+    if value is None or isinstance(value, float):
+        return value
+    if isinstance(value, int):
+        return value if value.bit_length() < 64 else str(value)
     return str(value).encode("utf-8", "backslashreplace").decode()
 
 
@@ -306,11 +308,9 @@ def _key_values(fields: Mapping[str, object]) -> Iterable[str]:
 
 def _printable(text: str) -> str:
     """Escape characters that could split the line or affect a terminal."""
-    return (
-        text
-        if text.isprintable()
-        else "".join(c if c.isprintable() else c.encode("unicode_escape").decode() for c in text)
-    )
+    if text.isprintable():
+        return text
+    return "".join(char if char.isprintable() else char.encode("unicode_escape").decode() for char in text)
 
 
 def _quoted(value: object) -> str:

@@ -148,8 +148,8 @@ class _LogListener:
             self._write_entries([_ack_entry(ack) for ack in event.acks])
 
     def _write_each(self, entries: Sequence[LogEntry]) -> None:
-        for each in entries:
-            self._write(*each)
+        for entry in entries:
+            self._write(*entry)
 
     def _write(self, level: int, name: str, values: dict[str, object], error: BaseException | None = None) -> None:
         """Create and log a record directly, to avoid the logger's costly stack inspection."""
@@ -178,8 +178,10 @@ def _attempt_entry(attempt: AttemptTelemetry) -> LogEntry:
         "persist_ms": round(attempt.persist_seconds * 1000, 1),
         "total_ms": round(attempt.total_seconds * 1000, 1),
     }
-    if attempt.forwarded and (parent := attempt.forwarded[0])[0] == "traceparent":
-        values["trace_id"] = parent[1][3:35]
+    if attempt.forwarded:
+        name, value = attempt.forwarded[0]
+        if name == "traceparent":
+            values["trace_id"] = value[3:35]  # The 32 digits after the version.
     if attempt.is_canceled:
         values["canceled"] = True
     match attempt.verdict:

@@ -43,8 +43,9 @@ class InstanceCollector(Collector):
 
     def _series(self, metric: Metric) -> Iterator[tuple[Labels, int]]:
         """Yield each series' label values and its starting index in the array of metric values."""
-        for labels in () if metric.has_consumer else label_combinations(metric):
-            yield labels, self._layout.cell(metric, labels)
+        if not metric.has_consumer:
+            for labels in label_combinations(metric):
+                yield labels, self._layout.cell(metric, labels)
         for labels in metric.extra:
             yield labels, self._layout.cell(metric, labels)
         if metric.has_consumer:

@@ -88,13 +88,14 @@ def build_layout(process: Process, consumers: int) -> CellLayout:
     row_offsets: dict[tuple[str, Labels], int] = {}
     reported_at, at, row_at = 0, 1, 0
     for metric in exported_by(process):
-        for labels in () if metric.has_consumer else label_combinations(metric):
-            series[metric.name, labels] = at
-            at += cells_per_series(metric)
+        for labels in label_combinations(metric):
+            if metric.has_consumer:
+                row_offsets[metric.name, labels] = row_at
+                row_at += cells_per_series(metric)
+            else:
+                series[metric.name, labels] = at
+                at += cells_per_series(metric)
         for labels in metric.extra:
             series[metric.name, labels] = at
             at += cells_per_series(metric)
-        for labels in label_combinations(metric) if metric.has_consumer else ():
-            row_offsets[metric.name, labels] = row_at
-            row_at += cells_per_series(metric)
     return CellLayout(process, consumers, reported_at, at, row_at, series, row_offsets)

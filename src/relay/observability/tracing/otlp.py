@@ -92,7 +92,7 @@ class OtlpExporter:
 
     def send(self, batch: Sequence[SpanData]) -> int:
         """Build and export spans. Return the number that were lost."""
-        spans = [self._build_span(spec) for each in batch for spec in _span_specs(each)]
+        spans = [self._build_span(spec) for item in batch for spec in _span_specs(item)]
         if not spans:
             return 0
         return 0 if self._exporter.export(spans) is SpanExportResult.SUCCESS else len(spans)
@@ -109,7 +109,7 @@ class OtlpExporter:
             resource=self._resource,
             attributes=spec.attributes,
             events=[Event(name, timestamp=at) for name, at in spec.events],
-            links=[Link(_context(each, remote=True)) for each in spec.links],
+            links=[Link(_context(link, remote=True)) for link in spec.links],
             kind=spec.kind,
             status=Status(StatusCode.ERROR if spec.failed else StatusCode.UNSET),
             start_time=spec.started,

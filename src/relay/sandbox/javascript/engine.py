@@ -83,7 +83,7 @@ def run_script(request: Request) -> Response:
     added: frozenset[str] = frozenset()
     while True:
         response = _run_exactly(request, added, deadline)
-        feature = response.failure and _missing_feature(response.failure)
+        feature = _missing_feature(response.failure) if response.failure else None
         if not feature or feature in added:
             return response
         added |= {feature}

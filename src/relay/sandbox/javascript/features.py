@@ -81,9 +81,12 @@ _PYTHON = {"__utcOffset": utc_offset, "__asciiHostname": ascii_hostname, "__char
 @lru_cache(maxsize=64)
 def used_features(code: bytes) -> frozenset[str]:
     """Return the features that `code` may use."""
-    uses_all = _DYNAMIC_LOOKUP.search(code)
-    used = {name for name, pattern in _MENTIONS.items() if uses_all or re.search(pattern, code)}
-    return frozenset(used | {name for name, pattern in _LITERAL_MENTIONS.items() if re.search(pattern, code)})
+    used = {name for name, pattern in _LITERAL_MENTIONS.items() if re.search(pattern, code)}
+    if _DYNAMIC_LOOKUP.search(code):  # The code can then reach any name without mentioning it.
+        used.update(_MENTIONS)
+    else:
+        used.update(name for name, pattern in _MENTIONS.items() if re.search(pattern, code))
+    return frozenset(used)
 
 
 def prepare(context: _quickjs.Context, used: frozenset[str], call: Call) -> str:

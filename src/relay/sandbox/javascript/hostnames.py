@@ -32,9 +32,9 @@ def _ascii_label(label: str) -> str:
     if label.isascii():
         return label
     idna.check_initial_combiner(label)
-    if any(bidirectional(each) in ("R", "AL", "AN") for each in label):
+    if any(bidirectional(character) in ("R", "AL", "AN") for character in label):
         idna.check_bidi(label)
-    joiners = (index for index, each in enumerate(label) if each in _JOINERS)
+    joiners = (index for index, character in enumerate(label) if character in _JOINERS)
     if label.startswith("xn--") or not all(idna.valid_contextj(label, index) for index in joiners):
         raise ValueError("invalid label")
     return "xn--" + _PUNYCODE.encode(label)[0].decode()

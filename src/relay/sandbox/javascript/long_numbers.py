@@ -68,8 +68,12 @@ def with_exact_literals(code: bytes, data: bytes, integers: Integers) -> tuple[b
     literals = _long_literals(code)
     if not literals or integers is Integers.BOXED:
         return code, ()
-    in_data, only_in_data = _unquoted_integers(data), integers is Integers.MIXED
-    chosen = [match for match in literals if int(match[0]) in in_data or not (only_in_data or _is_constant(match))]
+    in_data = _unquoted_integers(data)
+    chosen = []
+    for literal in literals:
+        is_presumed_id = integers is Integers.EXACT and not _is_constant(literal)
+        if is_presumed_id or int(literal[0]) in in_data:
+            chosen.append(literal)
     return _append(code, chosen, b"n"), tuple(str(int(match[0])) for match in chosen)
 
 
@@ -101,12 +105,17 @@ def with_checked_division(code: bytes) -> bytes:
 def _rewrite(code: bytes, pattern: re.Pattern[bytes], template: bytes) -> bytes:
     """Replace the matches that are in code, unless that is a syntax error, as it is before a regular expression."""
     matches = _in_code(code, _first_matches(pattern, code))
-    compiles = _compiler() if matches else None
+    if not matches:
+        return code
+    compiles = _compiler()
 
-    def valid(some: list[re.Match[bytes]]) -> list[re.Match[bytes]]:
-        if compiles is None or compiles(_replace(code, some, template).decode()):
-            return some
-        return [] if len(some) == 1 else valid(some[: len(some) // 2]) + valid(some[len(some) // 2 :])
+    def valid(candidates: list[re.Match[bytes]]) -> list[re.Match[bytes]]:
+        if compiles(_replace(code, candidates, template).decode()):
+            return candidates
+        if len(candidates) == 1:
+            return []
+        half = len(candidates) // 2
+        return valid(candidates[:half]) + valid(candidates[half:])
 
     return _replace(code, valid(matches), template)
 
@@ -211,7 +220,7 @@ def has_rounded_integer(given: bytes, output: bytes) -> bool:
 def has_new_long_integer(given: bytes, output: bytes) -> bool:
     """Return whether `output` has an unsafe integer that `given` lacks."""
     new = set(_PRINTED_DOUBLE.findall(output)).difference(_PRINTED_DOUBLE.findall(given))
-    return any(float(each) > _MAX_SAFE_INTEGER for each in new)
+    return any(float(number) > _MAX_SAFE_INTEGER for number in new)
 
 
 def _long_runs(text: bytes) -> set[bytes]:

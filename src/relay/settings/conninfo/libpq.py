@@ -15,7 +15,7 @@ from relay.settings.conninfo.syntax import InvalidConninfo, split
 def startup_options(options: str, settings: Mapping[str, str]) -> str:
     """Append server settings to the value of an `options` parameter. They override the settings that it has."""
     escaped = [re.sub(r"[\s\\]", r"\\\g<0>", f"{name}={value}") for name, value in settings.items()]
-    return " ".join(filter(None, [options, *(f"-c {each}" for each in escaped)]))
+    return " ".join(filter(None, [options, *(f"-c {setting}" for setting in escaped)]))
 
 
 def with_defaults(text: str, environ: Mapping[str, str]) -> str:

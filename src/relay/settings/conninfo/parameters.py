@@ -162,9 +162,14 @@ def _addresses(parameters: Mapping[str, str]) -> tuple[tuple[str | None, int | N
     ports = parameters.get("port", "").split(",")
     try:
         if "hostaddr" in parameters:
-            hosts = [str(ip_address(each)) for each in hosts]
-        pairs = zip(hosts, ports * len(hosts) if len(ports) == 1 else ports, strict=True)
-        return tuple((host or None, int(port) if port else None) for host, port in pairs)
+            hosts = [str(ip_address(host)) for host in hosts]
+        if len(ports) == 1:  # A single port applies to every host.
+            ports *= len(hosts)
+        addresses = []
+        for host, port in zip(hosts, ports, strict=True):
+            port_number = int(port) if port else None
+            addresses.append((host or None, port_number))
+        return tuple(addresses)
     except ValueError:
         raise InvalidConninfo(MALFORMED) from None
 

@@ -96,7 +96,7 @@ def _keyword_pairs(text: str) -> list[tuple[str, str]]:
 
 def _move_ports(parameters: dict[str, str]) -> None:
     """Validate the hosts, and move any ports that they include to `port`."""
-    listed = [_host_and_port(each) for each in parameters.pop("host", "").split(",")]
+    listed = [_host_and_port(address) for address in parameters.pop("host", "").split(",")]
     hosts, ports = [host for host, _ in listed], [port for _, port in listed]
     if len(hosts) > 1 and not all(hosts):
         raise ValueError
