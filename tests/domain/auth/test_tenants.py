@@ -40,3 +40,8 @@ def test_audit_log_omits_metadata():
 def test_limits_are_nested_only_if_given():
     assert nest_limits({"name": "Bolt", "max_endpoints": None}) == {"name": "Bolt", "limits": {"max_endpoints": None}}
     assert nest_limits({"name": "Bolt"}) == {"name": "Bolt"}
+
+
+def test_audit_log_tells_true_from_one_in_an_array():
+    old, new = TenantConfig("a", metadata={"k": [1]}), TenantConfig("a", metadata={"k": [True]})
+    assert tenant_changes(old, new) == (FieldChange("metadata", True),)

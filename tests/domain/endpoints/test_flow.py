@@ -129,3 +129,30 @@ def test_a_partly_read_tenant_says_which_sources_are_unchecked(source):
 def test_latest_only_warns_about_the_vendors_that_an_endpoint_receives(link, source, expected):
     endpoints = [Subscriber("a", link, latest_only=True), Subscriber("b", event_types=["site.*"], latest_only=True)]
     assert kinds(Flow({"live": source}, {each.name: each for each in endpoints}).warnings()) == expected
+
+
+def test_endpoint_of_another_source_receives_nothing():
+    assert not handler(source="other").receives(LIVE)
+
+
+def test_own_endpoint_that_misses_the_events_changes_the_remedy():
+    (with_endpoint,) = flow().with_endpoint("app", handler(channels=("eu",))).unreceived_since(flow(handler()))
+    (without_endpoint,) = flow().unreceived_since(flow(handler()))
+    assert with_endpoint != without_endpoint
+
+
+def test_only_a_changed_prefix_disconnects_an_endpoint():
+    endpoints = handler(source=None, event_types=("stripe.*",)), handler(name="all", source=None, event_types=("*",))
+    assert by_endpoint(flow(*endpoints, source=EU).disconnected_since(flow(*endpoints))) == [("app", "new_prefix")]
+    assert flow(*endpoints).disconnected_since(flow(*endpoints)) == []
+
+
+def test_incomplete_flow_is_neither_changed_nor_compared():
+    endpoints = [
+        Subscriber(f"e{number}", event_types=("stripe.*",), latest_only=True) for number in range(MAX_CHECKED + 1)
+    ]
+    large = flow(*endpoints)
+    assert large.with_endpoint("e0", None) is large
+    assert large.source_warnings("live") == []
+    assert flow(*endpoints, source=EU).disconnected_since(large) == []
+    assert flow(*endpoints, source=OWN, is_organization=True).unchecked(["live"]) == []

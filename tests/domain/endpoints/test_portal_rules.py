@@ -119,3 +119,11 @@ def test_a_session_cannot_ask_for_a_sources_secret():
     linked = replace(PLAIN, metadata={portal.SECRET_SOURCE: "payments"})
     assert portal.changed_by_customer(portal.SESSION, PLAIN, linked, ()).public_only
     assert not portal.changed_by_customer(portal.SESSION, linked, linked, ()).public_only
+
+
+def test_every_url_of_a_new_endpoint_has_changed():
+    assert portal.changed_urls(None, PLAIN) == {"url": PLAIN.url}
+
+
+def test_url_without_a_credential_is_not_exposed():
+    assert not portal.exposes_url(replace(PLAIN, url="https://a.test/hook", portal_fields=("transformation",)))

@@ -162,3 +162,8 @@ def test_stored_handler_of_a_standard_webhooks_vendor_is_linked(provider, profil
     secret = Secret("whsec_c2VjcmV0")
     old = replace(PLAIN, signature=SignatureProfile(profile), event_types=(types,))
     assert with_stored_link(old, secret, {"users": VendorSecret("users", provider, secret)}, ["http"]).source == source
+
+
+def test_removing_a_former_source_keeps_another_sources_link():
+    config = replace(PLAIN, filter={"metadata": {"source": "a"}}, metadata={SECRET_SOURCE: "a"})
+    assert without_implied_link(config, "b") == config

@@ -231,3 +231,9 @@ def test_wildcard_selects_ordinary_events_but_not_operational_ones() -> None:
 def test_only_the_exact_type_selects_a_notice(pattern):
     assert subscribes([pattern], "relay.notice", OPERATIONAL_SOURCE) is (pattern == "relay.notice")
     assert subscribes([pattern], "relay.notice", "shop")
+
+
+def test_brackets_get_no_suggestion_that_is_invalid_too():
+    with pytest.raises(InvalidPattern) as raised:
+        check_pattern("a b[c]")
+    assert "a b_c_" not in str(raised.value)

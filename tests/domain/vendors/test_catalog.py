@@ -304,3 +304,7 @@ def test_a_source_from_an_earlier_release_keeps_its_types(provider, is_new):
 
 def test_postmark_still_prefers_an_idempotency_key():
     assert send("postmark", basic("") | {"x-pm-webhook-trace-id": "1", "idempotency-key": "2"}, "{}").id == "2"
+
+
+def test_request_without_xs_token_is_no_challenge():
+    assert send("x", {}, method="GET").body == b""

@@ -8,6 +8,7 @@ import pytest
 from relay.domain.filters.event import FilterInput
 from relay.domain.filters.payload import MISSING
 from relay.domain.ids import EPOCH
+from relay.domain.vendors.forms import FORM_HEADER, readable_payload
 from tests.domain.vendors.sending import URL, send, sign
 from tests.support.vendor_requests import FORM
 
@@ -73,3 +74,9 @@ def test_other_bodies_are_not_read_as_forms():
     assert data(b"a=1", "text/plain") is MISSING
     assert data(PART + b"--b--", "multipart/form-data") is MISSING
     assert FilterInput("", "", "", EPOCH, b"a=1", content_type=FORM).data() is MISSING
+
+
+def test_control_characters_in_a_file_do_not_count():
+    body = b'--b\r\nContent-Disposition: form-data; name="f"; filename="f"\r\n\r\n\0\0\r\n--b--'
+    _, content_type = readable_payload(body, "multipart/form-data; boundary=b", [FORM_HEADER], max_controls=0)
+    assert content_type == "application/json"

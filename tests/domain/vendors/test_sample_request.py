@@ -2,7 +2,7 @@
 
 import json
 from datetime import UTC, datetime
-from uuid import uuid4
+from uuid import UUID, uuid4
 
 import pytest
 import stripe
@@ -144,3 +144,16 @@ def test_thin_event_names_its_object(event_type, object_type, path):
 
 def test_brackets_become_underscores_as_in_a_real_event():
     assert build("stripe", "v2.core.account[identity].updated")[2].type == "stripe.v2.core.account_identity_.updated"
+
+
+def test_a_given_type_is_no_guess():
+    assert not guesses_type(parse_options("github", {}), SampleParts(type="push", payload=b"{}"))
+
+
+def test_type_replaces_an_existing_item_of_an_array():
+    options = parse_options("token", {"type_from": "body:events.0.type"})
+    given = SampleParts(type="new", payload=b'{"events":[{"type":"old"},2]}')
+    assert (
+        sample_request(options, given, UUID(int=1), datetime(2026, 1, 1, tzinfo=UTC)).body
+        == b'{"events":[{"type":"new"},2]}'
+    )

@@ -12,9 +12,10 @@ from relay.domain.auth.secret import Secret
 from relay.domain.vendors.capture import MAX_BYTES, original_of_test
 from relay.domain.vendors.options import InvalidOption, parse_options
 from relay.domain.vendors.original import original_as_headers, without_signatures
-from relay.domain.vendors.outcomes import VendorEvent
+from relay.domain.vendors.outcomes import Rejection, VendorEvent
 from relay.domain.vendors.providers import PROVIDERS
 from relay.domain.vendors.request import VendorRequest
+from relay.domain.vendors.schemes import Hmac
 from relay.domain.vendors.signing import CannotSign, SigningSource, sign_as_vendor
 from relay.domain.vendors.spelling import known_spellings, usual_spelling
 from relay.domain.vendors.timestamps import format_timestamp
@@ -294,3 +295,12 @@ def test_shopifys_newer_headers_stay_lowercase():
 def test_a_previous_secret_never_signs_alone():
     source = SigningSource("shop", None, Secret("new"), Secret("old"))
     assert (source.secrets, replace(source, secret=None).secrets) == ([Secret("new"), Secret("old")], [])
+
+
+def test_event_without_a_vendor_has_no_signatures_to_remove():
+    assert without_signatures([("ce-id", "1")]) == (("ce-id", "1"),)
+
+
+def test_malformed_public_key_verifies_nothing():
+    request = VendorRequest("POST", "", [(b"sig", b"00" * 64)], b"{}")
+    assert Hmac("sig", algorithm="ed25519").verify(request, "short", 0) is Rejection.SIGNATURE_MISMATCH
