@@ -243,7 +243,7 @@ async def test_append_uses_rules_committed_before_it_started(harness: Harness) -
 
     async def create_endpoints() -> None:
         for _ in range(30):
-            created.append(await harness.add_endpoint())  # noqa: PERF401 - other tasks read the list as it grows
+            created.append(await harness.add_endpoint())
         done.set()
 
     async def post() -> None:

@@ -61,7 +61,7 @@ def _write(value: object, default: Callable[[Any], object] | None) -> str:
     if isinstance(value, (list, tuple)):
         items = []
         for item in value:
-            items.append(_write(item, default))  # noqa: PERF401 - a comprehension halves the depth limit on Python 3.11
+            items.append(_write(item, default))
         return f"[{','.join(items)}]"
     return _write_other(value, default)
 
