@@ -69,9 +69,11 @@ def test_consistent_database_passes_with_counts(shell: Shell, data: str) -> None
     assert set(found) >= REQUIRED_FIELDS
     assert (found["ok"], found["gapless"], found["hash_mismatches"], found["unaccounted"]) == (True, True, 0, 0)
     assert found["faults"] == []
-    (partition,) = found["partitions"]
-    assert set(partition) >= {"partition", "first", "last", "gaps"}
-    assert (partition["first"], partition["last"], partition["gaps"]) == (1, found["events"], 0)
+    # Other tests share this server. Their tenants write to other partitions, and some are deleted.
+    partitions = {partition["partition"]: partition for partition in found["partitions"]}
+    assert (partitions[6]["first"], partitions[6]["gaps"]) == (1, 0)
+    stored = [partition for partition in partitions.values() if partition["last"]]
+    assert partitions[6]["last"] - partitions[6]["pruned"] <= found["events"] <= sum(span["last"] for span in stored)
     assert found["matched"] == found["delivered"] + found["waiting"] + found["dead"]
 
 
