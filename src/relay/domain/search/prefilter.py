@@ -101,7 +101,8 @@ def _common_pieces(needles: Sequence[str]) -> list[str]:
     text = needles[0].strip(" ")
     common = []
     for end in range(len(text), 0, -_PIECE_LENGTH):
-        piece = text[max(end - _PIECE_LENGTH, 0) : end].strip(" ")
+        start = max(end - _PIECE_LENGTH, 0)  # The first piece overlaps the next, because a short one rules out little.
+        piece = text[start : start + _PIECE_LENGTH].strip(" ")
         if all(piece in needle for needle in needles):
             common.append(piece)
     stride = 1 + len(common) // _MAX_PIECES
