@@ -16,7 +16,9 @@ from tests.system.chaos import responses
 from tests.system.chaos.responses import OK
 from tests.system.chaos.timeline import NEVER, Timeline, now, wall_clock
 
+ORGANIZATION = "acct_acme"
 TEST_TYPE = "relay.test"
+TOKEN_HEADER = "x-goog-channel-token"
 MAX_ATTEMPTS, RETRY_BASE_SECONDS, RETRY_JITTER, BREAKER_THRESHOLD = 3, 0.1, 0.2, 5
 VENDOR_MAX_ATTEMPTS = 120
 RETRY_WINDOW_SECONDS = 0.5
@@ -35,6 +37,18 @@ BLOCKING_REASONS = ("permanent_failure", "exhausted", "transformation_failed")
 
 
 @dataclass(eq=False)
+class Source:
+    """A vendor's source."""
+
+    name: str
+    prefix: str
+    secret: Timeline = field(repr=False)
+    forwards_token: bool = True
+    id: str | None = field(default=None, repr=False)
+    url: str | None = field(default=None, repr=False)
+
+
+@dataclass(eq=False)
 class Event:
     id: str
     type: str
@@ -50,7 +64,14 @@ class Event:
     """What the event asks a script to do, other than to reshape it."""
     wait_seconds: float | None = None
     """How far its `deliver_at` is after `posted_at`."""
-    is_from_vendor: bool = False
+    schema_pin: str | None = None
+    """The schema as its producer names it, in the short or the full form."""
+    schema: str | None = None
+    """The full name of the schema that must validate it."""
+    source: Source | None = None
+    token: str | None = field(default=None, repr=False)
+    """The vendor's token header. Handlers get it only if the source forwarded that header when the event arrived."""
+    is_token_forwarded: bool = False
     forwarded: dict[str, str] = field(default_factory=dict, repr=False)
     body: bytes = field(default=b"", repr=False)
     receipt: str | None = field(default=None, repr=False)
@@ -67,6 +88,10 @@ class Event:
     @property
     def is_erased(self):
         return self.erased_at != NEVER
+
+    @property
+    def is_from_vendor(self):
+        return self.source is not None
 
     @property
     def deliver_at(self):
@@ -129,6 +154,8 @@ class Generation:
     """The dead-letter reasons and cancellations that operations have made possible, and since when."""
     outcome: str | None = None
     """The dead-letter reason or kind of success that Relay last showed, once a check has accepted it."""
+    is_refused: bool = False
+    """Whether the egress policy blocks the URL that the endpoint had when it was queued."""
     is_bulk: bool = False
     """Whether a bulk resend, a replay or a recovery started it."""
     blocks_key: bool = False
@@ -206,6 +233,9 @@ class Endpoint:
     types: list[str]
     min_amount: int = 0
     channel: str | None = None
+    source: Source | None = None
+    is_on_own_server: bool = False
+    """Whether its URL is the one in `RELAY_EGRESS_ALLOW_HOSTS`."""
     ordering: str = "none"
     on_dead_letter: str = "skip"
     when_disabled: str = "skip"
@@ -232,6 +262,7 @@ class Endpoint:
     secrets: Timeline = field(default_factory=lambda: Timeline(()), repr=False)
     header: Timeline = field(default_factory=lambda: Timeline(None), repr=False)
     script: Timeline = field(default_factory=lambda: Timeline(None), repr=False)
+    signs_as_vendor: Timeline = field(default_factory=lambda: Timeline(False), repr=False)
     latest_only: Timeline = field(default_factory=lambda: Timeline(False), repr=False)
     """While it is on, it also changes with every edit of the other ordering options."""
     revision: Timeline = field(default_factory=lambda: Timeline(None), repr=False)
@@ -263,6 +294,17 @@ class Endpoint:
     @property
     def is_ordered(self):
         return self.ordering != "none"
+
+    @property
+    def can_be_pinned(self):
+        """Whether it wants any events other than vendors', which have no channels."""
+        prefixes = tuple(f"{source.prefix}." for source in self.customer.sources)
+        return self.source is None and not all(pattern.startswith(prefixes) for pattern in self.types)
+
+    @property
+    def is_refused(self):
+        """Whether the egress policy blocks it. This holds once every process has restarted."""
+        return self.is_on_own_server and self.customer.uid != ORGANIZATION
 
     @property
     def is_skipping(self):
@@ -315,8 +357,11 @@ class Endpoint:
         return event.is_from_vendor and self.max_attempts == MAX_ATTEMPTS
 
     def subscribes_to(self, event):
+        return self.channel in (None, event.channel) and self.subscribes_to_any_version_of(event)
+
+    def subscribes_to_any_version_of(self, event):
         has_type = event.type != TEST_TYPE and any(fnmatchcase(event.type, pattern) for pattern in self.types)
-        return has_type and event.amount >= self.min_amount and self.channel in (None, event.channel)
+        return has_type and event.amount >= self.min_amount and self.source in (None, event.source)
 
     def sequence_of(self, event):
         return None if event.type == TEST_TYPE else {"none": None, "key": event.key, "endpoint": "all"}[self.ordering]
@@ -328,6 +373,7 @@ class Endpoint:
         """Create the event's delivery, or re-drive it."""
         generations = self.deliveries.setdefault(event, [])
         added = Generation(self, event, len(generations), at, self.sequence_of(event), ordered_at=at, waiting_since=at)
+        added.is_refused = self.is_refused
         if generations:
             generations[-1].superseded_at = at
             if generations[-1].outcome is None:
@@ -370,6 +416,7 @@ class Customer:
     uses_ordering: bool = True
     """One ordered endpoint keeps an event off the fast paths, so some customers have none."""
     ingest_key: str | None = field(default=None, repr=False)
+    sources: list[Source] = field(default_factory=list)
     all_endpoints: list[Endpoint] = field(default_factory=list)
     events: list[Event] = field(default_factory=list)
     """In the order of their acceptance."""

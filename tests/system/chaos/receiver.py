@@ -1,7 +1,8 @@
 """The server behind the HTTP and SQS endpoints. It records each arrival, and responds as the payload asks.
 
 One thread reads all requests in the order of their connections, so the model's times show their true order. A response
-can come later: after a delay, or when an operation releases it. Responses echo the payload, for erasures to remove.
+can come later: after a delay, or when an operation releases it. Responses echo the payload, for erasures to remove, and
+a vendor's token, which Relay must not store.
 """
 
 import json
@@ -14,7 +15,7 @@ from http.client import parse_headers
 
 from tests.support.installation import LOOPBACK
 from tests.system.chaos import responses
-from tests.system.chaos.model import TEST_TYPE, Arrival
+from tests.system.chaos.model import TEST_TYPE, TOKEN_HEADER, Arrival
 from tests.system.chaos.responses import OK, REJECTED, RESET, RETRY, RETRY_AFTER_SECONDS, SLOW_OK
 from tests.system.chaos.timeline import now
 
@@ -77,7 +78,8 @@ class Receiver:
         self._timers = []
         self._is_closing = False
         self._thread = threading.Thread(target=self._serve, name="receiver", daemon=True)
-        self.url = f"http://{LOOPBACK}:{self._listener.getsockname()[1]}"
+        self.port = self._listener.getsockname()[1]
+        self.url = f"http://{LOOPBACK}:{self.port}"
 
     def __enter__(self):
         self._thread.start()
@@ -147,13 +149,14 @@ def _read_request(connection):
 
 
 def _respond(connection, endpoint, arrival):
-    body, private = arrival.body, json.loads(arrival.body).get("private")
+    private, token = json.loads(arrival.body).get("private"), arrival.headers.get(TOKEN_HEADER, "")
+    body = arrival.body + token.encode()
     status = arrival.status
     if endpoint.consumer == "sqs":
         error = _SQS_ERRORS.get(status)
         status = status if error else OK
         body = json.dumps({"__type": error, "message": private} if error else {"MessageId": private or "m1"}).encode()
-    lines = [f"HTTP/1.0 {status} Echo", f"content-length: {len(body)}", f"x-echo: {private}"]
+    lines = [f"HTTP/1.0 {status} Echo", f"content-length: {len(body)}", f"x-echo: {private}{token}"]
     if arrival.status in RETRY_AFTER_SECONDS:
         lines.append(f"retry-after: {RETRY_AFTER_SECONDS[arrival.status]}")
     record_response(arrival)

@@ -14,7 +14,8 @@ SUCCESS, RETRYABLE, PERMANENT = "success", "retryable", "permanent"
 def classify(endpoint, event, status):
     if status in (OK, SLOW_OK, *endpoint.success_statuses):
         return SUCCESS
-    if endpoint.has_vendor_retries(event) and endpoint.consumer == "push" and endpoint.retry_on == "transient":
+    has_vendor_rules = endpoint.has_vendor_retries(event) and endpoint.source is None  # A handler has its own options.
+    if has_vendor_rules and endpoint.consumer == "push" and endpoint.retry_on == "transient":
         return RETRYABLE
     if status == GONE or (status in (REDIRECTED, REJECTED) and endpoint.retry_on == "transient"):
         return PERMANENT

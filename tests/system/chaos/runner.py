@@ -49,7 +49,7 @@ def _finish_all_work(world, endpoints):
         assert dispatcher.stop() == 0
     if world.gateway in world.dispatchers:
         world.start_gateway_only()
-    world.receiver.flush()
+    world.flush_receivers()
 
 
 def _wait_for_removed_endpoints(world, customer):

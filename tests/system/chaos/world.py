@@ -2,15 +2,18 @@
 
 import asyncio
 import itertools
+import json
 import random
 import time
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from enum import Enum
+
+import asyncpg
 
 from tests.support.installation import LOOPBACK, api, free_port
 from tests.system.chaos import fast_paths, model
 from tests.system.chaos.receiver import Receiver
-from tests.system.chaos.violation import Violation
+from tests.system.chaos.violation import Violation, expect
 
 DEADLINE = 180.0
 MIN_POLL_SECONDS, MAX_POLL_SECONDS = 0.08, 0.4
@@ -42,13 +45,13 @@ class Mode(Enum):
 
 
 class World:
-    def __init__(self, installation, seed, queues=None, mode=Mode.SEPARATE):
+    def __init__(self, installation, seed, queues=None, queue_ports=(), mode=Mode.SEPARATE):
         """`queues` maps a consumer's name to a function that creates a real queue. They replace the SQS stub."""
         self.queue_factories = queues or {}
+        self.queue_ports = queue_ports
         self.queue_consumers = tuple(queues or ["sqs"])
         self.queues = {}
         self.installation = installation
-        fast_paths.trace(self)
         self._gateway_settings = SETTINGS | {"bind": f"{LOOPBACK}:{free_port()}"}
         if mode is Mode.SEPARATE:
             self.gateway, self.dispatchers = installation.gateway(**self._gateway_settings), []
@@ -63,6 +66,10 @@ class World:
         self.uses_batches = False
         self.rng = random.Random(seed)
         self.numbers = itertools.count(1)
+        self.organization = model.Customer(model.ORGANIZATION)
+        self.default_channel = None
+        self.outsider = None
+        """A customer's endpoint on `own_server`."""
         self.all_customers = []
         self.all_endpoints = {}
         self.log = []
@@ -71,14 +78,30 @@ class World:
 
     @contextmanager
     def connected(self):
-        """Start the receiver, create an organization, and use its admin key for later calls."""
-        with api(self.gateway) as self._client, Receiver(self.all_endpoints) as self.receiver:
+        """Start the receivers, create an organization, and use its admin key for later calls."""
+        with (
+            self._connected_to_database(),
+            api(self.gateway) as self._client,
+            Receiver(self.all_endpoints) as self.receiver,
+            Receiver(self.all_endpoints) as self.own_server,
+        ):
+            fast_paths.trace(self)
             self._use_new_key("operator")
-            organization = {"id": "acct_acme", "name": "Acme", "kind": "organization"}
+            organization = {"id": model.ORGANIZATION, "name": "Acme", "kind": "organization"}
             self._client.post("/v1/tenants", json=organization, timeout=DEADLINE).raise_for_status()
-            self._use_new_key("admin", tenant="acct_acme")
+            self._use_new_key("admin", tenant=model.ORGANIZATION)
             assert all(each.started for each in self.dispatchers)
             yield
+
+    def configure_next_starts(self, **settings):
+        """Give every process these settings when it restarts."""
+        self._gateway_settings |= settings
+        for service in self.installation.services:
+            service.configure(**settings)
+
+    def flush_receivers(self):
+        self.receiver.flush()
+        self.own_server.flush()
 
     def start_gateway_only(self):
         """Replace a single process that has exited with a gateway, so that the API responds while nothing is sent."""
@@ -135,6 +158,22 @@ class World:
         with endpoint.revision.changing(None):
             self.call_endpoint(endpoint, "PATCH", body=fields)
 
+    def apply(self, config, **options):
+        """Apply a configuration to the organization, and return the actions that Relay took."""
+        applied = self.call(None, "POST", "config/apply", {"config": config, **options})
+        return [change["action"] for change in applied["changes"]]
+
+    def update_all(self, endpoints, *options):
+        """Run `relay endpoints update --all`, which must change exactly these endpoints."""
+        with ExitStack() as changes:
+            for endpoint in endpoints:
+                changes.enter_context(endpoint.revision.changing(None))
+            result = self.installation.run(
+                "endpoints", "update", "--all", "--yes", "--json", *options, timeout=DEADLINE
+            )
+        expect("valid_requests_succeed", result.returncode, 0, f"updating all endpoints ({result.stderr})")
+        expect("jobs_count_their_work", json.loads(result.stdout)["updated"], len(endpoints), "updating all endpoints")
+
     def rows(self, customer, path, **params):
         """Yield the rows of every page of a list."""
         while True:
@@ -149,7 +188,7 @@ class World:
         return {row["event_id"]: row for row in self.rows(endpoint.customer, f"endpoints/{endpoint.id}/deliveries")}
 
     def fetch(self, sql, *arguments):
-        return asyncio.run(self.installation.fetch(sql, *arguments))
+        return self._runner.run(self._database.fetch(sql, *arguments))
 
     def wait_for_no(self, description, find):
         """Poll until `find` returns an empty list."""
@@ -177,9 +216,21 @@ class World:
 
         self.wait_for_no(f"{endpoint} is not {state}", others)
 
+    @contextmanager
+    def _connected_to_database(self):
+        """Keep one connection, because opening one costs far more CPU time than a query."""
+        with asyncio.Runner() as self._runner:
+            self._database = self._runner.run(asyncpg.connect(self.installation.dsn, timeout=DEADLINE))
+            try:
+                yield
+            finally:
+                self._runner.run(self._database.close())
+
     def _use_new_key(self, scope, **fields):
         key = self.send("POST", "/v1/keys", json={"name": scope, "scopes": [scope], **fields}).raise_for_status()
-        self._client.headers["authorization"] = f"Bearer {key.json()['secret']}"
+        secret = key.json()["secret"]
+        self._client.headers["authorization"] = f"Bearer {secret}"
+        self.installation.environment |= {"RELAY_URL": self.gateway.url, "RELAY_API_KEY": secret}
 
 
 def _with_body(body, headers):

@@ -38,6 +38,6 @@ class RabbitMqQueue:
 
 def test_brokers_in_combination(kafka, rabbitmq, installation):
     queues = {"kafka": lambda: KafkaTopic(kafka), "rabbitmq": lambda: RabbitMqQueue(rabbitmq)}
-    world = World(installation, SEED, queues)
+    world = World(installation, SEED, queues, queue_ports=(kafka.ports["open"], rabbitmq.port))
     run(world, repeat_with=f"RELAY_CHAOS_SEED={SEED} .venv/bin/pytest {__file__}")
     assert {each.consumer for each in world.queues if each.arrivals} == queues.keys()

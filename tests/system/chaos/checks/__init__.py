@@ -13,6 +13,7 @@ OF_AN_ENDPOINT = (
     requests.bodies_are_exact,
     requests.headers_are_true,
     requests.signatures_verify,
+    requests.only_handlers_get_vendor_credentials,
     retries.duplicates_have_a_cause,
     retries.attempts_are_limited,
     retries.attempts_are_numbered,

@@ -5,11 +5,11 @@ from hashlib import sha256
 
 from tests.system.chaos.model import TEST_TYPE
 
-_MARKERS = re.compile(r"private-\d+\.|subject-\w+|wh(?:sec|sk)_[\w+/]{32}")
+_MARKERS = re.compile(r"private-\d+\.|subject-\w+|vendor-token-\d+|wh(?:sec|sk)_[\w+/]{32}")
 
 
 def only_erased_data_is_gone(world):
-    """Logs never hold a payload, and neither logs nor tables hold a subject or a signing secret."""
+    """Logs never hold a payload, and neither logs nor tables hold a subject, a vendor's token or a signing secret."""
     rows = _all_rows(world)
     decoded = re.sub(r"\\x((?:[0-9a-f]{2})+)", lambda found: bytes.fromhex(found[1]).decode("latin-1"), rows)
     stored, hashes = set(_MARKERS.findall(decoded)), set(re.findall(r"(?<![0-9a-f])[0-9a-f]{64}", rows))
@@ -17,7 +17,7 @@ def only_erased_data_is_gone(world):
         yield f"the logs contain {set(logged)}"
     if secrets := {each for each in stored if not each.startswith("private-")}:
         yield f"a table contains {secrets}"
-    for customer in world.all_customers:
+    for customer in (world.organization, *world.all_customers):
         for event in (each for each in customer.events if each.type != TEST_TYPE):
             if event.is_erased:
                 bodies = {event.body, *(each.body for at in customer.all_endpoints for each in at.arrivals_of(event))}

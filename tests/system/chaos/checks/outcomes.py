@@ -73,6 +73,8 @@ def _is_true(generation, outcome):
     """Return whether the operations and the consumer's responses explain a delivery's state."""
     if "erased" in generation.excuses and outcome not in COMPLETED:
         return outcome == "erased"
+    if generation.is_refused:
+        return outcome in (None, "refused") and not generation.arrivals
     if generation.outcome is not None:
         return outcome == generation.outcome or (outcome == "replaced" and generation.is_dead_letter)
     if "canceled_by_user" in generation.excuses and outcome != "canceled_by_user":

@@ -4,7 +4,7 @@ import json
 from collections import Counter, defaultdict
 from hashlib import sha256
 
-from tests.system.chaos.model import COMPLETED
+from tests.system.chaos.model import COMPLETED, ORGANIZATION
 from tests.system.chaos.responses import RESET, SUCCESS, classify
 
 
@@ -18,7 +18,7 @@ def endpoints_are_listed(world):
 
 
 def receipts_are_true(world):
-    rows = [row for row in world.rows(None, "receipts", tenant="*", deliveries=0) if row["tenant"] != "acct_acme"]
+    rows = [row for row in world.rows(None, "receipts", tenant="*", deliveries=0) if row["tenant"] != ORGANIZATION]
     expected = Counter(event.receipt for customer in world.customers for event in customer.events)
     if (listed := Counter(row["receipt_id"] for row in rows)) != expected or max(expected.values()) > 1:
         yield f"the receipts {expected - listed} are missing, and {listed - expected} are extra"
@@ -71,6 +71,8 @@ def attempts_match_arrivals(world):
             continue
         given, certain = Counter(), Counter()
         for event in () if endpoint.customer.is_deleted else endpoint.deliveries:
+            refusals = sum(generation.is_refused for generation in endpoint.deliveries[event])
+            given[event.id, None, False] = certain[event.id, None, False] = refusals
             for arrival in endpoint.arrivals_of(event):
                 status = arrival.status if endpoint.consumer == "push" and arrival.status != RESET else None
                 response = event.id, status, classify(endpoint, event, arrival.status) == SUCCESS
@@ -104,6 +106,8 @@ def _receipt_fields(customer, event):
         outcome = "delivered" if latest else "no_subscribers"
     fields = {"event_id": event.id, "type": event.type, "delivery_count": len(latest), "outcome": outcome}
     payload = {"payload_bytes": len(body), "payload_sha256": sha256(body).hexdigest()}
+    channels = [event.channel] if event.channel and not event.is_erased else []
+    fields |= {"schema": event.schema, "channels": channels}
     return fields | payload | {"state": "closed" if outcome else "open"}
 
 

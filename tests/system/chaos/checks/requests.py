@@ -2,6 +2,7 @@
 
 from tests.system.chaos import transformations
 from tests.system.chaos.checks import signatures
+from tests.system.chaos.model import TOKEN_HEADER
 from tests.system.chaos.timeline import NEVER
 
 
@@ -67,6 +68,25 @@ def signatures_verify(endpoint):
         candidates = endpoint.secrets.values(_claimable_at(endpoint, due_at), arrival.at)
         if not any(signatures.is_signed_with(endpoint.signature, secrets, arrival) for secrets in candidates):
             yield f"{generation} has {arrival.headers}, which is not signed with any of {candidates}"
+
+
+def only_handlers_get_vendor_credentials(endpoint):
+    """A handler gets the event's forwarded token, and a signature with the source's current secret."""
+    for generation, arrival, due_at in _attempts(endpoint):
+        event = generation.event
+        if not event.is_from_vendor:
+            continue
+        period = (_claimable_at(endpoint, due_at), arrival.at)
+        roles, allowed = endpoint.signs_as_vendor.values(*period), []
+        if False in roles:
+            allowed.append((None, None))
+        if True in roles:
+            token = event.token if event.is_token_forwarded else None
+            allowed += [(token, signatures.shopify(secret, arrival)) for secret in event.source.secret.values(*period)]
+        others = dict(arrival.headers)
+        given = (others.pop(TOKEN_HEADER, None), others.pop(signatures.SHOPIFY_HEADER, None))
+        if given not in allowed or event.token in str(others):
+            yield f"{generation} has {arrival.headers}, but its token and signature must be one of {allowed}"
 
 
 def _attempts(endpoint):

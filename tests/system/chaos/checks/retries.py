@@ -37,9 +37,10 @@ def attempts_are_numbered(endpoint):
             for each in endpoint.arrivals_of(event)
             if "relay-attempt" in each.headers
         ]
-        unsent = sum(
-            each.lost_attempts + (event.script is not None or each.outcome == "exhausted") for each in generations
-        )
+        unsent = 0
+        for generation in generations:
+            may_end_unsent = event.script is not None or generation.outcome in ("exhausted", "refused")
+            unsent += generation.lost_attempts + may_end_unsent
         if numbers != sorted(set(numbers)) or (numbers and not len(numbers) <= numbers[-1] <= len(numbers) + unsent):
             yield f"the attempts of {event.id} at {endpoint} have the numbers {numbers}"
 

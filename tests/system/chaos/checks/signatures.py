@@ -8,6 +8,8 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from tests.system.chaos.svix import svix_id
 
+SHOPIFY_HEADER = "x-shopify-hmac-sha256"
+
 
 @lru_cache(maxsize=4096)
 def is_signed_with(profile, secrets, arrival):
@@ -26,6 +28,10 @@ def is_signed_with(profile, secrets, arrival):
     given = [each for each in headers.get("webhook-signature", "").split() if not each.startswith("v2a,")]
     has_copy = profile != "svix" or headers.get("svix-signature") == headers.get("webhook-signature")
     return headers.get("webhook-id") == message and has_copy and given == [_standard(each, text) for each in secrets]
+
+
+def shopify(secret, arrival):
+    return b64encode(hmac.digest(secret.encode(), arrival.body, "sha256")).decode()
 
 
 def _hex(secret, text):

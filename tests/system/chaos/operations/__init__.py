@@ -5,6 +5,8 @@ or `world.deal`, and never let a response or an arrival affect a draw, so that a
 """
 
 from tests.system.chaos.operations import (  # noqa: F401 - importing a module registers its operations
+    allowed_hosts,
+    channels,
     crashes,
     customers,
     endpoints,
@@ -14,11 +16,17 @@ from tests.system.chaos.operations import (  # noqa: F401 - importing a module r
     pull,
     redrives,
     scheduling,
+    schemas,
+    vendors,
 )
 from tests.system.chaos.operations.registry import OPERATIONS
 
 INSTALLATIONS = 6
 """Seeds cycle through three process modes, with and without the broker."""
+
+_FIRST = (channels.pin_new_endpoints, customers.add_customers, vendors.add_own_source, allowed_hosts.restrict_ports)
+_LAST = (allowed_hosts.use_allowed_host, vendors.remove_own_handlers)
+"""The shuffled operations have restarted every process by then."""
 
 
 def plan(seed, rng):
@@ -29,4 +37,6 @@ def plan(seed, rng):
     """
     by_name = enumerate(sorted(OPERATIONS, key=lambda each: each[0]), start=seed + seed // INSTALLATIONS)
     runs = [(name, function, index % 2 == 0) for index, (name, function) in by_name]
-    return [("add_customers", customers.add_customers, False), *rng.sample(runs, len(runs))]
+    first = [(function.__name__, function, False) for function in _FIRST]
+    last = [(function.__name__, function, seed % 2 == 0) for function in _LAST]
+    return [*first, *rng.sample(runs, len(runs)), *last]

@@ -58,7 +58,7 @@ def _restart_dispatchers(world):
         if dispatcher.is_running():
             dispatcher.kill()
     world.wait_for_no("sessions of the killed dispatcher", lambda: world.fetch(_DISPATCHER_SESSIONS))
-    world.receiver.flush()
+    world.flush_receivers()
     world.receiver.hold.release()
     world.killed_at = now()
     for name, receipt in world.fetch(_END_LEASES):

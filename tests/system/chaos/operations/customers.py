@@ -6,7 +6,7 @@ from contextlib import ExitStack
 from tests.system.chaos import checks
 from tests.system.chaos.checks.erasure import only_erased_data_is_gone
 from tests.system.chaos.checks.outcomes import outcome_of
-from tests.system.chaos.model import UNFINISHED, Customer
+from tests.system.chaos.model import UNFINISHED
 from tests.system.chaos.operations import publishing, steps
 from tests.system.chaos.operations.registry import endpoint_operation, operation
 from tests.system.chaos.receiver import SLOW_SECONDS
@@ -16,6 +16,7 @@ from tests.system.chaos.violation import expect
 
 
 def add_customers(world):
+    world.organization.ingest_key = steps.create_ingest_key(world, world.organization)
     for uses_ordering in (True, True, False):
         _add_customer(world, uses_ordering)
 
@@ -33,27 +34,6 @@ def update_customer(world):
     world.note(customer.uid)
     response = world.request(None, "PUT", f"tenants/{customer.uid}", {"metadata": {"plan": "pro"}})
     expect("valid_requests_succeed", response.status_code, 200, "updating a customer")
-
-
-@operation(times=1)
-def change_default_channels(world):
-    """Create an endpoint under each of two defaults. Each keeps its version, and older endpoints get every version."""
-    customer, pinned = world.rng.choice(world.customers), []
-    for channel in ("v1", "v2"):
-        _set_default_channels(world, [channel])
-        signature = world.deal("pinned_signature", ("relay", "svix"))
-        # The customer may have a vendor with the prefix `order`. The default would then skip an endpoint for `order.*`.
-        options = {"consumer": "push", "types": ["*.paid"], "signature": signature, "channel": channel}
-        pinned.append(steps.create_endpoint(world, customer, inherits_channel=True, **options))
-    steps.post(world, customer, [steps.new_event(world, "order.paid", channel=each) for each in ("v1", "v2", None)])
-    _set_default_channels(world, None)
-    for endpoint in pinned:
-        settle(world, endpoint)
-        steps.remove(world, endpoint)
-
-
-def _set_default_channels(world, channels):
-    world.call(None, "PATCH", "tenants/acct_acme", {"endpoint_defaults": {"channels": channels}})
 
 
 @endpoint_operation(times=0, races=[(OK, {})])
@@ -110,15 +90,13 @@ def apply_config(world):
     exported = world.call(None, "GET", "config")
     extended = {**exported, "schemas": {**exported["schemas"], f"unused{next(world.numbers)}/v1": {}}}
     for config, action in ((extended, "create"), (exported, "remove")):
-        applied = world.call(None, "POST", "config/apply", {"config": config, "prune": True})
-        expect("tenants_are_isolated", [change["action"] for change in applied["changes"]], [action], "applying")
+        expect("tenants_are_isolated", world.apply(config, prune=True), [action], "applying")
 
 
 @operation(times=1)
 def prune_busy_endpoint(world):
     """Prune the organization's own endpoint while it gets events. Each delivery arrives or becomes a dead letter."""
-    organization, exported = Customer("acct_acme"), world.call(None, "GET", "config")
-    organization.ingest_key = steps.create_ingest_key(world, organization)
+    organization, exported = world.organization, world.call(None, "GET", "config")
     endpoint = steps.create_endpoint(world, organization, consumer="push", types=["audit.logged"])
     steps.post(world, organization, [steps.event_for(world, endpoint)])
     settle(world, endpoint)  # The apply would not wait for a dispatcher that is still starting.
@@ -127,11 +105,11 @@ def prune_busy_endpoint(world):
         steps.accept(world, organization, event)
     publishing.send(world, [(organization, events[0])])
     with endpoint.changing_state("removed"), ThreadPoolExecutor(1) as pool:
-        applying = pool.submit(world.call, None, "POST", "config/apply", {"config": exported, "prune": True})
+        applying = pool.submit(world.apply, exported, prune=True)
         for event in events[1:]:
             wait([applying], timeout=SLOW_SECONDS / 2)
             publishing.send(world, [(organization, event)])
-    expect("pruning_loses_nothing", [each["action"] for each in applying.result()["changes"]], ["remove"], "applying")
+    expect("pruning_loses_nothing", applying.result(), ["remove"], "applying")
     for event in events:
         outcome = _wait_for_outcome(world, endpoint, event)
         has_arrived = event is events[0] or bool(endpoint.arrivals_of(event))

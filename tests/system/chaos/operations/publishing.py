@@ -31,6 +31,8 @@ def send_batch(world, items):
         fields |= {"ordering_key": event.key, "subject": event.subject, "deliver_at": deliver_at(event)}
         if event.channel:
             fields["channels"] = [event.channel]
+        if event.schema_pin:
+            fields["schema"] = event.schema_pin
         head = json.dumps(fields)
         entries.append(b'%b, "payload": %b}' % (head[:-1].encode(), event.body))
     results = world.call(None, "POST", "events/batch", b"[%b]" % b",".join(entries))["data"]
@@ -69,5 +71,5 @@ def headers_of(event):
 
 def _optional_headers(event):
     headers = {"relay-subject": event.subject, "relay-ordering-key": event.key, "relay-deliver-at": deliver_at(event)}
-    headers["relay-channels"] = event.channel
+    headers |= {"relay-channels": event.channel, "relay-schema": event.schema_pin}
     return {name: value for name, value in headers.items() if value}

@@ -138,7 +138,7 @@ def backfill(world):
 @endpoint_operation(times=1)
 def recover_organization(world, endpoint, _):
     add_history(world, endpoint)
-    with recovering(world, world.endpoints) as (body, jobs):
+    with recovering(world, world.endpoints + world.organization.endpoints) as (body, jobs):
         jobs.append(world.call(None, "POST", "recoveries", body, params={"tenant": "*"}))
 
 
@@ -163,7 +163,8 @@ def add_history(world, endpoint):
     events += [canceled, steps.event_for(world, endpoint, key=f"h{next(world.numbers)}", wait_seconds=LONG_WAIT)]
     if endpoint.is_latest_only:
         key = f"h{next(world.numbers)}"
-        events += [steps.new_event(world, canceled.type, key=key, wait_seconds=each) for each in (LONG_WAIT, None)]
+        for wait in (LONG_WAIT, None):
+            events.append(steps.new_event(world, canceled.type, key=key, channel=endpoint.channel, wait_seconds=wait))
     steps.post(world, endpoint.customer, events)
     shown = settle(world, endpoint)
     steps.cancel(world, endpoint, canceled, shown[canceled])
@@ -180,7 +181,7 @@ def recovering(world, endpoints, *, covers_the_past=True, enables=None):
     shown = {endpoint: settle(world, endpoint) for endpoint in endpoints}
     covered = [each for each in endpoints if each.state.current == "active" or each is enables]
     selections = [
-        selection.for_recovery(each, shown[each], covers_the_past=covers_the_past).without_outdated(world)
+        selection.for_recovery(world, each, shown[each], covers_the_past=covers_the_past).without_outdated(world)
         for each in covered
     ]
     since, jobs, at = datetime.now(UTC) - timedelta(hours=covers_the_past), [], now()
@@ -198,10 +199,11 @@ def recovering(world, endpoints, *, covers_the_past=True, enables=None):
 def replay_since(world, endpoint, mode, first):
     since = first.received_at
     world.note(f"{mode} since {first.id}")
-    selected = selection.for_replay(endpoint, settle(world, endpoint), mode, since).without_outdated(world)
+    selected = selection.for_replay(world, endpoint, settle(world, endpoint), mode, since).without_outdated(world)
     at, body = now(), {"since": since.isoformat()}
     selected.queue_required(at)
-    if world.deal("replay_by_svix", (True, False, False)):
+    is_in_application = endpoint.customer is not world.organization
+    if is_in_application and world.deal("replay_by_svix", (True, False, False)):
         world.call_svix(endpoint.customer, "POST", f"{steps.svix_path(endpoint)}/{_SVIX_REPLAYS[mode]}", body)
         job = world.call_endpoint(endpoint, "GET", "/replays")["data"][0]
     else:

@@ -89,11 +89,14 @@ def _may_be_outdated(endpoint, event):
     )
 
 
-def for_replay(endpoint, shown, mode, since):
+def for_replay(world, endpoint, shown, mode, since):
     selection = Selection(endpoint)
     for event in endpoint.customer.events:
+        if event.is_erased or event.received_at < since:
+            continue
         is_failed_test = event.type == TEST_TYPE and mode == "failed"
-        if event.is_erased or event.received_at < since or not (endpoint.subscribes_to(event) or is_failed_test):
+        is_missed_version = endpoint.channel and _is_wanted(world, endpoint, event) and _was_missed(endpoint, event)
+        if not (endpoint.subscribes_to(event) or is_failed_test or is_missed_version):
             continue
         if event in shown and endpoint.latest(event).outcome in WITHDRAWN:
             continue
@@ -105,7 +108,18 @@ def for_replay(endpoint, shown, mode, since):
     return selection
 
 
-def for_recovery(endpoint, shown, *, covers_the_past):
+def _is_wanted(world, endpoint, event):
+    """With default channels, an endpoint that has left a channel still needs the events that it missed there."""
+    return endpoint.subscribes_to_any_version_of(event) if world.default_channel else endpoint.subscribes_to(event)
+
+
+def _was_missed(endpoint, event):
+    if event in endpoint.deliveries:
+        return endpoint.latest(event).outcome not in SUCCEEDED
+    return event in endpoint.skipped
+
+
+def for_recovery(world, endpoint, shown, *, covers_the_past):
     """The recovery's `since` is either before the whole run or after the endpoint settled."""
     selection = Selection(endpoint)
     for event in endpoint.customer.events:
@@ -113,7 +127,7 @@ def for_recovery(endpoint, shown, *, covers_the_past):
             continue
         if event not in shown:
             was_skipped = endpoint.skipped.get(event, "user") != "user"
-            if covers_the_past and was_skipped and endpoint.subscribes_to(event):
+            if covers_the_past and was_skipped and _is_wanted(world, endpoint, event):
                 selection.required.append(event)
         elif not any(each.outcome in SUCCEEDED for each in endpoint.deliveries[event]):
             latest = endpoint.latest(event)

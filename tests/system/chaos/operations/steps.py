@@ -30,6 +30,7 @@ TYPES = ("order.created", "order.paid", "invoice.sent")
 SUBSCRIPTIONS = (["order.*"], ["order.*", "invoice.*"], ["*.paid", "invoice.sent"])
 MIN_AMOUNTS = (0, 0, 30, 60)
 ORDERINGS = (("none", "block"), ("key", "block"), ("key", "skip"), ("endpoint", "block"), ("endpoint", "skip"))
+CHANNELS = ("v1", "v2")
 SIGNATURES = ("relay", "standard", "svix", "stripe", "github", "ed25519")
 SUBJECTS = tuple(f"subject-{name}" for name in ("ada", "bob", "cyd", "dee"))
 WAITS = (*[None] * 20, -LONG_WAIT, SHORT_WAIT, LONG_WAIT)
@@ -93,6 +94,7 @@ def create_random_endpoint(world, customer=None, **given):
     if customer.uses_ordering:
         options["ordering"], options["on_dead_letter"] = deal("ordering", ORDERINGS)
         options["is_latest_only"] = options["ordering"] != "none" and deal("is_latest_only", (True, False, False))
+        options["inherits_channel"] = deal("inherits_channel", (True, False, False))
     if consumer != "pull":
         options["has_script"] = deal(f"has_script {consumer}", (True, False))
         options["max_in_flight"] = deal("max_in_flight", (1, 2, 64))
@@ -105,33 +107,46 @@ def create_random_endpoint(world, customer=None, **given):
     return create_endpoint(world, customer, **options | given)
 
 
-def create_endpoint(world, customer, *, has_script=False, is_latest_only=False, inherits_channel=False, **options):
+def create_endpoint(world, customer, *, inherits_channel=False, **options):
     """Create an endpoint. One with Svix's signatures is created through Svix's API, and then given its options.
 
-    With `inherits_channel`, only the model gets `channel`. Relay must take it from the organization's default.
+    With `inherits_channel`, the request omits `channels`, and Relay must decide whether the default applies.
     """
-    endpoint = Endpoint(f"endpoint{next(world.numbers)}", customer, dispatchers=len(world.dispatchers), **options)
-    endpoint.secrets = Timeline((new_secret(world, endpoint),))
-    endpoint.script = Timeline(Script(next(world.numbers), is_strict=True) if has_script else None)
-    endpoint.latest_only = Timeline(is_latest_only)
-    world.note(f"{customer.uid} {endpoint!r} {endpoint.script.current} {is_latest_only=}")
-    world.all_endpoints[endpoint.name] = endpoint
-    fields, secret = _endpoint_fields(world, endpoint), {"secret": endpoint.secrets.current[0]}
-    if endpoint.channel and not inherits_channel:
-        fields["channels"] = [endpoint.channel]
+    endpoint = new_endpoint(world, customer, **options)
+    fields, secret = endpoint_fields(world, endpoint), {"secret": endpoint.secrets.current[0]}
+    if not inherits_channel:
+        fields["channels"] = channels_of(endpoint)
+    elif endpoint.can_be_pinned or endpoint.signature == "svix":  # Svix's endpoint starts with every type.
+        endpoint.channel = world.default_channel
+        world.note(f"it inherits the channel {endpoint.channel}")
     if endpoint.signature == "svix":
-        endpoint.id = native_id(
-            "ep", world.call_svix(customer, "POST", "endpoint", {"url": fields["url"]} | secret)["id"]
-        )
+        created = world.call_svix(customer, "POST", "endpoint", {"url": fields["url"]} | secret)
+        endpoint.id = native_id("ep", created["id"])
         world.call_endpoint(endpoint, "PATCH", body=fields)
     else:
         fields |= {"transport": "pull"} if endpoint.consumer == "pull" else secret
         endpoint.id = world.call(customer, "POST", "endpoints", fields)["id"]
+    return endpoint
+
+
+def new_endpoint(world, customer, *, has_script=False, is_latest_only=False, is_handler=False, **options):
+    """Add an endpoint to the model only."""
+    endpoint = Endpoint(f"endpoint{next(world.numbers)}", customer, dispatchers=len(world.dispatchers), **options)
+    endpoint.secrets = Timeline((new_secret(world, endpoint),))
+    endpoint.script = Timeline(Script(next(world.numbers), is_strict=True) if has_script else None)
+    endpoint.latest_only = Timeline(is_latest_only)
+    endpoint.signs_as_vendor = Timeline(is_handler)
+    world.note(f"{customer.uid} {endpoint!r} {endpoint.script.current} {is_latest_only=} {is_handler=}")
+    world.all_endpoints[endpoint.name] = endpoint
     customer.all_endpoints.append(endpoint)
     return endpoint
 
 
-def _endpoint_fields(world, endpoint):
+def channels_of(endpoint):
+    return [endpoint.channel] if endpoint.channel else []
+
+
+def endpoint_fields(world, endpoint):
     fields = {
         name: getattr(endpoint, name) for name in ("name", "filter", "ordering", "on_dead_letter", "when_disabled")
     }
@@ -143,14 +158,21 @@ def _endpoint_fields(world, endpoint):
     fields |= {"timeout_seconds": None, "adaptive_concurrency": len(world.all_endpoints) % 2 == 0}
     if endpoint.has_script:
         fields["transformation"] = endpoint.script.current.fields
+    if endpoint.source:
+        fields |= {"source": endpoint.source.name, "sign_as_vendor": endpoint.signs_as_vendor.current}
     if endpoint.consumer == "push":
         fields |= {name: getattr(endpoint, name) for name in ("method", "ack", "retry_on", "success_statuses")}
-        return fields | {"url": f"{world.receiver.url}/{endpoint.name}"}
+        return fields | {"url": url_of(world, endpoint)}
     if endpoint.consumer == "sqs":
         aws = {"access_key_id": "dummy", "secret_access_key": "dummy", "endpoint_url": world.receiver.url}
         return fields | {"url": f"sqs://eu-west-1/123456789012/{endpoint.name}.fifo", "aws": aws}
     world.queues[endpoint] = world.queue_factories[endpoint.consumer]()
     return fields | world.queues[endpoint].fields
+
+
+def url_of(world, endpoint):
+    server = world.own_server if endpoint.is_on_own_server else world.receiver
+    return f"{server.url}/{endpoint.name}"
 
 
 def new_secret(world, endpoint):
@@ -209,7 +231,7 @@ def new_event(world, event_type, **fields):
 def event_for(world, endpoint, **fields):
     """Return an event that the endpoint subscribes to."""
     types = [each for each in TYPES if any(fnmatchcase(each, pattern) for pattern in endpoint.types)]
-    return new_event(world, world.rng.choice(types or endpoint.types), **fields)
+    return new_event(world, world.rng.choice(types or endpoint.types), **{"channel": endpoint.channel} | fields)
 
 
 def random_event(world, endpoint=None, **given):
@@ -222,6 +244,7 @@ def random_event(world, endpoint=None, **given):
     } | given
     if endpoint:
         return event_for(world, endpoint, **fields)
+    fields["channel"] = world.deal("channel", (None, *CHANNELS))
     return new_event(world, world.rng.choice(TYPES), amount=world.rng.choice(range(0, 100, 10)), **fields)
 
 
@@ -229,7 +252,7 @@ def burst(world, endpoint, **given):
     """Return several updates of one key and type, among events that share only one of the two."""
     event_type, key = event_for(world, endpoint).type, f"burst{next(world.numbers)}"
     series = [{"key": key}] * 3 + [{"key": None}] * 2 + [{"key": f"{key}b"}]
-    events = [new_event(world, event_type, **fields | given) for fields in series]
+    events = [new_event(world, event_type, channel=endpoint.channel, **fields | given) for fields in series]
     events.append(event_for(world, endpoint, key=key, **given))
     return world.rng.sample(events, len(events))
 
