@@ -22,11 +22,10 @@ _HEADERS_OF_FIELDS = {
 
 
 def run(world, endpoint):
-    """Give the endpoint's consumer one turn."""
+    """Give the endpoint's consumer one turn, and return the IDs of the events that it handled."""
     if endpoint.consumer == "pull":
-        _pull(world, endpoint)
-    elif endpoint.ack == "explicit":
-        _acknowledge(world, endpoint)
+        return _pull(world, endpoint)
+    return _acknowledge(world, endpoint) if endpoint.ack == "explicit" else []
 
 
 def receive(world, endpoint, **options):
@@ -58,6 +57,7 @@ def _pull(world, endpoint):
         if not world.receiver.hold.takes(endpoint, arrival, partial(_end_leases, world, endpoint, [(item, arrival)])):
             taken.append((item, arrival))
     _end_leases(world, endpoint, taken)
+    return [arrival.event_id for _, arrival in taken]
 
 
 def _end_leases(world, endpoint, taken):
@@ -72,6 +72,7 @@ def _end_leases(world, endpoint, taken):
 
 
 def _acknowledge(world, endpoint):
+    acknowledged = []
     for event in endpoint.deliveries:
         latest = endpoint.latest(event)
         has_accepted = latest.last_class == SUCCESS and latest.arrivals[-1].responded_at != NEVER
@@ -79,3 +80,5 @@ def _acknowledge(world, endpoint):
             latest.acked_at = now()
             body = {"delivery_id": latest.arrivals[-1].headers["relay-delivery-id"]}
             world.call(endpoint.customer, "POST", f"receipts/{event.receipt}/acks", body)
+            acknowledged.append(event.id)
+    return acknowledged

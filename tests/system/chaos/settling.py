@@ -29,10 +29,11 @@ def settle(world, endpoint):
     shown, polls = {}, count(1)
 
     def moving():
-        consumers.run(world, endpoint)
-        shown.update(observe(world, endpoint, world.deliveries(endpoint)))
         if next(polls) % 10 == 0:  # A stall often follows a broken promise, which is the better report.
             checks.run(endpoint, *checks.OF_AN_ENDPOINT)
+        if handled := consumers.run(world, endpoint):
+            return handled  # Listing deliveries is the test's largest cost, so wait until the consumer is idle.
+        shown.update(observe(world, endpoint, world.deliveries(endpoint)))
         restless = [row for event, row in shown.items() if not _is_at_rest(world, endpoint, event, shown)]
         return restless or _unfinished_replacements(world, endpoint, shown)
 
