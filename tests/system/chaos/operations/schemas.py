@@ -23,8 +23,9 @@ def pin_schemas(world):
     steps.post(world, customer, events)
     settle(world, endpoint)
     steps.erase(world, customer, world.rng.choice(events))
+    readable = [event for event in events if not event.is_erased]
     for name in (old, new):
-        pinned = [event for event in events if event.schema_pin and event.schema == name and not event.is_erased]
+        pinned = [event for event in readable if event.schema_pin and event.schema == name]
         impact = world.call(None, "POST", "schemas/preview", {"withdraw": name})["impact"]
         expect("previews_know_pins", impact["rejected"], len(pinned), f"a preview of withdrawing {name}")
     world.call(None, "DELETE", f"schemas/{new}")
