@@ -188,6 +188,16 @@ async def test_queued_events_are_revalidated_when_catalog_changes(harness: Harne
     assert stored == {("first", None), ("fits", "fits/v2"), ("plain", None)}
 
 
+async def test_batch_keeps_its_order_when_its_validation_finds_a_new_schema(harness: Harness) -> None:
+    """The first event passes with the cached catalog. The second names the new schema, which reloads the catalog."""
+    assert (await harness.post(event("earlier"))).status == 202
+    await harness.put_schema("second/v1", True)
+    reply = await harness.post_batch([element("first"), b'{"type": "second", "schema": "v1", "payload": {}}'])
+    assert reply.status == 202
+    stored = await harness.sql("select type from journal order by number")
+    assert [row["type"] for row in stored] == ["earlier", "first", "second"]
+
+
 async def test_replay_ignores_newer_schemas(harness: Harness) -> None:
     key = ("Idempotency-Key", "k1")
     first = await harness.post(event(), key)

@@ -148,10 +148,15 @@ class SubmissionQueue:
         return self._remove(wanted)
 
     def take_outdated(self, current_version: int) -> list[Submission]:
-        """Remove and return the submissions that were validated before the latest schema change."""
+        """Remove and return the requests with an event that was validated before the latest schema change.
+
+        A batch stays together, or its other events would overtake that one.
+        """
         up_to_date = (current_version, None)  # None means that the event is exempt from validation.
-        outdated = [submission for submission in self._submissions if submission.catalog_version not in up_to_date]
-        return self._remove(outdated)
+        outdated = {submission for submission in self._submissions if submission.catalog_version not in up_to_date}
+        if not outdated:
+            return []
+        return self.take_requests(lambda request: not outdated.isdisjoint(request))
 
     def put_back(self, submissions: Sequence[Submission]) -> None:
         self._submissions.extendleft(reversed(submissions))
