@@ -107,6 +107,13 @@ def test_property_patterns_that_are_rewritten_alike_both_apply():
     assert [schema.is_valid({"a": number}) for number in (0, 1, 2)] == [False, True, False]
 
 
+def test_many_property_patterns_that_are_rewritten_alike_stay_short():
+    schema = compiled({"patternProperties": {f"(?x)a#{number}": {"maximum": number} for number in range(100, 0, -1)}})
+    [error] = schema.iter_errors({"a": 2})
+    _, pattern, _ = error.schema_path
+    assert len(pattern) < 20
+
+
 def test_broken_pattern_is_ignored_only_in_an_unused_condition():
     schema = {"type": "string", "if": {"pattern": "("}}
     assert (compiled(schema).is_valid("a"), compiled(schema).is_valid(1)) == (True, False)

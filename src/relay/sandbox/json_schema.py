@@ -188,10 +188,10 @@ def _rewritten(schema: object, rewrite: Callable[[str], str]) -> object:
 def _with_rewritten_names(properties: dict[str, object], rewrite: Callable[[str], str]) -> dict[str, object]:
     """Rewrite the keys of `patternProperties`. If two become equal, both of their subschemas still apply."""
     rewritten: dict[str, object] = {}
-    for name, subschema in properties.items():
+    for position, (name, subschema) in enumerate(properties.items()):
         pattern = rewrite(name)
         while pattern in rewritten:
-            pattern += "(?:)"
+            pattern += f"(?:{position}){{0}}"  # This matches the empty string, and differs for every key.
         rewritten[pattern] = subschema
     return rewritten
 
