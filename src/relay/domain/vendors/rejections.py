@@ -139,6 +139,6 @@ def needed_headers(options: VendorOptions, headers: Sequence[tuple[bytes, bytes]
     options_text = json.dumps([options.to_json(), scheme_headers]).lower().encode()
     needed = []
     for name, value in headers:
-        if name in options_text or not name.startswith(_UNNEEDED_HEADERS):
+        if not name.startswith(_UNNEEDED_HEADERS) or name in options_text:
             needed.append((name, value))
     return needed
