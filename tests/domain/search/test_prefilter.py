@@ -23,6 +23,11 @@ def test_other_text_is_ruled_out(text, matching, other):
     assert not passes(text, other)
 
 
+def test_start_of_a_text_is_required_as_a_whole_piece():
+    assert passes("x12345678", "x12345678")
+    assert not passes("x12345678", "x 12345678")
+
+
 def test_every_letter_passes_for_its_folded_form():
     letters = [each for each in map(chr, range(sys.maxunicode + 1)) if each != each.casefold()]
     assert [each for each in letters if not passes(fold_case(each), each)] == []
