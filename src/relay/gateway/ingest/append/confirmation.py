@@ -3,6 +3,13 @@
 A confirmed event gets a 202. A canceled ("voided") event is not delivered unless the client sends it again with the
 same idempotency key. If neither outcome is certain, the response says that the event may be delivered.
 
+A `Barrier` does the waiting. Each event's `AppendResult` says what there is to confirm:
+
+- `APPENDED`: a new event.
+- `REVIVED`: a canceled event that the client has sent again.
+- `REPLAYED`: a duplicate request. It wrote nothing, and its response depends on the original event.
+- `CONFLICT`, `RATE_LIMITED`: nothing, because the event was rejected.
+
 With a quorum of 1, this module waits only if the server has synchronous standbys, and it cancels nothing.
 """
 
@@ -55,7 +62,7 @@ UNCONFIRMED = Problem(
     ),
 )
 
-_WRITTEN_HERE = frozenset({AppendResult.APPENDED, AppendResult.REVIVED})
+_NEWLY_WRITTEN = frozenset({AppendResult.APPENDED, AppendResult.REVIVED})
 
 OnConfirmed = Callable[[AppendGroup, Sequence[Appended]], None]
 
@@ -72,7 +79,7 @@ class ConfirmationResult:
     confirmed: bool
     void_results: Mapping[UUID, VoidResult]
     # For duplicate requests: the receipt ids of the original events that were not canceled. None if the lookup failed.
-    not_voided: set[UUID] | None
+    surviving_originals: set[UUID] | None
 
     def problem_for(self, receipt: UUID, result: AppendResult) -> Problem | None:
         """Return the error to send to the client if the event was not safely replicated, or None."""
@@ -80,16 +87,16 @@ class ConfirmationResult:
             case AppendResult.CONFLICT | AppendResult.RATE_LIMITED:
                 return None
             case AppendResult.REPLAYED:
-                if self.not_voided is None:
+                if self.surviving_originals is None:
                     return UNCONFIRMED
-                if receipt not in self.not_voided:
+                if receipt not in self.surviving_originals:
                     return QUORUM_TIMED_OUT
                 return None if self.confirmed else QUORUM_UNCERTAIN
             case AppendResult.APPENDED | AppendResult.REVIVED:
                 void_result = self.void_results.get(receipt)
-                if self.confirmed or void_result is VoidResult.CONFIRMED:
+                if self.confirmed or void_result is VoidResult.CONFIRMED:  # The replicas may have caught up late.
                     return None
-                if void_result is None:
+                if void_result is None:  # The attempt to cancel the event failed or timed out.
                     return UNCONFIRMED
                 return QUORUM_TIMED_OUT if void_result is VoidResult.VOID else QUORUM_UNCERTAIN
             case _:
@@ -115,7 +122,9 @@ class QuorumConfirmer:
         self._finish = finish
         self._runtime = runtime
         self._emit = emit
+        # The background tasks, each with the requests that wait for it.
         self._tasks: dict[asyncio.Task[Any], Sequence[Submission]] = {}
+        # The number of those requests, and the total size of their payloads.
         self.waiting = 0
         self.payload_bytes = 0
 
@@ -155,12 +164,13 @@ class QuorumConfirmer:
 
     async def _confirm(self, group: AppendGroup, appended: Sequence[Appended]) -> None:
         appended_at = self._runtime.monotonic()
-        timeline = max((result.timeline for result in appended), default=0) or None
+        # PostgreSQL's timeline changes in a failover, which may lose the commit. It is 0 if a result needs no wait.
+        timeline = max((result.timeline for result in appended), default=0)
         try:
-            confirmed = await self._barrier.confirmed(timeline)
+            confirmed = await self._barrier.confirmed(timeline or None)
             void_results = {} if confirmed else await self._void_unconfirmed(group, appended, appended_at)
-            confirmation = ConfirmationResult(confirmed, void_results, await self._not_voided(appended))
-            self._respond(group, appended, confirmation)
+            surviving_originals = await self._find_surviving_originals(appended)
+            self._respond(group, appended, ConfirmationResult(confirmed, void_results, surviving_originals))
         except asyncio.CancelledError:
             resolve_all(group.submissions, UNCONFIRMED)
             raise
@@ -169,19 +179,21 @@ class QuorumConfirmer:
             resolve_all(group.submissions, UNCONFIRMED)
 
     def _respond(self, group: AppendGroup, appended: Sequence[Appended], confirmation: ConfirmationResult) -> None:
+        """Send an error to the requests whose events are unconfirmed, and pass the others to `finish`."""
         accepted: list[tuple[GroupMember, Appended]] = []
         for member, result in zip(group.members, appended, strict=True):
-            problem = confirmation.problem_for(_receipt(member, result), result.result)
+            problem = confirmation.problem_for(_receipt_id(member, result), result.result)
             if problem is None:
                 accepted.append((member, result))
             else:
+                # The followers are later requests with the same idempotency key.
                 resolve_all([member.submission, *member.followers], problem)
         self._finish(
             AppendGroup([member for member, _ in accepted], (), group.missing_endpoint),
             [result for _, result in accepted],
         )
 
-    async def _not_voided(self, appended: Sequence[Appended]) -> set[UUID] | None:
+    async def _find_surviving_originals(self, appended: Sequence[Appended]) -> set[UUID] | None:
         """Return the receipt ids of the original events of duplicate requests, except for events that were canceled.
 
         The original event can be canceled while its duplicate waits for the replicas. Return None if the lookup fails.
@@ -201,12 +213,15 @@ class QuorumConfirmer:
     async def _void_unconfirmed(
         self, group: AppendGroup, appended: Sequence[Appended], appended_at: float
     ) -> Mapping[UUID, VoidResult]:
-        """Cancel the events of an unconfirmed append. Return the result for each, or an empty mapping on failure or
-        timeout.
+        """Cancel the events of an unconfirmed append, and return the results by receipt id.
+
+        Return an empty mapping if canceling fails or times out.
         """
         self._emit(QuorumFailed(len(group.submissions)))
-        pairs = zip(group.members, appended, strict=True)
-        written = {_receipt(member, result): result for member, result in pairs if result.result in _WRITTEN_HERE}
+        written: dict[UUID, Appended] = {}
+        for member, event in zip(group.members, appended, strict=True):
+            if event.result in _NEWLY_WRITTEN:
+                written[_receipt_id(member, event)] = event
         if not self._barrier.standbys_needed:  # Dispatchers do not wait either, so they may have sent the events.
             return dict.fromkeys(written, VoidResult.UNKNOWN)
         # Dispatchers rely on no event being voided sooner than `VOID_AFTER_SECONDS` after its append.
@@ -214,7 +229,7 @@ class QuorumConfirmer:
         if not written:
             return {}
         voiding = asyncio.create_task(self._void(written), name="void")
-        self._tasks[voiding] = ()
+        self._tasks[voiding] = ()  # It can outlive the requests, and `drain` must still wait for it.
         voiding.add_done_callback(self._tasks.__delitem__)
         await asyncio.wait([voiding], timeout=self._void_seconds)
         return voiding.result() if voiding.done() else {}
@@ -236,5 +251,6 @@ class QuorumConfirmer:
             return {}
 
 
-def _receipt(member: GroupMember, result: Appended) -> UUID:
+def _receipt_id(member: GroupMember, result: Appended) -> UUID:
+    """Return the event's receipt id. A repeated request has that of the earlier request."""
     return result.earlier or member.submission.envelope.receipt_id

@@ -1,10 +1,11 @@
 """Notify dispatchers that deliveries are due.
 
-Notifications are sent after the append, one at a time. Under load they are spaced apart, like the claims that they
-cause. A failed notification only delays deliveries until the next poll.
+Notifications are sent with PostgreSQL's NOTIFY after the append, one at a time. Under load, they are batched. A failed
+notification only delays deliveries until the next poll.
 
-If the endpoints do not fit in one notification, it lists those of the smallest fan-outs, and a second one requests a
-scan. A quiet tenant's event therefore does not wait for the scan of another tenant's large fan-out.
+A notification lists the endpoints that have new deliveries. An empty one makes dispatchers scan the whole queue, which
+is slower. If the endpoints do not fit in one notification, it lists those whose events go to the fewest endpoints, and
+an empty one follows for the rest. A quiet tenant's event therefore does not wait behind another tenant's large fan-out.
 
 A dispatcher in the same process is woken at once, in memory. A notification follows only if it asks for one.
 """
@@ -36,7 +37,7 @@ class LocalDispatcher(Protocol):
         """Announce new deliveries, and return whether that makes a notification unnecessary."""
 
     def offer_leases(self, endpoints: Sequence[UUID], payload_bytes: int) -> LeaseOffer | None:
-        """Offer to send an event that is about to be appended."""
+        """Offer to send a new event at once, if its append also leases the deliveries. Return None to decline."""
 
 
 class DispatcherNotifier:
@@ -47,26 +48,30 @@ class DispatcherNotifier:
         self._local_dispatcher = local_dispatcher
         self._runtime = runtime
         self._not_before = 0.0
+        # The number of deliveries that have not been announced yet.
         self._pending = 0
-        # Maps each endpoint to the size of its event's fan-out.
-        self._endpoints: dict[UUID, int] = {}
+        # Maps each endpoint to announce to its event's fan-out: the number of endpoints that the event goes to.
+        self._fan_outs: dict[UUID, int] = {}
         self._needs_scan = False
         self._sending: asyncio.Task[None] | None = None
 
     def ask_for_offer(self, event: NewEvent) -> LeaseOffer | None:
+        """Ask the dispatcher in this process whether it can send the event without a separate claim."""
         if self._local_dispatcher is None or not event.fan_out:
             return None
         endpoints = [endpoint for _, endpoint in event.fan_out]
         return self._local_dispatcher.offer_leases(endpoints, len(event.envelope.payload))
 
     def notify(self, endpoints: Sequence[UUID] = (), *, events: int = 1) -> None:
-        """Announce the deliveries of events that have the same endpoints. Without any, dispatchers scan the queue."""
+        """Announce that `events` events each have a delivery to `endpoints`. With no endpoints, request a scan."""
+        fan_out = len(endpoints)
+        fits_in_notification = fan_out <= MAX_ENDPOINTS
         local = self._local_dispatcher
-        if local is not None and local.wake(endpoints if len(endpoints) <= MAX_ENDPOINTS else ()):
+        if local is not None and local.wake(endpoints if fits_in_notification else ()):
             return
-        self._pending += events * len(endpoints) or 1
-        if 0 < len(endpoints) <= MAX_ENDPOINTS and len(self._endpoints) < MAX_PENDING_ENDPOINTS:
-            self._endpoints |= dict.fromkeys(endpoints, len(endpoints))
+        self._pending += events * fan_out or 1  # A scan counts as one.
+        if endpoints and fits_in_notification and len(self._fan_outs) < MAX_PENDING_ENDPOINTS:
+            self._fan_outs |= dict.fromkeys(endpoints, fan_out)
         else:
             self._needs_scan = True
         if self._sending is None:
@@ -75,14 +80,17 @@ class DispatcherNotifier:
     async def _send(self) -> None:
         try:
             while self._pending:
-                if (remaining := self._not_before - self._runtime.monotonic()) > 0:
+                remaining = self._not_before - self._runtime.monotonic()
+                if remaining > 0:
                     await self._runtime.sleep(remaining)
                 self._not_before = self._runtime.monotonic() + pause_after(self._pending)
-                sizes, needs_scan = self._endpoints, self._needs_scan
-                self._endpoints, self._needs_scan, self._pending = {}, False, 0
-                if sizes:
-                    await self._sender.send(sorted(sizes, key=sizes.__getitem__)[:MAX_ENDPOINTS])
-                if needs_scan or len(sizes) > MAX_ENDPOINTS:
+                # Take the batch. Calls to `notify` during the sends start the next one.
+                fan_outs, needs_scan = self._fan_outs, self._needs_scan
+                self._fan_outs, self._needs_scan, self._pending = {}, False, 0
+                if fan_outs:
+                    smallest_first = sorted(fan_outs, key=fan_outs.__getitem__)
+                    await self._sender.send(smallest_first[:MAX_ENDPOINTS])
+                if needs_scan or len(fan_outs) > MAX_ENDPOINTS:
                     await self._sender.send(())
         except (StoreUnavailable, WriteRejected) as error:  # A write is rejected if the NOTIFY queue is full.
             logger.warning("wakeup_not_sent", extra={"fields": {"detail": str(error)}})
