@@ -24,6 +24,7 @@ from relay.net.request import header_lines
 from relay.net.route import ProxyRoute, UrlRoute
 
 Token = TypeVar("Token")
+"""A value by which the caller recognizes a request when its result arrives."""
 
 SWITCHING_PROTOCOLS = 101
 
@@ -86,21 +87,30 @@ class Transfer(Generic[Token]):
         self.setup = ConnectionSetup(self.curl, context.proxy, context.on_error)
         self.socket_cache = progress.SocketCache(self.curl)
         self._header_lines: list[bytes] = []
-        self._snippet = self._preamble = b""
-        self._body_seen = self._snippet_bytes = 0
-        self._connect_ms = self._total_ms = -1
+        self._snippet = b""  # The start of the response body.
+        self._snippet_bytes = 0  # The most that `_snippet` may hold.
+        self._preamble = b""  # Any bytes that arrived before a status line.
+        self._body_seen = 0  # The length of the response body so far.
+        self._connect_ms = self._total_ms = -1  # The timeouts that libcurl has, or -1 before the first request.
         self._is_retry = False
-        self.submitted_at = self.connecting_since = self.last_progress_at = 0.0
-        self.had_to_wait = self.may_have_sent = self.was_stalled = False
-        self.active_since: float | None = None
-        self.transferred = self.received_before = -1
+        self.received_before = -1  # The connection's byte count before this response, or -1 until it is measured.
+        self.submitted_at = 0.0  # The start of the total timeout.
+        # The sender updates the following as the request proceeds.
+        self.connecting_since = 0.0  # The start of the connect timeout.
+        self.active_since: float | None = None  # When libcurl got the request, or None if libcurl is not running it.
+        self.transferred = -1  # The traffic at the last check for progress, or -1 before the first check.
+        self.last_progress_at = 0.0
+        self.had_to_wait = False  # Whether the request waited for a free connection.
+        self.may_have_sent = False  # Whether an earlier try, on a dead connection, may have sent bytes.
+        self.was_stalled = False  # Whether this process was unresponsive during the request.
         self.generation = 0
         self._set_options()
 
     def begin(self, token: Token, request: OutboundRequest, route: UrlRoute, now: float) -> None:
         """Assign a request to this transfer and start the request's timeout."""
         self.token, self.request, self.route = token, request, route
-        self._snippet_bytes = (request.options and request.options.snippet_bytes) or self._context.limits.snippet_bytes
+        requested_bytes = None if request.options is None else request.options.snippet_bytes
+        self._snippet_bytes = requested_bytes or self._context.limits.snippet_bytes
         self.submitted_at = self.connecting_since = now
         self.had_to_wait = self.may_have_sent = self.was_stalled = False
 
@@ -127,6 +137,7 @@ class Transfer(Generic[Token]):
         if self.setup.opened_connection or self._header_lines or self._is_retry:
             return False
         if self.setup.lost_pin:
+            # libcurl wanted a new connection after the addresses expired. If it sent bytes first, the old one was dead.
             return bool(self.curl.getinfo(pycurl.REQUEST_SIZE))
         return code in errors.STALE_CONNECTION_CODES
 
@@ -159,8 +170,8 @@ class Transfer(Generic[Token]):
             return self._build_result(None, "", now)
         if code == pycurl.E_WRITE_ERROR and self._body_seen > self._context.limits.response_cap_bytes:
             return self._build_result(None, "the response body exceeded the size limit and was truncated", now)
-        if code == pycurl.E_FTP_WEIRD_SERVER_REPLY and "without colon" in text:
-            self._header_lines.append(b"\r\n")  # libcurl stops at such a header line, but the status still counts.
+        if code == pycurl.E_FTP_WEIRD_SERVER_REPLY and "without colon" in text:  # libcurl uses this code for HTTP too.
+            self._header_lines.append(b"\r\n")  # End the headers at the malformed line, so that the status counts.
         error, detail = self._classify_error(code, text, now)
         return self._build_result(error, detail, now)
 
@@ -182,6 +193,7 @@ class Transfer(Generic[Token]):
             progress.prevent_reuse(fd)
 
     def aborted_result(self, error: ErrorClass, detail: str, now: float) -> SendResult:
+        """Build the result of a request that Relay ended, whether or not libcurl had started it."""
         if self.active_since is None:
             phases = PhaseTimings(total_ms=(now - self.submitted_at) * 1000)
             return SendResult(error_class=self.adjust_local_error(error), detail=detail, phases=phases)
@@ -233,8 +245,8 @@ class Transfer(Generic[Token]):
 
     def _on_body(self, data: bytes) -> int | None:
         """Keep the start of the body. Past the size limit, return 0, which makes libcurl drop the connection."""
-        if not self._header_lines:  # libcurl takes the response for HTTP/0.9. Its text is never shown.
-            self._preamble += data
+        if not self._header_lines:  # With no status line, libcurl treats all bytes as an HTTP/0.9 body.
+            self._preamble += data  # This text is never shown.
             return None if response.awaits_status_line(self._preamble) else 0
         self._body_seen += len(data)
         if len(self._snippet) < self._snippet_bytes:
@@ -258,11 +270,11 @@ class Transfer(Generic[Token]):
             status, error, detail = None, ErrorClass.PROTOCOL, "the response status line is malformed"
             self._prevent_reuse()
         # Parsing a 2xx response's headers would add a tenth to the cost of a send.
-        is_requested = self.request.options is not None and self.request.options.keep_success_headers
-        needs_headers = status is not None and (status >= 300 or is_requested)
+        keeps_success_headers = self.request.options is not None and self.request.options.keep_success_headers
+        needs_headers = status is not None and (status >= 300 or keeps_success_headers)
         headers = response.parse_headers(self._header_lines) if needs_headers else ()
         lines = b"" if status is None else response.lines_to_store(self._header_lines, is_success=status < 300)
-        return SendResult(status, error, headers, self._snippet, detail, self._phases(now), None, lines)
+        return SendResult(status, error, headers, self._snippet, detail, self._phases(now), header_lines=lines)
 
     def adjust_local_error(self, error: ErrorClass) -> ErrorClass:
         """Change the error class `LOCAL` (nothing was sent) to `CUT_SHORT` if some data may have been sent."""
@@ -270,8 +282,10 @@ class Transfer(Generic[Token]):
 
     def _may_have_sent_bytes(self) -> bool:
         """Return whether any byte of the request may have been sent. If unsure, return True."""
-        if self.may_have_sent or self.active_since is None or self.setup.lacks_tunnel():
-            return self.may_have_sent
+        if self.may_have_sent:
+            return True
+        if self.active_since is None or self.setup.lacks_tunnel():  # Not started, or the proxy has opened no tunnel.
+            return False
         # libcurl's count of sent bytes can lag: it writes as soon as the connection is ready and updates the count
         # afterward, and over TLS it counts only complete blocks. So any established connection counts as sent. The
         # count is still needed for bytes written to a reused connection that then failed.
@@ -282,20 +296,23 @@ class Transfer(Generic[Token]):
         assert self.active_since is not None, "cannot time the phases of a transfer that has not started"
         getinfo = self.curl.getinfo
         total_ms = (now - self.submitted_at) * 1000
-        ready = self.setup.connected_after()
-        if ready is None:
+        connected_us = self.setup.connected_after()
+        if connected_us is None:
             return PhaseTimings(total_ms=total_ms)
         connect_ms = (self.active_since - self.submitted_at) * 1000
         if self.setup.opened_connection:
-            connect_ms += ready / 1000
+            connect_ms += connected_us / 1000
         if not self._header_lines and getinfo(pycurl.SIZE_UPLOAD_T) < len(self.request.body):
-            return PhaseTimings(0.0, connect_ms, None, None, total_ms)
+            return PhaseTimings(connect_ms=connect_ms, total_ms=total_ms)
         # The response can start before the request is fully written.
-        sent = max(ready, getinfo(pycurl.POSTTRANSFER_TIME_T))
+        sent_us = max(connected_us, getinfo(pycurl.POSTTRANSFER_TIME_T))
+        send_ms = (sent_us - connected_us) / 1000
         if not self._header_lines:
-            return PhaseTimings(0.0, connect_ms, (sent - ready) / 1000, None, total_ms)
-        first_byte = max(sent, getinfo(pycurl.STARTTRANSFER_TIME_T))
-        return PhaseTimings(0.0, connect_ms, (sent - ready) / 1000, (first_byte - sent) / 1000, total_ms)
+            return PhaseTimings(connect_ms=connect_ms, send_ms=send_ms, total_ms=total_ms)
+        first_byte_us = max(sent_us, getinfo(pycurl.STARTTRANSFER_TIME_T))
+        first_byte_ms = (first_byte_us - sent_us) / 1000
+        wait_ms = 0.0  # The wait before the request started is not measured here.
+        return PhaseTimings(wait_ms, connect_ms, send_ms, first_byte_ms, total_ms)
 
     def _classify_error(self, code: int, text: str, now: float) -> tuple[ErrorClass, str]:
         """Return a failure's error class and message. Local causes take precedence over libcurl's error."""
