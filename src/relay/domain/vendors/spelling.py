@@ -1,6 +1,7 @@
-"""Spell the header names of a handler's request, because some handlers compare them exactly.
+"""Choose the capitalization of the vendor's header names that Relay forwards to a handler.
 
-A proxy can change a name's case, so a documented or configured spelling wins over the one that arrived.
+Some handlers compare header names case-sensitively. A proxy can change a name's case, so a documented or configured
+spelling wins over the one that arrived.
 """
 
 from __future__ import annotations
@@ -12,8 +13,13 @@ from typing import Any
 
 from relay.domain.vendors.provider import Provider
 
-_HEADER_PLACE = re.compile(r"header:([\w.-]+)")
-_PLACE_OPTIONS = ("type_from", "id_from", "subject_from", "ordering_key_from")
+_HEADER_REFERENCE = re.compile(r"header:([\w.-]+)")
+"""Matches a reference to a header in an option's value, such as `header:X-Event-Type`."""
+
+_OPTIONS_WITH_REFERENCES = ("type_from", "id_from", "subject_from", "ordering_key_from")
+
+_LOWERCASE_PREFIXES = ("ce-", "shopify-", "svix-", "webhook-", "x-zm-")
+"""Headers that start with these are documented in lowercase."""
 
 
 def by_lowercase(names: Iterable[str]) -> dict[str, str]:
@@ -46,28 +52,50 @@ _DOCUMENTED = by_lowercase((
 @lru_cache(maxsize=1_024)
 def usual_spelling(name: str) -> str:
     """Return the documented spelling of a lowercase name, or else the conventional one."""
-    if name in _DOCUMENTED or name.startswith(("ce-", "shopify-", "svix-", "webhook-", "x-zm-")):
-        return _DOCUMENTED.get(name, name)
-    return "-".join(map(str.capitalize, name.split("-"))).replace("Github", "GitHub").replace("Hubspot", "HubSpot")
+    if name in _DOCUMENTED:
+        return _DOCUMENTED[name]
+    if name.startswith(_LOWERCASE_PREFIXES):
+        return name
+    capitalized = "-".join(map(str.capitalize, name.split("-")))
+    return capitalized.replace("Github", "GitHub").replace("Hubspot", "HubSpot")
 
 
 def known_spellings(provider: Provider, overrides: Mapping[str, Any]) -> dict[str, str]:
-    """Return a source's documented and configured spellings by lowercase name. `overrides` must be valid."""
+    """Return a source's header spellings by lowercase name. `overrides` holds the source's validated options."""
+    configured = by_lowercase(_configured_headers(overrides))
+    is_generic = not provider.checked  # Only a real vendor's provider records how its scheme was checked.
+    if is_generic:
+        # There is no vendor's documentation to follow, so the source's own spellings win.
+        return _DOCUMENTED | configured | by_lowercase(_configured_auth_headers(overrides))
+    # The vendor's spellings win over the source's.
+    declared = by_lowercase(map(usual_spelling, _provider_headers(provider)))
+    return configured | _DOCUMENTED | declared | by_lowercase(provider.spellings)
+
+
+def _configured_headers(overrides: Mapping[str, Any]) -> list[str]:
+    """Return the headers that a source's options refer to or forward."""
+    signed_text = overrides.get("hmac", {}).get("signed_text") or ""
+    names = _HEADER_REFERENCE.findall(signed_text)
+    for option in _OPTIONS_WITH_REFERENCES:
+        names += _HEADER_REFERENCE.findall(overrides.get(option, ""))
+    names += overrides.get("forward_headers", ())
+    return names
+
+
+def _configured_auth_headers(overrides: Mapping[str, Any]) -> list[str]:
+    """Return the headers that a source's options name for the signature, the timestamp and the secret."""
     hmac = overrides.get("hmac", {})
-    places = [hmac.get("signed_text") or "", *(overrides.get(option, "") for option in _PLACE_OPTIONS)]
-    named = [*_HEADER_PLACE.findall(" ".join(places)), *overrides.get("forward_headers", ())]
-    own_scheme = filter(None, (hmac.get("header"), hmac.get("timestamp_header"), overrides.get("secret_header")))
-    if not provider.checked:  # A generic provider has no vendor whose documentation could correct the options.
-        return _DOCUMENTED | by_lowercase([*named, *own_scheme])
-    return (
-        by_lowercase(named)
-        | _DOCUMENTED
-        | by_lowercase([*map(usual_spelling, _declared(provider)), *provider.spellings])
-    )
+    names = (hmac.get("header"), hmac.get("timestamp_header"), overrides.get("secret_header"))
+    return [name for name in names if name]
 
 
-def _declared(provider: Provider) -> list[str]:
-    signed = [
-        name for scheme in (*provider.schemes, *provider.also_signs) for name in (scheme.header, *scheme.signed_headers)
-    ]
-    return [*signed, *provider.forward_headers, *_HEADER_PLACE.findall(" ".join((*provider.types, *provider.ids)))]
+def _provider_headers(provider: Provider) -> list[str]:
+    """Return the headers that a provider uses for signatures, forwards, or reads an event's type or id from."""
+    names: list[str] = []
+    for scheme in (*provider.schemes, *provider.also_signs):
+        names.append(scheme.header)
+        names += scheme.signed_headers
+    names += provider.forward_headers
+    for location in (*provider.types, *provider.ids):
+        names += _HEADER_REFERENCE.findall(location)
+    return names
