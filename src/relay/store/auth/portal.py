@@ -1,7 +1,8 @@
 """Store portal sessions.
 
-Only the hashes of tokens and codes are stored. Every request looks its token up, so a session stops working in all
-processes as soon as it expires or is revoked, or its customer is deleted.
+A session has a bearer token, and a one-time code that the portal's page exchanges for a second token. Only their hashes
+are stored. Every request looks its token up, so a session stops working in all processes as soon as it expires or is
+revoked, or its customer is deleted.
 """
 
 from __future__ import annotations
@@ -58,7 +59,8 @@ class PortalSessions:
                 author.user_name,
             )
             details = {"read_only": read_only, "expires_in_seconds": seconds}
-            action, name = AuditAction.PORTAL_SESSION_CREATE, session_actor(session_id)
+            action = AuditAction.PORTAL_SESSION_CREATE
+            name = session_actor(session_id)
             await audit.append(connection, author, tenant, action, tenant, name=name, details=details)
         return expires_at
 

@@ -1,4 +1,8 @@
-"""Read which sources a tenant has, and which events its endpoints ask for."""
+"""Read which sources a tenant has, and which events its endpoints ask for.
+
+A `Producer` describes a source, and a `Subscriber` holds the settings that decide which events an endpoint gets. A
+`Flow` has all of both for one tenant, and finds mismatches such as a source whose events no endpoint receives.
+"""
 
 from __future__ import annotations
 
@@ -14,12 +18,17 @@ from relay.domain.endpoints.operational import OperationalEvents
 from relay.store.db.calls import read_row
 from relay.store.db.database import Database
 
+_ROW_LIMIT = MAX_CHECKED + 1
+"""The extra row reveals that a tenant has more sources or endpoints than a `Flow` checks."""
+
 _MAX_SUBSCRIPTION_BYTES = 256 * 1024
+"""`by_urgency` stops adding endpoints once their event types, filters and channels reach this total size."""
 
 
 def _read_subscriber(row: asyncpg.Record) -> Subscriber:
-    values = {each.name: row[each.name] for each in fields(Subscriber)}
-    return Subscriber(**values | {"filter": json.loads(row["filter"] or "null")})
+    values = {field.name: row[field.name] for field in fields(Subscriber)}
+    values["filter"] = json.loads(row["filter"]) if row["filter"] else None
+    return Subscriber(**values)
 
 
 class FlowReader:
@@ -29,8 +38,8 @@ class FlowReader:
         self._database = database
 
     async def sources(self, tenant: str) -> dict[str, Producer]:
-        found = await self._database.fetch("list_producers", tenant, MAX_CHECKED + 1, into=Producer)
-        return {each.name: each for each in found}
+        sources = await self._database.fetch("list_producers", tenant, _ROW_LIMIT, into=Producer)
+        return {source.name: source for source in sources}
 
     async def find_sources(self, wanted: Collection[tuple[str, str]]) -> dict[tuple[str, str], Producer]:
         """Return the sources that exist, by tenant and name."""
@@ -41,19 +50,24 @@ class FlowReader:
         return {(row["tenant"], row["name"]): read_row(row, Producer) for row in rows}
 
     async def endpoints(self, tenant: str) -> dict[str, Subscriber]:
-        rows = await self._database.fetch("list_subscribers", tenant, MAX_CHECKED + 1)
+        rows = await self._database.fetch("list_subscribers", tenant, _ROW_LIMIT)
         return {row["name"]: _read_subscriber(row) for row in rows}
 
     async def by_urgency(self, tenant: str, limit: int) -> tuple[dict[UUID, Subscriber], bool]:
         """Return endpoints, with the failing and stopped ones first, and whether the tenant has more."""
         rows = await self._database.fetch("list_subscribers_by_urgency", tenant, limit, _MAX_SUBSCRIPTION_BYTES)
-        return {row["id"]: _read_subscriber(row) for row in rows}, bool(rows) and rows[0]["total"] > len(rows)
+        endpoints = {row["id"]: _read_subscriber(row) for row in rows}
+        total = rows[0]["total"] if rows else 0
+        return endpoints, total > len(rows)
 
     async def flow(self, tenant: str, *, is_organization: bool) -> Flow:
         return Flow(await self.sources(tenant), await self.endpoints(tenant), is_organization)
 
     async def operational_events(self, tenants: Collection[str]) -> dict[str, OperationalEvents]:
-        rows = await self._database.fetch("find_operational_events", list(tenants)) if tenants else ()
+        """Return each tenant's setting for operational events, which Relay publishes about endpoints and deliveries."""
+        if not tenants:
+            return {}
+        rows = await self._database.fetch("find_operational_events", list(tenants))
         return {row["id"]: OperationalEvents(row["events"]) for row in rows}
 
     async def top_level_tenants(self, limit: int) -> list[tuple[str, bool]]:

@@ -2,10 +2,14 @@
 
 Each check is one statement over a bounded range, so it sees a consistent snapshot and holds it only briefly. The only
 write is the result of a completed verification.
+
+An event's position is its number within one of the journal's partitions. Positions start at 1 and have no gaps, except
+for those that were pruned or that a restore from a backup skipped. Independently of that, events are stored by day.
 """
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import dataclass
 from datetime import date
 from uuid import UUID
@@ -28,7 +32,7 @@ from relay.store.db.database import Database
 MAX_STRAYS = 1_000
 """Maximum number of misplaced journal rows to report per partition or day."""
 
-_DELIVERY_FAULTS = {
+_DELIVERY_VIOLATIONS = {
     ViolationKind.DELIVERY_WITHOUT_RECEIPT,
     ViolationKind.MISPLACED_DELIVERY,
     ViolationKind.DELIVERY_DIFFERS,
@@ -54,7 +58,11 @@ class JournalExtent:
 
 @dataclass(frozen=True, slots=True)
 class PositionScan:
-    """The result of checking one partition's positions up to `below` (exclusive)."""
+    """The result of checking one partition's positions up to `below` (exclusive), where the next scan starts.
+
+    `events` counts the events found, and `first` and `last` are their lowest and highest positions. `pruned` counts the
+    pruned positions in the range.
+    """
 
     below: int
     events: int
@@ -110,9 +118,10 @@ class JournalVerifier:
         # An append locks its partition's position counter until it commits or rolls back, so every position below the
         # counter is final.
         row = await self._row("measure_extent")
-        heads = dict(zip(row["partitions"], row["next_numbers"], strict=True))
-        positions = sum(heads.values()) - len(heads) - row["pruned"] - row["skipped"]
-        return JournalExtent(heads, row["last_id"], max(positions, 0))
+        next_numbers = dict(zip(row["partitions"], row["next_numbers"], strict=True))
+        assigned = sum(next_number - 1 for next_number in next_numbers.values())
+        positions = assigned - row["pruned"] - row["skipped"]
+        return JournalExtent(next_numbers, row["last_id"], max(positions, 0))
 
     async def restores(self) -> tuple[Restore, ...]:
         """Return the recorded restores, oldest first."""
@@ -127,34 +136,30 @@ class JournalVerifier:
     async def positions(self, partition: int, start: int, below: int, window: int) -> PositionScan:
         """Check the next `window` positions of a partition, from `start` up to `below` (exclusive)."""
         row = await self._row("walk_positions", partition, start, below, window)
-        missing = list(zip(row["missing_firsts"], row["missing_lasts"], strict=True))
-        pruned_but_present = list(zip(row["unexpected_firsts"], row["unexpected_lasts"], strict=True))
-        duplicates = [(number, number) for number in row["duplicates"]]
-        faults = [
-            Violation(kind, format_position_range(partition, first, last), last - first + 1)
-            for kind, ranges in (
-                (ViolationKind.MISSING_POSITION, missing),
-                (ViolationKind.PRUNED_POSITION, pruned_but_present),
-                (ViolationKind.DUPLICATE_POSITION, duplicates),
-            )
-            for first, last in ranges
-        ]
+        ranges_by_kind: dict[ViolationKind, Iterable[tuple[int, int]]] = {
+            ViolationKind.MISSING_POSITION: zip(row["missing_firsts"], row["missing_lasts"], strict=True),
+            # These are recorded as pruned, but still have events.
+            ViolationKind.PRUNED_POSITION: zip(row["unexpected_firsts"], row["unexpected_lasts"], strict=True),
+            ViolationKind.DUPLICATE_POSITION: [(number, number) for number in row["duplicates"]],
+        }
+        faults = []
+        for kind, ranges in ranges_by_kind.items():
+            for first, last in ranges:
+                faults.append(Violation(kind, format_position_range(partition, first, last), count=last - first + 1))
         return read_row(row, PositionScan, events=row["rows"], faults=faults)
 
     async def next_day(self, day: date) -> date | None:
         """Return the first day on or after `day` that has any rows, or None."""
         row = await self._row("next_records", ids.first_of(day), day)
-        found = [ids.day_of(row_id) for row_id in (row["receipt"], row["delivery"]) if row_id is not None]
+        days = [ids.day_of(row_id) for row_id in (row["receipt"], row["delivery"]) if row_id is not None]
         if row["day"] is not None:
-            found.append(row["day"])
-        return min(found, default=None)
+            days.append(row["day"])
+        return min(days, default=None)
 
     async def events_of_other_days(self, day: date) -> StrayScan:
-        """Find events that are stored in the partition for `day` although the timestamp in their id is from another
-        day.
-        """
+        """Find events that are stored under `day` although the timestamp in their id is from another day."""
         rows = await self._database.fetch("events_of_other_days", day, ids.first_of(day), ids.last_of(day), MAX_STRAYS)
-        return StrayScan(tuple(_fault(ViolationKind.WRONG_DAY, row["receipt_id"]) for row in rows))
+        return StrayScan(tuple(_violation(ViolationKind.WRONG_DAY, row["receipt_id"]) for row in rows))
 
     async def end_of_window(self, day: date, first: UUID, last: UUID, window: int) -> UUID:
         """Return the last id of the batch that starts at `first`.
@@ -163,28 +168,30 @@ class JournalVerifier:
         always in the same batch.
         """
         row = await self._row("end_of_window", first, last, day, window)
-        beyond: UUID | None = row[0]
-        if beyond is None:
+        first_excluded: UUID | None = row[0]
+        if first_excluded is None:
             return last
-        start = ids.delivery_range(beyond)[0]
-        if start <= first:  # One receipt has more deliveries than fit in a batch.
-            return min(ids.delivery_range(first)[1], last)
-        return UUID(int=start.int - 1)
+        # The ids of a receipt and its deliveries form one range. End the batch before the range that does not fit.
+        next_batch_start, _ = ids.delivery_range(first_excluded)
+        if next_batch_start <= first:  # One receipt has more deliveries than fit in a batch, so take all of them.
+            _, last_delivery = ids.delivery_range(first)
+            return min(last_delivery, last)
+        return UUID(int=next_batch_start.int - 1)
 
     async def records(self, day: date, first: UUID, last: UUID) -> RecordScan:
         """Cross-check one day's events, receipts and deliveries in an id range."""
         row = await self._row("examine_records", first, last, day)
         faults = (
-            _fault(ViolationKind(kind), identity, deliveries)
-            for kind, identity, deliveries in zip(row["kinds"], row["ids"], row["deliveries"], strict=True)
+            _violation(ViolationKind(kind), row_id, deliveries)
+            for kind, row_id, deliveries in zip(row["kinds"], row["ids"], row["deliveries"], strict=True)
         )
         return RecordScan(read_row(row, VerificationCounts), tuple(faults))
 
     async def keys(self, after: KeyCursor, window: int) -> KeyScan:
         """Check the next `window` idempotency keys after the cursor."""
         row = await self._row("examine_keys", after.tenant, after.source, after.key, window)
-        named = zip(row["tenants"], row["sources"], row["keys"], strict=True)
-        faults = tuple(Violation(ViolationKind.KEY_WITHOUT_EVENT, " ".join(parts)) for parts in named)
+        keys_without_event = zip(row["tenants"], row["sources"], row["keys"], strict=True)
+        faults = tuple(Violation(ViolationKind.KEY_WITHOUT_EVENT, " ".join(parts)) for parts in keys_without_event)
         if row["last_tenant"] is None:
             return KeyScan(None, faults)
         return KeyScan(KeyCursor(row["last_tenant"], row["last_source"], row["last_key"]), faults)
@@ -196,7 +203,7 @@ class JournalVerifier:
             verification.ok,
             verification.tally.events,
             verification.unaccounted,
-            sum(found.count for found in verification.faults),
+            sum(violation.count for violation in verification.faults),
         )
 
     async def _row(self, statement: str, *arguments: object) -> asyncpg.Record:
@@ -204,6 +211,7 @@ class JournalVerifier:
         return row
 
 
-def _fault(kind: ViolationKind, identity: UUID, deliveries: int = 0) -> Violation:
-    place = str(identity) if kind in _DELIVERY_FAULTS else ids.write(ids.RECEIPT, identity)
-    return Violation(kind, place, deliveries=deliveries)
+def _violation(kind: ViolationKind, row_id: UUID, deliveries: int = 0) -> Violation:
+    """Build a violation. `row_id` is a delivery's id or a receipt's, depending on `kind`."""
+    printed_id = str(row_id) if kind in _DELIVERY_VIOLATIONS else ids.write(ids.RECEIPT, row_id)
+    return Violation(kind, printed_id, deliveries=deliveries)
