@@ -1,7 +1,7 @@
-"""Summarize the payloads in a list, each on one line, by the fields that tell the events apart.
+"""Summarize each payload in a list of events on one line, using the fields that tell the events apart.
 
-Only the start of a payload is read, so JSON may end anywhere. Numbers are shown as they were written.
-A field keeps the punctuation of JSON or of a form, so that a search finds it.
+Only the start of a payload is read, so its JSON may be cut off anywhere. Numbers are shown as they were written. A
+field is shown as `"name": value` or `name=value`, like in the payload, so that a search for the shown text finds it.
 """
 
 from __future__ import annotations
@@ -25,15 +25,20 @@ _MAX_FIELDS = 4
 _MAX_VALUE = 48
 _MAX_DEPTH = 12
 
-_TOKEN = re.compile(r'"(?:[^"\\]|\\.)*"?|[\[\]{},:]|[^\s\[\]{},:"]+')
+# A string (possibly unterminated), a punctuation mark, or a bare value such as a number.
+_JSON_TOKEN = re.compile(r'"(?:[^"\\]|\\.)*"?|[\[\]{},:]|[^\s\[\]{},:"]+')
+# A URL-encoded form, such as `a=1&b=2`.
 _FORM = re.compile(r"[\w.%\[\]-]+=[^\s=]\S*")
+
+# A summary prefers fields with identifying names. Those with bookkeeping names or trivial values come last.
 _IDENTIFYING = re.compile(
     r"(?:^|_)(?:id|number|email|name|title|ref|reference|amount|total)$|[a-z]Id$|^(?:From|To|Body)$"
 )
 _BOOKKEEPING = re.compile(r"(?:^|_)(?:type|object|version|timestamp|created|updated|at|url|node_id)$")
-_EMPTY = ('""', "null", "true", "false")
+_TRIVIAL_VALUES = ('""', "null", "true", "false")
 
 _Path = tuple[str, ...]
+"""The keys that lead to a field, such as `("data", "customer", "id")`. Array indexes are left out."""
 
 
 def previews(starts: Mapping[K, bytes]) -> dict[K, str]:
@@ -71,12 +76,13 @@ def one_line(text: str) -> str:
 
 
 def _summary(fields: Mapping[_Path, str], shared: set[_Path], *, is_json: bool) -> str:
-    # The fields beside `data` are an envelope's, as in Stripe's events and CloudEvents.
-    inside_envelope = {path: value for path, value in fields.items() if path[0] == "data"}
-    data = inside_envelope or fields
+    """Join the most informative fields into one line."""
+    # Stripe's events and CloudEvents put their content in `data`. The other fields are then only metadata.
+    inside_data = {path: value for path, value in fields.items() if path[0] == "data"}
+    data = inside_data or fields
 
     def rank(path: _Path) -> tuple[bool, ...]:
-        is_minor = data[path] in _EMPTY or _BOOKKEEPING.search(path[-1]) is not None
+        is_minor = data[path] in _TRIVIAL_VALUES or _BOOKKEEPING.search(path[-1]) is not None
         is_identifying = _IDENTIFYING.search(path[-1]) is not None
         return is_minor, path in shared, not is_identifying  # False sorts first.
 
@@ -103,24 +109,29 @@ def _is_json(text: str) -> bool:
 def _fields(text: str) -> dict[_Path, str]:
     if _is_json(text):
         return _json_fields(text)
-    return {(name,): value for name, value in parse_qsl(text)} if _FORM.fullmatch(text) else {}
+    if _FORM.fullmatch(text):
+        return {(name,): value for name, value in parse_qsl(text)}
+    return {}
 
 
 def _json_fields(text: str) -> dict[_Path, str]:
     """Return the first value of each field. The last token is left out, because it may be cut short."""
     fields: dict[_Path, str] = {}
-    names: list[str] = []  # The current key at each level of nesting. It is empty in an array.
-    for token, following in pairwise(_TOKEN.findall(text)):
+    keys: list[str] = []  # The current key at each level of nesting, or "" for an array.
+    for token, following in pairwise(_JSON_TOKEN.findall(text)):
         if token in ("{", "["):
-            names.append("")
-        elif not 0 < len(names) <= _MAX_DEPTH:
+            keys.append("")
+        elif not keys or len(keys) > _MAX_DEPTH:  # The document has ended, or is nested too deeply.
             break
         elif token in ("}", "]"):
-            names.pop()
+            keys.pop()
         elif following == ":":
-            names[-1] = _unquote(token)
-        elif token not in (",", ":") and any(names):
-            fields.setdefault(tuple(filter(None, names)), f'"{_unquote(token)}"' if token[0] == '"' else token)
+            keys[-1] = _unquote(token)
+        elif token not in (",", ":"):  # The token is a value.
+            path = tuple(filter(None, keys))
+            if path and path not in fields:
+                is_string = token.startswith('"')
+                fields[path] = f'"{_unquote(token)}"' if is_string else token
     return fields
 
 

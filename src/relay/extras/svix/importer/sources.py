@@ -1,10 +1,11 @@
-"""Decide which imported applications came from the source that is being imported.
+"""Decide which previously imported applications came from the Svix organization that is being imported now.
 
-Organizations can share a URL, tokens rotate, and Svix's API does not name the organization. Application ids are unique,
-though. Each import therefore labels its applications, and an earlier label is the source's own if the source still has
-any application with that label.
+Svix's API does not name the organization. Organizations can share a URL, and tokens rotate. A token that is a JWT has
+the organization as its subject, but every self-hosted server has the same default subject.
 
-A JWT's subject names an organization only within one server, and every self-hosted server has the same default one.
+Application ids are unique, though. Each import therefore stores a label, made from its URL and token, with its
+applications. If Svix still lists one application with an earlier label, all applications with that label came from this
+organization.
 """
 
 from __future__ import annotations
@@ -18,7 +19,10 @@ from relay.extras.svix.rules.endpoints import digest
 
 
 def source_label(server: Server) -> str:
-    """Return a hash of the URL and the organization, then one of the token. Only a JWT names its organization."""
+    """Return an import's label, `ORGANIZATION-TOKEN`: a hash of the URL and the JWT's subject, and a hash of the token.
+
+    If the token is not a JWT, it stands in for the subject.
+    """
     try:
         _, claims, _ = server.token.split(".")
         organization = json.loads(base64.urlsafe_b64decode(claims + "=="))["sub"]
@@ -28,12 +32,15 @@ def source_label(server: Server) -> str:
 
 
 def similar_applications(label: str, labels: Mapping[str, str | None]) -> list[str]:
-    """Return the ids in `labels` that were imported with the same URL and JWT subject, and any token."""
+    """Return the ids of the applications that were imported with the same URL and JWT subject, and any token.
+
+    `label` is this import's label. `labels` maps the id of each imported application to its stored label.
+    """
     organization = _organization_hash(label)
     similar = []
-    for key, other_label in labels.items():
-        if other_label and _organization_hash(other_label) == organization:
-            similar.append(key)
+    for application_id, stored_label in labels.items():
+        if stored_label and _organization_hash(stored_label) == organization:
+            similar.append(application_id)
     return similar
 
 
@@ -41,7 +48,18 @@ def _organization_hash(label: str) -> str:
     return label.partition("-")[0]
 
 
-def own_applications(label: str, listed: Collection[str], labels: Mapping[str, str | None]) -> set[str]:
-    """Return the ids in `labels` that came from the source with this label, which now has the `listed` ones."""
-    own_labels = {label, *(labels.get(key) for key in listed)} - {None}
-    return {key for key, other_label in labels.items() if key in listed or other_label in own_labels}
+def own_applications(label: str, ids_in_svix: Collection[str], labels: Mapping[str, str | None]) -> set[str]:
+    """Return the ids of the imported applications that came from this organization, even if Svix has deleted them.
+
+    `label` is this import's label. `labels` maps the id of each imported application to its stored label.
+    """
+    organization_labels = {label}
+    for application_id in ids_in_svix:
+        stored_label = labels.get(application_id)
+        if stored_label is not None:
+            organization_labels.add(stored_label)
+    own_ids = set()
+    for application_id, stored_label in labels.items():
+        if application_id in ids_in_svix or stored_label in organization_labels:
+            own_ids.add(application_id)
+    return own_ids

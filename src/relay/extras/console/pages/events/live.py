@@ -1,6 +1,9 @@
 """Poll the event list's first page for live updates.
 
 Each update is the whole page, so a browser that reconnects, to any process, needs no cursor.
+
+Relay cancels an event that too few database replicas confirm in time. New events are therefore shown only after the
+replicas have confirmed them.
 """
 
 from __future__ import annotations
@@ -17,29 +20,30 @@ from relay.web.problems import ErrorCode, ProblemError, reject
 
 POLL_SECONDS = 1.0
 
-MAX_REST_SECONDS = 10.0
+MAX_PAUSE_SECONDS = 10.0
 """Maximum pause between polls. Polling backs off after slow polls to limit the database load."""
 
 
 class LivePoller:
-    """Returns the list's HTML, or None if it is unchanged or the poller is backing off."""
+    """The poller for one browser. A call returns the list's HTML, or None if it is unchanged or polling is paused."""
 
     def __init__(self, visit: PageVisit, listing: ListRequest) -> None:
         self._visit = visit
         self._listing = listing
         self._shown: Results | None = None
-        self._rests_until = -math.inf
+        self._paused_until = -math.inf
         self._last_duration = 0.0
 
     async def __call__(self) -> str | None:
         monotonic = self._visit.deps.runtime.monotonic
         began = monotonic()
-        if began < self._rests_until:
+        if began < self._paused_until:
             return None
         results = await self._read()
         duration = monotonic() - began
-        rest = poll_delay(duration, interval=0.0, maximum=MAX_REST_SECONDS, previous_duration=self._last_duration)
-        self._rests_until, self._last_duration = monotonic() + rest, duration
+        pause = poll_delay(duration, interval=0.0, maximum=MAX_PAUSE_SECONDS, previous_duration=self._last_duration)
+        self._paused_until = monotonic() + pause
+        self._last_duration = duration
         if results is None or results == self._shown:
             return None
         self._shown = results
@@ -47,18 +51,21 @@ class LivePoller:
 
     async def _read(self) -> Results | None:
         """Read the list. Return None if it has new events that too few database replicas have confirmed."""
-        barrier = self._visit.deps.services.barrier
-        timeline = barrier.timeline
+        replication = self._visit.deps.services.barrier
+        # Note PostgreSQL's timeline first, so that events that a failover then loses do not count as confirmed.
+        timeline = replication.timeline
         try:
             page = await list_events(self._visit, self._listing)
         except ProblemError as rejection:
             if rejection.problem.code is ErrorCode.BAD_FILTER:  # The customer was deleted or renamed.
                 raise reject(ErrorCode.NOT_FOUND, rejection.problem.detail) from None
             raise
-        shown = {row.receipt_id for row in self._shown.rows} if self._shown else set()
-        needs_quorum = barrier.standbys_needed and any(each.receipt_id not in shown for each in page.data)
-        if needs_quorum and (barrier.missing is not None or not await barrier.confirmed(timeline)):
-            return None
-        # The rows omit events that were voided before the confirmation. None can be voided after it.
+        shown_ids = {row.receipt_id for row in self._shown.rows} if self._shown else set()
+        has_new_events = any(event.receipt_id not in shown_ids for event in page.data)
+        if replication.standbys_needed and has_new_events:
+            is_quorum_lost = replication.missing is not None
+            if is_quorum_lost or not await replication.confirmed(timeline):
+                return None
+        # The rows omit events that were canceled before the confirmation. None can be canceled after it.
         rows = await event_rows(self._visit, page.data, self._listing.fields["consumer"])
         return Results.of(self._visit, self._listing, page, rows)

@@ -1,4 +1,8 @@
-"""The schema pages. A schema's text is stored and shown exactly as it was entered."""
+"""List, show, add and delete the JSON schemas of event types.
+
+A schema's name is `TYPE/VERSION`, and its text is stored exactly as it was entered. The forms preview a change's
+"impact": how it would have affected recent events.
+"""
 
 from __future__ import annotations
 
@@ -62,12 +66,15 @@ async def show_remove(visit: PageVisit) -> Response:
     require_scope(visit.caller, Scope.ADMIN)
     name = visit.request.path_params["name"]
     event_type, _, version = name.rpartition("/")
-    await get_schema(visit.client, event_type, version)
+    await get_schema(visit.client, event_type, version)  # Raises `not_found` if there is no such schema.
     if not await is_own_schema(visit.client, name):
         raise reject(ErrorCode.NOT_FOUND, "This schema belongs to the organization. Delete it there.")
-    impact = await load_impact(
-        visit, lambda _: preview_changes(visit.client, Proposal(schemas={read_name(name): None}))
-    )
+
+    async def preview_removal(visit: PageVisit) -> Impact | None:
+        without_schema = Proposal(schemas={read_name(name): None})
+        return await preview_changes(visit.client, without_schema)
+
+    impact = await load_impact(visit, preview_removal)
     return visit.page(
         "settings/remove_schema.html", title="Delete schema", name=name, back=f"{SCHEMAS}/{quote(name)}", impact=impact
     )
@@ -86,13 +93,14 @@ async def add_schema(visit: PageVisit) -> Response:
     text = visit.form.raw("schema").encode()
     try:
         _require_json(text)
-        harm = await unseen_harm(visit, _preview_new)
+        # If the user saved before the preview appeared, the next page shows any harmful impact.
+        harmful_impact = await unseen_harm(visit, _preview_new)
         await put_schema(visit.client, event_type, version, text)
     except ProblemError as rejection:
         return await show_schemas(visit, form_errors(rejection, ()))
     warnings = await check_example(visit.client, event_type)
-    if harm:
-        return saved_page(visit, "Schema saved", SCHEMAS, harm, warnings)
+    if harmful_impact:
+        return saved_page(visit, "Schema saved", SCHEMAS, harmful_impact, warnings)
     return visit.redirect_with_notice(SCHEMAS, "example_mismatch" if warnings else "schema_put")
 
 
@@ -101,7 +109,9 @@ async def show_impact(visit: PageVisit) -> Response:
 
 
 async def _preview_new(visit: PageVisit) -> Impact | None:
-    event_type, version, text = visit.form.text("type"), visit.form.text("version"), visit.form.raw("schema").encode()
+    """Preview the impact of the schema in the form. Return None while the form is incomplete."""
+    event_type, version = visit.form.text("type"), visit.form.text("version")
+    text = visit.form.raw("schema").encode()
     if not (event_type and version and text):
         return None
     _require_json(text)
@@ -116,7 +126,7 @@ def _require_json(text: bytes) -> None:
 
 
 routes = [
-    Route(SCHEMAS, page_endpoint(show_schemas, FROM), methods=["GET"]),
+    Route(SCHEMAS, page_endpoint(show_schemas, FROM), methods=["GET"]),  # `FROM` is the page cursor's parameter.
     Route(SCHEMAS, page_endpoint(add_schema), methods=["POST"]),
     Route(f"{SCHEMAS}/preview", page_endpoint(show_impact), methods=["POST"]),
     Route(f"{SCHEMAS}/{{name:path}}/remove", page_endpoint(show_remove), methods=["GET"]),

@@ -1,4 +1,7 @@
-"""List deliveries, show the request and responses of one, and resend it."""
+"""List deliveries, show the request and responses of one, and resend it.
+
+`is_outage` tells a page that failures are probably due to an outage of the organization, not the customer's fault.
+"""
 
 from __future__ import annotations
 
@@ -68,19 +71,25 @@ async def payload_previews(visit: Visit, rows: Iterable[Row]) -> dict[str, str]:
 async def show_list(visit: Visit) -> Response:
     endpoint_id, status = visit.query("endpoint"), visit.query("status")
     params = {name: visit.query(name) for name in (*_FILTERS, "cursor")}
-    selected = None if endpoint_id is None else parse_id(ids.ENDPOINT, endpoint_id)
-    if selected is not None:
-        params["consumer"] = (await get_endpoint(visit.client, selected)).value.name
+    endpoint_uuid = None if endpoint_id is None else parse_id(ids.ENDPOINT, endpoint_id)
+    if endpoint_uuid is not None:
+        params["consumer"] = (await get_endpoint(visit.client, endpoint_uuid)).value.name
+    # A page can end before it is full. `resume` is the cursor for the rest of that page.
     params["cursor"] = visit.query("resume") or params["cursor"]
-    search = params["search"]
-    params["state" if status == "failed" else "delivery_state"] = status
+    if status == "failed":
+        params["state"] = status
+    else:
+        params["delivery_state"] = status
     events = await list_receipts(visit.client, parse_filter(ReceiptQuery, {**params, "limit": PAGE_SIZE}))
     rows = log_rows(events.data, endpoint_id)
-    if search and not params["cursor"]:
+
+    search = params["search"]
+    if search and not params["cursor"]:  # A search for a delivery's id opens that delivery.
         delivery_ids = {row.delivery.id for row in rows if row.delivery}
         if search.lower() in delivery_ids:
             return visit.redirect(f"/deliveries/{search.lower()}")
-    if status:
+
+    if status:  # The query selected events, whose other deliveries may be in other states.
         states = FAILED_STATES if status == "failed" else (status,)
         rows = [row for row in rows if row.has_state(states)]
     has_failures = any(row.has_state(FAILED_STATES) for row in rows)
@@ -88,7 +97,7 @@ async def show_list(visit: Visit) -> Response:
         "deliveries/list.html",
         rows=rows,
         previews=await payload_previews(visit, rows),
-        hours=await read_attempt_counts(visit.client, Period.DAY, selected),
+        hours=await read_attempt_counts(visit.client, Period.DAY, endpoint_uuid),
         is_outage=has_failures and await is_outage(visit.client, await _endpoints(visit)),
         urls=await endpoint_urls(visit),
         types=[event_type.type for event_type in await current_event_types(visit)],
@@ -146,6 +155,7 @@ async def _payload(visit: Visit, event: ReceiptShown) -> payloads.PayloadView | 
 
 
 async def _endpoints(visit: Visit) -> list[EndpointShown]:
+    """Return the newest endpoints. If there are more, add a note to the page's endpoint picker."""
     listed = await list_endpoints(visit.client, parse_filter(EndpointListQuery, {"limit": _MAX_ENDPOINTS}))
     if listed.next_cursor:
         visit.picker_notes["endpoints"] = (

@@ -1,4 +1,7 @@
-"""Recovery and replays of an endpoint's messages, and the background tasks that report their progress."""
+"""Serve Svix's operations that resend an endpoint's messages, and the background tasks that report their progress.
+
+Each operation starts one of Relay's replays. A background task is that replay in Svix's format.
+"""
 
 from __future__ import annotations
 
@@ -39,6 +42,10 @@ _TASKS = {
     ReplayMode.ALL: "endpoint.bulk-replay",
 }
 _STATUSES = {ReplayStatus.RUNNING: "running", ReplayStatus.DONE: "finished", ReplayStatus.CANCELED: "failed"}
+_MODES_BY_TASK = {name: mode for mode, name in _TASKS.items()}
+_STATUSES_BY_NAME = {name: status for status, name in _STATUSES.items()}
+
+_MIN_ID, _MAX_ID = UUID(int=0), NEWEST
 
 router = Router()
 
@@ -66,10 +73,12 @@ class _TaskQuery(ListQuery):
 async def recover(request: Request) -> HttpResponse:
     period = await request.json(_PeriodIn)
     now = request.client.deps.runtime.now()
-    if min(period.until or now, now) - period.since > RECOVERY_PERIOD + CLOCK_TOLERANCE:
+    end = now if period.until is None else min(period.until, now)
+    if end - period.since > RECOVERY_PERIOD + CLOCK_TOLERANCE:
         raise invalid(("body", "since"), f"The period can be at most {RECOVERY_PERIOD.days} days long.")
     if period.until is not None and period.until <= period.since:
-        # Svix starts a task that finds nothing. A replay needs a real period, so it gets one before any message.
+        # For an empty period, Svix starts a task that finds nothing. Relay would reject the period, so use a second
+        # that is earlier than any message.
         period.since, period.until = relay_ids.EPOCH, relay_ids.EPOCH + timedelta(seconds=1)
     return await _start(request, period, ReplayMode.FAILED)
 
@@ -85,7 +94,8 @@ async def replay_missing(request: Request) -> HttpResponse:
 async def bulk_replay(request: Request) -> HttpResponse:
     given = await request.json(_BulkReplayIn)
     # Ignoring a filter would send messages that the caller meant to leave out.
-    for name, value in {"channel": given.channel, "tag": given.tag, "statusCodeClass": given.status_code_class}.items():
+    unsupported = {"channel": given.channel, "tag": given.tag, "statusCodeClass": given.status_code_class}
+    for name, value in unsupported.items():
         if value is not None:
             raise invalid(("body", name), "This filter is not supported. Use eventTypes, status, since or until.")
     if given.status not in (None, _FAIL):
@@ -99,19 +109,23 @@ async def bulk_replay(request: Request) -> HttpResponse:
 async def list_tasks(request: Request) -> HttpResponse:
     query = request.query(_TaskQuery)
     page = query.page(ids.TASK, ascending=False)
-    lowest, highest = UUID(int=0), NEWEST
+    lowest, highest = _MIN_ID, _MAX_ID
     if page.start is not None:
-        start = ids.decode(ids.TASK, page.start)
-        if start is None or start in (lowest, highest):
+        cursor = ids.decode(ids.TASK, page.start)
+        if cursor is None or cursor in (_MIN_ID, _MAX_ID):
             raise invalid(("query", "iterator"), "Use the iterator or prevIterator of an earlier page of this list.")
-        lowest, highest = (UUID(int=start.int + 1), highest) if page.ascending else (lowest, UUID(int=start.int - 1))
-    status = next((each for each, name in _STATUSES.items() if name == query.status), None)
-    mode = next((each for each, name in _TASKS.items() if name == query.task), None)
-    if query.task is not None and mode is None:
+        # The bounds are inclusive, and the page excludes the task at the cursor.
+        if page.ascending:
+            lowest = UUID(int=cursor.int + 1)
+        else:
+            highest = UUID(int=cursor.int - 1)
+    if query.task is not None and query.task not in _MODES_BY_TASK:  # Relay never runs Svix's other kinds of task.
         return respond(page.envelope([]))
+    status = None if query.status is None else _STATUSES_BY_NAME[query.status]
+    mode = None if query.task is None else _MODES_BY_TASK[query.task]
     wanted = ReplayFilter(lowest, highest, status, mode)
-    found = await tasks.list_tasks(request.client, wanted, ascending=page.ascending, limit=page.fetch_limit)
-    return respond(page.envelope([_task_out(replay) for replay in found]))
+    replays = await tasks.list_tasks(request.client, wanted, ascending=page.ascending, limit=page.fetch_limit)
+    return respond(page.envelope([_task_out(replay) for replay in replays]))
 
 
 @router.operation("GET /background-task/{task}", portal=True)
