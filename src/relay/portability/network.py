@@ -21,7 +21,9 @@ MAX_SOCKET_PATH_BYTES = 107 if sys.platform == "linux" else 103
 IPV4_ROUTES = Path("/proc/net/fib_trie")
 IPV6_ADDRESSES = Path("/proc/net/if_inet6")
 
+# In `IPV4_ROUTES`, the text before each address, and the line that marks an address as this machine's.
 _LEAF, _LOCAL_ROUTE = "|-- ", "/32 host LOCAL"
+
 _IFCONFIG_ADDRESS = re.compile(r"^\s*inet6? (?:addr: ?)?([0-9a-f:.]+)", re.MULTILINE)
 
 _BYTES_ACKED = slice(120, 128)
@@ -66,8 +68,10 @@ class TcpOption(Enum):
 
 def set_tcp_option(connection: socket.socket, option: TcpOption, value: int) -> None:
     """Set an option if this system has it. Otherwise the system's default applies."""
-    if numbers := [getattr(socket, name) for name in option.value if hasattr(socket, name)]:
-        connection.setsockopt(socket.IPPROTO_TCP, numbers[0], value)
+    for name in option.value:
+        if hasattr(socket, name):
+            connection.setsockopt(socket.IPPROTO_TCP, getattr(socket, name), value)
+            return
 
 
 def interface_addresses(ipv4_routes: Path = IPV4_ROUTES, ipv6_addresses: Path = IPV6_ADDRESSES) -> frozenset[Address]:

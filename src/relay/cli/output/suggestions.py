@@ -19,12 +19,16 @@ def suggest(*arguments: str) -> str:
     """
     tenant = selected_tenant()
     command = shlex.join(["relay", *arguments])
-    return command if tenant is None else f"{command} {with_uids(tenant_option(tenant), customer_reference)}"
+    if tenant is None:
+        return command
+    option = with_uids(tenant_option(tenant), customer_reference)  # Name a customer by its uid where possible.
+    return f"{command} {option}"
 
 
 def repeat_in(tenant: str) -> str:
     """Return the current command line for another tenant. The last `--tenant` wins."""
     ctx = click.get_current_context()
     typed = ctx.meta[TYPED_ARGUMENTS]
-    end = typed.index("--") if "--" in typed else len(typed)
-    return f"{ctx.command_path} {shlex.join([*typed[:end], '--tenant', tenant, *typed[end:]])}"
+    end_of_options = typed.index("--") if "--" in typed else len(typed)
+    arguments = [*typed[:end_of_options], "--tenant", tenant, *typed[end_of_options:]]
+    return f"{ctx.command_path} {shlex.join(arguments)}"

@@ -33,6 +33,7 @@ class WorkPoller:
         self._runtime = runtime
         self._emit = emit
         self._idle: set[Loop] = set()
+        # The sleep of each suspended loop. Canceling it resumes the loop.
         self._suspensions: dict[Loop, asyncio.Future[None]] = {}
 
     async def wait_for_work(self, loop: Loop) -> None:
@@ -58,7 +59,7 @@ class WorkPoller:
             self._set_idle(await self._store.idle_loops())
         finally:
             timer.cancel()
-        for loop in self._suspensions:  # The poll stands in for their rounds.
+        for loop in self._suspensions:  # Report suspended loops as healthy, although they did not run.
             self._emit(LoopSucceeded(loop))
         return Round()
 

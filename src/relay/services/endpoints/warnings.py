@@ -22,6 +22,7 @@ UNORDERED = (
 
 
 def endpoint_warnings(config: EndpointConfig) -> list[str]:
+    """Warn of likely mistakes in the endpoint's filter, ordering, transport options and script."""
     warnings = filter_warnings(config.filter, config.event_types)
     if config.ordering is Ordering.NONE and DRIVERS[config.transport].keeps_order(config.url):
         warnings.append(UNORDERED)
@@ -32,20 +33,34 @@ def endpoint_warnings(config: EndpointConfig) -> list[str]:
 
 
 def operational_warnings(config: EndpointConfig, events: OperationalEvents) -> list[str]:
+    """Check a subscription to operational events, which Relay itself publishes about endpoints and deliveries.
+
+    `events` says whether the tenant has them turned on.
+    """
     warnings = subscription_warnings(Subscriber.of(config), events)
-    if config.transport in CHAT_TRANSPORTS and not (config.transformation and config.transformation.enabled):
+    has_script = config.transformation is not None and config.transformation.enabled
+    if config.transport in CHAT_TRANSPORTS and not has_script:
         warnings += chat_warnings(config.event_types, events)
     return warnings
 
 
 def unsigned_warnings(old: EndpointConfig, new: EndpointConfig) -> list[str]:
-    is_unsigned = new.signature is SignatureProfile.NONE and not (new.hmac or new.sign_as_vendor)
-    return ["Without `hmac`, requests are unsigned. To sign them, set `signature`."] if old.hmac and is_unsigned else []
+    """Warn if a change removes `hmac`, the custom signature format, and leaves the requests with no signature."""
+    is_signed = new.signature is not SignatureProfile.NONE or new.hmac or new.sign_as_vendor
+    if old.hmac and not is_signed:
+        return ["Without `hmac`, requests are unsigned. To sign them, set `signature`."]
+    return []
 
 
 def describe_rotation(deps: ServiceDeps, endpoint: Endpoint, overlap_seconds: float | None = None) -> str | None:
-    """Say what a rotation would do now, if the endpoint's `hmac` has only one signature."""
-    until = endpoint.previous_secret_expires_at
-    is_overlapping = until is not None and until > deps.runtime.now()
-    overlap = deps.secret_overlap_seconds if overlap_seconds is None else overlap_seconds
-    return rotation_warning(endpoint.config.signature, endpoint.config.hmac, overlap, is_overlapping=is_overlapping)
+    """Warn of the effect of rotating the signing secret now, or return None if there is nothing to warn of.
+
+    After a rotation, the old and new secrets normally both sign for `overlap_seconds`. That is impossible if the
+    header of a custom signature format (`hmac`) holds only one signature.
+    """
+    if overlap_seconds is None:
+        overlap_seconds = deps.secret_overlap_seconds
+    expires_at = endpoint.previous_secret_expires_at
+    is_overlapping = expires_at is not None and expires_at > deps.runtime.now()
+    config = endpoint.config
+    return rotation_warning(config.signature, config.hmac, overlap_seconds, is_overlapping=is_overlapping)

@@ -55,7 +55,8 @@ class AwsCredentials:
     def __post_init__(self) -> None:
         if (self.access_key_id is None) != (self.secret_access_key is None):
             raise ValueError("Set both access_key_id and secret_access_key.")
-        if [self.access_key_id is not None, self.role_arn is not None, self.use_relay_identity].count(True) != 1:
+        sign_in_methods = [self.access_key_id is not None, self.role_arn is not None, self.use_relay_identity]
+        if sign_in_methods.count(True) != 1:
             raise ValueError("Set exactly one of access_key_id, role_arn and use_relay_identity.")
         if self.access_key_id is not None and not _KEY_ID.fullmatch(self.access_key_id):
             raise ValueError("access_key_id has an invalid character. Check that you copied only the key's ID.")

@@ -133,9 +133,10 @@ def _parse_header(value: bytes) -> ClientCertificate:
     """Parse a DER byte sequence or percent-encoded PEM. Raises `InvalidCertificate`."""
     if len(value) > MAX_HEADER_BYTES:
         raise InvalidCertificate("the header is too long")
-    match = _BYTE_SEQUENCE.fullmatch(value)
+    byte_sequence = _BYTE_SEQUENCE.fullmatch(value)
     try:
-        der = b64decode(_pem_body(unquote_to_bytes(value)) if match is None else match[1], validate=True)
+        encoded = byte_sequence[1] if byte_sequence else _pem_body(unquote_to_bytes(value))
+        der = b64decode(encoded, validate=True)
     except ValueError as error:
         raise InvalidCertificate("the header is not valid Base64") from error
     return parse_certificate(der)
@@ -162,8 +163,8 @@ def _alt_names(certificate: x509.Certificate) -> SubjectAltNames | None:
 
 
 def _common_names(certificate: x509.Certificate) -> list[str]:
-    values = [each.value for each in certificate.subject.get_attributes_for_oid(x509.NameOID.COMMON_NAME)]
-    return [value for value in values if isinstance(value, str)]
+    attributes = certificate.subject.get_attributes_for_oid(x509.NameOID.COMMON_NAME)
+    return [attribute.value for attribute in attributes if isinstance(attribute.value, str)]
 
 
 def _is_for_clients(certificate: x509.Certificate) -> bool:

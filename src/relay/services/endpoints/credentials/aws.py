@@ -81,10 +81,12 @@ def _resource(config: EndpointConfig) -> Resource:
 
 
 async def _external_id(ctx: Context, *, by_customer: bool) -> str:
-    return portal.external_id(await ctx.deps.store(TenantStore).external_id(ctx.tenant), by_customer=by_customer)
+    tenant_external_id = await ctx.deps.store(TenantStore).external_id(ctx.tenant)
+    return portal.external_id(tenant_external_id, by_customer=by_customer)
 
 
 async def _verify_role(ctx: Context, role: Role) -> None:
+    """Reject the role unless Relay can assume it with the external ID, and cannot assume it without."""
     runtime = ctx.deps.runtime
     deadline = runtime.monotonic() + VERIFICATION_SECONDS
 

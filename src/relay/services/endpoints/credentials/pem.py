@@ -40,10 +40,11 @@ def normalize_private_key(text: str) -> str:
     if "BEGIN ENCRYPTED" in text or "4,ENCRYPTED" in text:
         raise ValueError("The key has a passphrase. Remove it with `openssl pkey -in KEY_FILE`")
     block = _PRIVATE_KEY.search(text)
-    if block and len(block[0]) > _MAX_KEY_CHARACTERS:
+    pem = block[0] if block else ""  # An empty string fails to load below.
+    if len(pem) > _MAX_KEY_CHARACTERS:
         raise ValueError("The key is too large. Use an elliptic-curve key, or an RSA key of at most 4096 bits")
     try:
-        key = serialization.load_pem_private_key(block[0].encode() if block else b"", None)
+        key = serialization.load_pem_private_key(pem.encode(), password=None)
     except (ValueError, TypeError, UnsupportedAlgorithm):
         raise ValueError("Use a PEM private key, starting with a line such as -----BEGIN PRIVATE KEY-----") from None
     return key.private_bytes(
