@@ -45,7 +45,7 @@ async def run_verifier(
         store,
         clock=time.monotonic,
         on_progress=on_progress,
-        window_size=AdaptiveWindow(window=window, maximum=window, **pace),
+        window_size=AdaptiveWindow(window=window, minimum=window, maximum=window, **pace),
     ).run()
 
 
