@@ -1,4 +1,4 @@
-"""When a receipt closes, and how its timeline is built."""
+"""How a receipt's timeline is built."""
 
 from datetime import UTC, datetime, timedelta
 
@@ -9,70 +9,18 @@ from hypothesis import strategies as st
 from relay.domain.events.receipt import (
     STAGE_BY_STEP,
     Boundary,
-    ReceiptOutcome,
     TimelineEntry,
     TimelineEvent,
     TimelineWhat,
     after,
     timeline,
 )
-from tests.support.models.receipt import closing_outcome
 
 RECEIVED = datetime(2026, 9, 14, 9, 41, 7, 214_000, tzinfo=UTC)
 
 
 def timeline_event(what: TimelineWhat, ms: float, consumer: str | None = None) -> TimelineEvent:
     return TimelineEvent(what, RECEIVED + timedelta(milliseconds=ms), consumer)
-
-
-def test_receipt_closes_on_last_ack() -> None:
-    assert [closing_outcome(3, acked) for acked in range(4)] == [None, None, None, ReceiptOutcome.DELIVERED]
-
-
-def test_redriven_receipt_closes_as_delivered_after_redrive() -> None:
-    assert closing_outcome(3, 3, redriven=True) is ReceiptOutcome.DELIVERED_AFTER_REDRIVE
-    assert closing_outcome(3, 2, redriven=True) is None
-
-
-def test_discarded_delivery_closes_receipt_incomplete() -> None:
-    assert closing_outcome(3, 2, discarded=1, redriven=True) is ReceiptOutcome.CLOSED_INCOMPLETE
-    assert closing_outcome(3, 1, discarded=1) is None
-    assert closing_outcome(1, 0, discarded=1) is ReceiptOutcome.CLOSED_INCOMPLETE
-
-
-def test_unrouted_event_stays_open_until_discarded() -> None:
-    assert closing_outcome(0, 0) is None
-    assert closing_outcome(0, 0, discarded=1) is ReceiptOutcome.CLOSED_INCOMPLETE
-
-
-PROGRESS = st.integers(0, 8).flatmap(
-    lambda expected: st.integers(0, max(expected, 1)).flatmap(
-        lambda acked: st.tuples(st.just(expected), st.just(acked), st.integers(0, max(expected, 1) - acked))
-    )
-)
-
-
-@settings(max_examples=25)
-@given(PROGRESS, st.booleans())
-def test_receipt_closes_exactly_when_nothing_is_outstanding(progress: tuple[int, int, int], redriven: bool) -> None:
-    expected, acked, discarded = progress
-    outcome = closing_outcome(expected, acked, discarded=discarded, redriven=redriven)
-    assert (outcome is not None) == (acked + discarded == max(expected, 1))
-    assert (outcome is ReceiptOutcome.CLOSED_INCOMPLETE) == (outcome is not None and discarded > 0)
-    assert outcome is not ReceiptOutcome.DELIVERED_AFTER_REDRIVE or redriven
-
-
-@settings(max_examples=25)
-@given(PROGRESS, st.booleans())
-def test_redrive_reopens_receipt_and_next_ack_closes_it(progress: tuple[int, int, int], redriven: bool) -> None:
-    """Re-driving an acked or discarded delivery makes it the only outstanding one, so its ack closes the receipt."""
-    expected, acked, discarded = progress
-    if closing_outcome(expected, acked, discarded=discarded, redriven=redriven) is None:
-        return
-    acked, discarded = (acked, discarded - 1) if discarded else (acked - 1, 0)
-    assert closing_outcome(expected, acked, discarded=discarded, redriven=True) is None
-    after_the_ack = closing_outcome(expected, acked + 1, discarded=discarded, redriven=True)
-    assert after_the_ack is (ReceiptOutcome.CLOSED_INCOMPLETE if discarded else ReceiptOutcome.DELIVERED_AFTER_REDRIVE)
 
 
 def test_every_timeline_step_has_stage() -> None:

@@ -165,6 +165,18 @@ async def test_sql_token_bucket_matches_domain_model(harness: Harness) -> None:
         assert available == pytest.approx(bucket.available(now), abs=2e-6 * bucket.rate + 1e-9)
 
 
+@pytest.mark.parametrize(("seconds", "unused"), [(0, 3), (0.5, 3), (1, 1), (2, 8), (60, 8)])
+async def test_sql_refund_matches_domain_model(frozen: Harness, seconds: float, unused: int) -> None:
+    await add_endpoint_with_backlog(frozen, rate=2, burst=8, backlog=8)
+    claimed = (await frozen.claim()).deliveries
+    await advance_time(frozen, seconds)
+
+    await frozen.queue.release([(delivery.id, delivery.lease_token) for delivery in claimed[:unused]])
+
+    emptied = TokenBucket(rate=2, burst=8, tokens=0, at=0)
+    assert await frozen.value("select tokens from endpoint_state") == emptied.after_refund(seconds, unused, taken_at=0)
+
+
 async def test_clock_set_back_does_not_block_endpoint(frozen: Harness) -> None:
     await add_endpoint_with_backlog(frozen, rate=5, burst=5, backlog=50)
     await frozen.claim()

@@ -41,23 +41,6 @@ class BreakerObservation:
     responded: bool | None
 
 
-def may_probe(breaker: Breaker, now: float) -> bool:
-    """Return whether the breaker is not closed and its cooldown or probe deadline has passed."""
-    return breaker.state is not BreakerState.CLOSED and now >= breaker.until
-
-
-def grant_probe(breaker: Breaker, token: UUID, now: float, deadline_seconds: float) -> Breaker | None:
-    """Make the send with this lease token the probe. Return None if no probe is allowed yet.
-
-    A probe may never finish, because the endpoint hangs or the process dies. The deadline keeps the breaker from
-    staying half-open forever: the first caller after it gets a new probe.
-    """
-    if not may_probe(breaker, now):
-        return None
-    state = BREAKER_TRANSITIONS[breaker.state, BreakerTransition.PROBE]
-    return replace(breaker, state=state, until=now + deadline_seconds, probe=token)
-
-
 def observe(breaker: Breaker, policy: BreakerPolicy, observation: BreakerObservation, now: float) -> Breaker:
     """Return the breaker's state after a send has finished."""
     transition = _transition_for(breaker, policy, observation)

@@ -8,8 +8,7 @@ any `t` seconds.
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
-from math import floor
+from dataclasses import dataclass
 
 CLOCK_RESET_SECONDS = 60.0
 """A stored time further in the future than this means that the clock was set back. Waiting for the clock to catch up
@@ -35,28 +34,15 @@ class TokenBucket:
             return self.burst
         return min(self.burst, self.tokens + self.rate * max(0.0, now - self.at))
 
-    def take(self, now: float, requested: int) -> tuple[TokenBucket, int]:
-        """Take up to `requested` whole tokens. Return the new bucket and the number taken."""
-        available = self.available(now)
-        taken = min(requested, floor(available))
-        return self._with_tokens(available - taken, now), taken
-
-    def refund(self, now: float, unused: int, taken_at: float) -> TokenBucket:
-        """Return unused tokens that were taken at `taken_at`.
+    def after_refund(self, now: float, unused: int, taken_at: float) -> float:
+        """Return the number of tokens after a refund of `unused` tokens that were taken at `taken_at`.
 
         A full bucket would have discarded the refill since then. Only tokens in excess of that refill are returned, so
         that the same period is not credited twice.
         """
         wasted = self.rate * max(0.0, now - taken_at)
         returned = max(0.0, unused - wasted)
-        return self._with_tokens(min(self.burst, self.available(now) + returned), now)
-
-    def next_token_in(self, now: float) -> float:
-        """Return the seconds until a whole token is available, or 0 if one already is."""
-        return max(0.0, 1 - self.available(now)) / self.rate
-
-    def _with_tokens(self, tokens: float, now: float) -> TokenBucket:
-        return replace(self, tokens=tokens, at=now if self._clock_was_reset(now) else max(self.at, now))
+        return min(self.burst, self.available(now) + returned)
 
     def _clock_was_reset(self, now: float) -> bool:
         return self.at - now > CLOCK_RESET_SECONDS
