@@ -15,6 +15,7 @@ import tomllib
 from contextlib import closing, contextmanager
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
+from urllib.parse import urlsplit
 from uuid import UUID
 
 import asyncpg
@@ -58,6 +59,10 @@ def empty_database(server, purpose):
         yield server.dsn(name)
     finally:
         asyncio.run(server.drop(name))
+
+
+def database_name(dsn):
+    return urlsplit(dsn).path.removeprefix("/")
 
 
 def wait_until(description, check):
@@ -104,8 +109,8 @@ def inbox(release):
 
 
 @pytest.fixture(scope="module")
-def relay(recording, receiver, inbox, database_server, tmp_path_factory):
-    """An installation on the restored and migrated database."""
+def upgrade(recording, receiver, inbox, database_server, tmp_path_factory):
+    """An installation on the restored and migrated database, and the name of a copy that nothing has used since."""
     settings = {
         **SETTINGS,
         **recording.settings,
@@ -120,7 +125,22 @@ def relay(recording, receiver, inbox, database_server, tmp_path_factory):
         asyncio.run(recording.restore(dsn))
         with closing(Installation(tmp_path_factory.mktemp("released"), dsn, settings)) as relay:
             run(relay, "migrate")
-            yield relay
+            with database_server.sync_copy_of(database_name(dsn)) as copy:
+                yield relay, database_name(copy)
+
+
+@pytest.fixture(scope="module")
+def relay(upgrade):
+    installation, _ = upgrade
+    return installation
+
+
+@pytest.fixture
+def just_migrated_dsn(upgrade, database_server):
+    """The test's own copy of the database as the migration left it."""
+    _, unused_copy = upgrade
+    with database_server.sync_copy_of(unused_copy) as dsn:
+        yield dsn
 
 
 @pytest.fixture(scope="module")
@@ -291,7 +311,7 @@ def test_an_endpoint_that_was_notified_of_a_problem_is_notified_only_of_its_end(
 
 
 @since("0.5.0")
-def test_an_old_search_index_does_not_hide_its_words(recording, database_server, tmp_path):
+def test_an_old_search_index_does_not_hide_its_words(recording, just_migrated_dsn):
     # A search of so few events would find the word even if the index hid it.
     indexed = recording.checks["indexed"]
     around = millisecond_of(UUID(indexed["receipt_id"]))
@@ -303,11 +323,7 @@ def test_an_old_search_index_does_not_hide_its_words(recording, database_server,
         finally:
             await connection.close()
 
-    with empty_database(database_server, "indexed") as dsn:
-        asyncio.run(recording.restore(dsn))
-        with closing(Installation(tmp_path, dsn, {**SETTINGS, "RELAY_SECRET_KEYS": recording.secret_keys})) as relay:
-            run(relay, "migrate")
-        ranges, _ = asyncio.run(read_ranges(dsn))
+    ranges, _ = asyncio.run(read_ranges(just_migrated_dsn))
     assert ranges == [around]
 
 
@@ -466,18 +482,15 @@ def test_the_image_uses_the_same_volume_layout(recorded_files, tmp_path):
 
 
 @since("0.2.0")
-def test_an_organization_erases_an_old_subject_of_its_customer(recording, database_server, tmp_path):
+def test_an_organization_erases_an_old_subject_of_its_customer(recording, just_migrated_dsn, tmp_path):
     (old,) = (each["request"] for each in recording.checks["actions"] if each["name"] == "erase an old subject")
     headers = {"Authorization": old["headers"]["Authorization"]}
-    with empty_database(database_server, "erased") as dsn:
-        asyncio.run(recording.restore(dsn))
-        with closing(Installation(tmp_path, dsn, {**SETTINGS, "RELAY_SECRET_KEYS": recording.secret_keys})) as relay:
-            run(relay, "migrate")
-            with connect(relay.gateway().url) as client:
-                erasures = [
-                    client.post(f"/v1/erasures{query}", headers=headers, json=json.loads(old["body"])).json()
-                    for query in ("", "?tenant=*")
-                ]
+    settings = {**SETTINGS, "RELAY_SECRET_KEYS": recording.secret_keys}
+    with closing(Installation(tmp_path, just_migrated_dsn, settings)) as relay, connect(relay.gateway().url) as client:
+        erasures = [
+            client.post(f"/v1/erasures{query}", headers=headers, json=json.loads(old["body"])).json()
+            for query in ("", "?tenant=*")
+        ]
     assert [(each["status"], each["count"]) for each in erasures] == [("done", 0), ("done", 1)]
 
 

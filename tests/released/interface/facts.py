@@ -24,7 +24,7 @@ def to_facts(pairs: Iterable[Fact]) -> Facts:
     """Build a surface from a collector's output. A key may repeat only with the same value."""
     facts: Facts = {}
     for key, value in pairs:
-        if _encode(facts.setdefault(key, value)) != _encode(value):
+        if _differ(facts.setdefault(key, value), value):
             raise ValueError(f"Conflicting values for '{key}': {facts[key]!r} and {value!r}")
     return facts
 
@@ -35,7 +35,7 @@ def breaking_changes(released: Facts, current: Facts) -> list[str]:
     for key, value in sorted(released.items()):
         if key not in current:
             changes.append(f"removed: {key}")
-        elif value != ANY and _encode(current[key]) != _encode(value):
+        elif value != ANY and _differ(current[key], value):
             changes.append(f"changed: {key}: was {_encode(value)}, is {_encode(current[key])}")
     return changes
 
@@ -71,6 +71,12 @@ def write_snapshot(release: Path, snapshot: dict[str, Facts]) -> None:
 
 def read_snapshot(release: Path) -> dict[str, Facts]:
     return {file.stem: json.loads(file.read_text()) for file in sorted(release.glob("interface/*.json"))}
+
+
+def _differ(first: Any, second: Any) -> bool:
+    if repr(first) == repr(second):  # This is true of nearly every fact, and much cheaper than encoding it.
+        return False
+    return _encode(first) != _encode(second)
 
 
 def _encode(value: Any) -> str:

@@ -36,9 +36,9 @@ join pg_indexes i on i.tablename = parent || to_char(now() at time zone 'UTC' + 
 group by parent order by parent"""
 
 
-def query(dsn, sql, *arguments):
+def query(dsn, sql):
     with closing(psycopg.connect(dsn, autocommit=True)) as connection:
-        cursor = connection.execute(sql, arguments or None)
+        cursor = connection.execute(sql)
         return cursor.fetchall() if cursor.description else None
 
 
@@ -74,10 +74,11 @@ def dump_objects(dsn, *options):
 def seed_rows(dsn):
     """Return the rows of each table that has any. A finished backfill's cursor is never read, so it is left out."""
     rows = {}
-    for table in set(table_names()) - {"schema_backfills"}:
-        select = f"select (to_jsonb(t) - %s::text[])::text from {table} t order by 1"  # noqa: S608 - Relay's own names
-        if found := query(dsn, select, VARYING_COLUMNS):
-            rows[table] = found
+    with closing(psycopg.connect(dsn, autocommit=True)) as connection:
+        for table in set(table_names()) - {"schema_backfills"}:
+            select = f"select (to_jsonb(t) - %s::text[])::text from {table} t order by 1"  # noqa: S608 - Relay's own names
+            if found := connection.execute(select, [VARYING_COLUMNS]).fetchall():
+                rows[table] = found
     return rows
 
 
@@ -100,6 +101,12 @@ def migrated(database_server):
         return describe(dsn)
 
 
+@pytest.fixture(scope="module")
+def new_objects(shared_dsn):
+    """The definitions in a new database, without privileges, which the recordings lack."""
+    return dump_objects(shared_dsn, "--no-privileges")
+
+
 @pytest.fixture
 def new_dsn(database_server):
     with database_server.sync_copy_of(TEMPLATE) as dsn:
@@ -116,29 +123,27 @@ def test_new_database_equals_the_result_of_all_migrations(new_dsn, migrated):
     assert differences(describe(new_dsn), migrated) == {}
 
 
-@pytest.mark.parametrize(
-    ("change", "name"),
-    [
-        ("alter table secrets drop copied_from, add copied_from text", "secrets; Type: TABLE"),
-        ("alter table receipts set (fillfactor = 48)", "receipts; Type: TABLE"),
-        ("alter function parked_at() stable", "parked_at(); Type: FUNCTION"),
-        ("drop statistics audit_fence", "audit_fence; Type: STATISTICS"),
-        ("delete from attempt_shards where shard = 255", "rows of attempt_shards"),
-        ("reindex index concurrently deliveries_pending", "indexes of deliveries"),
-    ],
-)
-def test_a_planted_difference_is_found(new_dsn, migrated, change, name):
-    query(new_dsn, change)
-    assert list(differences(describe(new_dsn), migrated)) == [name]
+def test_planted_differences_are_found(new_dsn, migrated):
+    changes = {
+        "secrets; Type: TABLE": "alter table secrets drop copied_from, add copied_from text",
+        "receipts; Type: TABLE": "alter table receipts set (fillfactor = 48)",
+        "parked_at(); Type: FUNCTION": "alter function parked_at() stable",
+        "audit_fence; Type: STATISTICS": "drop statistics audit_fence",
+        "rows of attempt_shards": "delete from attempt_shards where shard = 255",
+        "indexes of deliveries": "reindex index concurrently deliveries_pending",
+    }
+    for change in changes.values():
+        query(new_dsn, change)
+
+    assert differences(describe(new_dsn), migrated).keys() == changes.keys()
 
 
 @pytest.mark.parametrize("release", RELEASES, ids=lambda release: release.name)
-def test_new_database_equals_each_upgraded_release(release, new_dsn, blank_dsn):
+def test_new_database_equals_each_upgraded_release(release, new_objects, new_dsn, blank_dsn):
     query(blank_dsn, (release / "database/dump.sql").read_bytes())
     run_migrate(blank_dsn)
 
-    # The recordings have no privileges.
-    assert differences(dump_objects(new_dsn, "--no-privileges"), dump_objects(blank_dsn, "--no-privileges")) == {}
+    assert differences(new_objects, dump_objects(blank_dsn, "--no-privileges")) == {}
     new, upgraded = seed_rows(new_dsn), seed_rows(blank_dsn)
     for table in ("schema_migrations", "schema_functions", "upgrade_fence"):
         assert new.pop(table) == upgraded[table]
