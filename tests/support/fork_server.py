@@ -34,6 +34,7 @@ def preload():
     for package in PRELOADED_PACKAGES:
         for module in pkgutil.walk_packages(import_module(f"relay.{package}").__path__, f"relay.{package}."):
             import_module(module.name)
+    import_module("httpcore")  # httpx imports it for the first client, which costs more than most commands.
     relay.gateway.api.lazy_route.built_routes(
         route for router in relay.app.wiring.routers.ROUTERS for route in router.routes
     )
