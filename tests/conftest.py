@@ -19,6 +19,7 @@ from relay.portability.processes import has_procfs
 from relay.portability.resources import raise_open_file_limit, usable_cores
 from relay.process.worker import GC_THRESHOLD
 from tests.support import network
+from tests.support.certificates import issue
 from tests.support.forking import launcher
 from tests.support.run import Run
 
@@ -42,6 +43,7 @@ CI = os.environ.get("CI") == "true"
 # Tests spend part of their time waiting, but each worker collects every test and starts its own servers.
 WORKERS_PER_CORE, MAX_WORKERS = 1.5, 12
 OPEN_FILES = 8192  # macOS starts with 256.
+SHARED_RELAYS = {"shared_relay", "shared_gateways", "production", "monitored_relay"}
 
 settings.register_profile("repeatable", deadline=None, derandomize=True)
 settings.register_profile("explore", deadline=None, derandomize=False, print_blob=True)
@@ -55,6 +57,18 @@ for number in (signal.SIGHUP, signal.SIGINT):
 
 _run = pytest.StashKey[Run]()
 _leftovers = pytest.StashKey[list[str]]()
+
+
+@pytest.fixture(scope="session", autouse=True)
+def small_bundle(tmp_path_factory):
+    """Replace certifi's bundle with one certificate. httpx parses it for every client, which takes up to 0.1 s."""
+    bundle = str(issue(tmp_path_factory.mktemp("bundle"), "localhost").ca_file)
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr("certifi.where", lambda: bundle)
+        if network.is_isolated():  # httpx prefers these variables, and no host that needs them is reachable.
+            patch.delenv("SSL_CERT_FILE", raising=False)
+            patch.delenv("SSL_CERT_DIR", raising=False)
+        yield bundle
 
 
 @pytest.hookimpl(wrapper=True)
@@ -78,8 +92,19 @@ def pytest_pycollect_makeitem(collector, obj):
 
 
 def pytest_collection_modifyitems(items):
-    """Start the system tests first. They take the longest, and other workers would sit idle while they finish."""
-    items.sort(key=lambda item: not item.nodeid.startswith("tests/system/"))
+    """Start the system tests first. They take the longest, and other workers would sit idle while they finish.
+
+    In each directory of `tests`, the files that share a running Relay go last. It starts with its first test, and uses
+    CPU time until the directory ends.
+    """
+    sharing_files = {item.path for item in items if not SHARED_RELAYS.isdisjoint(item.fixturenames)}
+
+    def position(item):
+        file = item.nodeid.partition("::")[0]
+        directory = file.removeprefix("tests/").partition("/")[0]
+        return directory != "system", directory, item.path in sharing_files
+
+    items.sort(key=position)
 
 
 def pytest_runtest_setup(item):

@@ -7,19 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.certificates import issue
 from tests.support.installation import LOOPBACK, Installation, Service, free_port
-
-
-@pytest.fixture(scope="session")
-def small_bundle(tmp_path_factory):
-    return str(issue(tmp_path_factory.mktemp("bundle"), "localhost").ca_file)
-
-
-@pytest.fixture(autouse=True)
-def _load_one_certificate_authority(small_bundle, monkeypatch):
-    """Save time: httpx parses certifi's whole bundle for every client."""
-    monkeypatch.setattr("certifi.where", lambda: small_bundle)
 
 
 @pytest.fixture

@@ -17,7 +17,6 @@ from typing import Any
 import pytest
 
 from tests.cli.in_process import run_in_process
-from tests.support.certificates import issue
 from tests.support.installation import LOOPBACK, RELAY, START_SECONDS, Installation, Service
 
 EXAMPLE_KEY = "kfZbZCwrqZg0cxyVZxVGmOn9KdVsz8jzbz8BPzrWmv8="
@@ -112,17 +111,6 @@ def _read_until_hangup(terminal):
         if error.errno != errno.EIO:  # Linux reports EIO when the other end has closed.
             raise
     return output
-
-
-@pytest.fixture(scope="session")
-def small_bundle(tmp_path_factory):
-    return str(issue(tmp_path_factory.mktemp("bundle"), "localhost").ca_file)
-
-
-@pytest.fixture(autouse=True)
-def _load_one_certificate_authority(small_bundle, monkeypatch):
-    """Save time: httpx parses certifi's whole bundle for every client, which takes longer than most commands."""
-    monkeypatch.setattr("certifi.where", lambda: small_bundle)
 
 
 @pytest.fixture(scope="package")
