@@ -1,4 +1,4 @@
-"""Check the database's consistency at the end of a system test."""
+"""Check the database's consistency at the end of a test."""
 
 from __future__ import annotations
 
@@ -13,7 +13,12 @@ async def assert_consistent(dsn: str) -> None:
     """Raise `AssertionError` if `relay verify` would report a problem."""
     database = await Database.connect(dsn, name="relay verify", size=1)
     try:
-        report = await Verifier(JournalVerifier(database), clock=time.monotonic, on_progress=lambda _, __: None).run()
+        await assert_consistent_through(database)
     finally:
         await database.close()
+
+
+async def assert_consistent_through(database: Database) -> None:
+    """Like `assert_consistent`, on open connections. A new session would have to plan every statement."""
+    report = await Verifier(JournalVerifier(database), clock=time.monotonic, on_progress=lambda _, __: None).run()
     assert report.ok, f"the database is inconsistent: {report}"

@@ -4,7 +4,7 @@ import pytest
 
 from relay.domain.telemetry.events import DeadLettered, ReceiptsClosed
 from tests.gateway.api.harness import ENDPOINTS, URL
-from tests.support.consistency import assert_consistent
+from tests.support.consistency import assert_consistent_through
 
 LARGE = {"data": {"amount": {"$gte": 100}}}
 
@@ -41,7 +41,7 @@ async def test_filtered_event_closes_without_dead_letter(harness):
     assert [each for each in harness.recorder.events if isinstance(each, DeadLettered | ReceiptsClosed)] == [
         ReceiptsClosed("no_subscribers", 1)
     ]
-    await assert_consistent(harness.dsn)
+    await assert_consistent_through(harness.database)
 
 
 async def test_unrouted_setting_applies_to_next_event(harness):
@@ -78,7 +78,7 @@ async def test_redrive_of_unrouted_events_applies_filters(harness):
     assert (reply.json()["count"], reply.json()["more"]) == (2, False)
     assert (await receipt(harness, small))["outcome"] == "no_subscribers"
     assert consumers(await receipt(harness, large)) == ["large"]
-    await assert_consistent(harness.dsn)
+    await assert_consistent_through(harness.database)
 
 
 async def test_invalid_filter_points_at_the_place(harness):

@@ -12,7 +12,7 @@ from relay.store.queue.announcements import PublisherElection
 from relay.store.queue.scans import FIRST_ENDPOINT
 from tests.gateway.api.harness import ENDPOINTS, attempt_record, new_id
 from tests.support.claiming import claim_due
-from tests.support.consistency import assert_consistent
+from tests.support.consistency import assert_consistent_through
 from tests.support.simulated_endpoint import advance_clock
 
 REFUSED = ErrorClass.CONNECT_REFUSED
@@ -383,7 +383,7 @@ async def test_users_action_probes_at_once_at_a_bounded_rate(harness, own, actio
     for expected in (["bad"], []):
         await own.wait(5)
         assert await own.send() == expected
-    await assert_consistent(harness.dsn)
+    await assert_consistent_through(harness.database)
 
 
 @pytest.mark.parametrize("ordering", ["none", "endpoint"])

@@ -5,7 +5,7 @@ import pytest
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import EndpointFeedback, OutcomeClass
 from tests.gateway.api.harness import ENDPOINTS, attempt_record
-from tests.support.consistency import assert_consistent
+from tests.support.consistency import assert_consistent_through
 from tests.support.failing import exhaust, fail, stay_silent
 
 DAY = 86_400
@@ -66,4 +66,4 @@ async def test_failed_test_event_stops_nothing(harness, body, status, feedback):
     real = await harness.post_event()
     await harness.sql("select from advance_order_keys(10, '')")
     assert (await harness.claim()).event_id == real["event_id"]
-    await assert_consistent(harness.dsn)
+    await assert_consistent_through(harness.database)

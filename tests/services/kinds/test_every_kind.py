@@ -22,7 +22,7 @@ from tests.gateway.api.scopes.applications import SESSIONS, Site
 from tests.services.kinds.kinds import STATES, Handler, PullHandler
 from tests.services.resending import test_recoveries, test_replays
 from tests.services.signals.test_doctor import doctor, levels
-from tests.support.consistency import assert_consistent
+from tests.support.consistency import assert_consistent_through
 from tests.support.notices import pass_time
 
 __all__ = ["scene", "team"]
@@ -305,7 +305,7 @@ async def test_bulk_resends(site, row):
     await site.call("POST", row, **fields)
     await site.finish_jobs()
     assert await site.resent(deliveries) == BULK_RESENDS[row]
-    await assert_consistent(site.harness.dsn)
+    await assert_consistent_through(site.harness.database)
 
 
 @pytest.mark.parametrize("row", NAMED_RESENDS)
@@ -315,7 +315,7 @@ async def test_named_resends(site, row):
         site.select(delivery)
         await site.call("POST", row, below=500)
     assert await site.resent(deliveries) == NAMED_RESENDS[row]
-    await assert_consistent(site.harness.dsn)
+    await assert_consistent_through(site.harness.database)
 
 
 async def test_every_route_that_is_named_for_deliveries_has_a_row(organization):

@@ -13,7 +13,7 @@ from relay.store.queue.ordering import OrderingStore
 from relay.store.replays.steps import ReplaySteps
 from tests.gateway.api.harness import ENDPOINTS, new_id
 from tests.support.claiming import claim_due
-from tests.support.consistency import assert_consistent
+from tests.support.consistency import assert_consistent_through
 from tests.support.failing import exhaust, fail, succeed
 from tests.support.models.ordering import PENDING, Delivery, OrderingModel
 
@@ -184,6 +184,6 @@ async def test_deliveries_follow_the_model(harness, config, seed):
         for operation in random.choices(list(WEIGHTS), list(WEIGHTS.values()), k=60):
             await getattr(machine, operation)(random)
             await machine.check()
-        await assert_consistent(harness.dsn)
+        await assert_consistent_through(harness.database)
     finally:
         await machine.remove(random)

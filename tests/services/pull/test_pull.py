@@ -14,7 +14,7 @@ from relay.store.queue.pull import PullQueue
 from tests.gateway.api.harness import DEADLINE, ENDPOINTS, JSON, URL, new_id
 from tests.support.asgi import call, served
 from tests.support.claiming import claim_due, seconds_to_next_due
-from tests.support.consistency import assert_consistent
+from tests.support.consistency import assert_consistent_through
 from tests.support.pull import Consumer
 from tests.support.raw_http import RawConnection
 from tests.support.volumes import simulated_volume
@@ -64,7 +64,7 @@ async def test_an_ack_closes_the_receipt(harness):
     assert await consumer.settle("ack", item) == {"applied": 0, "stale": 1}
     assert (await harness.get(f"/v1/receipts/{receipt}")).json()["outcome"] == "delivered"
     assert (await harness.get(f"/v1/deliveries/{item['delivery_id']}")).status == 200
-    await assert_consistent(harness.dsn)
+    await assert_consistent_through(harness.database)
 
 
 async def test_dispatchers_ignore_pull_endpoints(harness):
@@ -201,7 +201,7 @@ async def test_a_lease_for_a_lost_connection_or_a_released_lease_uses_no_attempt
     assert await consumer.settle("release", item) == {"applied": 1, "stale": 0}
     assert [each["attempt"] for each in await consumer.receive()] == [1]
     assert await consumer.settle("release", item) == {"applied": 0, "stale": 1}
-    await assert_consistent(harness.dsn)
+    await assert_consistent_through(harness.database)
 
 
 @pytest.mark.parametrize("max_attempts", [1, 2, 4])
@@ -225,7 +225,7 @@ async def test_only_messages_that_kill_the_consumer_become_dead_letters(harness,
     assert (handled if ordering == "key" else sorted(handled)) == sorted(set(range(5)) - poisons)
     dead = await harness.sql("select attempts from deliveries where dead_reason = 'exhausted'")
     assert [row[0] for row in dead] == [max(2, max_attempts)] * len(poisons)
-    await assert_consistent(harness.dsn)
+    await assert_consistent_through(harness.database)
 
 
 async def test_a_batch_that_expires_once_stays_a_batch_and_keeps_its_nacks(harness, any_disk):

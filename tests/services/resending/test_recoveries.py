@@ -21,7 +21,7 @@ from tests.services.ordering.test_ordering import claim as claim_ordered
 from tests.services.ordering.test_ordering import drain
 from tests.services.resending.test_replays import pending
 from tests.support.claiming import claim_due
-from tests.support.consistency import assert_consistent
+from tests.support.consistency import assert_consistent_through
 from tests.support.failing import age_deliveries, exhaust, fail, fail_for, gone, succeed, sweep
 from tests.support.installation import eventually
 
@@ -94,7 +94,7 @@ async def test_recovery_sends_exactly_what_the_outage_cost(harness):
     assert (await pending(harness, endpoint)).keys() == {each["receipt_id"] for each in missed}
     assert await harness.count("audit where action = 'endpoint.resume'") == 1
     assert (await recover(harness))["count"] == 0
-    await assert_consistent(harness.dsn)
+    await assert_consistent_through(harness.database)
 
 
 async def test_future_since_is_rejected(harness):

@@ -12,7 +12,7 @@ from relay.store.journal.matching import MAX_BYTES
 from relay.store.replays.steps import ReplaySteps
 from tests.gateway.api.harness import ENDPOINTS, attempt_record, new_id
 from tests.support.claiming import claim_due
-from tests.support.consistency import assert_consistent
+from tests.support.consistency import assert_consistent_through
 from tests.support.failing import age_deliveries, sweep
 
 SINCE = "2020-01-01"
@@ -76,7 +76,7 @@ async def test_new_endpoint_gets_unrouted_closed_and_delivered_events(harness):
     assert await pending(harness, old) == {}
     assert await harness.pages("/v1/dead-letters") == []
     assert await harness.count("receipts where outcome is null") == 4
-    await assert_consistent(harness.dsn)
+    await assert_consistent_through(harness.database)
 
 
 @pytest.mark.parametrize(
@@ -103,7 +103,7 @@ async def test_mode_selects_events_and_deliveries_keep_their_ids(harness, mode, 
     assert all(
         queued[posted[name]["receipt_id"]] == posted[name]["deliveries"][0]["id"] for name in expected - {"missing"}
     )
-    await assert_consistent(harness.dsn)
+    await assert_consistent_through(harness.database)
 
 
 async def test_replay_applies_types_filter_and_period(harness):

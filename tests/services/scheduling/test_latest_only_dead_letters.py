@@ -17,7 +17,7 @@ from tests.services.resending.test_recoveries import step as step_recovery
 from tests.services.scheduling.test_latest_only import PROVISIONAL, VOID, names
 from tests.services.sources.test_rejections import send
 from tests.services.sources.test_source_changes import authenticate, create_source
-from tests.support.consistency import assert_consistent
+from tests.support.consistency import assert_consistent_through
 from tests.support.failing import exhaust, fail, gone, succeed
 from tests.support.latest_only import LatestOnly
 from tests.support.pull import Consumer
@@ -89,7 +89,7 @@ async def test_later_event_replaces_a_dead_letter(harness, latest, is_early):
     assert await harness.sql(VOID, "a2") == [("unknown",)]
     assert (await latest.drain(), await latest.replaced(), latest.closed.total()) == (["a2"], {"a1": "a2"}, 1)
     assert (await recover(harness))["count"] == 0
-    await assert_consistent(harness.dsn)
+    await assert_consistent_through(harness.database)
 
     await latest.resend("a1")
     assert await latest.drain() == ["a1"]
@@ -134,7 +134,7 @@ async def test_later_event_replaces_a_bulk_resend_that_fails_again(harness, way,
         assert (await latest.claim(), await latest.replaced()) == ({}, {})
         await step
     assert (await latest.drain(), await latest.replaced(), latest.closed.total()) == (["a2"], {"a1": "a2"}, 1)
-    await assert_consistent(harness.dsn)
+    await assert_consistent_through(harness.database)
 
 
 async def test_scheduled_event_replaces_a_recovered_retry_at_its_time(harness, latest):
@@ -284,7 +284,7 @@ async def test_missed_event_does_not_overwrite_a_later_one(harness, way):
     await resend_in_bulk(latest, way)
     assert await latest.drain() == (["b1", "a3"] if way == "all" else ["b1"])
     assert (await latest.replaced(), await harness.pages("/v1/dead-letters")) == ({"a1": "a3", "a2": "a3"}, [])
-    await assert_consistent(harness.dsn)
+    await assert_consistent_through(harness.database)
 
 
 @pytest.mark.parametrize("is_upgrade", [True, False])

@@ -15,7 +15,7 @@ from tests.services.resending.test_recoveries import step as step_recovery
 from tests.services.scheduling.test_latest_only_dead_letters import die, post_dead, upgrade
 from tests.services.sources.test_rejections import fix, mistyped, retry, send
 from tests.services.sources.test_source_changes import authenticate, patch
-from tests.support.consistency import assert_consistent
+from tests.support.consistency import assert_consistent_through
 from tests.support.failing import exhaust, gone
 from tests.support.latest_only import LatestOnly
 from tests.support.partitions import backdate, prune_day
@@ -64,7 +64,7 @@ async def test_missed_event_is_held_back_if_a_later_one_has_lost_its_key(harness
         await upgrade(harness)
     assert await resend(latest, way, dry_run=True) == await resend(latest, way) == (2, 1)
     assert await latest.drain() == ["a-keyless", "b1"]
-    await assert_consistent(harness.dsn)
+    await assert_consistent_through(harness.database)
 
     await harness.send("POST", f"/v1/receipts/{latest.accepted['a2']['receipt_id']}/redrive")
     assert await latest.drain() == ["a2"]

@@ -20,7 +20,7 @@ from tests.services.resending.test_replays import pending, replay
 from tests.services.sources.test_source_changes import SOURCES, authenticate, create_source, error_summary, patch
 from tests.services.sources.test_vendor_sources import rotate
 from tests.support.asgi import call
-from tests.support.consistency import assert_consistent
+from tests.support.consistency import assert_consistent_through
 from tests.support.failing import gone
 from tests.support.pull import Consumer
 
@@ -130,7 +130,7 @@ async def test_earlier_delivery_is_neither_pulled_nor_resent_and_blocks_nothing(
     assert await replay(harness, endpoint, "failed") == 0
     await change(harness, endpoint, source=None)
     assert await replay(harness, endpoint, "failed") == 1
-    await assert_consistent(harness.dsn)
+    await assert_consistent_through(harness.database)
 
 
 async def test_link_survives_a_new_prefix_and_a_new_source(harness, sources):

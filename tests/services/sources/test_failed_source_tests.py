@@ -14,7 +14,7 @@ from tests.gateway.api.harness import attempt_record, new_id
 from tests.services.resending.test_recoveries import recover
 from tests.services.sources.test_source_tests import create, send_real, send_test
 from tests.support.claiming import claim_due
-from tests.support.consistency import assert_consistent
+from tests.support.consistency import assert_consistent_through
 from tests.support.failing import age_deliveries, exhaust, fail_script, script_failure, succeed
 from tests.support.pull import Consumer
 
@@ -93,7 +93,7 @@ async def test_only_a_real_event_becomes_a_dead_letter(harness, source, failure,
     assert len((await harness.get("/v1/signals")).json()["dead_letter_inflow"]["data"]) == lost
     (receipt,) = await harness.pages("/v1/receipts")
     assert receipt["outcome"] == (None if lost else "closed_incomplete")
-    await assert_consistent(harness.dsn)
+    await assert_consistent_through(harness.database)
 
 
 @BOTH
@@ -161,7 +161,7 @@ async def test_resend_by_id_completes_a_test_that_one_handler_rejected(harness, 
         await harness.send("POST", f"{path}/redrive")
         await result(harness)
     assert (await harness.get(path)).json()["outcome"] == "delivered_after_redrive"
-    await assert_consistent(harness.dsn)
+    await assert_consistent_through(harness.database)
 
 
 async def test_upgrade_discards_the_failed_tests_of_0_5_0(harness, source):
@@ -181,4 +181,4 @@ async def test_upgrade_discards_the_failed_tests_of_0_5_0(harness, source):
     assert last["cursor"] is None
     receipts = sorted((each["test"], each["discarded"]) for each in await harness.pages("/v1/receipts"))
     assert receipts == [(False, 0), (True, 1), (True, 1)]
-    await assert_consistent(harness.dsn)
+    await assert_consistent_through(harness.database)

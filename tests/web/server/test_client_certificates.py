@@ -34,6 +34,7 @@ from relay.web.server import peers
 from relay.web.server.peers import PeerIdentifier
 from relay.web.server.server import NO_PROXIES, serve
 from relay.web.server.tls import TlsConfig, tls_from_settings
+from tests.gateway.api.conftest import harness, resources, sandboxes
 from tests.gateway.api.harness import Harness
 from tests.support.certificates import (
     FOR_SERVERS,
@@ -46,6 +47,8 @@ from tests.support.credentials import IssuedCredential, bearer, signature_header
 from tests.support.raw_http import ConnectionClosed, RawConnection, Reply, request
 from tests.support.runtime import real_runtime
 from tests.support.variants import slow_after
+
+__all__ = ["harness", "resources", "sandboxes"]
 
 TIMEOUT_SECONDS = 20.0
 EVENTS, BATCH, AUDIT = "/v1/events", "/v1/events/batch", "/v1/endpoints"
@@ -129,8 +132,8 @@ async def tls_gateway(
 
 
 @pytest.fixture
-async def site(database_dsn: str, tmp_path: Path) -> AsyncIterator[TlsGateway]:
-    async with Harness.start(database_dsn) as harness, tls_gateway(harness, tmp_path) as made:
+async def site(harness: Harness, tmp_path: Path) -> AsyncIterator[TlsGateway]:
+    async with tls_gateway(harness, tmp_path) as made:
         yield made
 
 
@@ -451,13 +454,13 @@ async def test_certificate_expiry_applies_to_open_connection(
 
 
 async def test_unparsable_certificate_is_rejected(
-    database_dsn: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    harness: Harness, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def unreadable(_: bytes) -> None:
         raise InvalidCertificate("odd")
 
     monkeypatch.setattr(peers, "parse_certificate", unreadable)
-    async with Harness.start(database_dsn) as harness, tls_gateway(harness, tmp_path) as site:
+    async with tls_gateway(harness, tmp_path) as site:
         await harness.credentials.source("mtls", name="billing", subject=NAME)
         assert status_and_code(await site.post(site.clients.issue(NAME))) == INVALID
 
@@ -488,9 +491,9 @@ LOOPBACK_NETWORK = "127.0.0.0/8"
 
 @pytest.mark.parametrize(("proxy", "written"), [(LOOPBACK_NETWORK, rfc9440_header), ("127.0.0.1/32", pem_header)])
 async def test_trusted_proxy_forwards_client_certificate(
-    database_dsn: str, tmp_path: Path, proxy: str, written: Callable[[bytes], tuple[str, str]]
+    harness: Harness, tmp_path: Path, proxy: str, written: Callable[[bytes], tuple[str, str]]
 ) -> None:
-    async with Harness.start(database_dsn) as harness, behind_proxies(harness, tmp_path, proxy) as site:
+    async with behind_proxies(harness, tmp_path, proxy) as site:
         await harness.credentials.source("mtls", name="billing", subject=NAME)
         header = written(site.clients.issue(NAME).der)
         async with await site.connect(None) as wire:
@@ -510,9 +513,9 @@ async def test_trusted_proxy_forwards_client_certificate(
 
 
 @pytest.mark.parametrize("proxy", slow_after(1, ["127.0.0.2/32", "10.0.0.0/8", "::1/128"]))
-async def test_header_from_untrusted_peer_is_ignored(database_dsn: str, tmp_path: Path, proxy: str) -> None:
+async def test_header_from_untrusted_peer_is_ignored(harness: Harness, tmp_path: Path, proxy: str) -> None:
     """The header neither authenticates the request nor causes an error."""
-    async with Harness.start(database_dsn) as harness, behind_proxies(harness, tmp_path, proxy) as site:
+    async with behind_proxies(harness, tmp_path, proxy) as site:
         await harness.credentials.source("mtls", name="billing", subject=NAME)
         mine = site.clients.issue("mine.example.com")
         await harness.credentials.source("mtls", name="mine", subject="mine.example.com")
@@ -523,8 +526,8 @@ async def test_header_from_untrusted_peer_is_ignored(database_dsn: str, tmp_path
             assert await source_of_last_event(site) == "mine"
 
 
-async def test_proxy_certificate_does_not_identify_its_client(database_dsn: str, tmp_path: Path) -> None:
-    async with Harness.start(database_dsn) as harness, behind_proxies(harness, tmp_path, LOOPBACK_NETWORK) as site:
+async def test_proxy_certificate_does_not_identify_its_client(harness: Harness, tmp_path: Path) -> None:
+    async with behind_proxies(harness, tmp_path, LOOPBACK_NETWORK) as site:
         await harness.credentials.source("mtls", name="billing", subject=NAME)
         await harness.credentials.source("mtls", name="proxy", subject="proxy.example.com")
         proxy = site.clients.issue("proxy.example.com")
@@ -551,9 +554,9 @@ MALFORMED_HEADERS: dict[str, Callable[[bytes], Headers]] = {
 }
 
 
-async def test_malformed_certificate_header_is_rejected(database_dsn: str, tmp_path: Path) -> None:
+async def test_malformed_certificate_header_is_rejected(harness: Harness, tmp_path: Path) -> None:
     """A valid bearer token does not help, because the proxy's intent is unknown."""
-    async with Harness.start(database_dsn) as harness, behind_proxies(harness, tmp_path, LOOPBACK_NETWORK) as site:
+    async with behind_proxies(harness, tmp_path, LOOPBACK_NETWORK) as site:
         await harness.credentials.source("mtls", name="billing", subject=NAME)
         der = site.clients.issue(NAME).der
         for name, broken in MALFORMED_HEADERS.items():
@@ -562,8 +565,8 @@ async def test_malformed_certificate_header_is_rejected(database_dsn: str, tmp_p
         assert not await harness.count("journal")
 
 
-async def test_oversized_certificate_header_is_rejected(database_dsn: str, tmp_path: Path) -> None:
-    async with Harness.start(database_dsn) as harness, behind_proxies(harness, tmp_path, LOOPBACK_NETWORK) as site:
+async def test_oversized_certificate_header_is_rejected(harness: Harness, tmp_path: Path) -> None:
+    async with behind_proxies(harness, tmp_path, LOOPBACK_NETWORK) as site:
         try:
             reply = await site.post(None, ("Client-Cert", ":" + "A" * 100_000 + ":"), bearer(site.admin.secret))
         except ConnectionClosed:  # Closing with unread data can reset the connection before the response arrives.
@@ -571,23 +574,23 @@ async def test_oversized_certificate_header_is_rejected(database_dsn: str, tmp_p
         assert status_and_code(reply) == (400, "malformed")
 
 
-async def test_invalid_forwarded_certificate_is_rejected(database_dsn: str, tmp_path: Path) -> None:
-    async with Harness.start(database_dsn) as harness, behind_proxies(harness, tmp_path, LOOPBACK_NETWORK) as site:
+async def test_invalid_forwarded_certificate_is_rejected(harness: Harness, tmp_path: Path) -> None:
+    async with behind_proxies(harness, tmp_path, LOOPBACK_NETWORK) as site:
         await harness.credentials.source("mtls", name="billing", subject=NAME)
         for defect, client in invalid_certificates(site.clients).items():
             assert status_and_code(await site.post(None, rfc9440_header(client.der))) == INVALID, defect
 
 
-async def test_empty_header_means_no_certificate(database_dsn: str, tmp_path: Path) -> None:
-    async with Harness.start(database_dsn) as harness, behind_proxies(harness, tmp_path, LOOPBACK_NETWORK) as site:
+async def test_empty_header_means_no_certificate(harness: Harness, tmp_path: Path) -> None:
+    async with behind_proxies(harness, tmp_path, LOOPBACK_NETWORK) as site:
         for header in (("Client-Cert", ""), ("Client-Cert", "::")):
             assert status_and_code(await site.post(None, header, bearer(site.admin.secret))) == ACCEPTED
             assert status_and_code(await site.post(None, header)) == MISSING
 
 
-async def test_trusted_proxy_works_without_tls(database_dsn: str) -> None:
+async def test_trusted_proxy_works_without_tls(harness: Harness) -> None:
     networks = read({"RELAY_TRUSTED_PROXIES": LOOPBACK_NETWORK}).trusted_proxies
-    async with Harness.start(database_dsn) as harness, listening(harness, None, PeerIdentifier(networks)) as url:
+    async with listening(harness, None, PeerIdentifier(networks)) as url:
         await harness.credentials.key()
         async with await RawConnection.connect(url) as wire:
             assert status_and_code(await wire.exchange(event_request(("Client-Cert", ":AAAA:")))) == (400, "malformed")

@@ -9,6 +9,7 @@ from uuid import uuid4
 import pytest
 
 from relay.app.wiring.runtime import system_runtime
+from relay.domain.auth.credentials import KEY_ACTOR_PREFIX
 from relay.domain.delivery.attempt import OMITTED_SNIPPET
 from relay.domain.disk import MAX_REPAIRS
 from relay.store.disk.forecast import BACKLOG_SECONDS, DiskForecast
@@ -20,7 +21,7 @@ from relay.store.recoveries.task import RecoveryLimits
 from relay.store.replays.steps import ReplaySteps
 from tests.services.resending.test_recoveries import finish, start
 from tests.services.resending.test_replays import pending
-from tests.support.credentials import bearer
+from tests.support.credentials import TENANT, bearer
 from tests.support.failing import exhaust, fail, gone, succeed, sweep
 from tests.support.volumes import simulated_volume
 
@@ -217,7 +218,10 @@ async def test_full_disk_omits_no_operational_event(harness, volume):
 )
 async def test_endless_removals_stop(harness, volume, path, body):
     relay = harness.relay
+    key = await relay.credentials.key("admin")
+    relay.default_headers[:] = [bearer(key.secret)]
     volume.leave(49)
-    statuses = [(await relay.send("POST", path, body)).status for _ in range(MAX_REPAIRS + 1)]
-    assert max(statuses[:-1]) < 300
-    assert statuses[-1] == 503
+    for _ in range(MAX_REPAIRS - 1):
+        relay.api.state.deps.disk.require_space_for_repair(TENANT, KEY_ACTOR_PREFIX + key.name)
+    assert (await relay.send("POST", path, body)).status < 300
+    assert (await relay.send("POST", path, body)).status == 503
