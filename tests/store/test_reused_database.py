@@ -37,6 +37,11 @@ async def test_rows_sequences_locks_and_pools_are_restored_in_place(worker_datab
         assert await connection.fetchval("select pg_try_advisory_xact_lock(1)")
 
 
+async def test_a_dropped_temporary_object_does_not_cost_a_new_database(worker_database, database_pools):
+    await run(database_pools, "create temporary table scratch (id integer); drop table scratch")
+    assert await worker_database.reset() is database_pools
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "change",
@@ -45,6 +50,8 @@ async def test_rows_sequences_locks_and_pools_are_restored_in_place(worker_datab
         "alter table journal rename column type to kind",
         "alter table endpoints disable trigger all",
         "alter function session_schema cost 7",
+        "create schema extra",
+        "create temporary table scratch (id integer)",
         "drop table versions cascade",
         "delete from schema_migrations",
         "analyze deliveries",

@@ -33,6 +33,7 @@ from (
     union all select xmin from pg_enum
     union all select xmin from pg_sequence
     union all select xmin from pg_namespace
+              where nspname !~ '^pg_(toast_)?temp_'  -- A session's temporary schema outlives its objects.
     union all select xmin from pg_database where datname = current_database()
     union all select s.xmin from pg_db_role_setting s join pg_database d on d.oid = s.setdatabase
               where datname = current_database()
