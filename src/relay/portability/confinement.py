@@ -1,4 +1,7 @@
-"""Restrict this process to computing, and to the file descriptors that it already has."""
+"""Restrict this process to computing, and to the file descriptors that it already has.
+
+The restriction is a seccomp filter: a small BPF program that the kernel runs before each system call.
+"""
 
 from __future__ import annotations
 
@@ -10,7 +13,7 @@ import sys
 
 _MACHINES = ("x86_64", "aarch64")
 
-# Each pair has a value for each of `_MACHINES`.
+# Each pair has a value for each of `_MACHINES`: the kernel's ID of the architecture, or a system call's number.
 _AUDIT_ARCH = (0xC000003E, 0xC00000B7)
 _ALLOWED_CALLS = {
     "read": (0, 63),
@@ -29,8 +32,8 @@ _ALLOWED_CALLS = {
 }
 
 _PR_SET_SECCOMP, _PR_SET_NO_NEW_PRIVS, _SECCOMP_MODE_FILTER = 22, 38, 2
-_LOAD, _JUMP_IF_EQUAL, _RETURN = 0x20, 0x15, 0x06
-_CALL_OFFSET, _ARCH_OFFSET = 0, 4
+_LOAD, _JUMP_IF_EQUAL, _RETURN = 0x20, 0x15, 0x06  # BPF operations.
+_CALL_OFFSET, _ARCH_OFFSET = 0, 4  # Offsets in `struct seccomp_data`, the filter's input.
 _ALLOW, _DENY, _KILL = 0x7FFF0000, 0x00050000 | errno.EPERM, 0x80000000
 
 
@@ -53,6 +56,10 @@ def confine() -> bool:
 
 
 def _build_filter(machine: int) -> list[bytes]:
+    """Return a program that allows only `_ALLOWED_CALLS`. `machine` is an index into `_MACHINES`.
+
+    A call for another architecture kills the process, because its numbers mean other calls.
+    """
     instructions = [
         _instruction(_LOAD, _ARCH_OFFSET),
         _instruction(_JUMP_IF_EQUAL, _AUDIT_ARCH[machine], skip_if_true=1),

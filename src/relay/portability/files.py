@@ -41,6 +41,7 @@ def is_on_volume(path: Path) -> bool | None:
     types = {}
     for line in Path("/proc/self/mounts").read_bytes().splitlines():
         _, escaped, kind, *_ = line.split(b" ")
+        # A mount point has octal escapes, such as \040 for a space.
         point = re.sub(rb"\\([0-7]{3})", lambda octal: bytes([int(octal[1], 8)]), escaped)
         types[Path(os.fsdecode(point))] = kind
     resolved = path.resolve()

@@ -1,8 +1,10 @@
-"""A timer that kills this process unless it is postponed. It needs no GIL, and a pause does not trigger it.
+"""A timer that kills this process unless it is postponed. It works even if Python code can no longer run.
 
 An ordinary timer expires during SIGSTOP or in a paused container, and kills the process as it resumes. With glibc, this
-one only starts a C thread that calls `alarm`. That thread cannot run during a pause, so the process always gets the
-alarm's delay to cancel it. The fallback counts CPU time, so it misses a process that sleeps while it holds the GIL.
+one has two stages instead. When it expires, it starts a C thread that calls `alarm`, and the alarm kills the process
+after a delay. That thread cannot run during a pause, so a resumed process always has that delay to postpone the timer.
+
+Without glibc, the timer counts CPU time. It then misses a process that sleeps while it holds the GIL.
 """
 
 from __future__ import annotations
@@ -24,6 +26,8 @@ _THREAD_START_SECONDS = 0.1
 
 
 class _SigEvent(ctypes.Structure):
+    """C's `struct sigevent`. With `_SIGEV_THREAD`, an expired timer calls `function(argument)` in a new thread."""
+
     _fields_ = (
         ("argument", ctypes.c_void_p),
         ("signal", ctypes.c_int),
@@ -44,6 +48,7 @@ def kill_timer(seconds: float) -> AbstractContextManager[Postpone]:
 
 @contextmanager
 def cpu_timer(seconds: float) -> Iterator[Postpone]:
+    """Like `kill_timer`, but count this process's CPU time."""
     with _fatal(signal.SIGVTALRM):
         try:
             yield lambda: signal.setitimer(signal.ITIMER_VIRTUAL, seconds)
@@ -53,23 +58,28 @@ def cpu_timer(seconds: float) -> Iterator[Postpone]:
 
 @contextmanager
 def _alarm_timer(seconds: float) -> Iterator[Postpone]:
+    """Run the two-stage timer. The first stage takes two thirds of `seconds`, and the alarm takes the rest."""
     libc, timer = ctypes.CDLL("librt.so.1", use_errno=True), ctypes.c_void_p()
     delay = math.ceil(seconds / 3)
     period, expires_at = 2 * delay, math.inf
 
     def restart(interval: int) -> None:
+        """Restart the first stage, or stop it if `interval` is 0. Cancel any pending alarm."""
         nonlocal expires_at
         started = time.monotonic()
-        _check(libc.timer_settime(timer, 0, (ctypes.c_long * 4)(interval, 0, interval, 0), None))
+        schedule = (ctypes.c_long * 4)(interval, 0, interval, 0)  # C's `struct itimerspec`: repeat at this interval.
+        _check(libc.timer_settime(timer, 0, schedule, None))
         if time.monotonic() >= expires_at:
-            time.sleep(_THREAD_START_SECONDS)  # Let the C thread set its alarm, so that none is left for a next pause.
+            # The first stage has expired. Wait for its thread to set the alarm, so that the alarm is canceled below.
+            time.sleep(_THREAD_START_SECONDS)
         expires_at = started + period
         signal.alarm(0)
 
     with _fatal(signal.SIGALRM):
         # Printing blocks if stderr is a full pipe. Make the handler run only once, so that the next alarm kills.
         libc.signal.restype = ctypes.c_void_p
-        libc.sysv_signal(signal.SIGALRM, ctypes.c_void_p(libc.signal(signal.SIGALRM, None)))
+        print_tracebacks = libc.signal(signal.SIGALRM, None)  # This returns the handler that `_fatal` installed.
+        libc.sysv_signal(signal.SIGALRM, ctypes.c_void_p(print_tracebacks))
         event = _SigEvent(delay, 0, _SIGEV_THREAD, ctypes.cast(libc.alarm, ctypes.c_void_p))
         _check(libc.timer_create(time.CLOCK_MONOTONIC, ctypes.byref(event), ctypes.byref(timer)))
         try:

@@ -1,7 +1,7 @@
 """Watch many sockets for an event loop, with epoll or with the loop's own readers and writers.
 
-Events are the bits of poll(2), which epoll shares. An idle socket's owner may close it without notice, after which its
-descriptor can belong to anything. A poller never reports such a descriptor.
+Events are the bits of poll(2), which epoll shares. An idle socket is a pooled connection that no request is using. Its
+owner may close it without notice, and its descriptor may then be reused. A poller never reports such a descriptor.
 """
 
 from __future__ import annotations
@@ -94,8 +94,8 @@ class _LoopPoller:
         self._loop = loop
         self._on_ready = on_ready
         self._poll = select.poll()
-        self._active: dict[int, int] = {}
-        self._idle: dict[int, tuple[int, int] | None] = {}
+        self._active: dict[int, int] = {}  # The events to watch for, by descriptor.
+        self._idle: dict[int, tuple[int, int] | None] = {}  # Each idle descriptor's `_socket_identity`.
         self._wakeup: asyncio.Handle | None = None
 
     def watch(self, fd: int, interest: int) -> None:

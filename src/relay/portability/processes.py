@@ -84,7 +84,8 @@ def read_process(pid: int) -> ProcessInfo | None:
     try:
         fields = psutil.Process(pid).as_dict(["status", "ppid", "name", "cmdline", "cpu_times"])
     except psutil.NoSuchProcess:
-        return ProcessInfo(pid, 0, ("",), is_exact=False) if not _has_process_table() and _exists(pid) else None
+        is_hidden = not _has_process_table() and _exists(pid)
+        return ProcessInfo(pid, 0, ("",), is_exact=False) if is_hidden else None
     if fields["status"] in (psutil.STATUS_ZOMBIE, psutil.STATUS_DEAD):
         return None
     # A field is None if this user may not read it, or if the process has just exited.
@@ -93,7 +94,8 @@ def read_process(pid: int) -> ProcessInfo | None:
         return None
     seconds = 0.0
     if times is not None:
-        seconds = (_read_cpu_clock(pid) or times.user + times.system) + times.children_user + times.children_system
+        own_seconds = _read_cpu_clock(pid) or times.user + times.system
+        seconds = own_seconds + times.children_user + times.children_system
     words = [name] if args is None else "\0".join(args).rstrip("\0").split("\0")  # A title is padded with nulls.
     return ProcessInfo(pid, fields["ppid"] or 0, tuple(words), seconds, is_exact=args is not None, name=name)
 
@@ -129,11 +131,14 @@ def adopt_orphans(*, enabled: bool) -> bool:
 def set_command_line(args: Sequence[str]) -> None:
     """Change the command line that `ps` shows for this process, if possible. It is cut to the original's length."""
     with suppress(OSError, ValueError):
+        # Skip the program's name, which is in parentheses and may contain spaces.
         fields = (_PROC / "self" / "stat").read_bytes().rpartition(b")")[2].split()
-        start, end = map(int, fields[45:47])  # arg_start and arg_end
+        start, end = map(int, fields[45:47])  # arg_start and arg_end: where the command line is in memory.
+        size = end - start
+        command_line = os.fsencode("\0".join(args))[: size - 1]  # Leave room for the terminating null.
         with (_PROC / "self" / "mem").open("r+b", buffering=0) as memory:
             memory.seek(start)
-            memory.write(os.fsencode("\0".join(args))[: end - start - 1].ljust(end - start, b"\0"))
+            memory.write(command_line.ljust(size, b"\0"))
 
 
 def _has_process_table() -> bool:

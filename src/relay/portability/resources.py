@@ -29,7 +29,8 @@ _WORKING_MEMORY = 384 * 2**20
 _MIN_BUFFER = 32 * 2**20
 _MIN_SANDBOX = 160 * 2**20
 """Enough for the interpreter and a script's whole heap."""
-# By default, glibc keeps freed blocks of up to 32 MiB. Each option has its variable, `mallopt` number and value.
+# By default, glibc keeps freed blocks of up to 32 MiB. These options make it return them sooner.
+# Each is (environment variable, `mallopt` number, value).
 _FRUGAL_MALLOC = (("MALLOC_MMAP_THRESHOLD_", -3, 2 * 2**20), ("MALLOC_TRIM_THRESHOLD_", -1, 4 * 2**20))
 
 
@@ -74,7 +75,10 @@ def is_memory_scarce() -> bool:
 
 def buffer_limit(usual: int) -> int:
     """Return the size of a buffer for payloads. It is smaller than usual if memory is scarce."""
-    return min(usual, max(_MIN_BUFFER, (usable_memory() - _WORKING_MEMORY) // 4)) if is_memory_scarce() else usual
+    if not is_memory_scarce():
+        return usual
+    spare = usable_memory() - _WORKING_MEMORY
+    return min(usual, max(_MIN_BUFFER, spare // 4))
 
 
 def sandbox_limit(usual: int) -> int:
