@@ -26,11 +26,13 @@ class WorkerContext:
     stop: asyncio.Event
     """When this is set, the worker must accept no new work, finish within `drain_seconds` and return."""
     close_listener: asyncio.Event
-    """Set with `stop` if the parent has exited, because a new parent needs the port. A worker may also set it."""
+    """Asks the worker to free its port. It is set with `stop` if the parent has exited, because a new parent needs
+    the port. A worker may also set it.
+    """
     log_writer: LogHandler
     ready: Callable[[], None]
     """The worker calls this once, when it has started."""
 
 
 WorkerMain = Callable[[WorkerContext], Awaitable[None]]
-"""A role's entry point. It may raise `CannotRun` before it calls `ready`."""
+"""The entry point of a gateway, dispatcher or test receiver. It may raise `CannotRun` before it calls `ready`."""

@@ -1,8 +1,10 @@
-"""End a process that has no parent to watch it if its event loop stops running.
+"""End this process if its event loop stops running. This is for a process that has no parent to watch it.
 
-A thread checks the loop and logs where it is stuck. It counts its checks instead of reading a clock, so a pause of the
-whole process is one check. That thread needs the GIL, so it also keeps postponing a timer, which kills the process if
-C code holds the GIL. Neither runs any cleanup, so the next start recovers as it does after `kill -9`.
+A thread checks the loop. If the loop is stuck, the thread logs where, and exits the process. It counts its checks
+instead of reading a clock, so a pause of the whole process counts as only one missed check.
+
+That thread cannot run while C code holds the GIL. It therefore also keeps postponing a timer, which kills the process
+in that case. Neither exit runs any cleanup, so the next start recovers as it does after `kill -9`.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Run a role as a task of the command's own process, instead of as a pool of worker processes.
+"""Run a role (a gateway, dispatcher or test receiver) as a task of the command's own process, without workers.
 
 The role starts and stops within the same timeouts as a worker, and is canceled where a worker would be killed. Nothing
 restarts it. If it crashes, the command fails, so that the command's supervisor restarts the whole process.
@@ -100,6 +100,7 @@ class InProcessWorker:
             raise CannotRun(f"The {self._role} was not ready within {START_TIMEOUT_SECONDS:.0f} s. See its log above.")
 
     async def _stop(self, delay: float) -> None:
+        """Keep serving for `delay` seconds, then ask the role to stop. Cancel it if it does not stop in time."""
         if delay and not self._task.done():
             self._shutdown.leaving.set()
             self._warn(shutdown_delay_notice(self._role, delay))

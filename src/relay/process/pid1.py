@@ -40,4 +40,4 @@ def _run_init(child: int) -> None:
     while pid != child:
         pid, status = os.wait()
     exit_code = os.waitstatus_to_exitcode(status)
-    os._exit(exit_code if exit_code >= 0 else 128 - exit_code)
+    os._exit(exit_code if exit_code >= 0 else 128 - exit_code)  # Report signal N as 128 + N, like a shell.

@@ -57,9 +57,10 @@ class ForkedWorkers:
     """The forked workers that no pool has taken yet. A new instance has none."""
 
     def __init__(self) -> None:
-        self._sockets: list[tuple[Role, socket.socket]] = []
+        self._sockets: list[tuple[Role, socket.socket]] = []  # The parent's end of each worker's control socket.
+        # The loader's pid and the socket for its report, until the workers are adopted.
         self._loader: tuple[int, socket.socket] | None = None
-        self._report = b""
+        self._report = b""  # One line of JSON: the workers' pids, or an error message.
         self._waiting: list[ForkedWorker] = []
         self._lock = asyncio.Lock()
 
@@ -69,12 +70,14 @@ class ForkedWorkers:
             return
         pairs = [socket.socketpair() for _ in roles]
         report, loader_end = socket.socketpair()
-        self._sockets = [(role, pair[0]) for role, pair in zip(roles, pairs, strict=True)]
-        worker_ends = [pair[1] for pair in pairs]
+        parent_ends = [parent_end for parent_end, _ in pairs]
+        worker_ends = [worker_end for _, worker_end in pairs]
+        self._sockets = list(zip(roles, parent_ends, strict=True))
         gc.freeze()  # A collection in this process would copy every shared page that it scans.
         try:
             load = partial(_load, roles, worker_ends, loader_end)
-            self._loader = _fork(load, close=[report, *(pair[0] for pair in pairs)]), report
+            loader_pid = _fork(load, close=[report, *parent_ends])
+            self._loader = (loader_pid, report)
         finally:
             for end in (loader_end, *worker_ends):
                 end.close()
@@ -100,6 +103,7 @@ class ForkedWorkers:
             os.waitpid(pid, 0)
 
     async def _adopt(self, loader: int, report: socket.socket) -> None:
+        """Wait for the loader to report and exit, and then record its workers as waiting."""
         report.setblocking(False)
         while chunk := await asyncio.get_running_loop().sock_recv(report, 65536):
             self._report += chunk
@@ -157,7 +161,8 @@ def _load(roles: Sequence[Role], controls: Sequence[socket.socket], report: sock
         for role, control in zip(roles, controls, strict=True):
             run = partial(_run_when_started, role, import_module(role.module).program, control)
             gc.freeze()
-            pids.append(_fork(run, close=[report, *(other for other in controls if other is not control)]))
+            other_controls = [other for other in controls if other is not control]
+            pids.append(_fork(run, close=[report, *other_controls]))
     except ImportError as error:
         result = import_error_message(error)
     with suppress(ConnectionError):  # The parent has exited.
@@ -166,6 +171,7 @@ def _load(roles: Sequence[Role], controls: Sequence[socket.socket], report: sock
 
 
 def _run_when_started(role: Role, program: Callable[[Sequence[str]], int], control: socket.socket) -> int:
+    """Run in a forked worker: wait for the message from `ForkedWorker.start`, then run the role's program."""
     gc.enable()
     _, listeners, _, _ = socket.recv_fds(control, 1, 1)
     with control.makefile("rb") as reader:

@@ -1,4 +1,4 @@
-"""Keep every loop running until the process stops.
+"""Keep the background loops (long-running tasks, such as the reaper) running until the process stops.
 
 A loop that fails is restarted with exponential backoff of up to `MAX_RESTART_SECONDS`. Each failure emits a telemetry
 event. An unavailable or busy database is reported as a delay. Any other exception is reported as a crash.

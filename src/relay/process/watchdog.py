@@ -1,7 +1,8 @@
 """Detect a worker whose event loop has stopped running.
 
 The loop sends heartbeats, so a worker that only waits for the database or a receiver keeps sending them. The parent
-counts its own checks instead of reading a clock. If it is suspended along with the worker, the pause is one check.
+counts its own checks instead of reading a clock. If both processes are suspended, the pause therefore counts as only
+one check.
 """
 
 from __future__ import annotations

@@ -109,7 +109,7 @@ class WorkerPool:
         self._force_stop = force_stop
         self._stopping = asyncio.Event()
         self._has_started = False
-        self._alive: dict[int, _Process] = {}
+        self._alive: dict[int, _Process] = {}  # The running workers, by slot.
         self._supervisors: list[asyncio.Task[None]] = []
 
     async def __aenter__(self) -> Self:
