@@ -38,8 +38,8 @@ class ConnectionLimiter(Generic[Item]):
         self._total = total
         self._per_origin = per_origin
         self._last_ticket = 0
-        self._offers: list[tuple[int, Origin[Item]]] = []
-        self._with_waiters: dict[Origin[Item], None] = {}
+        self._offers: list[tuple[int, Origin[Item]]] = []  # A heap of (the first waiting request's ticket, its origin).
+        self._with_waiters: dict[Origin[Item], None] = {}  # An ordered set.
         self.active = 0
 
     def has_capacity(self, origin: Origin[Item]) -> bool:
@@ -100,6 +100,7 @@ class ConnectionLimiter(Generic[Item]):
             del self._with_waiters[origin]
 
     def _offer(self, origin: Origin[Item]) -> None:
+        """Add the origin to the heap, unless it is at its limit or its first waiting request is already there."""
         ticket = origin.waiting[0][0]
         if origin.offered_ticket != ticket and origin.active < self._per_origin:
             origin.offered_ticket = ticket

@@ -34,7 +34,11 @@ class _AutoClosingSocket(socket.socket):
 
 
 class ConnectionSetup:
-    """The addresses that one handle may connect to, and the outcome of its current request's attempts to connect."""
+    """The addresses that one handle may connect to, and the outcome of its current request's attempts to connect.
+
+    `opened_connection` is true if libcurl tried to open a new connection instead of reusing one. `lost_pin` is true if
+    it tried its own DNS lookup, which happens when the pinned addresses have expired from its cache.
+    """
 
     __slots__ = (
         "_curl",
@@ -54,9 +58,9 @@ class ConnectionSetup:
 
     def __init__(self, curl: pycurl.Curl, proxy: ProxyRoute | None, on_error: OnError) -> None:
         self._curl, self._proxy, self._on_error = curl, proxy, on_error
-        self._pin: AddressPin | None = None
-        self._proxy_pin: AddressPin | None = None
-        self._tunnel_address = ""
+        self._pin: AddressPin | None = None  # The target's resolved addresses.
+        self._proxy_pin: AddressPin | None = None  # The proxy's, or None without a proxy.
+        self._tunnel_address = ""  # The target address to request from the proxy.
         self.reset()
         curl.setopt(pycurl.OPENSOCKETFUNCTION, self._open_socket)
         curl.setopt(pycurl.RESOLVER_START_FUNCTION, self._on_resolve)
@@ -72,8 +76,8 @@ class ConnectionSetup:
     def reset(self) -> None:
         """Forget the attempts to connect."""
         self.opened_connection = self.lost_pin = False
-        self._rejection: EgressRejection | None = None
-        self._local_error = ""
+        self._rejection: EgressRejection | None = None  # Why the egress policy rejected an address.
+        self._local_error = ""  # Why a socket could not be created.
 
     def set_route(self, route: UrlRoute) -> None:
         """Set the URL and the addresses of the next request."""
@@ -98,7 +102,7 @@ class ConnectionSetup:
         """Give libcurl the IP addresses that it may connect to."""
         pin = self._proxy_pin or self._pin
         assert pin is not None, "the transfer must be prepared before it is retried"
-        if pin.resolve:
+        if pin.resolve:  # It is empty for a single address, which needs no entry in libcurl's DNS cache.
             self._curl.setopt(pycurl.RESOLVE, pin.resolve)
 
     def connected_after(self) -> int | None:
@@ -167,8 +171,9 @@ class ConnectionSetup:
     # libcurl callbacks. They must not raise.
 
     def _on_resolve(self) -> int:
-        """Stop libcurl from doing its own DNS lookup. Return 1 (abort) for a hostname, or 0 (continue) for an IP
-        address.
+        """Stop libcurl from doing its own DNS lookup.
+
+        Return 1 (abort) for a hostname, or 0 (continue) for an IP address.
         """
         pin = self._proxy_pin or self._pin
         self.lost_pin = pin is None or bool(pin.resolve)

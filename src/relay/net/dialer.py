@@ -36,7 +36,11 @@ _STATUS_LINE = re.compile(rb"HTTP/1\.[01] (\d{3})")
 
 @dataclass(frozen=True, slots=True)
 class Target:
-    """A server to connect to. `tls` is None for an unencrypted connection."""
+    """A server to connect to. `tls` is None for an unencrypted connection.
+
+    `standard_ports` are the protocol's own ports, which are always allowed. `public_only` turns off the operator's
+    allowances for private networks. `uses_allowed_hosts` says whether RELAY_EGRESS_ALLOW_HOSTS applies.
+    """
 
     host: str
     port: int
@@ -211,8 +215,8 @@ def _translate(error: OSError) -> SendFailed:
         return _failure(ErrorClass.CONNECT_TIMEOUT, "the connection timed out")
     # The exception's own text may contain the resolved address, which tenants must not see.
     code = error.errno or errno.ECONNRESET
-    known = None if code in errors.NO_ROUTE_ERRNOS else errors.CONNECT_CLASSES.get(code)
-    return _failure(known or ErrorClass.CONNECT_FAILED, os.strerror(code))
+    error_class = None if code in errors.NO_ROUTE_ERRNOS else errors.CONNECT_CLASSES.get(code)
+    return _failure(error_class or ErrorClass.CONNECT_FAILED, os.strerror(code))
 
 
 def _failure(error: ErrorClass, detail: str) -> SendFailed:

@@ -83,6 +83,7 @@ CLASSES: dict[int, ErrorClass] = {
     E_UNRECOVERABLE_POLL: ErrorClass.LOCAL,
 }
 
+# The class of a failure to connect, by errno.
 CONNECT_CLASSES: dict[int, ErrorClass] = {
     # connect() was never called, because no file descriptor was available.
     0: ErrorClass.LOCAL,

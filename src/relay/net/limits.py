@@ -16,6 +16,7 @@ class ResolverLimits:
     timeout_seconds: float = 2.5
     """How long a caller waits for a lookup. A result that arrives later is still cached."""
     second_family_seconds: float = 0.25
+    """How long to wait for the IPv6 addresses once the IPv4 ones have arrived, or the reverse."""
     min_ttl: float = 1.0
     max_ttl: float = 60.0
     """A result is cached for its TTL, clamped between `min_ttl` and `max_ttl`."""

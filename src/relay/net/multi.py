@@ -76,15 +76,15 @@ class MultiHandle:
         self._on_finished = on_finished
         self._on_busy = on_busy
         self._on_error = on_error
-        self._watched: set[int] = set()
-        self._idle: set[int] = set()
-        self._multiplexed: set[int] = set()
-        self._unserved: list[int] = []
+        self._watched: set[int] = set()  # The descriptors in the poller, including idle ones.
+        self._idle: set[int] = set()  # Those that no transfer is using.
+        self._multiplexed: set[int] = set()  # Those that use HTTP/2.
+        self._unserved: list[int] = []  # The ready sockets that the last wakeup had no time for.
         self._event_counts: dict[int, int] = {}
-        self._due_at: float | None = None
+        self._due_at: float | None = None  # When libcurl's next timeout is due, or None if it has none.
         self._timer: asyncio.TimerHandle | None = None
-        self._timer_at = 0.0
-        self._poller = open_poller(loop, self._pump)
+        self._timer_at = 0.0  # When `_timer` fires.
+        self._poller = open_poller(loop, self._handle_ready)
         self._multi = self._make_multi(connections)
         self._pruner = PoolPruner(
             loop, self._prune, idle_seconds=limits.idle_seconds, lifetime_seconds=limits.lifetime_seconds
@@ -93,7 +93,7 @@ class MultiHandle:
     def _make_multi(self, connections: int) -> pycurl.CurlMulti:
         multi = pycurl.CurlMulti()
         multi.setopt(pycurl.M_SOCKETFUNCTION, self._watch)
-        multi.setopt(pycurl.M_TIMERFUNCTION, self._schedule)
+        multi.setopt(pycurl.M_TIMERFUNCTION, self._on_timeout_changed)
         # The sender never has more active requests than this, so libcurl can always close an idle connection instead
         # of queueing a request.
         multi.setopt(pycurl.M_MAX_TOTAL_CONNECTIONS, connections)
@@ -115,7 +115,7 @@ class MultiHandle:
         self._check_idle()
         self._act(pycurl.SOCKET_TIMEOUT, 0)
         self._collect()
-        self._arm()
+        self._schedule_wakeup()
 
     def note_connection(self, fd: int, *, multiplexed: bool) -> None:
         """Record whether a new connection uses HTTP/2, where data can arrive at any time."""
@@ -154,7 +154,10 @@ class MultiHandle:
         self._poller.close()
 
     def _prune(self, curl: pycurl.Curl) -> None:
-        """Start the pruner's transfer and discard it. It must not evict a usable connection from a full pool."""
+        """Make libcurl close its expired connections, by starting the pruner's dummy transfer and discarding it.
+
+        The connection limit is raised by one meanwhile, so that this transfer evicts nothing from a full pool.
+        """
         self._check_idle()
         self._multi.add_handle(curl)
         self._multi.setopt(pycurl.M_MAX_TOTAL_CONNECTIONS, self._connections + 1)
@@ -162,9 +165,10 @@ class MultiHandle:
         self._multi.setopt(pycurl.M_MAX_TOTAL_CONNECTIONS, self._connections)
         self._multi.remove_handle(curl)
         self._collect()
-        self._arm()
+        self._schedule_wakeup()
 
-    def _pump(self) -> None:
+    def _handle_ready(self) -> None:
+        """Pass the ready sockets to libcurl within the time budget, then any due timeout, and collect the results."""
         until = self._clock() + self._busy_seconds
         ready = self._poller.poll()
         self._discard_readable_idle(ready)
@@ -189,7 +193,7 @@ class MultiHandle:
         self._collect()
         if busy:
             self._on_busy(busy)
-        self._arm()
+        self._schedule_wakeup()
 
     def _fair_order(self, ready: list[tuple[int, int]]) -> list[tuple[int, int]]:
         """Sort the ready sockets so that high-traffic ones cannot starve the others.
@@ -235,6 +239,7 @@ class MultiHandle:
             self._on_error("libcurl failed to process a socket event", error)
 
     def _collect(self) -> None:
+        """Pass all the transfers that libcurl has finished to `on_finished`."""
         finished: list[FinishedTransfer] = []
         queued = 1
         while queued:
@@ -246,10 +251,11 @@ class MultiHandle:
 
     # libcurl callbacks. They must not raise.
 
-    def _schedule(self, milliseconds: int) -> None:
+    def _on_timeout_changed(self, milliseconds: int) -> None:
         self._due_at = None if milliseconds < 0 else self._clock() + milliseconds / 1000
 
     def _watch(self, action: int, fd: int, _multi: object, _data: object) -> None:
+        """Start or stop watching a socket, as libcurl asks. A socket that it no longer needs is watched as idle."""
         try:
             if action != pycurl.POLL_REMOVE:
                 self._idle.discard(fd)
@@ -278,7 +284,7 @@ class MultiHandle:
 
     # libcurl's timer, implemented with one event loop timer.
 
-    def _arm(self) -> None:
+    def _schedule_wakeup(self) -> None:
         """Schedule a wakeup for libcurl's next timeout, unless an earlier wakeup is already scheduled."""
         due_at = self._due_at
         if due_at is None or (self._timer is not None and self._timer_at <= due_at):
@@ -291,4 +297,4 @@ class MultiHandle:
     def _timer_fired(self) -> None:
         self._timer = None
         if self._due_at is not None:
-            self._pump()
+            self._handle_ready()

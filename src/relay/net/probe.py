@@ -51,7 +51,7 @@ class ConnectivityProbe:
         self._policy = policy
         self._limits = limits
         self._bundle = find(limits.ca_file)
-        self._default_context = self._trusting(None)
+        self._default_context = self._context_with_cas(None)
         resolver = partial(Resolver, asyncio.get_running_loop(), limits=limits.resolver, clock=clock, on_error=on_error)
         self._resolver = resolver()
         self._proxy_resolver = None if limits.proxy is None else resolver()
@@ -85,7 +85,7 @@ class ConnectivityProbe:
         if self._proxy_resolver is not None:
             self._proxy_resolver.close()
 
-    def _trusting(self, endpoint_ca: str | None) -> ssl.SSLContext:
+    def _context_with_cas(self, endpoint_ca: str | None) -> ssl.SSLContext:
         if endpoint_ca is None:
             context = client_context(cafile=str(self._bundle), cadata=self._limits.private_cas or None)
         else:
@@ -96,7 +96,7 @@ class ConnectivityProbe:
         return context
 
     def _context(self, tls: TlsOptions) -> ssl.SSLContext:
-        context = self._trusting(tls.ca)
+        context = self._context_with_cas(tls.ca)
         if tls.client_certificate is not None and tls.client_key is not None:
             with memory_file(f"{tls.client_certificate}\n{tls.client_key.expose()}".encode()) as path:
                 context.load_cert_chain(path)

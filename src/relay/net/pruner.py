@@ -19,14 +19,14 @@ PRUNE_SECONDS = 1.05
 """Just over libcurl's minimum interval, so that it skips no check."""
 
 CHECKS_PER_TRIM = 4
-"""The allocator keeps the memory of closed connections and freed buffers. Returning it takes up to 2 ms."""
+"""How often to return freed memory to the system. The allocator would keep it, and returning it takes up to 2 ms."""
 
 UNREACHABLE_URL = "http://prune.onion/"
 """Resolvers reject `.onion` names (RFC 7686), so no pooled connection can match this URL."""
 
 
 class PoolPruner:
-    """Calls `run_once` with its own libcurl handle, periodically, until the last used connection has expired."""
+    """A timer that passes a dummy transfer to `run_once`, until the most recently used connection has expired."""
 
     def __init__(
         self,
@@ -38,6 +38,7 @@ class PoolPruner:
     ) -> None:
         self._loop = loop
         self._run_once = run_once
+        # The idle timeout in checks, with a margin.
         self._checks_to_expire = math.ceil(idle_seconds / PRUNE_SECONDS) + 2
         self._checks = self._checks_left = 0
         self._timer: asyncio.TimerHandle | None = None

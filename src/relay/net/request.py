@@ -45,6 +45,7 @@ def header_lines(headers: tuple[tuple[str, str], ...]) -> list[str] | list[bytes
 
 
 def _check_names(names: tuple[str, ...]) -> tuple[str, ...]:
+    """Validate the names. Return and cache the extra lines that turn off libcurl's default headers."""
     lowered = [name.lower() for name in names]
     for name in lowered:
         if not _TOKEN.fullmatch(name) or name in FRAMING_HEADERS:

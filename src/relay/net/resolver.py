@@ -73,8 +73,8 @@ class _Lookup:
     addresses: list[str] = field(default_factory=list)
     min_ttl: float = float("inf")
     errors: list[int] = field(default_factory=list)
-    families_left: int = len(_FAMILIES)
-    grace: asyncio.TimerHandle | None = None
+    families_left: int = len(_FAMILIES)  # How many of the IPv4 and IPv6 queries are unfinished.
+    grace: asyncio.TimerHandle | None = None  # Ends the wait for the second of those queries.
 
 
 class Resolver:

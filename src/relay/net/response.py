@@ -17,12 +17,14 @@ _STATUS_LINE = re.compile(rb"HTTP/(?:1\.[01]|2) ([1-9])\d\d[ \r\n]")
 """The start of a status line (RFC 9112, section 4). libcurl synthesizes one for HTTP/2."""
 
 _COMMON_STATUS_LINES = frozenset({b"HTTP/1.1 200 ", b"HTTP/1.1 202 ", b"HTTP/1.1 204 ", b"HTTP/2 200 \r\n"})
-"""The starts of common status lines, which are accepted without running the regular expression."""
+"""The first 13 bytes of common status lines, which are accepted without running the regular expression."""
 
+# A final status line after empty lines, such as "\r\nHTTP/1.1 200 OK\r\n".
 _LATE_STATUS_LINE = re.compile(rb"[\r\n]+HTTP/1\.[01] ([2-5]\d\d)(?: [^\r\n]*)?\r?\n")
 
 _BLANK = (b"\r\n", b"\n")
 
+# A "name: value" line, without its line break.
 _HEADER = rb"[!#-'*+.0-9A-Z^-z|~-]+:[^\r\n]*"
 _ROUTINE = (
     rb"(?:content-length|date|connection|keep-alive|transfer-encoding|vary|etag|cache-control|expires|pragma|alt-svc"
@@ -33,7 +35,7 @@ _ROUTINE = (
 """Headers about framing, caching and browser policy, which say nothing about a successful delivery."""
 
 _ANY_HEADER = re.compile(rb"\n(%b)" % _HEADER)
-_NOTABLE_HEADER = re.compile(rb"\n(?!%b)(%b)" % (_ROUTINE, _HEADER), re.IGNORECASE)
+_NOTABLE_HEADER = re.compile(rb"\n(?!%b)(%b)" % (_ROUTINE, _HEADER), re.IGNORECASE)  # Any header that is not routine.
 
 
 def parse_headers(lines: Sequence[bytes]) -> tuple[tuple[str, str], ...]:
@@ -105,6 +107,7 @@ def has_conflicting_framing(lines: Sequence[bytes]) -> bool:
 
 
 def _last_status_line(lines: Sequence[bytes]) -> int:
+    """Return the index of the final response's status line, or -1 if there is none."""
     for index in range(len(lines) - 1, -1, -1):
         if lines[index].startswith(b"HTTP/"):
             return index

@@ -24,12 +24,16 @@ from relay.net.resolver import Resolution
 MAX_CACHED_ROUTES = 4_096
 """A cached route takes about 2 KB, and checking a URL again takes only about 10 µs."""
 
-_RouteKey = tuple[str, bool, bool]
+_RouteKey = tuple[str, bool, bool]  # A request's `url`, `public_only` and `uses_allowed_hosts`.
 
 
 @dataclass(frozen=True, slots=True)
 class AddressPin:
-    """The libcurl options that bind a URL to `addresses`, the only addresses it may connect to."""
+    """The libcurl options that bind a URL to `addresses`, the only addresses it may connect to.
+
+    `connect_to` is libcurl's `CONNECT_TO` option, which overrides the host to connect to. `resolve` is its `RESOLVE`
+    option, which adds the addresses to its DNS cache. It is empty for a single address.
+    """
 
     url: str
     path: str
@@ -65,6 +69,8 @@ class UrlRoute:
     """A URL that `policy` allows.
 
     `pin` has the addresses to connect to. It is None until the hostname is resolved, and is valid until `fresh_until`.
+
+    `origin` counts the concurrent requests to the URL's host and port.
     """
 
     __slots__ = ("_tunnel_failures", "fresh_until", "origin", "pin", "policy", "target")
@@ -124,7 +130,8 @@ class ProxyRoute:
 class UrlRouteCache:
     """A cache of the results of checking URLs against the egress policy.
 
-    Requests with different allowances have separate routes. A request needs a route even to reuse an open connection.
+    Some requests may reach private networks or hosts and others may not, so each variant of the policy has its own
+    routes. A request needs a route even to reuse an open connection.
     """
 
     def __init__(self, policy: EgressPolicy) -> None:
@@ -142,9 +149,11 @@ class UrlRouteCache:
         return self._check_and_cache(key) if cached is None else cached
 
     def _check_and_cache(self, key: _RouteKey) -> UrlRoute | EgressRejection:
-        url, policy = key[0], self._policies[key[1:]]
+        url, public_only, uses_hosts = key
+        policy = self._policies[public_only, uses_hosts]
         target = check_url(policy, url)
-        if isinstance(target, ParsedUrl):  # A stored URL has such characters only if the Svix-compatible API saved it.
+        if isinstance(target, ParsedUrl):
+            # Do not escape the characters that Svix sends as they are. Only the Svix-compatible API stores such URLs.
             target = replace(target, path=keep_literals(target.path, url))
         route = target if isinstance(target, EgressRejection) else UrlRoute(target, self._origin(target), policy)
         if len(self._cache) >= MAX_CACHED_ROUTES:

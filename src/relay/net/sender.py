@@ -5,6 +5,9 @@ is no future or task per request.
 
 Every submitted request produces exactly one result, even after a bug in this module. Unless the event loop stalls, the
 result arrives within the request's timeout plus half a second. `on_results` is never called from inside `submit`.
+
+A `Transfer` is a reusable libcurl handle with its current request. Its `generation` changes when that request ends. The
+sweep is a periodic check of all requests for timeouts and oversized responses.
 """
 
 from __future__ import annotations
@@ -32,6 +35,7 @@ from relay.portability.files import memory_file
 from relay.portability.resources import open_file_limit
 
 Token = TypeVar("Token")
+"""A value by which the caller recognizes a request when its result arrives."""
 
 MIN_REMAINING_SECONDS = 0.05
 """A queued request is not started if it has less than this much time left."""
@@ -73,18 +77,18 @@ class HttpSender(Generic[Token]):
         self._on_request_error = on_request_error or self._report_without_token
         self._routes = UrlRouteCache(policy)
         self._proxy = None if limits.proxy is None else ProxyRoute(limits.proxy)
-        self._live: dict[pycurl.Curl, Transfer[Token]] = {}
-        self._free: list[Transfer[Token]] = []
+        self._live: dict[pycurl.Curl, Transfer[Token]] = {}  # The transfers that have a request, including queued ones.
+        self._free: list[Transfer[Token]] = []  # Those that can be reused.
         self._all: list[Transfer[Token]] = []
         self._limiter: ConnectionLimiter[Transfer[Token]] = ConnectionLimiter(
             total=limits.connections, per_origin=limits.connections_per_host
         )
-        self._finished: list[tuple[Token, SendResult]] = []
-        self._flushing = False
+        self._finished: list[tuple[Token, SendResult]] = []  # The results that are not reported yet.
+        self._flushing = False  # Whether their report is scheduled.
         self._sweep_timer: asyncio.TimerHandle | None = None
-        self._sweep_due = inf
+        self._sweep_due = inf  # When the next sweep should run. A late sweep reveals a stall.
         self._open = False
-        self._empty = asyncio.Event()
+        self._empty = asyncio.Event()  # Set when the last request in flight has been reported.
 
     async def start(self) -> None:
         """Prepare for `submit`. Raises `CaBundleNotFound`, leaving nothing open, if there is no CA bundle."""
@@ -221,6 +225,7 @@ class HttpSender(Generic[Token]):
         return transfer
 
     def _proceed(self, transfer: Transfer[Token], now: float) -> None:
+        """Take the request's next step: resolve the proxy, resolve the target, or launch the transfer."""
         if self._proxy is not None and self._proxy.fresh_until <= now:
             self._look_up_proxy(self._proxy, transfer, now)
         elif transfer.route.fresh_until > now:
@@ -245,6 +250,7 @@ class HttpSender(Generic[Token]):
     def _resolve(
         self, resolver: Resolver, hostname: str, transfer: Transfer[Token], then: _AfterLookup[Token], now: float
     ) -> None:
+        """Look up a hostname and call `then` with the result, at once if it is cached."""
         resolution = resolver.cached(hostname)
         if resolution is not None:
             then(transfer, resolution)
@@ -423,6 +429,7 @@ class HttpSender(Generic[Token]):
             transfer.last_progress_at = now
 
     def _sweep_silent(self, now: float) -> None:
+        """Check the progress of the transfers that have been running for more than one sweep interval."""
         started_before = now - self._limits.sweep_seconds
         slow = []
         for transfer in self._live.values():
