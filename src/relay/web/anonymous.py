@@ -1,10 +1,11 @@
 """Bound the number and the memory of connections whose current request has not authenticated.
 
 Refusing new connections at a limit would let stalled ones lock real senders out. Instead, connections are grouped, and
-the group that holds the most loses its oldest connection. A flood therefore displaces only its own kind. The groups:
+the oldest connection of the group that holds the most is shed (closed). A flood therefore displaces only its own kind.
+Each connection's `ConnectionAccount` counts its memory and chooses its group. The groups are:
 
 - the requests to one organization's vendor sources, divided in the same way by tenant and then by source;
-- connections that authenticated an earlier request, such as a proxy's;
+- known connections, which authenticated an earlier request, such as a proxy's;
 - other connections that hold little memory, as every new one does;
 - the rest.
 
@@ -69,10 +70,13 @@ class AnonymousConnections:
     def __init__(self, limits: AnonymousLimits) -> None:
         self.has_valid_key = limits.has_valid_key
         self._limits = limits
-        self._memory = self._unreported = self._shed_memory = 0
+        self._memory = 0  # The total of all groups.
+        self._unreported = 0  # The connections shed since the last log line.
+        self._shed_memory = 0  # The bytes shed since freed memory was last returned to the system.
+        # A group's name is a path: (organization, tenant, source), or a single part such as ("small connections",).
         self._groups: dict[Owner, _Group] = {}
         self._group_names: dict[ConnectionAccount, Owner] = {}
-        self._turns: deque[Callable[[], None]] = deque()
+        self._turns: deque[Callable[[], None]] = deque()  # The callbacks that wait in `take_turn`.
 
     def update(self, account: ConnectionAccount, name: Owner, size: int) -> None:
         """Record a connection's group and memory, and shed connections until the rest are within the limits."""
@@ -86,7 +90,7 @@ class AnonymousConnections:
         self._memory += growth
         while self._memory > self._limits.memory:
             self._shed_oldest(heaviest({name: group.memory for name, group in self._groups.items()}))
-        self._keep(self._limits.connections)
+        self._shed_down_to(self._limits.connections)
 
     def remove(self, account: ConnectionAccount) -> None:
         if (name := self._group_names.pop(account, None)) is None:
@@ -100,7 +104,7 @@ class AnonymousConnections:
 
     def shed_half(self) -> None:
         """Free file descriptors, after the process has run out of them."""
-        self._keep(len(self._group_names) // 2)
+        self._shed_down_to(len(self._group_names) // 2)
 
     def take_turn(self, callback: Callable[[], None]) -> None:
         """Run one callback per pass of the event loop. A long pass would delay every sender, and new ones most."""
@@ -114,7 +118,7 @@ class AnonymousConnections:
             asyncio.get_running_loop().call_soon(self._next_turn)
         callback()
 
-    def _keep(self, count: int) -> None:
+    def _shed_down_to(self, count: int) -> None:
         while len(self._group_names) > count:
             self._shed_oldest(heaviest({name: len(group.sizes) for name, group in self._groups.items()}))
 
@@ -131,8 +135,8 @@ class AnonymousConnections:
         if self._shed_memory > self._limits.memory // 8:
             # TLS buffers are freed in a later pass of the event loop, and this pass could fill thousands more.
             self._shed_memory = 0
-            for each in self._group_names:
-                each.on_overflow()
+            for remaining in self._group_names:
+                remaining.on_overflow()
             return_free_memory()  # Each connection fills buffers of its own, so the freed ones are not reused.
 
     def _report(self) -> None:
@@ -155,9 +159,11 @@ class ConnectionAccount:
         self.is_closed = False
         self._connections = connections
         self._is_tls = is_tls
-        self._is_known = self._is_counted = False
-        self._source: Owner | None = None
-        self._size = self._peak = 0
+        self._is_known = False  # Whether any of its requests has authenticated.
+        self._is_counted = False  # Whether it is in a group.
+        self._source: Owner | None = None  # The group of the vendor source that the current request is for.
+        self._size = 0  # The bytes counted for the current request and its response.
+        self._peak = 0  # The largest `_size` of an earlier request.
         self._update()
 
     def add(self, size: int) -> None:
@@ -190,7 +196,10 @@ class ConnectionAccount:
             self._stop_counting()
 
     def end_request(self, *, has_more: bool, unsent: int) -> None:
-        """Prepare for the next request. `has_more` means that some of it has arrived."""
+        """Prepare for the next request. `has_more` means that some of it has arrived.
+
+        `unsent` is the number of response bytes that are still in the write buffer.
+        """
         self.headers = self._source = None
         if not self.is_anonymous:
             self.is_anonymous, self._size = True, 0
@@ -223,10 +232,16 @@ class ConnectionAccount:
         self._connections.remove(self)
 
     def _update(self) -> None:
+        """Report this connection's current group and memory."""
         if self.is_closed:
             return
         size = self._size if self._is_known else max(self._size, self._peak)
-        kind = "known" if self._is_known else "small" if size <= SMALL_BYTES else "large"
+        if self._is_known:
+            kind = "known"
+        elif size <= SMALL_BYTES:
+            kind = "small"
+        else:
+            kind = "large"
         if self._is_tls:
             size += 2 * min(size, _TLS_BUFFER_BYTES)
         self._is_counted = True

@@ -29,9 +29,13 @@ DISCARD_BYTES = 32 * 1024 * 1024
 """Limits on reading and dropping the rest of a request body after the response has been sent."""
 
 MAX_BUFFERED_BYTES = buffer_limit(128 * 1024 * 1024)
-"""The total size of the partially read request bodies in one process, before the reserve of `fair_share`."""
+"""The total size of the partially read request bodies in one process.
+
+`fair_share` lets tenants that hold little of it go somewhat beyond this limit.
+"""
 
 ARRIVED_BODY = "relay.body"
+"""The ASGI scope's key for a body that arrived completely before the application was called."""
 ABORT_RESPONSE = "relay.abort"
 """An ASGI extension of Relay's server. It drops the connection, so that the client sees an incomplete response."""
 
@@ -76,7 +80,8 @@ class BodyBudget:
         Raises `ProblemError` (`overloaded`) if that would exceed the limit.
         """
         held = self._by_tenant[tenant]
-        if self.bytes > reserved and not fair_share.fits(size, held=held, total=self.bytes, limit=self._limit):
+        others_are_reading = self.bytes > reserved
+        if others_are_reading and not fair_share.fits(size, held=held, total=self.bytes, limit=self._limit):
             raise reject(ErrorCode.OVERLOADED, "Too many large requests are in progress. Try again in a moment.")
         self.bytes += size
         self._by_tenant[tenant] += size
@@ -95,7 +100,8 @@ class RequestBody:
     """An incoming request body. `ended` is true once there is nothing more to read.
 
     `tenant` is the tenant whose share of the memory budget the body uses. It is empty before authentication.
-    `arrived` is the whole body, if the server already has it. `account` is that of the request's connection.
+    `arrived` is the whole body, if the server already has it. `account` counts the connection's memory until the
+    request authenticates. A route may set `spool` to keep a large body out of memory.
     """
 
     __slots__ = ("_receive", "account", "arrived", "content_length", "ended", "spool", "tenant")
@@ -116,7 +122,8 @@ class RequestBody:
         self.spool: Spool | None = None
         self.content_length = int(content_length) if content_length is not None and content_length.isdigit() else 0
         # If Content-Length is invalid, assume that there is a body and let the server report its end.
-        self.ended = not chunked and (content_length is None or (content_length.isdigit() and not self.content_length))
+        declares_no_body = content_length is None or (content_length.isdigit() and not self.content_length)
+        self.ended = not chunked and declares_no_body
 
     @classmethod
     def from_scope(cls, scope: Scope, receive: Receive) -> RequestBody:
@@ -171,6 +178,7 @@ class RequestBody:
                 budget.release(reserved, self.tenant)
 
     def _release(self, size: int) -> None:
+        """Stop counting `size` bytes toward the connection's memory. This applies only to a body with a spool."""
         if self.spool is not None and self.account is not None:
             self.account.release(size)
 
@@ -199,6 +207,7 @@ def too_large(limit: int) -> ProblemError:
 
 
 async def _raised_limit(size: int, cached: int, latest: LatestLimit | None) -> int:
+    """Load the limit again in case it was raised, and return it. Raise `ProblemError` if `size` still exceeds it."""
     limit = cached if latest is None else await latest()
     if size > limit:
         raise too_large(limit)
@@ -220,7 +229,7 @@ class BodyReader:
         self._budget = budget
         self._timeout = timeout
         self._sweep_seconds = sweep_seconds
-        self._reading: dict[asyncio.Task[object], float] = {}
+        self._reading: dict[asyncio.Task[object], float] = {}  # When each task started its read.
         self._timed_out: set[asyncio.Task[object]] = set()
         self._sweeping = False
 

@@ -11,9 +11,9 @@ def head_as_get(app: ASGIApp) -> ASGIApp:
     """Wrap `app`, so that a HEAD request has the route and the permission of the same GET request."""
 
     async def dispatch(scope: Scope, receive: Receive, send: Send) -> None:
-        await app(
-            {**scope, "method": "GET", _WAS_HEAD: True} if scope.get("method") == "HEAD" else scope, receive, send
-        )
+        if scope.get("method") == "HEAD":
+            scope = {**scope, "method": "GET", _WAS_HEAD: True}
+        await app(scope, receive, send)
 
     return dispatch
 

@@ -20,7 +20,7 @@ MAX_NAMES = 5
 MAX_NAME_LENGTH = 64
 """These limits keep the warning short, because proxies limit the size of a response's headers."""
 
-_OF_DELIVERIES = frozenset(name.encode() for name in OWN_HEADERS)
+_DELIVERY_HEADERS = frozenset(name.encode() for name in OWN_HEADERS)
 _UNPRINTABLE = re.compile(rb"[^!-~]")
 
 
@@ -28,7 +28,7 @@ def warn_of_ignored(response: HttpResponse, names: Iterable[bytes], used: Collec
     """Add `Relay-Warning` if the request has a `Relay-` header that is not in `used`. All names are lowercase."""
     ignored = set()
     for name in names:
-        if name.startswith(PREFIXES) and name not in used and name not in _OF_DELIVERIES:
+        if name.startswith(PREFIXES) and name not in used and name not in _DELIVERY_HEADERS:
             ignored.add(name)
     if not ignored:
         return response

@@ -20,7 +20,9 @@ T = TypeVar("T")
 MAX_CONTENT_TYPE_LENGTH = 255
 
 _TOKEN = r"[!#$%&'*+.^_`|~0-9A-Za-z-]+"  # noqa: S105 - RFC 9110's term, not a secret
+# Matches charset=utf-8 or charset="utf-8".
 _PARAMETER = rf"({_TOKEN})=({_TOKEN}|\"(?:[\t !#-\[\]-~]|\\[\t -~])*\")"
+# Matches "application/json; charset=utf-8", and captures the type, the subtype and all the parameters.
 # Each whitespace character can match in only one way, which prevents catastrophic backtracking.
 _MEDIA_TYPE = re.compile(rf"({_TOKEN})/({_TOKEN})[ \t]*((?:;[ \t]*(?:{_PARAMETER}[ \t]*)?)*)")
 _PARAMETERS = re.compile(_PARAMETER)

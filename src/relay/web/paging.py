@@ -27,7 +27,7 @@ T = TypeVar("T")
 P = TypeVar("P")
 
 _VERSION = b"\x02"
-_BINDING_BYTES = 8
+_QUERY_DIGEST_BYTES = 8
 _MAX_CURSOR_LENGTH = 256
 
 
@@ -79,7 +79,8 @@ class Paginator(Generic[P]):
     def read_cursor(self, text: str) -> P:
         """Return the position encoded in a cursor. Raise `ProblemError` (`bad_cursor`) if the cursor is invalid."""
         try:
-            raw = urlsafe_b64decode(text[:_MAX_CURSOR_LENGTH].encode("ascii") + b"=" * (-len(text) % 4))
+            padding = b"=" * (-len(text) % 4)
+            raw = urlsafe_b64decode(text[:_MAX_CURSOR_LENGTH].encode("ascii") + padding)
             prefix = self._prefix()
             if _encode(raw) == text and raw.startswith(prefix):
                 return self.codec.read(raw[len(prefix) :])
@@ -91,15 +92,18 @@ class Paginator(Generic[P]):
         )
 
     def page(self, rows: Sequence[T], limit: int, position_of: Callable[[T], P]) -> tuple[Sequence[T], str | None]:
-        """Return the first `limit` rows and the next page's cursor. Query `limit + 1` rows so that a next page is
-        detected.
+        """Return the first `limit` rows and the next page's cursor.
+
+        Query `limit + 1` rows, so that a next page is detected.
         """
         items = rows[:limit]
-        return items, self.write_cursor(position_of(items[-1])) if len(rows) > limit else None
+        next_cursor = self.write_cursor(position_of(items[-1])) if len(rows) > limit else None
+        return items, next_cursor
 
     def _prefix(self) -> bytes:
+        """Return the start of every cursor: the format's version, and a digest of the list's name and filters."""
         query = msgspec.json.encode([self.name, *self.filter])
-        return _VERSION + hashlib.sha256(query).digest()[:_BINDING_BYTES]
+        return _VERSION + hashlib.sha256(query).digest()[:_QUERY_DIGEST_BYTES]
 
 
 def _encode(raw: bytes) -> str:

@@ -349,6 +349,7 @@ def _bound(value: object) -> object:
     return value
 
 
+# The codes whose response has a `WWW-Authenticate` header, each with the text that it adds to that header.
 _CHALLENGES = {
     ErrorCode.CREDENTIAL_MISSING: "",
     ErrorCode.CREDENTIAL_INVALID: ', error="invalid_token"',

@@ -23,8 +23,9 @@ _BATCHES = ("/v1/events", "/v1/events/batch")
 """The paths at which a successful response can contain problem documents."""
 
 # Each pattern ends where the prefix belongs. Users' text cannot match, because HTML and JSON escape its quotes.
-_ROOT_PATH = re.compile(rb"^(?=/(?!/))")
+_ROOT_PATH = re.compile(rb"^(?=/(?!/))")  # The start of "/console", but not of "//example.com".
 _IN_HEADER = {b"location": _ROOT_PATH, b"hx-redirect": _ROOT_PATH, b"set-cookie": re.compile(rb"; Path=(?=/)")}
+# Matches ` href="` and similar attributes before such a path.
 _IN_MARKUP = re.compile(rb'\s(?:href|src|action|formaction|hx-get|hx-post|sse-connect|data-url|data-base)="(?=/(?!/))')
 _IN_PROBLEM = re.compile(rb'"type":"(?=/docs#)')
 
@@ -72,7 +73,7 @@ class PublicUrlMiddleware:
             # The CSRF check compares `Origin` with `Host`, which the proxy may have replaced. `Host` must not
             # change, because anonymous access depends on it.
             own = (b"origin", b"http://" + dict(scope["headers"]).get(b"host", b""))
-            scope["headers"] = [own if each == self._origin else each for each in scope["headers"]]
+            scope["headers"] = [own if header == self._origin else header for header in scope["headers"]]
         await self._app(scope, receive, _PublicSender(send, scope["path"], prefix, is_https=self._is_https).send)
 
 
@@ -90,8 +91,8 @@ class _PublicSender:
         self._path = path
         self._prefix = prefix
         self._is_https = is_https
-        self._links: re.Pattern[bytes] | None = None
-        self._held_start: Message | None = None
+        self._links: re.Pattern[bytes] | None = None  # Where the body needs the prefix, or None to leave it unchanged.
+        self._held_start: Message | None = None  # The headers, held back until the body's new length is known.
 
     async def send(self, message: Message) -> None:
         if message["type"] == "http.response.start":

@@ -59,7 +59,8 @@ def with_route_hint(detail: str, method: str, path: str) -> str:
     for hint in HINTS:
         if re.match(f"/v1/{hint.guess}(/|$)", path):
             equivalent = next((route for route in hint.routes if _is_equivalent(route, method, path)), None)
-            return f"{detail} Use {equivalent or 'one of ' + ', '.join(hint.routes)}. {hint.explanation}"
+            suggestion = equivalent or f"one of {', '.join(hint.routes)}"
+            return f"{detail} Use {suggestion}. {hint.explanation}"
     return detail
 
 

@@ -1,4 +1,7 @@
-"""Read an event's type from the place that `type_from` names, for the gateway and `relay forward`."""
+"""Read an event's type from the header or JSON field that its source's `type_from` option names.
+
+Both the gateway and `relay forward` use this.
+"""
 
 from __future__ import annotations
 
@@ -41,6 +44,7 @@ def _read_field(payload: bytes, path: tuple[str, ...]) -> str:
 
 
 def _find(path: tuple[str, ...], payload: bytes) -> msgspec.Raw:
+    """Return the undecoded JSON value at `path`. It is empty, and therefore false, if any step is missing."""
     value = child(_open(payload), path[0])
     for step in path[1:]:
         value = value and child(open_container(value), step)

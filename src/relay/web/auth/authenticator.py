@@ -2,6 +2,9 @@
 
 Each route does its own authorization. Signatures are verified against the exact bytes of the body. Verification takes
 the same time whether one source has the given name or none has.
+
+A certificate's subjects are the names in it. A `Caller` is the authenticated identity, and a `Problem` is an error
+response.
 """
 
 from __future__ import annotations
@@ -181,9 +184,8 @@ class Authenticator:
                 current = self.credential_cache.identify(latest, caller.presented)
                 if isinstance(current, Problem):
                     return dict.fromkeys(tenants, current)
-                results |= await self._look_up(
-                    structs.replace(caller, organization=current.organization), latest, denied
-                )
+                updated = structs.replace(caller, organization=current.organization)
+                results |= await self._look_up(updated, latest, denied)
         return results
 
     async def _look_up(
@@ -198,6 +200,7 @@ class Authenticator:
     async def _in_requested_tenant(
         self, caller: Caller, headers: Mapping[bytes, bytes], *, fresh: bool = False
     ) -> Caller:
+        """Switch the caller to the tenant in the `Relay-Tenant` header. `fresh` bypasses the cache of customers."""
         tenant = headers[TENANT].decode("latin-1")
         customer = None if fresh else self.customers.cached((caller.tenant, tenant))
         # The fast path for events sent to a customer.
@@ -220,6 +223,10 @@ class Authenticator:
         *,
         fresh: bool = False,
     ) -> Authenticated:
+        """Run every check. Before rejecting a credential, try again with the latest `credentials`.
+
+        `fresh` means that the caller has just loaded them.
+        """
         if presented.bearer is not None and is_portal_token(headers[AUTHORIZATION]):
             # This comes first, so that a portal token never gains anonymous access.
             tenant = headers[TENANT].decode("latin-1") if TENANT in headers else None

@@ -139,8 +139,8 @@ class CredentialCache:
         self._is_private = is_private
         self._is_published = is_published
         self._cached: CredentialSet | None = None
-        self._by_key: dict[bytes, Caller] = {}
-        self._by_vendor: dict[UUID, Caller] = {}
+        self._by_key: dict[bytes, Caller] = {}  # By the digest of an API key.
+        self._by_vendor: dict[UUID, Caller] = {}  # By the ID of a vendor source.
         self.used: set[bytes] = set()
         """The digests of the valid bearer secrets whose latest use is not stored yet."""
         self._anonymous = ANONYMOUS
@@ -149,8 +149,10 @@ class CredentialCache:
         """Held while changing credentials, so that this process makes only one change at a time."""
         self._pace_lock = asyncio.Lock()
         self._next_paced_at = float("-inf")
-        self._requested = self._completed = 0
-        self._error: StoreUnavailable | None = None
+        # Each request for the latest credentials takes the next number, its ticket.
+        self._requested = 0  # The last ticket taken.
+        self._completed = 0  # The last ticket that was taken before the most recent finished query started.
+        self._error: StoreUnavailable | None = None  # That query's error, if it failed.
 
     async def cached(self) -> CredentialSet:
         """Return the cached credentials, loading them on first use. Raises `StoreUnavailable`."""
@@ -178,6 +180,7 @@ class CredentialCache:
             return self._loaded()
 
     async def _load_after(self, ticket: int) -> None:
+        """Load the credentials, unless a query that started after this ticket was taken has already finished."""
         async with self._load_lock:
             if self._completed < ticket:
                 await self._refresh()
@@ -386,7 +389,8 @@ def _with_organization(caller: Caller, credentials: CredentialSet) -> Caller:
     tenant, parent = caller.tenant, credentials.parents.get(caller.tenant)
     if parent is not None:
         return structs.replace(caller, organization=parent, customer=Customer(tenant, parent))
-    return structs.replace(caller, organization=tenant if credentials.tenants.get(tenant) else None, customer=None)
+    is_organization = credentials.tenants.get(tenant)
+    return structs.replace(caller, organization=tenant if is_organization else None, customer=None)
 
 
 def may_name_customer(caller: Caller, credentials: CredentialSet, tenant: str) -> bool:
@@ -407,11 +411,12 @@ def in_tenant(
         return caller
     is_operator, source = Scope.OPERATOR in caller.scopes, caller.source
     if source.startswith(KEY_ACTOR_PREFIX):
+        # A key that acts in another tenant gets another prefix, which tells it apart from that tenant's own keys.
         prefix = OPERATOR_SOURCE_PREFIX if is_operator else ORGANIZATION_SOURCE_PREFIX
         source = prefix + source.removeprefix(KEY_ACTOR_PREFIX)
     if customer is not None and (is_operator or customer.organization == caller.tenant):
         if credentials.has_source(customer.id, source):
-            # The two sources must not share idempotency keys or endpoints.
+            # The customer has its own source with this name. The two must not share idempotency keys or endpoints.
             source = ORGANIZATION_SOURCE_PREFIX + source
         # The arguments are positional because this runs for every event sent to a customer.
         return Caller(

@@ -1,7 +1,9 @@
 """Look up the customers that requests name, and cache them for the ingest routes.
 
-A cached customer may have been deleted, or its uid may now belong to another customer. The append detects both in its
-own transaction, so entries never expire. Unknown customers are not cached, so a new one works immediately.
+A cached customer may have been deleted, or its uid may now belong to another customer. The transaction that stores an
+event detects both, so entries never expire. Unknown customers are not cached, so a new one works immediately.
+
+A `CustomerKey` is the tenant that owns the request's credential (`home`), and the customer's id or uid (`reference`).
 """
 
 from __future__ import annotations
@@ -37,7 +39,7 @@ class CustomerCache:
         self._capacity = capacity
         self._cached: OrderedDict[CustomerKey, Customer] = OrderedDict()
         self._lock = asyncio.Lock()
-        self._next = _Lookup()
+        self._next = _Lookup()  # The query that has not started yet, which new requests join.
 
     def cached(self, key: CustomerKey) -> Customer | None:
         return self._cached.get(key)
@@ -49,6 +51,7 @@ class CustomerCache:
         """
         wanted: set[CustomerKey] = set()
         for home, reference in keys:
+            # Skip text that cannot be an id or a uid.
             if isinstance(reference, UidOrId) or is_reference(reference):
                 wanted.add((home, reference))
         if not wanted:

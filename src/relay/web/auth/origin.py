@@ -46,6 +46,7 @@ _FORWARDING_HEADERS = frozenset(
 HEADERS = frozenset({HOST, ORIGIN, SITE, *_FORWARDING_HEADERS})
 """The lowercase names of all headers that this module reads."""
 
+# Matches "example.com:8080" or "[::1]:8080", and captures the host. The port is optional.
 _HOST_AND_PORT = re.compile(rb"(\[[0-9a-f:.]{2,45}\]|[a-z0-9_.-]{1,254})(?::\d{0,5})?")
 
 _LOOPBACK_ZONES = (".localhost", ".localhost.", ".localhost.localdomain", ".docker.internal")
@@ -75,7 +76,8 @@ def _is_private_host(host: bytes) -> bool:
     try:
         address = ip_address(name.removeprefix("::ffff:"))
     except ValueError:
-        return f".{name}".endswith(_RESERVED_ZONES) or not ("." in name or ":" in name)
+        is_single_label = "." not in name and ":" not in name  # An example is a container's name.
+        return f".{name}".endswith(_RESERVED_ZONES) or is_single_label
     is_local = address.is_loopback or address.is_unspecified or address.is_link_local
     return is_local or any(address in network for network in _PRIVATE_NETWORKS)
 

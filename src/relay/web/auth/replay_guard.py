@@ -27,6 +27,8 @@ SIGNATURE_REUSED = Problem(
 
 
 class _Claim(NamedTuple):
+    """A use of a signature that is waiting to be stored. `keys` has (tenant, idempotency key) pairs."""
+
     fingerprint: bytes
     keys: Sequence[tuple[str, str]]
     # The fingerprint of the signature's first use, once the database has returned it.
@@ -53,6 +55,7 @@ class ReplayGuard:
         if authenticated.digest is None:
             return
         caller = authenticated.caller
+        # The caller is acting in another tenant than its own, so the fingerprint must cover that choice.
         if caller.home is not None:
             fingerprint = hashlib.sha256(fingerprint + caller.tenant.encode()).digest()
         request = SignedRequest(caller.actors_tenant, caller.own_source, authenticated.digest)
@@ -96,6 +99,9 @@ def _keys_to_keep(batch: Mapping[SignedRequest, _Claim]) -> set[tuple[str, str, 
 
 
 def _recorded_names(request: SignedRequest, tenant: str) -> tuple[str, ...]:
-    """Return the names under which a source's events can be recorded in a tenant."""
+    """Return the names under which a source's events can be recorded in a tenant.
+
+    In a customer that has its own source of that name, an organization's source gets a prefix.
+    """
     name = request.source
     return (name,) if tenant == request.tenant else (name, ORGANIZATION_SOURCE_PREFIX + name)

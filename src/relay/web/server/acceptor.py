@@ -2,6 +2,9 @@
 
 Event loops normally accept all pending connections at once, so one worker would get a whole burst of long-lived
 connections. Accepting one connection per loop iteration spreads them across the workers.
+
+Each connection gets a `ConnectionAccount`, which counts its memory until it authenticates. `relay.web.anonymous` uses
+these to shed (close) unauthenticated connections under pressure.
 """
 
 from __future__ import annotations
@@ -101,7 +104,10 @@ class Acceptor:
             self._pause = self._loop.call_later(self._pause_seconds, self._recover)
 
     def _recover(self) -> None:
-        """Shed connections only after the pause, which gave the newest ones time to authenticate."""
+        """Close half of the unauthenticated connections, and accept again.
+
+        This runs only after the pause, which gave the newest connections time to authenticate.
+        """
         self._anonymous.shed_half()
         self._resume()
 

@@ -3,6 +3,9 @@
 Request lines, headers and other non-body data have size and time limits, and protocol errors are reported as RFC 9457
 problem documents. Plaintext connections are closed gracefully, so that a client that is sending a request does not get
 a TCP reset.
+
+An `Exchange` is one request with its response. A request's head is its request line and headers. Until a request
+authenticates, a `ConnectionAccount` counts its memory, and `relay.web.anonymous` may shed (close) the connection.
 """
 
 from __future__ import annotations
@@ -77,17 +80,22 @@ class HttpConnection(asyncio.Protocol):
         self._timeouts = timeouts
         self._active = active
         self._account = account
-        self._reservation = Reservation()
+        self._reservation = Reservation()  # The memory reserved for a large stored payload that a request reads.
         self._loop = asyncio.get_running_loop()
         self._parser = RequestParser(self._start_request, is_lenient=is_lenient)
         # The request being served, followed by any pipelined ones.
         self._exchanges: deque[Exchange] = deque()
-        self._wakeup: asyncio.Future[None] | None = None
+        self._wakeup: asyncio.Future[None] | None = None  # `_serve` waits on this while it has no request to run.
         self._head_timer: asyncio.TimerHandle | None = None
         self._idle_timer: asyncio.TimerHandle | None = None
         self._idle_since = 0.0
-        self._is_paused = self._ignores_input = self._is_shutting_down = self._is_lost = False
-        self._awaits_turn = self._is_held = self._has_hung_up = False
+        self._is_paused = False  # Whether reading is paused.
+        self._ignores_input = False  # Whether further input is discarded.
+        self._is_shutting_down = False
+        self._is_lost = False  # Whether the connection has ended.
+        self._awaits_turn = False  # Whether `_parse_next_slice` is scheduled.
+        self._is_held = False  # Whether `_hold_tls_input` has stopped the TLS layer from reading.
+        self._has_hung_up = False  # Whether the client closed the connection with one request left to run.
 
     # Transport callbacks.
 
@@ -133,6 +141,7 @@ class HttpConnection(asyncio.Protocol):
             self._ignores_input = True
             self._reject(error)
         elif self._parser.unparsed:
+            # The parser stopped early to let other connections run. Pausing and resuming schedules the rest.
             self.pause_reading()
             self.resume_reading()
         elif self._head_timer is None and self._parser.in_head and not self._ignores_input:
@@ -228,7 +237,7 @@ class HttpConnection(asyncio.Protocol):
                     await self._wakeup
                     continue
                 await self._exchanges[0].run(self._app)
-                if task is not self._task:
+                if task is not self._task:  # `_start_request` has handed the connection to a new task.
                     return
                 while task.uncancel():
                     pass  # A cancellation that this request absorbed would break the next one's timeouts.

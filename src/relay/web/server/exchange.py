@@ -25,12 +25,14 @@ UNREAD_BODY_BYTES = 64 * 1024
 _TLS_READ_AHEAD_BYTES = (256 + 32) * 1024  # Its buffer, and the records in progress.
 """How far the TLS layer reads while paused. If it reaches the end of the connection, it drops what it has read."""
 
+# A larger body is written separately from the response's head (its status line and headers), to avoid a copy.
 _MAX_COPIED_BYTES = 1024 * 1024
 
+# A valid header name.
 _NAME = re.compile(rb"[!#$%&'*+.^_`|~0-9A-Za-z-]+")
-_VALUE = re.compile(rb"[\t -~\x80-\xff]*")
+_VALUE = re.compile(rb"[\t -~\x80-\xff]*")  # A valid header value.
 _PHRASES = {status.value: status.phrase.encode() for status in HTTPStatus}
-_RESET_ON_CLOSE = struct.pack("ii", 1, 0)
+_RESET_ON_CLOSE = struct.pack("ii", 1, 0)  # SO_LINGER with a timeout of 0, which makes a close send a TCP reset.
 _WITHOUT_BODY = (HTTPStatus.NO_CONTENT, HTTPStatus.NOT_MODIFIED)
 
 logger = logging.getLogger(__name__)
@@ -68,19 +70,23 @@ class Exchange:
         self.response_started = False
         self.response_complete = False
         self._channel = channel
-        self._disconnected = self._is_input_ended = self._is_end_reported = False
-        self._body: bytes | bytearray = bytearray()
-        self._body_size = 0
+        self._disconnected = False
+        self._is_input_ended = False  # Whether the client has shut down its sending side.
+        self._is_end_reported = False  # Whether `receive` has told the application so.
+        self._body: bytes | bytearray = bytearray()  # The part of the body that `receive` has not returned yet.
+        self._body_size = 0  # All the bytes of the body that have arrived.
+        # The request's Content-Length: 0 if it has none, or None until it is needed.
         self._announced: int | None = None
         self._expects_continue = expects_continue
-        self._is_body_received = False
+        self._is_body_received = False  # Whether `receive` has nothing more of the body to return.
         self._changed: asyncio.Event | None = None  # Created on demand, because most requests never wait.
         self._can_chunk = scope["http_version"] != "1.0"
         self._unsent_head = b""
-        self._remaining: int | None = None
+        self._remaining: int | None = None  # The response bytes still to send, or None without a Content-Length.
 
     @property
     def is_full(self) -> bool:
+        """Whether reading should pause until the application has received more of the body."""
         return len(self._body) > UNREAD_BODY_BYTES and not self._could_lose_end()
 
     def add_body(self, chunk: bytes) -> None:
@@ -95,6 +101,7 @@ class Exchange:
         self._notify()
 
     def _could_lose_end(self) -> bool:
+        """Return whether the rest of the body fits in the TLS layer's read-ahead, where a pause could lose it."""
         if self.scope.get("scheme") != "https":
             return False
         if self._announced is None:
@@ -112,6 +119,7 @@ class Exchange:
         self._notify()
 
     def disconnect(self, *, keeps_whole_body: bool = False) -> None:
+        """End the exchange without a response. With `keeps_whole_body`, a complete body can still be received."""
         self._disconnected = True
         if self.more_body or not keeps_whole_body:
             self._body, self._is_body_received = b"", True
@@ -146,7 +154,8 @@ class Exchange:
             self._expects_continue = False
             self._channel.transport.write(b"HTTP/1.1 100 Continue\r\n\r\n")
         while not (self._disconnected and self._is_body_received) and not self.response_complete:
-            if self._body or not (self.more_body or self._is_body_received):
+            must_report_end = not self.more_body and not self._is_body_received
+            if self._body or must_report_end:
                 body, self._body = bytes(self._body), bytearray()
                 self._is_body_received = not self.more_body
                 self._channel.resume_reading()
@@ -207,7 +216,9 @@ class Exchange:
         if self._remaining is None and not self._can_chunk:
             data = body  # The end of the connection ends the body.
         elif self._remaining is None:
-            data = (b"%x\r\n%b\r\n" % (len(body), body) if body else b"") + (b"" if more_body else b"0\r\n\r\n")
+            data = b"%x\r\n%b\r\n" % (len(body), body) if body else b""
+            if not more_body:
+                data += b"0\r\n\r\n"  # An empty chunk ends the body.
         else:
             self._remaining -= len(body)
             if self._remaining < 0 or (self._remaining and not more_body):

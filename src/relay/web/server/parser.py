@@ -1,4 +1,7 @@
-"""Turn a connection's bytes into requests. httptools (llhttp) parses them and calls the `on_` methods."""
+"""Turn a connection's bytes into requests. httptools (llhttp) parses them and calls the `on_` methods.
+
+A request's head is its request line and headers. An `Exchange` is one request with its response.
+"""
 
 from __future__ import annotations
 
@@ -26,7 +29,10 @@ LENIENT_HEAD_BYTES = 4 * 1024 * 1024
 
 _SLICE_BYTES = 8 * 1024
 _MAX_PIECES = 64
-"""`feed` stops after the slice in which it exceeds this many requests and chunks. One read can hold 40,000 of them."""
+"""A piece is a completed request or a body chunk. One read can hold 40,000 of them, which would block the event loop.
+
+`feed` therefore parses in slices of `_SLICE_BYTES`, and stops once it has seen more than this many pieces.
+"""
 
 _REQUEST_BYTES = 2048
 _HEADER_BYTES = 160
@@ -40,7 +46,7 @@ HEADER_NAMES = "relay.header_names"
 """The scope's key for the header names as they were spelled. Only a request to an ingest URL has it."""
 
 _INGEST_PATH = INGEST_PATH.encode()
-_MAX_PREFIX_BYTES = 1024
+_MAX_PREFIX_BYTES = 1024  # How far into a URL to look for the ingest path, which may follow a path prefix.
 
 _FRAMING = (b"content-length", b"transfer-encoding")
 _NOT_HTTP = Problem(ErrorCode.MALFORMED, "The request is not valid HTTP.")
@@ -70,12 +76,15 @@ class RequestParser:
         self._is_strict = not is_lenient
         self._head_bytes = LENIENT_HEAD_BYTES if is_lenient else HEAD_BYTES
         self._parser = self._new_parser()
-        self._target = b""
+        self._target = b""  # The URL in the request line.
         self._headers: list[tuple[bytes, bytes]] = []
-        self._names: list[bytes] | None = None
+        self._names: list[bytes] | None = None  # The header names as spelled, or None unless this is an ingest URL.
         self._expects_continue = False
-        self._overhead_bytes = self._hosts = self._fields = self._pieces = 0
-        self._is_resuming = False
+        self._overhead_bytes = 0  # The bytes fed since the last `feed` that found a piece.
+        self._hosts = 0  # The number of the request's `Host` headers.
+        self._fields = 0  # The number of all its headers and trailers.
+        self._pieces = 0  # The pieces found by the current `feed`.
+        self._is_resuming = False  # Whether `_resume_after_upgrade` is feeding its made-up head.
 
     def feed(self, data: bytes) -> Problem | None:
         """Parse more data. Return a problem if it is not valid HTTP or exceeds a limit.
@@ -150,12 +159,8 @@ class RequestParser:
         self.in_head = False
         parser, url = self._parser, httptools.parse_url(self._target)
         version, raw_path = parser.get_http_version(), url.path or b"/"
-        if (
-            self._hosts != 1
-            and self._is_strict
-            and (self._hosts or version == "1.1")
-            and not raw_path.endswith(_PROBES)
-        ):
+        has_wrong_hosts = self._hosts > 1 or (self._hosts == 0 and version == "1.1")
+        if has_wrong_hosts and self._is_strict and not raw_path.endswith(_PROBES):
             raise reject(ErrorCode.MALFORMED, "Send exactly one Host header.")
         self.allocated += _REQUEST_BYTES + 2 * len(self._target)
         path = raw_path.decode("ascii")
@@ -196,7 +201,10 @@ class RequestParser:
         return parser
 
     def _resume_after_upgrade(self) -> None:
-        """Start a new parser for the body of a request that offered an upgrade."""
+        """Start a new parser for the body of a request that offered an upgrade.
+
+        A made-up head with the same framing headers makes the new parser expect that body.
+        """
         framing = self._framing()
         if not framing:
             return

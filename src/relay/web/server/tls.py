@@ -17,7 +17,10 @@ from relay.settings.files import normalized_pem
 from relay.web.anonymous import ConnectionAccount
 
 HANDSHAKE_ACCOUNT: ContextVar[ConnectionAccount] = ContextVar("handshake_account")
-"""The account of the connection that is being opened. The event loop offers no other way to pass it to a handshake."""
+"""The memory counter of the connection that is being opened, which `relay.web.anonymous` uses to enforce its limits.
+
+The event loop offers no other way to pass it to a handshake.
+"""
 
 _MAX_MESSAGE_BYTES = 128 * 1024
 """OpenSSL allocates up to this much for a handshake message as soon as it has read the message's length."""
@@ -29,7 +32,7 @@ class _MeteredSession(ssl.SSLObject):
     account: ConnectionAccount
     incoming: ssl.MemoryBIO
     outgoing: ssl.MemoryBIO
-    _reserved = 0
+    _reserved = 0  # The bytes currently counted for an incomplete handshake message.
 
     def do_handshake(self) -> None:
         size = self.incoming.pending
