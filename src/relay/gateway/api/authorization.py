@@ -34,6 +34,7 @@ class RoutePermissions:
     """The permission that each route under `/v1` requires. A `path` may be a path template."""
 
     def __init__(self, routers: Sequence[Router]) -> None:
+        # Each entry is (path pattern, method, permission).
         self._routes = [(re.compile("/v1/events(/batch)?"), "POST", Permission(Scope.INGEST))]
         for router in routers:
             self._routes.extend(router.permissions)

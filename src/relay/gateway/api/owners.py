@@ -1,4 +1,9 @@
-"""Run an organization's request in the customer that owns the ID in it. See `relay.services.owners`."""
+"""Let an organization use the ID of a customer's resource without naming that customer.
+
+The request first runs in the caller's own tenant. If that finds nothing, it runs again in the customer that owns the
+ID. A `Client` is a caller acting in one tenant. Its `looks_in_customers` is true for an organization's request that
+names no tenant. `relay.services.owners` finds the owner.
+"""
 
 from __future__ import annotations
 
@@ -55,12 +60,13 @@ async def call_in_owner(
     try:
         result = await call(client)
     except ProblemError as rejection:
-        # Not only a 404: a use case may validate its input against the wrong tenant before it loads the resource.
+        # Not only a 404: a service may validate its input against the wrong tenant before it loads the resource.
         owner = await client_in_owner(client, resource) if rejection.problem.kind.status < 500 else None
         if owner is None:
             raise
     else:
-        owner = await client_in_owner(client, resource) if is_list and getattr(result, "data", None) == [] else None
+        is_empty_list = is_list and getattr(result, "data", None) == []
+        owner = await client_in_owner(client, resource) if is_empty_list else None
         if owner is None:
             return result
     return await call(owner)

@@ -1,4 +1,4 @@
-"""The response to a removal. It has no body, so its warnings are headers."""
+"""Build the 204 response to a deletion. It has no body, so its warnings are headers."""
 
 from __future__ import annotations
 
@@ -17,8 +17,8 @@ WITH_WARNINGS = {"headers": {_HEADER: {"description": _HELP, "schema": {"type": 
 
 def removed(warnings: Sequence[str], background: BackgroundTask | None = None) -> Response:
     response = Response(status_code=204, background=background)
-    for each in warnings[:_MAX_WARNINGS]:
-        response.headers.append(_HEADER, each.encode("ascii", "replace").decode())
+    for warning in warnings[:_MAX_WARNINGS]:
+        response.headers.append(_HEADER, warning.encode("ascii", "replace").decode())
     if len(warnings) > _MAX_WARNINGS:
         response.headers.append(_HEADER, f"This also applies to {len(warnings) - _MAX_WARNINGS} more.")
     return response

@@ -134,9 +134,15 @@ def _query_check(handler: Callable[..., object]) -> Callable[[Request], Awaitabl
 
 
 async def request_client(request: Request) -> Client:
+    """Return the caller's handle on the services.
+
+    If an organization names no tenant, IDs in its request are also looked up among its customers.
+    """
     caller, selected = request.scope[CALLER], request.headers.get("relay-tenant")
-    names_none = selected is None and "tenant" not in request.query_params
-    return Client(request.app.state.deps, caller, selected, looks_in_customers=caller.is_organization and names_none)
+    names_no_tenant = selected is None and "tenant" not in request.query_params
+    return Client(
+        request.app.state.deps, caller, selected, looks_in_customers=caller.is_organization and names_no_tenant
+    )
 
 
 async def _until_disconnected(request: Request) -> Callable[[], Awaitable[bool]]:

@@ -53,9 +53,10 @@ class IngestLimits:
     max_waiting: int = MAX_WAITING
     traces: bool = False
     tuning: AppendTuning = DEFAULT_TUNING
-    is_payload_limit_default: bool = False
+    is_payload_limit_default: bool = False  # Whether the operator has left `payload_bytes` at its default.
+    # For vendor requests that are held because their sender may repeat them with a password.
     challenges: ChallengeLimits = field(default_factory=ChallengeLimits)
-    uploads: UploadLimits = field(default_factory=UploadLimits)
+    uploads: UploadLimits = field(default_factory=UploadLimits)  # For large vendor requests.
 
 
 @dataclass(frozen=True, slots=True)
@@ -80,10 +81,10 @@ class VendorIngest:
 
     handler: VendorHandler
     events: VendorEvents
-    activity: ActivityRecorder
-    keeper: RejectionKeeper
-    retrier: RejectionRetrier
-    challenges: Challenges
+    activity: ActivityRecorder  # Stores each source's last event and its counts.
+    keeper: RejectionKeeper  # Stores rejected requests for a later retry.
+    retrier: RejectionRetrier  # Verifies those requests again.
+    challenges: Challenges  # Waits for a sender to repeat a request with its Basic password.
 
 
 @dataclass(frozen=True, slots=True)
@@ -98,7 +99,7 @@ class Gateway:
     wakeups: DispatcherNotifier
     runtime: Runtime
     vendors: VendorIngest
-    producers: ProducerErrorRecorder
+    producers: ProducerErrorRecorder  # Counts each source's events that fail their schema or lack channels.
 
     def app(self, fallback: ASGIApp) -> ASGIApp:
         """Return an app that serves the ingest routes, and passes other requests to `fallback`."""

@@ -1,5 +1,7 @@
 """Count and log each producer's events that fail their schema or lack channels.
 
+A producer is the source or API key that sent the event.
+
 A request only changes a counter in memory. A background task stores all counters in one statement, at most once per
 interval. Validation errors can quote the payload, so they are neither stored nor logged.
 """
@@ -34,9 +36,9 @@ class ProducerErrorRecorder:
     def __init__(self, store: SchemaStore, runtime: Runtime) -> None:
         self._store = store
         self._runtime = runtime
-        self._unwritten: dict[tuple[str, str, ProducerError], ProducerErrors] = {}
-        self._per_tenant: Counter[str] = Counter()
-        self._uncounted = 0
+        self._unwritten: dict[tuple[str, str, ProducerError], ProducerErrors] = {}  # By (tenant, producer, cause).
+        self._per_tenant: Counter[str] = Counter()  # How many of those counters each tenant has.
+        self._uncounted = 0  # The events that got no counter because of the limits.
         self._writing: asyncio.Task[None] | None = None
         self._lock = asyncio.Lock()
         self._logged_at = -math.inf

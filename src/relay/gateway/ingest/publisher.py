@@ -44,9 +44,10 @@ class JournalPublisher:
         return await self._accept(self._build(caller, posted, await self._validate(caller, posted)))
 
     async def publish_message(self, caller: Caller, message: NewMessage) -> Published:
+        """Publish an event from the Svix-compatible API, which calls it a message."""
         self._check_size(message.payload)
         hops = 0 if message.hops is None else read_hops({HOPS: message.hops})
-        # 0.2.0 accepts messages with any subject or ordering key, so neither can be rejected.
+        # Release 0.2.0 accepted any subject or ordering key here, so an invalid one is converted instead of rejected.
         subject = nearest_subject(message.subject or b"")
         posted = PostedEvent(
             message.type,
@@ -66,9 +67,10 @@ class JournalPublisher:
         )
         submission = self._build(caller, posted, await self._validate(caller, posted), hops)
         if posted.key is not None:
-            submission.fingerprint = ANY_CONTENT
+            submission.fingerprint = ANY_CONTENT  # A repeated key is a duplicate even if the content differs.
         receipt_id = receipt_of((await self._append(submission)).body)
-        return Published(receipt_id, receipt_id != submission.envelope.receipt_id)
+        is_duplicate = receipt_id != submission.envelope.receipt_id
+        return Published(receipt_id, is_duplicate)
 
     async def publish_to(self, caller: Caller, event: NewEvent, endpoint: UUID) -> Idempotent[EventAccepted]:
         """Publish a test event to one endpoint, without schema validation.

@@ -32,7 +32,8 @@ _ENDPOINT, _IS_CONDITIONAL = attrgetter("endpoint_id"), attrgetter("is_condition
 class EventRoute(Struct, frozen=True):
     """The endpoints that receive an event type. `targets` has each endpoint's JSON fragment for the 202 response.
 
-    `rules` has each endpoint's rule if any of them is conditional, and is empty otherwise.
+    A rule is an endpoint's subscription. It is conditional if it has a filter or channels, which must be checked for
+    each event. `rules` has each endpoint's rule if any of them is conditional, and is empty otherwise.
     """
 
     endpoints: tuple[UUID, ...]
@@ -74,14 +75,16 @@ class RoutingTable:
 
     def __init__(self, snapshot: RoutingSnapshot, catalog: SchemaCatalog) -> None:
         self.versions: Versions = snapshot.versions
-        self.mark = snapshot.mark
+        self.mark = snapshot.mark  # A UUID that identifies this version of the rules.
         self.catalog = catalog
         self._rules: RuleSet = snapshot.rules
         self._partitions = snapshot.partitions
-        self._cache: dict[tuple[str, str, str], EventRoute] = {}
+        self._cache: dict[tuple[str, str, str], EventRoute] = {}  # By (tenant, event type, source).
+        # By tenant: the sources that its endpoints are limited to.
         self._linked_sources: dict[str, set[str | None]] = {}
 
     def partition(self, tenant: str) -> int:
+        """Return the journal partition for the tenant's events."""
         stored = self._partitions.get(tenant)
         return tenant_partition(tenant) if stored is None else stored
 
@@ -93,11 +96,13 @@ class RoutingTable:
                 # Clients can send any number of distinct types.
                 self._cache.clear()
             subscribed = self._rules.route(tenant, event_type)
+            # Omit the endpoints that are limited to another source, unless their own filter will reject the event.
             rules = [rule for rule in subscribed if rule.admits(source) or rule.filters_source]
             cached = self._cache[key] = EventRoute.to(tuple(rules))
         return cached
 
     def has_endpoint_for(self, tenant: str, source: str) -> bool:
+        """Return whether any of the tenant's endpoints is limited to this source."""
         linked = self._linked_sources.get(tenant)
         if linked is None:
             if len(self._linked_sources) >= _MAX_CACHED_ROUTES:

@@ -2,6 +2,8 @@
 
 Cheap validations run on the event loop. The rest run in the sandbox process under a time limit. The cost is estimated
 as the schema's complexity score (its weight) times the payload's size.
+
+The catalog lists every tenant's schema names and versions. It is cached together with the routing rules.
 """
 
 from __future__ import annotations
@@ -70,7 +72,7 @@ class _LoadedSchema:
     text: bytes
     weight: int
     compiled: CompiledSchema | None
-    errors: Sequence[FieldError] = ()
+    errors: Sequence[FieldError] = ()  # Set if the schema itself is unusable. Every payload then fails.
 
 
 class PayloadValidator:
@@ -82,7 +84,7 @@ class PayloadValidator:
         self._schemas = schemas
         self._pool = pool
         self._runtime = runtime
-        self._cache: dict[tuple[str, SchemaName], _LoadedSchema] = {}
+        self._cache: dict[tuple[str, SchemaName], _LoadedSchema] = {}  # By the owning tenant and the name.
         self._cached_bytes = 0
         self._loading: dict[tuple[str, SchemaName], asyncio.Task[_LoadedSchema]] = {}
         self._work_since_yield = 0
@@ -134,6 +136,7 @@ class PayloadValidator:
         return violation(describe_mismatch(name, errors), errors) if errors else str(name)
 
     async def _payload_errors(self, tenant: str, owner: str, name: SchemaName, payload: bytes) -> Sequence[FieldError]:
+        """Validate a payload of `tenant`. `owner` is the tenant that has the schema, which may be its organization."""
         loaded = self._cache.get((owner, name)) or await self._load_shared(owner, name)
         if loaded.errors:
             return loaded.errors
@@ -156,9 +159,7 @@ class PayloadValidator:
             return (BEYOND_BOUNDS,)
 
     async def _yield_periodically(self, work: int) -> None:
-        """Yield to the event loop once the total cost of the validations since the last yield exceeds
-        `MAX_INLINE_WORK`.
-        """
+        """Let other tasks run once the validations since the last yield have cost more than `MAX_INLINE_WORK`."""
         self._work_since_yield += work
         if self._work_since_yield > MAX_INLINE_WORK:
             self._work_since_yield = 0

@@ -122,7 +122,7 @@ def _add_security(operation: dict[str, Any], permission: Permission | None) -> N
         return
     scope = permission.scope
     accepted = (scope, *permission.alternatives)
-    operation["security"] = [{"bearer": [str(each)]} for each in accepted]
+    operation["security"] = [{"bearer": [str(name)]} for name in accepted]
     if scope is Scope.INGEST:
         operation["security"] += [{"hmacSource": [], "hmacTimestamp": [], "hmac": [str(scope)]}, {"mtls": [str(scope)]}]
     needs = f"Needs the scope `{'` or `'.join(accepted)}`."
@@ -141,9 +141,9 @@ def _add_summary(operation: dict[str, Any], schemas: dict[str, Any]) -> None:
         del operation["description"]
     for response in operation["responses"].values():
         if response["description"] == _FASTAPI_DESCRIPTION:
-            shape = response.get("content", {}).get("application/json", {}).get("schema", {}).get("$ref", "")
-            about = schemas.get(shape.rpartition("/")[2], {}).get("description", "Done.")
-            response["description"] = " ".join(about.split())
+            reference = response.get("content", {}).get("application/json", {}).get("schema", {}).get("$ref", "")
+            model = schemas.get(reference.rpartition("/")[2], {})
+            response["description"] = " ".join(model.get("description", "Done.").split())
 
 
 def _drop_fastapi_errors(responses: dict[str, Any]) -> None:
@@ -157,7 +157,7 @@ def _drop_fastapi_errors(responses: dict[str, Any]) -> None:
 
 def _drop_null(schema: dict[str, Any]) -> None:
     """Remove the null type from a parameter's schema. FastAPI adds it to optional parameters."""
-    choices = [each for each in schema.get("anyOf", ()) if each != {"type": "null"}]
+    choices = [choice for choice in schema.get("anyOf", ()) if choice != {"type": "null"}]
     if len(choices) == 1:
         del schema["anyOf"]
         schema.update(choices[0])

@@ -1,4 +1,4 @@
-"""Make a generated client send only the values that its program set.
+"""Adjust the OpenAPI document for client generators, so that a generated client sends only the values that were set.
 
 Relay treats an omitted field differently from any value: a new resource gets its tenant's default, and an existing one
 keeps its value. Two rules therefore apply to every schema that a request body or a parameter can contain:
@@ -41,18 +41,21 @@ def _walk(schema: object, unvisited: _Json) -> Iterator[_Json]:
     if not isinstance(schema, dict):
         return
     yield schema
-    children = [
-        unvisited.pop(schema.get("$ref", "").rpartition("/")[2], None),
-        *(schema.get(keyword) for keyword in ("items", "additionalProperties")),
-        *(each for keyword in ("properties", "patternProperties") for each in schema.get(keyword, {}).values()),
-        *(each for keyword in ("anyOf", "oneOf", "allOf", "prefixItems") for each in schema.get(keyword, ())),
-    ]
+    referenced_name = schema.get("$ref", "").rpartition("/")[2]
+    children = [unvisited.pop(referenced_name, None), schema.get("items"), schema.get("additionalProperties")]
+    for keyword in ("properties", "patternProperties"):
+        children.extend(schema.get(keyword, {}).values())
+    for keyword in ("anyOf", "oneOf", "allOf", "prefixItems"):
+        children.extend(schema.get(keyword, ()))
     for child in children:
         yield from _walk(child, unvisited)
 
 
 def _move_default(schema: _Json, described: _Json) -> None:
-    """Move a default into a description, unless it is empty or an object, whose fields state their own."""
+    """Remove the schema's default, and state it in the description of `described`.
+
+    An empty default is not stated. Neither is an object, because its fields state their own defaults.
+    """
     default = schema.pop("default", None)
     if default not in (None, "", []) and not isinstance(default, dict):
         text = default if isinstance(default, str) else json.dumps(default).removesuffix(".0")

@@ -125,8 +125,8 @@ def schemas() -> dict[str, Any]:
     accepted = EventAccepted.model_json_schema()
     # Generated clients name these objects after their fields only while they are inline and have no title.
     nested, properties = accepted.pop("$defs"), accepted["properties"]
-    for each in nested.values():
-        del each["title"]
+    for definition in nested.values():
+        del definition["title"]
     properties["durability"] = nested["DurabilityShown"] | {"description": properties["durability"]["description"]}
     properties["deliveries"]["items"] = nested["AcceptedDelivery"]
     return {"EventAccepted": accepted, "EventRefused": _REJECTED}

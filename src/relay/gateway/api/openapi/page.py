@@ -84,7 +84,7 @@ def _page(document: Mapping[str, Any], base: str) -> Iterator[str]:
     title = f"{escape(info['title'])} API"
     yield f'<!doctype html><html lang="en"><meta charset="utf-8"><title>{title}</title>'
     yield '<meta name="viewport" content="width=device-width, initial-scale=1">'
-    yield from (f'<link rel="stylesheet" href="{_ASSETS.url(each)}">' for each in ("ui.css", "reference.css"))
+    yield from (f'<link rel="stylesheet" href="{_ASSETS.url(asset)}">' for asset in ("ui.css", "reference.css"))
     yield f'<script src="{_ASSETS.url("reference.js")}" defer></script>'
     yield f'<nav aria-label="Sections"><a href="#top">{title}</a>'
     yield from (f'<a href="#tag-{section.anchor}">{section.title}</a>' for section in SECTIONS)
@@ -127,9 +127,10 @@ def _operation(method: str, path: str, operation: Mapping[str, Any], base: str) 
 def _specification(operation: Mapping[str, Any]) -> Iterator[str]:
     if operation.get("parameters"):
         yield "<h3>Parameters</h3>" + _table("Name", "In", "Value", "Meaning")
-        for each in operation["parameters"]:
-            yield f"<tr><td><code>{escape(each['name'])}</code><td>{each['in']}<td>{_describe_type(each['schema'])}"
-            yield f"<td>{_text(each.get('description', ''))}</tr>"
+        for parameter in operation["parameters"]:
+            yield f"<tr><td><code>{escape(parameter['name'])}</code><td>{parameter['in']}"
+            yield f"<td>{_describe_type(parameter['schema'])}"
+            yield f"<td>{_text(parameter.get('description', ''))}</tr>"
         yield _END_TABLE
     if "requestBody" in operation:
         yield "<h3>Body</h3>"
@@ -146,12 +147,12 @@ def _form(method: str, path: str, operation: Mapping[str, Any]) -> dict[str, Any
     example = example_of(operation)
     parameters = [
         {
-            "name": each["name"],
-            "in": each["in"],
-            "required": each.get("required", False),
-            "placeholder": str(example.parameters.get(each["name"], each["schema"].get("examples", [""])[0])),
+            "name": parameter["name"],
+            "in": parameter["in"],
+            "required": parameter.get("required", False),
+            "placeholder": str(example.parameters.get(parameter["name"], parameter["schema"].get("examples", [""])[0])),
         }
-        for each in operation.get("parameters", ())
+        for parameter in operation.get("parameters", ())
     ]
     body = None if example.body is None else _json(example.body)
     return {"method": method, "path": path, "parameters": parameters, "body": body}
@@ -163,7 +164,7 @@ def _json(value: object) -> str:
 
 def _table(*columns: str) -> str:
     """Start a table that can be scrolled with the keyboard. End it with `_END_TABLE`."""
-    headers = "".join(f'<th scope="col">{each}' for each in columns)
+    headers = "".join(f'<th scope="col">{column}' for column in columns)
     return f'<div class="scroll" tabindex="0"><table><thead><tr>{headers}<tbody>'
 
 
@@ -196,7 +197,7 @@ def _describe_type(schema: Schema) -> str:
         return f'<a href="#shape-{name}">{name}</a>'
     for choice in ("anyOf", "oneOf"):
         if choice in schema:
-            return " or ".join(_describe_type(each) for each in schema[choice]) + _bounds(schema)
+            return " or ".join(_describe_type(option) for option in schema[choice]) + _bounds(schema)
     if "enum" in schema:
         return _values(schema["enum"]) + _bounds(schema)
     if "const" in schema:
@@ -216,7 +217,7 @@ def _values(values: Iterable[object]) -> str:
 
 def _bounds(schema: Schema) -> str:
     bounds = [words.format(escape(json.dumps(schema[key]))) for key, words in _BOUNDS.items() if key in schema]
-    return "".join(f", {each}" for each in bounds)
+    return "".join(f", {bound}" for bound in bounds)
 
 
 def _text(text: str) -> str:

@@ -32,7 +32,7 @@ class Section:
             for path, methods in document["paths"].items()
             for method, operation in methods.items()
         }
-        return [by_id[each] for each in self.operation_ids]
+        return [by_id[operation_id] for operation_id in self.operation_ids]
 
 
 SECTIONS = (

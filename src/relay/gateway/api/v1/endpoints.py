@@ -35,7 +35,7 @@ T = TypeVar("T")
 
 router = Router("endpoints")
 
-_ETAG = re.compile(r'"([1-9][0-9]{0,18})"')
+_ETAG = re.compile(r'"([1-9][0-9]{0,18})"')  # A revision number in quotes, such as "7".
 _ETAG_HELP = "The value for `If-Match`. It changes whenever the configuration, state or secret changes."
 _WITH_ETAG = {"headers": {"ETag": {"description": _ETAG_HELP, "schema": {"type": "string"}}}}
 _IF_MATCH_HELP = (
@@ -56,7 +56,9 @@ async def _revisions(
     A malformed ETag matches no revision.
     """
     # The `_` parameter only documents `If-Match`. It would hold just the first value of a repeated header.
-    tags = [each.strip() for line in request.headers.getlist("if-match") for each in line.split(",")]
+    tags: list[str] = []
+    for line in request.headers.getlist("if-match"):
+        tags += [tag.strip() for tag in line.split(",")]
     if tags in ([], ["*"]):
         return None
     return frozenset(int(found[1]) for found in map(_ETAG.fullmatch, tags) if found)

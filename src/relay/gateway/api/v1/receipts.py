@@ -222,6 +222,7 @@ IdempotencyKey = Annotated[RequestKey | None, Depends(_idempotency_key)]
 def _redrive_operation(
     operation_id: str, path: str, permission: Permission, model: type[BaseModel], *errors: ErrorCode
 ) -> Callable[[F], F]:
+    """Declare a POST that changes deliveries, accepts an `Idempotency-Key`, and returns `model` with 202."""
     responses: Responses = {202: {"model": model, "headers": REPLAY}}
     return router.operation(
         operation_id,

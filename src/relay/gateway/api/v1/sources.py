@@ -90,6 +90,8 @@ async def change_source(client: ApiClient, source_id: SourceId, body: SourceChan
 
 
 class _RotationRoute(LenientJsonRoute):
+    """A route that reads a body only for vendor sources. Other sources ignore it, as in earlier releases."""
+
     async def ignores_body(self, request: Request) -> bool:
         try:
             source_id = parse_id(ids.SOURCE, request.path_params["id"])

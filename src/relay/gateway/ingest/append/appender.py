@@ -6,6 +6,14 @@ one at a time.
 
 Each request gets exactly one outcome, after the append and any required replica confirmation. A queued event is
 appended even if its client disconnects. If the database rejects one event, only that event fails.
+
+A `Submission` is one queued event with its pending outcome. Each append takes these steps:
+
+1. Load a snapshot of the cached routing rules and credentials. If it proves to be stale, the append is retried.
+2. Take a `Selection` of events from the queue, and build their deliveries as an `AppendGroup`.
+3. Write the group in one transaction.
+4. Wait for the replicas if necessary, and respond. The `Barrier` does that waiting, and its `missing` is set while too
+   few replicas are available.
 """
 
 from __future__ import annotations
@@ -58,7 +66,10 @@ RESPONSE_TIMEOUT_SECONDS = 5.0
 """Maximum time that a client waits for a response while the database hangs."""
 
 LOCK_TIMEOUT = "200ms"
-"""How long the main writer waits for a token bucket or idempotency key. A large request can hold one for seconds."""
+"""How long the main writer waits for the lock on a tenant's rate limit or on an idempotency key.
+
+A large request can hold such a lock for seconds.
+"""
 
 MIN_BACKOFF_SECONDS = 0.01
 MAX_BACKOFF_SECONDS = 0.5
@@ -76,7 +87,7 @@ class AppendTuning:
     waiting_bytes: int = MAX_WAITING_BYTES
     retry_window_seconds: float = RETRY_WINDOW_SECONDS
     pacing_seconds: float = MAX_DELAY_SECONDS
-    void_seconds: float = VOID_SECONDS
+    void_seconds: float = VOID_SECONDS  # How long to wait for the database to cancel an unconfirmed event.
 
 
 DEFAULT_TUNING = AppendTuning()
@@ -105,7 +116,7 @@ class Appender:
         self._runtime = runtime
         self._emit = emit
         self._barrier = barrier
-        self._blocked = BlockedTenants()
+        self._blocked = BlockedTenants()  # The tenants that are over their rate limit.
         self._retries = AppendRetries(
             journal=journal, runtime=runtime, emit=emit, window_seconds=tuning.retry_window_seconds
         )
@@ -136,7 +147,7 @@ class Appender:
             max_bytes=tuning.waiting_bytes,
         )
         self._draining = False
-        self._abandoned = 0
+        self._abandoned = 0  # The events that the writers failed at shutdown.
 
     @property
     def queued(self) -> int:
@@ -217,6 +228,7 @@ class Appender:
             writer.task = None
 
     async def _append_next(self, writer: Writer) -> None:
+        """Run one append. If it fails, requeue or fail its events, depending on the cause."""
         routes: RoutingTable | None = None
         selection: Selection | None = None
         try:
@@ -256,14 +268,16 @@ class Appender:
             resolve_all(_affected(writer, selection), INTERNAL_ERROR)
 
     async def _filter_and_append(self, writer: Writer, routes: RoutingTable, selection: Selection) -> None:
-        # A retry does not pause, or frequent configuration changes could make a large request stale every time.
-        in_turns, writer.was_stale = not writer.was_stale, False
+        # Building a large group normally lets other tasks run in between. A retry after a stale snapshot does not, or
+        # frequent configuration changes could make it stale every time.
+        in_turns = not writer.was_stale
+        writer.was_stale = False
         size = 0
         if writer is self._large:
             size = sum(len(submission.envelope.payload) for submission in selection.submissions)
         try:
             with self._capacity.appending_large(size):
-                async with payload_memory.turn("", size):
+                async with payload_memory.turn("", size):  # Wait for memory if the request is large.
                     durability = self._barrier.durability
                     group = await build_group(selection, routes, durability, self._runtime, in_turns=in_turns)
                     await self._append(writer, routes, group)
@@ -305,8 +319,11 @@ class Appender:
         raise StaleSnapshot
 
     async def _append(self, writer: Writer, routes: RoutingTable, group: AppendGroup) -> None:
+        """Write the group, then confirm it or respond. If only some events caused a failure, retry the others."""
         started = self._runtime.monotonic()
         events = [member.event for member in group.members]
+        # A dispatcher in this process may offer to send a lone event at once. The append then leases its deliveries to
+        # that dispatcher, which saves a claim.
         may_lease = len(events) == 1 and writer is self._main and not writer.was_slow
         offer = self._wakeups.ask_for_offer(events[0]) if may_lease else None
         try:
@@ -316,7 +333,8 @@ class Appender:
                 quorum=self._barrier.standbys_needed > 0,
                 customers=group.customers,
                 lock_timeout=LOCK_TIMEOUT if writer is self._main else None,
-                # An event for a missing endpoint is not appended, so the append would not check its tenant's rules.
+                # With the mark, the append checks only the rules of its events' tenants. An event for a missing
+                # endpoint is not appended, so its tenant's rules would go unchecked.
                 rules_mark=None if group.missing_endpoint else routes.mark,
                 offer=offer,
                 are_repeats=all(member.submission.is_repeat for member in group.members),
@@ -336,6 +354,7 @@ class Appender:
             writer.pacer.record_append(started, self._runtime.monotonic(), group.requests)
             if appended and appended[0].has_newer_rules:
                 self._route_cache.invalidate(routes)
+            # A result has a `timeline` only if it must wait for replication.
             if self._barrier.standbys_needed or any(result.timeline for result in appended):
                 self._confirmer.submit(group, appended)
             else:
@@ -350,7 +369,7 @@ class Appender:
         pause = 0.0 if self._draining else writer.pacer.delay(self._runtime.monotonic())
         if writer.lock_failures:
             backoff = exponential_delay(MIN_BACKOFF_SECONDS, writer.lock_failures - 1, MAX_BACKOFF_SECONDS)
-            pause += backoff * (1 - self._runtime.draw() / 2)
+            pause += backoff * (1 - self._runtime.draw() / 2)  # Add jitter: 50 to 100% of the backoff.
         return pause
 
     def _enqueue(self, writer: Writer, submissions: Sequence[Submission]) -> None:

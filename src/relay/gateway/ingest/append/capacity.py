@@ -1,4 +1,8 @@
-"""Limit the events that wait in a gateway, and share a full queue fairly among tenants."""
+"""Limit the events that wait in a gateway, and share a full queue fairly among tenants.
+
+A tenant that holds little of a full queue may still add events, up to a reserve beyond the limits. `fair_share.fits`
+decides that.
+"""
 
 from __future__ import annotations
 
@@ -21,7 +25,7 @@ _COUNTS_LARGE_APPEND = is_memory_scarce()
 
 
 class QueueCapacity:
-    """The limits on all events that wait for an append, a confirmation or another validation."""
+    """The limits on all events that wait for an append, for the replicas, or for validation against a new schema."""
 
     def __init__(
         self,

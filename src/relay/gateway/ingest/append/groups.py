@@ -2,6 +2,9 @@
 
 The idempotency keys in one append must be distinct. If several requests share a key, only the first is appended, and
 its result determines the outcome of the later requests.
+
+A `Submission` is one queued event with its pending outcome. `select_events` takes a `Selection` of them from the queue,
+`build_group` turns that into an `AppendGroup`, and `outcomes` interprets the database's result for each member.
 """
 
 from __future__ import annotations
@@ -114,7 +117,11 @@ class RoutedEvent(Struct, frozen=True):
 
 
 class Selection(Struct, frozen=True):
-    """An `AppendGroup` whose members are not built yet. `rejected` has those whose credential is no longer valid."""
+    """The events that were taken from the queue for one append, before their deliveries are built.
+
+    `submissions` and `missing_endpoint` are as in `AppendGroup`. `rejected` has the submissions whose credential is no
+    longer valid, each with its error.
+    """
 
     events: Sequence[RoutedEvent]
     submissions: Sequence[Submission]
@@ -151,8 +158,9 @@ def select_events(
     rejected: list[tuple[Submission, Problem]] = []
     version = routes.versions.credentials
     by_key: dict[tuple[str, str, str], RoutedEvent] = {}
-    count = rows = size = 0
-    max_group_size: int | None = None
+    count = 0  # The submissions to dequeue, including those that will not be written.
+    rows = size = 0  # The deliveries and the payload bytes of the append.
+    max_group_size: int | None = None  # The limit on events, which only the retries of a failed append have.
     for submission in queue:
         if not events:
             max_group_size = submission.max_group_size
@@ -178,10 +186,9 @@ def select_events(
             continue
         rows += len(route.endpoints) or 1
         size += len(submission.envelope.payload)
-        if events and (
-            len(events) == max_group_size
-            or ((rows > MAX_ROWS or size > MAX_BYTES) and _can_split(events[-1].submission, submission, rows, size))
-        ):
+        is_too_large = rows > MAX_ROWS or size > MAX_BYTES
+        must_split = events and is_too_large and _can_split(events[-1].submission, submission, rows, size)
+        if must_split or (events and len(events) == max_group_size):
             break
         events.append(RoutedEvent(submission, route, []))
         count += 1
@@ -224,13 +231,13 @@ def outcomes(member: GroupMember, appended: Appended) -> Iterator[tuple[Submissi
         case AppendResult.APPENDED:
             body = b"%b%b%b" % (member.head, str(appended.position).encode(), member.tail)
             yield leader, Stored(body)
-        case AppendResult.REVIVED:
+        case AppendResult.REVIVED:  # The event was canceled for lack of a quorum, and the client has sent it again.
             body = appended.response or b""
             yield leader, Stored(body)
-        case AppendResult.REPLAYED:
+        case AppendResult.REPLAYED:  # The request is a duplicate.
             body = appended.response or b""
             yield leader, Replayed(body)
-        case AppendResult.CONFLICT:
+        case AppendResult.CONFLICT:  # The key was already used for other content.
             body = None
             yield leader, KEY_REUSED
         case AppendResult.RATE_LIMITED:
@@ -245,7 +252,7 @@ def outcomes(member: GroupMember, appended: Appended) -> Iterator[tuple[Submissi
             # The first request conflicts with the stored event, but a request with other content may match it.
             yield follower, KEY_REUSED if same else None
         elif not same and has_same_content(follower.fingerprint or b"", leader.fingerprint or b""):
-            yield follower, None  # The result depends on the stored event's channels.
+            yield follower, None  # Only their channels differ, so the result depends on the stored event's channels.
         else:
             yield follower, Replayed(body) if same else KEY_REUSED
 
@@ -267,11 +274,12 @@ def _is_same_batch(first: Submission, second: Submission) -> bool:
 
 
 def _distinguish_source(submission: Submission, routes: RoutingTable, credentials: CredentialSet) -> None:
-    """Prefix the name of an organization's source if the customer uses it too.
+    """Add a prefix to the name of an organization's source if the event's customer has a source of that name too.
 
-    Authentication misses a source that is newer than its cache, and a deleted one whose endpoints remain.
+    Authentication normally does this. It misses a customer's source that is newer than its cache, and a deleted one
+    whose endpoints remain.
     """
-    if submission.caller.home is None:
+    if submission.caller.home is None:  # The caller is acting in its own tenant.
         return
     tenant, name = submission.envelope.tenant, submission.envelope.source
     has_prefix = ":" in name
@@ -295,6 +303,7 @@ def _build_member(
     envelope = submission.envelope
     presented = submission.caller.presented
     is_from_vendor = presented.vendor is not None
+    # An event without deliveries is not a dead letter if a vendor sent it or filters rejected it.
     may_be_unwanted = is_from_vendor or bool(routed.route.rules)
     deliveries = ids.delivery_ids(envelope.receipt_id, len(route.endpoints), entropy)
     head = responses.head(envelope)
@@ -305,6 +314,6 @@ def _build_member(
         key = IdempotencyKey(submission.key, submission.fingerprint, head, tail, signed, is_from_vendor)
     fan_out = tuple(zip(deliveries, route.endpoints, strict=True))
     event = NewEvent(envelope, partition, key, fan_out, may_be_unwanted and not fan_out)
-    is_suspect = not (fan_out or envelope.channels or is_from_vendor or submission.is_source_test)
-    lacks_channels = is_suspect and any(rule.channels for rule in routed.route.rules)
+    may_lack_channels = not (fan_out or envelope.channels or is_from_vendor or submission.is_source_test)
+    lacks_channels = may_lack_channels and any(rule.channels for rule in routed.route.rules)
     return GroupMember(submission, event, route.endpoints, head, tail, routed.followers, lacks_channels)

@@ -30,6 +30,7 @@ from relay.gateway.ingest.append.wakeups import DispatcherNotifier
 from relay.gateway.ingest.producer_errors import ProducerErrorRecorder
 from relay.store.journal.append import Appended, AppendResult
 
+# A revived event was canceled for lack of a quorum, and its client has sent it again.
 _STORED = (AppendResult.APPENDED, AppendResult.REVIVED)
 
 _WARNING_INTERVAL_SECONDS = 60
@@ -63,9 +64,10 @@ class Responder:
         new = [member for member, result in zip(group.members, appended, strict=True) if result.result in _STORED]
         # Wake the dispatchers before responding, so that they work in the meantime.
         if not is_leased:
-            for endpoints, events in Counter([member.endpoints for member in new if member.endpoints]).items():
+            events_by_endpoints = Counter([member.endpoints for member in new if member.endpoints])
+            for endpoints, events in events_by_endpoints.items():
                 self._wakeups.notify(endpoints, events=events)
-        closed = 0
+        closed = 0  # The events that no endpoint wanted, whose receipts closed at once.
         retries: list[Submission] = []
         for member, result in zip(group.members, appended, strict=True):
             if result.result in _STORED:
@@ -90,7 +92,7 @@ class Responder:
         fan_outs = [member.event.fan_out for member in new]
         deliveries = sum(map(len, fan_outs))
         now = self._runtime.monotonic()
-        unrouted = fan_outs.count(()) - closed
+        unrouted = fan_outs.count(()) - closed  # The other events without deliveries are dead letters.
         self._emit(
             AppendCommitted(len(new), deliveries, tuple([now - member.submission.accepted_at for member in new]))
         )
@@ -102,7 +104,7 @@ class Responder:
             self._warn_of_missing_channels(new, now)
 
     def _warn_of_missing_channels(self, new: Sequence[GroupMember], now: float) -> None:
-        """Report a producer that may have forgotten its channels, because such an event leaves no dead letter."""
+        """Report a source that may have forgotten its channels, because such an event leaves no dead letter."""
         for member in new:
             if not member.lacks_channels:
                 continue

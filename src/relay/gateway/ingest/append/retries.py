@@ -1,4 +1,8 @@
-"""Decide which events of a failed append to queue again, and fail the others."""
+"""Decide which events of a failed append to queue again, and fail the others.
+
+A `Submission` is one queued event, and a `Writer` has the queue. An append takes only submissions with the same
+`max_group_size`, and no more than that many. Setting it therefore keeps retried events apart from new ones.
+"""
 
 from __future__ import annotations
 
@@ -43,7 +47,10 @@ class AppendRetries:
         resolve_all([submission for submission in submissions if submission.accepted_at <= accepted_after], problem)
 
     async def retry_repeats(self, writer: Writer, group: AppendGroup, error: DiskFull) -> None:
-        """Reject the new events of an append that does not fit, and retry those that are already stored."""
+        """Handle a full disk: reject the new events, and retry the repeats, which need no space.
+
+        A repeat is a request whose idempotency key is already stored.
+        """
         members = group.members
         if all(member.submission.is_repeat for member in members):
             raise error
@@ -59,7 +66,10 @@ class AppendRetries:
         self.retry_or_fail(writer, [submission for submission in group.submissions if submission.is_repeat], problem)
 
     def let_others_pass(self, writer: Writer, group: AppendGroup, contended: set[str]) -> None:
-        """Move the contended tenants' requests to the back of the queue, and retry the others on their own."""
+        """Handle a lock timeout: move the `contended` tenants' requests to the back of the queue, and retry the others.
+
+        A tenant is contended if another transaction has locked its rate limit or one of its idempotency keys.
+        """
         for submission in group.submissions:
             submission.max_group_size = len(group.members)
         self.retry_or_fail(writer, group.submissions, BUSY)

@@ -72,7 +72,7 @@ class Submission(Struct, eq=False):
     batch: object | None = None
     # If set, the event is delivered only to this endpoint.
     target_endpoint: UUID | None = None
-    is_source_test: bool = False
+    is_source_test: bool = False  # A vendor source's test event, which goes only to that source's own endpoints.
     requested_schema: SchemaName | None = None
     # The version of the schema catalog that validated the payload, if any.
     catalog_version: int | None = None
@@ -134,7 +134,9 @@ class SubmissionQueue:
         turns: list[tuple[int, list[Submission]]] = []
         for request in self._requests():
             tenant = request[0].envelope.tenant
-            turns.append((ahead[tenant] if request[0].max_group_size is None else -1, request))
+            is_retry = request[0].max_group_size is not None
+            rank = -1 if is_retry else ahead[tenant]
+            turns.append((rank, request))
             ahead[tenant] += len(request)
         turns.sort(key=lambda turn: turn[0])
         self._submissions = deque(submission for _, request in turns for submission in request)

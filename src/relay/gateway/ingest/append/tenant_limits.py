@@ -10,7 +10,7 @@ from relay.gateway.ingest.append.submission import Submission
 from relay.web.problems import ErrorCode, Problem
 
 BLOCK_SECONDS = 0.1
-"""Maximum time to reject events without asking the database, and so the longest delay before a higher limit applies."""
+"""Maximum time to reject a tenant's events without asking the database. A raised limit applies within this time."""
 
 
 def rate_limited(wait_seconds: float) -> Problem:
@@ -28,7 +28,7 @@ class BlockedTenants:
     """The tenants whose rate limit the database has just found exhausted. Times are monotonic seconds."""
 
     def __init__(self) -> None:
-        self._blocked: dict[str, tuple[float, Problem]] = {}
+        self._blocked: dict[str, tuple[float, Problem]] = {}  # By tenant: when its block ends, and the error to return.
         self._all_expire_at = 0.0
 
     def __bool__(self) -> bool:
@@ -43,7 +43,7 @@ class BlockedTenants:
         """Return the error for an event that is certain to exceed the limit, or None.
 
         An event with an idempotency key may repeat an accepted one, which only the database can tell. A vendor's event
-        is exempt from the limit, unless its source is restricted.
+        is exempt from the limit, unless its source belongs to a restricted customer.
         """
         if now >= self._all_expire_at:
             self._blocked.clear()

@@ -13,7 +13,10 @@ BUSY_REQUESTS = 4
 MAX_DELAY_SECONDS = 0.01
 
 SLOW_APPEND_SECONDS = 0.05
-"""An append that takes this long should not lease deliveries, because the dispatcher's other claims wait for it."""
+"""An append can lease its deliveries to a dispatcher in this process, whose other claims wait meanwhile.
+
+An append that takes this long is too slow for that.
+"""
 
 
 class AppendPacer:
@@ -42,7 +45,9 @@ class Writer:
     queue: SubmissionQueue = field(default_factory=SubmissionQueue)
     task: asyncio.Task[None] | None = None
     lock_failures: int = 0
+    """How many appends have hit a lock conflict since the last success. It sets the backoff."""
     is_backlogged: bool = False
+    """Whether the last append left events in the queue."""
     was_stale: bool = False
     """Whether the last append failed because the configuration had changed."""
     was_slow: bool = False

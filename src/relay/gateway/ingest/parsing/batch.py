@@ -2,6 +2,10 @@
 
 Each payload is a byte-for-byte slice of the request. An invalid element fails only that element. Null in an optional
 field means absent, except in `tenant`, where that would send a customer's event to another tenant.
+
+Parsing has two fallbacks. An element that fails typed decoding is decoded again with raw fields. A body with lone
+surrogates (unpaired escapes in the range D800 to DFFF) is decoded from a copy in which they are replaced, and the
+payloads are then restored from the original.
 """
 
 from __future__ import annotations
@@ -86,6 +90,8 @@ class BatchCloudEvent(NamedTuple):
 
 
 class _EventFields(msgspec.Struct, forbid_unknown_fields=True):
+    """An element's fields. A `Raw` field is undecoded JSON text."""
+
     type: str | msgspec.UnsetType = msgspec.UNSET
     event_id: str | None = None
     payload: msgspec.Raw = _ABSENT
@@ -98,6 +104,8 @@ class _EventFields(msgspec.Struct, forbid_unknown_fields=True):
 
 
 class _RawEventFields(msgspec.Struct, forbid_unknown_fields=True):
+    """The same fields, all undecoded, so that no value can have the wrong type."""
+
     type: msgspec.Raw = _ABSENT
     event_id: msgspec.Raw = _NULL
     payload: msgspec.Raw = _ABSENT
@@ -140,7 +148,7 @@ def parse_batch(body: bytes, max_payload_bytes: int, now: datetime) -> list[Batc
     """
     decoded, raw = _read_array(body, _FORMAT_HINT)
     elements = [_parse_event(element, max_payload_bytes, now) for element in raw]
-    if decoded is not body:
+    if decoded is not body:  # Lone surrogates were replaced.
         _restore_payloads(elements, raw, body)
     return elements
 
@@ -167,6 +175,7 @@ def _too_large(max_payload_bytes: int) -> Problem:
 
 
 def _read_array(body: bytes, format_hint: str) -> tuple[bytes, list[msgspec.Raw]]:
+    """Return the text that was decoded and its elements. That text is `body` itself unless it had lone surrogates."""
     try:
         decoded, raw = decode_json(_split, body)
     except msgspec.ValidationError:

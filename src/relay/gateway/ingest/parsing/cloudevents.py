@@ -104,6 +104,7 @@ def read_cloudevent(mode: ContentMode, headers: Headers, body: bytes) -> ParsedC
 
 
 def _read_headers(headers: Headers) -> ParsedCloudEvent:
+    # This pseudo-header is empty, or has the name of a repeated `ce-` header.
     if duplicate := headers[CLOUDEVENT].decode("latin-1"):
         raise _malformed(f"the {duplicate[:64]} header appears more than once")
     forwarded: list[tuple[str, str]] = []
@@ -160,7 +161,10 @@ def read_structured_event(body: bytes) -> CloudEvent:
 
 @allow_lone_surrogates
 def _read_members(body: bytes) -> dict[str, msgspec.Raw]:
-    """Return an event's members. Of very many extensions, only the invalid ones are returned."""
+    """Return the members of an event's JSON object, undecoded.
+
+    A huge object is read in batches to save memory. Its valid extension attributes are then checked and dropped.
+    """
     container = open_container(body) if _OBJECT.match(body) else _decode_object(body)
     if isinstance(container, dict):
         return container

@@ -29,7 +29,7 @@ class RequestInfo(Struct, frozen=True):
     received_at: datetime
     arrived: float
     validated: float
-    hops: int
+    hops: int  # How many Relay instances the events have passed through.
 
 
 class PostedEvent(Struct, frozen=True):
@@ -40,12 +40,12 @@ class PostedEvent(Struct, frozen=True):
     key: str | None
     content_type: str
     payload: bytes
-    forwarded: Forwarded
+    forwarded: Forwarded  # Headers to store with the event, such as its trace context.
     requested_schema: SchemaName | None = None
     subject_digest: bytes | None = None
     deliver_at: datetime | None = None
     channels: tuple[str, ...] = ()
-    has_unique_id: bool = False
+    has_unique_id: bool = False  # Whether the event is a conflict if its tenant already has its `event_id`.
     payload_retention_seconds: int | None = None
 
 

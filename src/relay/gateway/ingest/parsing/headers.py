@@ -85,6 +85,8 @@ DEFAULT_CONTENT_TYPE = "application/octet-stream"
 
 _PRINTABLE = re.compile(r"[!-~](?:[\t -~]*[!-~])?")
 
+
+# The limits of the W3C `tracestate` header, which is a list of members such as "vendor=value".
 _MAX_STATE_MEMBERS = 32
 _MAX_STATE_LENGTH = 512
 _LONG_STATE_MEMBER = 128
@@ -93,13 +95,14 @@ _STATE_MEMBER = re.compile(r"[a-z0-9][a-z0-9_*/@-]{0,255}=[ -+\--<>-~]{0,255}[!-
 RawHeaders = Iterable[tuple[bytes, bytes]]
 Headers = Mapping[bytes, bytes]
 Forwarded = tuple[tuple[str, str], ...]
+"""The names and values of headers that are stored with an event and passed on to its endpoints."""
 
 
 class EventOptions(Struct, frozen=True):
     """The values of the headers that most events do not have."""
 
     hops: int = 0
-    schema: SchemaName | int | None = None
+    schema: SchemaName | int | None = None  # From `Relay-Schema`: a full name, or only a version number.
     subject_digest: bytes | None = None
     ordering_key: str | None = None
     trace_context: Forwarded = ()
@@ -184,7 +187,7 @@ def read_hops(headers: Headers) -> int:
     if not value.isdigit():
         raise reject(ErrorCode.MALFORMED, "Relay-Hops must be a non-negative integer.")
     digits = value.lstrip(b"0")
-    if len(digits) > 1 or int(value[-1:]) > MAX_HOPS:
+    if len(digits) > 1 or int(value[-1:]) > MAX_HOPS:  # `MAX_HOPS` has one digit, so no long number is parsed.
         raise reject(
             ErrorCode.RELAY_LOOP,
             f"The event passed through more than {MAX_HOPS} Relay instances. Check your endpoints for a loop.",

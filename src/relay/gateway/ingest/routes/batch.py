@@ -49,6 +49,8 @@ from relay.web.problems import ErrorCode, Problem, ProblemError, reject
 from relay.web.responses import JSON, HttpResponse
 
 BYTES_PER_TURN = 128 * 1024
+"""How many payload bytes to process before letting other requests run."""
+
 
 PATH = "/v1/events/batch"
 
@@ -80,21 +82,21 @@ class BatchHandler(IngestHandler):
         _check_headers(headers, is_cloudevents=is_cloudevents)
         options, is_atomic = read_options(headers, now), _is_atomic(scope["query_string"])
         body = authenticated.body
-        if body is None:
+        if body is None:  # Authentication reads the body only to verify a signature.
             body = check_digest(headers, await self._body_reader.read(request_body))
         limit, sleep = self._max_payload_bytes, self._runtime.sleep
         elements = await read_cloudevents(body, limit, sleep) if is_cloudevents else parse_batch(body, limit, now)
-        del body
+        del body  # Free its memory. The elements have their own copies.
         context = options.trace_context if trace is None else trace.forwarded_context(options.trace_context)
         posted = [
             _posted_event(authenticated, element, index, context, options) for index, element in enumerate(elements)
         ]
         if is_atomic:
             posted = [_require_id(event) for event in posted]
-        selected, callers = await self._callers(authenticated.caller, headers, elements)
-        authenticated = structs.replace(authenticated, caller=selected)
+        request_caller, callers = await self._callers(authenticated.caller, headers, elements)
+        authenticated = structs.replace(authenticated, caller=request_caller)
         validated = await self._validate(callers, posted)
-        request = RequestInfo(selected, now, arrived, self._runtime.monotonic(), options.hops)
+        request = RequestInfo(request_caller, now, arrived, self._runtime.monotonic(), options.hops)
         prepared = await self._build_submissions(request, callers, posted, validated)
         if is_atomic and (problem := _first_problem(prepared)):
             await self._senders.recheck(authenticated.caller)
@@ -105,8 +107,9 @@ class BatchHandler(IngestHandler):
             keys = [
                 (submission.caller.tenant, submission.key) for submission in submissions if submission.key is not None
             ]
-            await self._senders.check_replay(authenticated, PATH, None, None, keys)
+            await self._senders.check_replay(authenticated, PATH, key=None, event_type=None, keys=keys)
         else:
+            # An append would detect a revoked credential. Without one, check for that here.
             await self._senders.recheck(authenticated.caller)
         self._appender.submit_batch(submissions)
         outcomes = [await item.outcome if isinstance(item, Submission) else item for item in prepared]
@@ -137,10 +140,10 @@ class BatchHandler(IngestHandler):
             tenant = element.tenant if isinstance(element, BatchEvent) else None
             tenants.append(default if tenant is None else tenant)
         switched = await self._senders.switch(caller, {default, *tenants})
-        selected = switched[default]
-        if isinstance(selected, Problem):
-            raise ProblemError(selected)
-        return selected, [switched[tenant] for tenant in tenants]
+        request_caller = switched[default]
+        if isinstance(request_caller, Problem):
+            raise ProblemError(request_caller)
+        return request_caller, [switched[tenant] for tenant in tenants]
 
     async def _validate(
         self, callers: Sequence[Caller | Problem], posted: Sequence[PostedEvent | Problem]
@@ -224,6 +227,7 @@ def _posted_event(
     forwarded: Forwarded,
     defaults: EventOptions,
 ) -> PostedEvent | Problem:
+    """Combine an element with the request's headers, which supply its defaults. A problem is returned unchanged."""
     if isinstance(element, BatchEvent):
         key = effective_key(authenticated, element.event_id, index)
         return PostedEvent(

@@ -18,6 +18,7 @@ from relay.domain.events.routing import Rule
 from relay.store.replication.barrier import Durability
 from relay.web import timestamps
 
+# Every body starts with the receipt ID, so its 32 hexadecimal digits are at a fixed position.
 _RECEIPT_START = len(f'{{"receipt_id":"{ids.RECEIPT}')
 _RECEIPT_DIGITS = slice(_RECEIPT_START, _RECEIPT_START + 32)
 

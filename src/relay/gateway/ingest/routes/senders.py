@@ -72,7 +72,10 @@ class IngestAuth:
             raise ProblemError(outage_problem(error, _SEND_AGAIN)) from None
 
     async def with_current_customer(self, caller: Caller) -> Caller:
-        """Look the caller's customer up again, because its uid may now name another. Raise `ProblemError` if not."""
+        """Look the caller's customer up again, because its uid may now name another one.
+
+        Raise `ProblemError` if the customer no longer exists.
+        """
         assert caller.customer is not None, "only a customer can be outdated"
         current = await self._current_customer(caller.actors_tenant, caller.customer)
         if current is None:
@@ -80,6 +83,7 @@ class IngestAuth:
         return structs.replace(caller, tenant=current.id, customer=current)
 
     async def _current_customer(self, home: str, cached: Customer) -> Customer | None:
+        """Read a customer from the database, by its uid if it has one. `home` is the credential's own tenant."""
         key = (home, uid_first(cached.uid) if cached.uid else cached.id)
         try:
             return (await self._authenticator.customers.latest([key])).get(key)
@@ -103,6 +107,7 @@ class IngestAuth:
     async def with_changed_type_from(self, caller: Caller) -> Caller | None:
         """Return the updated caller if its source's `type_from` has changed since it was cached, or else None.
 
+        `type_from` names the header or field in which a source sends the event type.
         If the database is unavailable, a caller without `type_from` is assumed to be unchanged.
         """
         cache = self.credential_cache
@@ -143,8 +148,9 @@ class IngestAuth:
 
 
 def effective_key(authenticated: Authenticated, key: str | None, index: int | None = None) -> str | None:
-    """Return the idempotency key to use: the client's `key`, or for a signed request without one, a key derived from
-    the request's digest.
+    """Return the idempotency key to use, which is the client's `key` if it sent one.
+
+    A signed request without a key gets one that is derived from its digest. `index` is the event's position in a batch.
     """
     if key is not None or authenticated.digest is None:
         return key

@@ -83,7 +83,8 @@ class EventHandler(IngestHandler):
         try:
             return await self._publish(request, authenticated)
         except ProblemError as error:
-            # The cached customer or `type_from` may be outdated. If it is, nothing was stored, so start again.
+            # The cache may have an outdated customer, or an outdated `type_from` (where the source sends the event
+            # type). If so, nothing was stored, so start again.
             caller = None
             if error.problem is CUSTOMER_CHANGED:
                 caller = await self._senders.with_current_customer(authenticated.caller)
@@ -94,9 +95,9 @@ class EventHandler(IngestHandler):
         return await self._publish(request, structs.replace(authenticated, caller=caller))
 
     async def _parse(self, request: _Request, authenticated: Authenticated) -> tuple[PostedEvent, int]:
-        """Return the request's event and its number of hops."""
+        """Return the request's event, and how many Relay instances it has passed through."""
         headers, type_from = request.headers, authenticated.caller.type_from
-        mode = read_mode(headers)
+        mode = read_mode(headers)  # The CloudEvents content mode, or None for an ordinary event.
         content_type = (
             read_content_type(headers, type_from) if mode is None else read_cloudevents_content_type(mode, headers)
         )
@@ -117,7 +118,8 @@ class EventHandler(IngestHandler):
             event_type = read_event_type(headers, payload)
         else:
             event_type = read_source_type(type_from, request.raw_headers, payload)
-        key, forwarded = effective_key(authenticated, key), with_ordering_key(forwarded, options.ordering_key)
+        key = effective_key(authenticated, key)
+        forwarded = with_ordering_key(forwarded, options.ordering_key)
         posted = PostedEvent(
             event_type,
             event_id,
@@ -137,8 +139,9 @@ class EventHandler(IngestHandler):
         posted, hops = await self._parse(request, authenticated)
         validated = await self._validator.validate(validation_request(caller, posted))
         if isinstance(validated, Problem):
-            await self._senders.recheck(caller)
+            await self._senders.recheck(caller)  # A revoked credential takes precedence over this error.
             raise ProblemError(validated)
+        # Only a signed request has a digest. Its signature must not have been used for a different request.
         if authenticated.digest is not None and not request.is_replay_checked:
             # This check comes last because it writes to the database.
             keys = [(caller.tenant, posted.key)] if posted.key else []

@@ -30,6 +30,7 @@ class RequestTracer:
 
     def __init__(self, headers: Headers, entropy: bytes) -> None:
         value = headers.get(TRACEPARENT)
+        # The contexts of three nested spans: the client's (if it sent one), this request's, and the publish span.
         self._caller = None if value is None else parse_traceparent(value.decode("latin-1").strip())
         self._server = child_context(self._caller, entropy[:TRACE_ENTROPY_BYTES], roots_sampled=True)
         span = entropy[TRACE_ENTROPY_BYTES:].hex()

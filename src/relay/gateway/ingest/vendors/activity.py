@@ -29,10 +29,11 @@ class ActivityRecorder:
     def __init__(self, store: SourceStore, runtime: Runtime) -> None:
         self._store = store
         self._runtime = runtime
-        self._unwritten: dict[tuple[UUID, type], Activity] = {}
+        self._unwritten: dict[tuple[UUID, type], Activity] = {}  # One value for each source and kind of activity.
         self._writing: asyncio.Task[None] | None = None
 
     def record(self, source_id: UUID, activity: Activity) -> None:
+        """Replace the source's unwritten activity of this kind. Event types and counts accumulate instead."""
         earlier = self._unwritten.get((source_id, type(activity)))
         if isinstance(activity, SeenTypes) and isinstance(earlier, SeenTypes):
             activity = earlier.plus(activity)
@@ -70,6 +71,7 @@ class ActivityRecorder:
             fields = {"detail": str(error) or "timeout"}
             logger.warning("source_activity_not_recorded", exc_info=bug, extra={"fields": fields})
             return False
+        # Forget what was written, but keep anything that was recorded during the write.
         for key, written in batch.items():
             source_id, _ = key
             if source_id in skipped:

@@ -1,7 +1,8 @@
-"""Distinguish the first half of a Basic challenge from a sender that never sends its password.
+"""Wait for a vendor to repeat a request with its password before counting the request as rejected.
 
-Some senders, such as Amazon SNS, send it only after a 401. A request without a password is therefore held for a moment.
-It counts as rejected unless its source has accepted the same body by then, on any gateway.
+With HTTP Basic authentication, some senders, such as Amazon SNS, send the password only after a 401 (the challenge). A
+request without a password still gets its 401 at once, but Relay remembers (holds) it for a moment. A review then counts
+it as rejected, unless its source has accepted the same body by then, on any gateway.
 """
 
 from __future__ import annotations
@@ -20,14 +21,14 @@ from relay.store.db.errors import StoreUnavailable
 from relay.store.replication.barrier import cancel_and_wait
 from relay.store.sources.rejections import RejectionStore
 
-_OVERHEAD_BYTES = 8 * 1024
+_OVERHEAD_BYTES = 8 * 1024  # The memory that a held request costs beyond its content.
 
 Reject = Callable[[], Awaitable[None]]
 
 
 @dataclass(frozen=True, slots=True)
 class ChallengeLimits:
-    """How much of the requests without a password is held, and for how long."""
+    """The total size of the held requests, and how long each is held."""
 
     held_bytes: int = 32 * 1024 * 1024
     repeat_seconds: float = 3.0
@@ -36,6 +37,8 @@ class ChallengeLimits:
 
 @dataclass(frozen=True, slots=True)
 class _Held:
+    """A held request. `cost` is its memory in bytes, and `reject` records it as rejected."""
+
     tenant: str
     at: datetime
     cost: int
@@ -94,6 +97,7 @@ class Challenges:
                 await self._review(source_id, digests)
 
     async def _review(self, source_id: UUID, digests: list[bytes]) -> None:
+        """Reject the source's held requests with these body digests, except those whose body it has since accepted."""
         held: dict[bytes, list[_Held]] = {}
         for digest in digests:
             requests = self._take((source_id, digest))

@@ -1,7 +1,8 @@
-"""Verify a vendor's request and append its event, both when it arrives and when a rejection is retried.
+"""Verify a vendor's request and append its event, both when it arrives and when a stored, rejected request is retried.
 
-A redelivery is an idempotent replay whose content is not compared. Like the first copy, it waits for the quorum. It
-becomes an event only if retention removed the first copy before that reached any endpoint.
+A redelivery is a request whose event ID the vendor has sent before. It is treated as a duplicate even if its content
+differs. Like the first copy, it waits for the quorum. It becomes a new event only if the first copy is lost, which
+means that retention removed it before it reached any endpoint.
 """
 
 from __future__ import annotations
@@ -61,7 +62,8 @@ MAX_TRIES = 4
 class Arrival(Struct):
     """A request's context, with the credentials that it was last checked against. `arrived` is monotonic time.
 
-    `retry_key` identifies a retried request, in case its event has no ID. `rejected_at` is its first arrival.
+    The last two fields are set only when a rejected request is retried. `retry_key` identifies that request, in case
+    its event has no ID. `rejected_at` is the time of its first arrival.
     """
 
     headers: Headers
@@ -79,7 +81,7 @@ class VendorEvents:
         self._limit = limit
         self._deps = deps
         self._journal = journal
-        # Redeliveries take turns, so that they never hold all the connections for appends.
+        # Only one redelivery is looked up at a time, so that they never hold all the connections for appends.
         self._reviewing = asyncio.Lock()
         self._activity = activity
 
@@ -87,7 +89,7 @@ class VendorEvents:
         return source.size_limit(self._limit)
 
     def verify(self, source: VendorSource, sent: VendorRequest, at: datetime) -> Outcome | Problem:
-        """Verify and read a request as of the time `at`."""
+        """Verify and read a request as of the time `at`. Return its event, a handshake's reply or a rejection."""
         if source.options is None:
             return UNSUPPORTED_SOURCE
         limit = self.size_limit(source)
@@ -101,6 +103,7 @@ class VendorEvents:
         outcome = receive(source.options, secrets, source.verify_token, sent, at.timestamp())
         if outcome is Rejection.SECRET_MISSING and source.revision.secret_id is not None:
             return Rejection.SECRET_UNREADABLE
+        # The request contains credentials (tokens) that must be encrypted for storage, but the key is unavailable.
         if isinstance(outcome, VendorEvent) and outcome.tokens and source.token_key is None:
             return Rejection.SECRET_UNREADABLE
         return outcome
@@ -127,7 +130,8 @@ class VendorEvents:
                 if trace is not None:
                     trace.record_publish(info.validated - arrived, runtime.monotonic() - arrived, caller, 1)
                     trace.record_event(posted.type, submission.envelope.event_id, receipt_id, posted.forwarded)
-                self._activity.record(source.id, accepted := LastEvent(runtime.now(), posted.type, receipt_id))
+                accepted = LastEvent(runtime.now(), posted.type, receipt_id)
+                self._activity.record(source.id, accepted)
                 self._activity.record(source.id, SeenTypes({posted.type: receipt_id}))
                 return accepted
             if duplicate := await self._review_duplicate(submission, receipt_id):
@@ -163,7 +167,7 @@ class VendorEvents:
     async def _submit(
         self, info: RequestInfo, posted: PostedEvent, keys: list[tuple[str | None, bytes | None]]
     ) -> Submission:
-        """Try the keys in turn. Return the finished submission of the first that does not conflict."""
+        """Submit the event with each key in turn, until one does not conflict. Return that finished submission."""
         runtime = self._deps.runtime
         while True:
             submission = build_submission(info, posted, NOT_VALIDATED, runtime.entropy(ids.ENTROPY_BYTES), runtime)
@@ -173,7 +177,10 @@ class VendorEvents:
                 return submission
 
     async def _review_duplicate(self, submission: Submission, first: UUID) -> LastDuplicate | None:
-        """Return None if the first copy is lost. Its key is then free."""
+        """Describe a redelivery of the receipt `first`.
+
+        Return None if that first copy is lost. Its idempotency key is then free, so the event can be submitted again.
+        """
         envelope, key = submission.envelope, submission.scoped_key
         assert key is not None, "only a request with a key is replayed"
         async with self._reviewing:
@@ -183,6 +190,7 @@ class VendorEvents:
         return None if is_lost else LastDuplicate(self._deps.runtime.now(), envelope.type, first, first_type)
 
     def _with_tokens(self, source: VendorSource, event: VendorEvent) -> Original | None:
+        """Return the details of the vendor's original request to store, with its credentials (tokens) encrypted."""
         if not (event.tokens and event.original):
             return event.original
         if source.token_key is None:
@@ -210,6 +218,12 @@ class VendorEvents:
 
 
 def _keys(arrival: Arrival, source: VendorSource, event: VendorEvent) -> list[tuple[str | None, bytes | None]]:
+    """Return the (idempotency key, content fingerprint) pairs to try in order. (None, None) means no key.
+
+    There are several because two of a vendor's webhooks can use the same event ID. See `vendor_keys`.
+    """
     if event.key is not None:
         return [*vendor_keys(source.id, source.revision.overrides.get("id_from", ""), event.key, event.hook)]
-    return [(None, None) if arrival.retry_key is None else (f"rejection {arrival.retry_key.hex()}", ANY_CONTENT)]
+    if arrival.retry_key is not None:
+        return [(f"rejection {arrival.retry_key.hex()}", ANY_CONTENT)]
+    return [(None, None)]

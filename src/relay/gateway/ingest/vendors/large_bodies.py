@@ -1,7 +1,12 @@
-"""Read large vendor requests at once, and then verify and store them in turns.
+"""Receive large vendor requests without delay, and limit how many of them are in memory.
 
-A vendor may hang up after a few seconds and never retry, so an upload never waits. Its body goes to a temporary file.
-Only a complete request takes a turn, so a slow sender holds none. Small requests need neither a file nor a turn.
+A vendor may hang up after a few seconds and never retry, so reading a body never waits. The body is spooled to a
+temporary file. The complete request then waits for a turn: a share of the memory in which to verify and store it. A
+slow sender therefore holds no turn. Small requests need neither a file nor a turn.
+
+A request's `Owner` is its (organization, tenant, source). To expand a body is to decompress it. If a large expanded
+body yields no event, its source must rest (pause) before its next expansion, so that forged requests cannot monopolize
+the CPU.
 """
 
 from __future__ import annotations
@@ -44,10 +49,10 @@ class UploadLimits:
 
     directory: str | None = field(default_factory=disk_directory)
     spool_bytes: int = SPOOL_BYTES
-    turn_bytes: int = MAX_BUFFERED_BYTES // 2
+    turn_bytes: int = MAX_BUFFERED_BYTES // 2  # The memory that all turns share.
     wait_seconds: float = WAIT_SECONDS
     rest_seconds: float = 0.5
-    """The pause after a large body was expanded in vain. A request of 25 KB can cost a tenth of a second."""
+    """The length of a rest. Expanding a request of 25 KB can cost a tenth of a second."""
 
 
 class Uploads:
@@ -57,10 +62,12 @@ class Uploads:
         self._runtime = runtime
         self._limits = limits
         in_memory = min(limits.spool_bytes, buffer_limit(usable_memory() // 8))
-        self._free = limits.spool_bytes if limits.directory else in_memory
-        self._spooled: dict[Upload, int] = {}  # The oldest is first.
+        self._free = limits.spool_bytes if limits.directory else in_memory  # The bytes left for spooling.
+        self._spooled: dict[Upload, int] = {}  # The bytes of each upload, oldest first.
         self._turns = PayloadMemory(limits.turn_bytes, limits.wait_seconds)
+        # One queue for each organization and each tenant, which its tenants or sources pass through in rotation.
         self._queues: WeakValueDictionary[Owner, FairLock] = WeakValueDictionary()
+        # Only one request of each source waits for an expansion at a time.
         self._expanding: WeakValueDictionary[Owner, asyncio.Lock] = WeakValueDictionary()
         self._rests_until: dict[Owner, float] = {}
 
@@ -69,7 +76,7 @@ class Uploads:
         return tempfile.TemporaryFile(dir=directory) if directory else io.BytesIO()
 
     def reserve(self, upload: Upload, size: int) -> None:
-        """Take space for more of an upload. If there is none, drop the heaviest source's newest uploads."""
+        """Take space for more of an upload. If none is left, drop the newest uploads of the largest user."""
         self._spooled[upload] = self._spooled.get(upload, 0) + size
         self._free -= size
         while self._free < 0:
@@ -91,6 +98,7 @@ class Uploads:
                     await stack.enter_async_context(self._expanding.setdefault(owner, asyncio.Lock()))
                     now = self._runtime.monotonic()
                     await self._runtime.sleep(max(0.0, self._rests_until.get(owner, now) - now))
+                # Queue among the tenant's sources first, and then among the organization's tenants.
                 for level in reversed(range(1, len(owner))):
                     queue = self._queues.setdefault(owner[:level], FairLock())
                     await stack.enter_async_context(queue.hold(owner[level]))
@@ -102,7 +110,10 @@ class Uploads:
         self._turns.release(size)
 
     def rest(self, owner: Owner) -> None:
-        """Delay this source's next expansion. Rests follow one another, so forging at many sources costs no more."""
+        """Delay this source's next expansion.
+
+        The rest starts when all other rests have ended, so an attacker gains nothing by using many sources.
+        """
         now = self._runtime.monotonic()
         self._rests_until = {resting: until for resting, until in self._rests_until.items() if until > now}
         self._rests_until[owner] = max(self._rests_until.values(), default=now) + self._limits.rest_seconds
@@ -115,7 +126,8 @@ class Upload:
 
     def __init__(self, uploads: Uploads, owner: Owner) -> None:
         self.owner = owner
-        self.size = self._turn = 0
+        self.size = 0
+        self._turn = 0  # The bytes of memory that its turn holds.
         self._uploads = uploads
         self._file: IO[bytes] | None = None
         self._is_dropped = False
@@ -134,7 +146,10 @@ class Upload:
             raise reject(ErrorCode.OVERLOADED, detail) from None
 
     async def take_turn(self, size: int, *, expands: bool) -> None:
-        """Wait until `size` bytes fit in memory. If the body expands in vain, call `rest` before the next `await`."""
+        """Wait until `size` bytes fit in memory.
+
+        If the body then expands but yields no event, call `Uploads.rest` before the next `await`.
+        """
         await self._uploads.take_turn(self.owner, size, expands=expands)
         self._turn = size
 

@@ -1,7 +1,10 @@
-"""Keep rejected requests, at a cost that anonymous senders cannot raise.
+"""Store the vendor requests that Relay rejected, so that they can be retried after a fix such as a corrected secret.
 
-One task writes them on one API connection, and sources take turns. The requests that wait for it share a bounded
-buffer. Once a source is full, new requests are only counted, and one of them checks the database again each second.
+Anyone can send such requests, so their cost is bounded. One task writes them on one database connection, for one source
+after another. The requests that wait for it share a bounded buffer.
+
+Each source can store only a limited number and size of rejections. Once it is full, new requests are only counted. One
+of them is still tried each second, in case the source has room again.
 """
 
 from __future__ import annotations
@@ -48,6 +51,8 @@ logger = logging.getLogger(__name__)
 
 @dataclass(slots=True)
 class _Waiting:
+    """A rejection that waits to be written. `cost` is its memory in bytes."""
+
     rejection: NewRejection
     cost: int
     is_done: asyncio.Event = field(default_factory=asyncio.Event)
@@ -60,10 +65,10 @@ class RejectionKeeper:
         self._store = store
         self._activity = activity
         self._runtime = runtime
-        self._queues: dict[tuple[str, UUID], list[_Waiting]] = {}
-        self._held: Counter[UUID] = Counter()
+        self._queues: dict[tuple[str, UUID], list[_Waiting]] = {}  # By (tenant, source ID), in the order of service.
+        self._held: Counter[UUID] = Counter()  # The cost of each source's waiting requests.
         self._total = 0
-        # Each source's usage after its latest write, and when that gets outdated. The oldest is first.
+        # For each full source: how much it has stored, and when to check that again. The oldest entry is first.
         self._usage: dict[UUID, tuple[Usage, float]] = {}
         self._writing: asyncio.Task[None] | None = None
 
@@ -72,7 +77,8 @@ class RejectionKeeper:
     ) -> None:
         """Store the request, or count it as not kept. `limit` is the source's size limit."""
         assert source.options is not None, "only a supported source verifies requests"
-        cost, digest = request.size + _OVERHEAD_BYTES, stored_fingerprint(source.options, request, cause)
+        cost = request.size + _OVERHEAD_BYTES
+        digest = stored_fingerprint(source.options, request, cause)  # Copies of one request share it.
         has_memory = fair_share.fits(cost, held=self._held[source.id], total=self._total, limit=MAX_WAITING_BYTES)
         if not (has_memory and self._may_fit(source.id, cause, request, digest)):
             self._activity.record(source.id, NotKept(1, at, at))
@@ -101,21 +107,24 @@ class RejectionKeeper:
             await cancel_and_wait(self._writing)
 
     def _may_fit(self, source_id: UUID, cause: Rejection, request: KeptRequest, digest: bytes) -> bool:
-        usage, until = self._usage.get(source_id) or (Usage(), 0.0)
+        """Return whether the source may have room for the request, so that a write is worth trying."""
+        usage, recheck_at = self._usage.get(source_id) or (Usage(), 0.0)
         now = self._runtime.monotonic()
         is_repeat = digest in usage.fingerprints
-        size = request.size - len(request.body) if is_repeat else request.size
-        if usage.admits(cause, size, is_repeat=is_repeat) or until + RECHECK_SECONDS < now:
+        size = request.size - len(request.body) if is_repeat else request.size  # Copies share one stored body.
+        is_usage_outdated = recheck_at + RECHECK_SECONDS < now
+        if usage.admits(cause, size, is_repeat=is_repeat) or is_usage_outdated:
             return True
-        return now >= until and not self._held[source_id]
+        # The source is full. When a recheck is due, let one request through.
+        return now >= recheck_at and not self._held[source_id]
 
     async def _write_all(self) -> None:
         while self._queues:
-            turn = next(iter(self._queues))
-            queue = self._queues.pop(turn)
+            tenant, source_id = next(iter(self._queues))
+            queue = self._queues.pop((tenant, source_id))
             if queue[BATCH:]:
-                self._queues[turn] = queue[BATCH:]
-            await self._write(*turn, queue[:BATCH])
+                self._queues[tenant, source_id] = queue[BATCH:]  # The rest goes behind the other sources.
+            await self._write(tenant, source_id, queue[:BATCH])
 
     async def _write(self, tenant: str, source_id: UUID, batch: list[_Waiting]) -> None:
         kept: set[UUID] = set()
@@ -163,6 +172,7 @@ def _event_key(source: VendorSource, request: KeptRequest) -> str | None:
 
 
 def _subject(source: VendorSource, request: KeptRequest, limit: int) -> bytes | None:
+    """Return the digest of the request's subject, by which the stored request can be erased."""
     if source.options is None or source.options.subject_from is None:
         return None
     sent = VendorRequest("POST", request.target, request.headers, request.body).decompressed(limit)

@@ -1,4 +1,4 @@
-"""The responses of an ingest URL. None of them quotes the URL."""
+"""The responses to requests at an ingest URL. None of them quotes the URL, because it contains a secret token."""
 
 from __future__ import annotations
 

@@ -1,4 +1,11 @@
-"""Verify a kept rejection again as of its arrival, and append its event."""
+"""Retry the rejected vendor requests that Relay has stored, for example after the source's secret was corrected.
+
+Each request is verified again with the source's current settings, but at its original arrival time. If it passes, its
+event is appended. A vendor may have sent the same body several times, so one rejection holds several copies, each with
+its own headers.
+
+The result for an event is a `Retried` value, or a string with the cause for which it is still rejected.
+"""
 
 from __future__ import annotations
 
@@ -25,13 +32,13 @@ from relay.web.problems import ErrorCode, Problem, ProblemError
 
 _REMOVED = Problem(ErrorCode.NOT_FOUND, "The source was removed.")
 
-_FAULTS_OF_ONE_REQUEST = (
+_ERRORS_OF_ONE_REQUEST = (
     ErrorCode.MALFORMED,
     ErrorCode.PAYLOAD_TOO_LARGE,
     ErrorCode.RELAY_LOOP,
     ErrorCode.UNSTORABLE,
 )
-"""Any other error ends the retry, so that no event passes an earlier one."""
+"""The errors after which the retry continues. Any other ends it, so that no event overtakes an earlier one."""
 
 
 class RejectionRetrier:
@@ -43,24 +50,30 @@ class RejectionRetrier:
         self._runtime = runtime
 
     async def for_source(self, source_id: UUID, base_url: str) -> Verify:
+        """Return a function that retries one of the source's rejections, given its copies."""
         await self._cache.latest()  # Another gateway may have stored the fix.
         return partial(self._retry, source_id, base_url)
 
     async def _retry(self, source_id: UUID, base_url: str, copies: Sequence[Copy]) -> Results:
-        """Retry each event among the copies. There are several if a changed option now tells them apart."""
+        """Group the copies by event, and retry each event.
+
+        There is usually one. There are several if the source's options have changed so that headers now tell them
+        apart.
+        """
         _, options = _find_source(await self._cache.cached(), source_id)
         events: dict[object, list[Copy]] = {}
         for copy in copies:
             events.setdefault(event_headers(options, copy.request), []).append(copy)
-        return [await self._retry_event(source_id, base_url, copies) for copies in events.values()]
+        return [await self._retry_event(source_id, base_url, event_copies) for event_copies in events.values()]
 
     async def _retry_event(self, source_id: UUID, base_url: str, copies: Sequence[Copy]) -> Retried | str:
+        """Try the copies until one passes. If none does, return the most informative cause."""
         causes = []
         for copy in copies:
             try:
                 result = await self._append(source_id, base_url, copy.request, copy.received_at)
             except ProblemError as error:
-                if error.problem.code not in _FAULTS_OF_ONE_REQUEST:
+                if error.problem.code not in _ERRORS_OF_ONE_REQUEST:
                     raise
                 result = str(error.problem.code)
             if isinstance(result, Retried):
@@ -81,7 +94,8 @@ class RejectionRetrier:
                 return outcome
             if isinstance(outcome, Reply):
                 return Retried.HANDSHAKE
-            # Copies in several rejections share this key. The same content after another wrong secret is a new event.
+            # This key deduplicates an event without an ID whose copies are in several rejections. It includes the
+            # secret's ID, so the same content is a new event after a later change of the secret.
             key = fingerprint(options, kept, str(source.revision.secret_id))
             arrival = Arrival(read_headers(kept.headers), self._runtime.monotonic(), None, credentials, key, at)
             if activity := await self._events.append(arrival, source, outcome):

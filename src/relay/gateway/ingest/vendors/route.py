@@ -5,6 +5,9 @@ confirmed against the latest credentials, so a new URL or secret works at once o
 
 A compressed body is expanded and verified without an `await` in between, and stays expanded only if it is authentic.
 Anonymous requests therefore hold one expanded body at most, beyond the bytes that `relay.web.anonymous` counts.
+
+A rejection is recorded in up to three ways. It is shown as the source's `last_rejection`, it is counted, and the
+request is kept (stored) for a later retry. A large request first waits for a turn at the memory: see `large_bodies`.
 """
 
 from __future__ import annotations
@@ -63,11 +66,11 @@ class _Request(Arrival):
 
     token: str = ""
     source: VendorSource | None = None
-    owner: Owner = ()
+    owner: Owner = ()  # The (organization, tenant, source) whose share of the gateway's memory the request uses.
     # Whether a rejection becomes the source's `last_rejection`, and whether it is also kept and counted.
     is_shown: bool = True
     is_counted: bool = True
-    may_expand_to_large: bool = False
+    may_expand_to_large: bool = False  # Whether the body is compressed, and may exceed `LARGE_BYTES` once decompressed.
     # The wait for a turn, which does not count toward a signature's age.
     waited: timedelta = timedelta()
 
@@ -95,7 +98,7 @@ class VendorHandler(IngestHandler):
         self._activity = activity
         self._challenges = challenges
         self._uploads = uploads
-        self._logged_at: dict[UUID, float] = {}
+        self._logged_at: dict[UUID, float] = {}  # When a dropped request was last logged, by source ID.
 
     async def accept(
         self,
@@ -142,16 +145,19 @@ class VendorHandler(IngestHandler):
             sent = with_body(await self._body_reader.read(body, limit, partial(self._latest_limit, request)))
             if limit > LARGE_BYTES and sent.header("content-encoding"):
                 request.may_expand_to_large = bool(upload.size) or expands_to_large(sent)
-            if size := upload.size + (limit if request.may_expand_to_large else 0):
+            expanded_size = limit if request.may_expand_to_large else 0
+            size = upload.size + expanded_size  # It is 0 for a small request, which needs no turn.
+            if size:
                 read_at = self._runtime.now()
                 await upload.take_turn(size, expands=request.may_expand_to_large)
                 request.waited = self._runtime.now() - read_at
             return with_body(upload.read()) if upload.size else sent
-        except (Disconnected, asyncio.CancelledError):  # The server cancels a request that it sheds.
+        except (Disconnected, asyncio.CancelledError):  # The server cancels a request that it drops under load.
             self._record(request, responses.INCOMPLETE)
             raise
 
     def _record(self, request: _Request, problem: Problem) -> None:
+        """Record a failed request as its source's last rejection, and count it."""
         if request.source is not None and request.is_shown:
             rejection = responses.last_rejection(problem, request.source, self._runtime.now())
             self._activity.record(request.source.id, rejection)
@@ -163,7 +169,7 @@ class VendorHandler(IngestHandler):
     def _count(self, source: VendorSource, cause: str) -> None:
         now = self._runtime.now()
         self._activity.record(source.id, Rejected(1, now, now))
-        if cause not in SCANNER_CAUSES:
+        if cause not in SCANNER_CAUSES:  # Count separately the requests that no vulnerability scanner would send.
             self._activity.record(source.id, SignedRejected(1, now, now))
         if source.provider in PROVIDERS:
             self._emit(VendorRequestRejected(source.provider))
@@ -177,6 +183,7 @@ class VendorHandler(IngestHandler):
             logger.warning("vendor_request_dropped", extra={"fields": fields})
 
     def _find_source(self, request: _Request, latest: CredentialSet) -> VendorSource:
+        """Find the request's source in `latest`, and store both on the request. Raise `ProblemError` for a bad URL."""
         request.credentials = latest
         request.source, until = latest.ingest_url(request.token)
         if request.source is None:
@@ -188,12 +195,14 @@ class VendorHandler(IngestHandler):
     async def _respond(
         self, scope: Scope, request: _Request, source: VendorSource, sent: VendorRequest
     ) -> HttpResponse:
+        """Verify the request and append its event. Start again if the source changes in between."""
         for _ in range(MAX_TRIES):
             source, outcome = await self._verify(request, source, sent)
             provider = PROVIDERS[source.provider]
             if provider.uses_basic_authentication and sent.header("authorization"):
                 self._challenges.forget(source.id, sent.body)
             if isinstance(outcome, Rejection):
+                # Some vendors sign a request wrongly on purpose, to test that it is rejected.
                 request.is_shown = not is_verification_test(provider, sent, outcome)
                 is_held = awaits_challenge(provider, outcome) and self._hold(scope, request, source, sent.body)
                 request.is_counted = request.is_shown and not is_held
@@ -215,19 +224,26 @@ class VendorHandler(IngestHandler):
         raise ProblemError(STALE)
 
     def _hold(self, scope: Scope, request: _Request, source: VendorSource, body: bytes) -> bool:
+        """Postpone counting a request without a password, because its sender may repeat it with one after the 401.
+
+        Return False if there is no memory to hold the request.
+        """
+
         async def reject() -> None:
             self._count(source, Rejection.SIGNATURE_MISSING)
             await self._keep(scope, request, source, body, Rejection.SIGNATURE_MISSING)
 
-        return self._challenges.hold(source, body, KeptRequest("", _target(scope), scope["headers"], body).size, reject)
+        size = KeptRequest("", _target(scope), scope["headers"], body).size
+        return self._challenges.hold(source, body, size, reject)
 
     async def _verify(
         self, request: _Request, cached: VendorSource, sent: VendorRequest
     ) -> tuple[VendorSource, Outcome]:
+        """Verify the request against the cached source. Unless that yields an event, use the latest source instead."""
         source, outcome = cached, self._receive(request, cached, sent)
         if not isinstance(outcome, VendorEvent):
             if request.may_expand_to_large:
-                self._uploads.rest(request.owner)
+                self._uploads.rest(request.owner)  # The decompression was wasted, so delay this source's next one.
             source = self._find_source(request, await self._cache.latest_paced())
             if source is not cached:
                 outcome = self._receive(request, source, sent)
@@ -251,7 +267,7 @@ class VendorHandler(IngestHandler):
 
 
 def _reject_suffix(suffix: str) -> None:
-    """Reject a path after the token. A handler that routes by it would not get it."""
+    """Reject a path after the token. Relay would not forward it, and the endpoint may depend on it."""
     if suffix:
         raise ProblemError(responses.PATH_APPENDED)
 
