@@ -35,6 +35,7 @@ _SCHEMES = {
     "redis+sentinel": (False, True),
     "rediss+sentinel": (True, True),
 }
+"""Whether each scheme uses TLS, and whether it uses Sentinel."""
 
 
 class InvalidBrokerUrl(ValueError):
@@ -116,6 +117,7 @@ def _hosts(entries: Sequence[str], port: int) -> tuple[tuple[str, int], ...]:
 
 
 def _path(path: str, *, uses_sentinel: bool) -> tuple[str | None, int]:
+    """Return the primary's name, which only a Sentinel URL has, and the database number."""
     names = [unquote(name) for name in path.strip("/").split("/") if name]
     service = None
     if uses_sentinel:

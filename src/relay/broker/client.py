@@ -160,4 +160,8 @@ _NOT_REDIS = "does not respond like Redis or Valkey: check the address, or use r
 
 def _parse_info(raw: bytes | str) -> dict[str, str]:
     text = raw.decode(errors="replace") if isinstance(raw, bytes) else raw
-    return dict(line.partition(":")[::2] for line in text.splitlines())
+    info = {}
+    for line in text.splitlines():
+        name, _, value = line.partition(":")
+        info[name] = value
+    return info

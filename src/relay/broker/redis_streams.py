@@ -39,6 +39,7 @@ CLOSE_SECONDS = 1.0
 """Timeout for each cleanup operation: leaving the consumer group, and closing connections."""
 
 _START = b"0-0"
+"""The stream ID that precedes every entry."""
 Result = TypeVar("Result")
 
 
@@ -75,14 +76,14 @@ class RedisStreams:
         wait = max(0.0, min(wait_seconds, MAX_WAIT_SECONDS))
         timeout = wait + self._response_timeout
         entries = await self._with_timeout(
-            lambda: self._with_group(lambda again: self._read(count, 0 if again else wait)), timeout
+            lambda: self._with_group(lambda is_retry: self._read(count, 0 if is_retry else wait)), timeout
         )
         return await self._drop_invalid(entries)
 
     async def reclaim(self, *, idle_seconds: float, count: int) -> Sequence[Message]:
         if count < 1:
             return ()
-        entries = await self._with_timeout(lambda: self._with_group(lambda _again: self._claim(idle_seconds, count)))
+        entries = await self._with_timeout(lambda: self._with_group(lambda _is_retry: self._claim(idle_seconds, count)))
         return await self._drop_invalid(entries)
 
     async def acknowledge(self, messages: Sequence[str]) -> None:
@@ -122,6 +123,7 @@ class RedisStreams:
         return parse_xreadgroup(await self._client.execute("XREADGROUP", *arguments))
 
     async def _claim(self, idle_seconds: float, count: int) -> Entries:
+        """Take over the next idle messages. The same round trip repairs the group and removes idle consumers."""
         stream, idle, gone = self._address.stream, round(idle_seconds * 1000), round(self._gone_seconds * 1000)
         claim = ("XAUTOCLAIM", stream, GROUP, self._consumer, idle, self._claim_cursor, "COUNT", count)
         repair = ("EVAL", REPAIR_GROUP, 1, stream, GROUP)

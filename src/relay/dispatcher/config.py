@@ -66,9 +66,10 @@ class BrokerDependencies:
 
 @dataclass(frozen=True, slots=True)
 class DispatcherStores:
-    """The database stores that a dispatcher uses, and the pools on which its maintenance loops open their own.
+    """The database stores that a dispatcher uses.
 
-    If `fleet` is set, it also uses a broker instead of polling.
+    `records`, `housekeeping` and `retention` are the connection pools on which the maintenance loops build their own
+    stores. If `fleet` is set, the dispatcher uses a broker instead of polling.
     """
 
     queue: Queue

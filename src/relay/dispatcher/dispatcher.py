@@ -1,5 +1,9 @@
 """Assemble, start and stop one dispatcher process.
 
+The claimer leases due deliveries, the executor sends them, and the recorder writes their outcomes. The sequencer makes
+each ordering key's next delivery due. To "announce" an endpoint is to report that it has new deliveries. A "scan"
+searches the whole queue for deliveries that nobody announced.
+
 The dispatcher tries to release all its leases before `run` returns.
 """
 
@@ -81,6 +85,7 @@ class Dispatcher:
         self._stores = stores
         self._runtime = runtime
         self._emit = emit
+        # A scan request also wakes the claimer, and whatever wakes the claimer also wakes the broker's publisher.
         self._publisher_wakeup = Wakeup(runtime.monotonic)
         self._wakeup = Wakeup(runtime.monotonic, forward_to=self._publisher_wakeup)
         self._scan_requests = Wakeup(runtime.monotonic, forward_to=self._wakeup)
@@ -121,6 +126,7 @@ class Dispatcher:
         self._broker_loops = None if stores.fleet is None else self._build_broker_loops(stores.fleet)
         self._background = self._background_loops(process)
         self._idle = asyncio.Event()
+        # How many deliveries had been admitted at the last call of `_has_claimed`.
         self._claimed = 0
 
     def add_loop(self, loop: MaintenanceLoop) -> None:
@@ -139,7 +145,10 @@ class Dispatcher:
         return self._broker_loops is None and not is_full
 
     def offer_leases(self, endpoints: Sequence[UUID], payload_bytes: int) -> LeaseOffer | None:
-        """Offer to send an event that this process is about to append, without a claim."""
+        """Offer to send an event that the gateway in this process is about to store.
+
+        The gateway can then lease the deliveries as it stores them, which saves a claim. Return None to decline.
+        """
         if self._broker_loops is not None or payload_bytes > SMALL_OUTPUT_BYTES:
             return None
         return self._claimer.offer(endpoints)
@@ -236,7 +245,9 @@ class Dispatcher:
         )
 
     def _has_claimed(self) -> bool:
-        before, self._claimed = self._claimed, self._in_flight.finished_count + self._in_flight.sending
+        """Return whether this process has claimed a delivery since the previous call."""
+        before = self._claimed
+        self._claimed = self._in_flight.finished_count + self._in_flight.sending
         return self._claimed > before
 
     def _on_recorded(self) -> None:
@@ -245,13 +256,15 @@ class Dispatcher:
         self._notify_sequencer()
 
     def _notify_sequencer(self, *, is_scan: bool = False) -> None:
-        # A claim that finds nothing due reveals the first ordered endpoint. A scan or a broker leads to no such claim.
+        # While no endpoint is known to be ordered, the claimer notifies the sequencer if an announced endpoint has
+        # nothing due. After a scan request or with a broker, no such claim runs, so notify the sequencer here.
         if self._sequencer.is_used or is_scan or self._broker_loops is not None:
             self._sequencer.notify()
 
     def _on_capacity_freed(self) -> None:
         # The broker's publisher needs this signal even if the claimer does not.
-        (self._publisher_wakeup if self._claimer.is_idle else self._wakeup).notify()
+        wakeup = self._publisher_wakeup if self._claimer.is_idle else self._wakeup
+        wakeup.notify()
 
     def _on_wakeup(self, endpoints: Sequence[UUID]) -> None:
         self._announce(endpoints)

@@ -5,6 +5,9 @@ the last scan of its endpoint.
 
 At most `MAX_ANNOUNCED` deliveries are tracked. Tenants share this limit by the same rule as concurrency slots, and a
 tenant's endpoints take turns.
+
+The publisher scans endpoints in id order, one page at a time. A "round" is one pass over all pages. Usage is charged to
+a `Holder`: one tenant's endpoints of one `Standing` (responsive, slow, untested or failing).
 """
 
 from __future__ import annotations
@@ -27,6 +30,7 @@ This bounds the size of the Redis stream and its pending list, so neither needs 
 
 @dataclass(frozen=True, slots=True)
 class _AnnouncedQueue:
+    # An opaque value that changes each time the endpoint becomes blocked.
     block_marker: str | None
     holder: Holder
     # When each delivery was published.
@@ -39,8 +43,9 @@ class AnnouncementTracker:
     def __init__(self, limit: int = MAX_ANNOUNCED) -> None:
         self._limit = limit
         self._queues: dict[UUID, _AnnouncedQueue] = {}
+        # A tenant with fewer than `few` ids may also use the part of the limit that is kept in reserve.
         self._shares = Shares(limit, few=max(1, limit // 100))
-        # The holders, or whole pools, in which an endpoint found no space.
+        # The holders, or whole standings, in which an endpoint found no space during this round.
         self._starved: set[Holder | Standing] = set()
         self._starved_last_round: set[Holder | Standing] = set()
 
@@ -130,6 +135,7 @@ def _still_announced(
 
 
 def _is_scanned(endpoint: UUID, scan: ReadyScan) -> bool:
+    """Return whether the endpoint's id is in the range that this page of the scan covered."""
     return scan.after < endpoint and (scan.resume_after == FIRST_ENDPOINT or endpoint <= scan.resume_after)
 
 

@@ -58,7 +58,7 @@ MAX_HELD = 2_000
 """Maximum number of deliveries that one process keeps after reading them from the broker and before claiming them."""
 
 MAX_CLAIM_IDS = 500
-"""Earlier deliveries are added to the newly read ones of a claim up to this total."""
+"""A claim tries the newly read deliveries first, and adds retries of earlier ones only up to this total."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -181,9 +181,12 @@ class BrokerConsumer:
         self._held = HeldMessages()
         self._rebalancer = Rebalancer(in_flight.queues)
         self._receiving: asyncio.Task[Sequence[Message]] | None = None
+        # Monotonic times. `_requested_at` is the start of the latest claim.
         self._last_message_at = self._reclaimed_at = self._requested_at = self._retry_all_at = 0.0
         self._unknown_check_at = 0.0
+        # The backoff before a retry. It doubles after each claim that gets nothing.
         self._pause = PACE_SECONDS
+        # How many sends had finished at the start of the latest claim.
         self._finished_count = 0
 
     async def run(self) -> None:
@@ -288,6 +291,7 @@ class BrokerConsumer:
             self._emit(LoopSucceeded(Loop.CLAIMER))
 
     async def _hold(self, messages: Sequence[Message]) -> None:
+        """Keep the messages in memory. If that exceeds `max_held`, pass the oldest ones' endpoints to the claimer."""
         redundant = self._held.add(messages)
         finished, endpoints = self._held.trim(self._tuning.max_held)
         if endpoints:
@@ -303,12 +307,14 @@ class BrokerConsumer:
             self._reclaimed_at = now
 
     async def _wait_for_work(self, receiving: asyncio.Task[Sequence[Message]], now: float) -> None:
+        """Wait for the broker's read, a wakeup or the next retry, unless a delivery has not been tried yet."""
         if self._held.fresh():
             return
         if not self._held and not self._claimer.has_work:
             await asyncio.wait([receiving])
             return
-        retry_at = self._retry_at() if self._claimer.has_work or self._retriable(now) else self._retry_all_at
+        can_claim = self._claimer.has_work or self._retriable(now)
+        retry_at = self._retry_at() if can_claim else self._retry_all_at
         wakeup_task = asyncio.ensure_future(self._wakeup.wait(max(retry_at - now, PACE_SECONDS)))
         try:
             await asyncio.wait([receiving, wakeup_task], return_when=asyncio.FIRST_COMPLETED)
@@ -380,7 +386,8 @@ class BrokerConsumer:
         if self._receiving is None:
             # Reading only as fast as this process sends would leave other tenants' messages behind a backlog.
             is_shared = self._in_flight.slots.has_several_tenants
-            count = max(1, (self._tuning.max_held if is_shared else self._claimer.capacity) // MAX_IDS_PER_MESSAGE)
+            wanted_ids = self._tuning.max_held if is_shared else self._claimer.capacity
+            count = max(1, wanted_ids // MAX_IDS_PER_MESSAGE)
             self._receiving = asyncio.ensure_future(
                 self._broker.receive(count=count, wait_seconds=self._tuning.wait_seconds)
             )

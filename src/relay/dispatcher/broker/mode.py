@@ -28,11 +28,13 @@ class BrokerMode:
     def __init__(
         self, *, wakeup: Wakeup, clock: Callable[[], float], emit: Listener, shortest_rest: float = MIN_COOLDOWN_SECONDS
     ) -> None:
-        self._shortest_rest = shortest_rest
+        self._min_cooldown_seconds = shortest_rest
         self._wakeup = wakeup
         self._clock = clock
         self._emit = emit
+        # The latest error of each loop for which the broker does not work. The claimer has not tried it yet.
         self._errors: dict[Loop, str] = {Loop.CLAIMER: ""}
+        # None until the first change of mode.
         self._active: bool | None = None
         self._reason = ""
         self._cooldown = 0.0
@@ -45,7 +47,10 @@ class BrokerMode:
     @property
     def unavailable_reason(self) -> str:
         """Why the broker is not in use. During a cooldown, this is the error that started it."""
-        return "" if self.is_active else next(iter(self._errors.values()), "") or self._reason
+        if self.is_active:
+            return ""
+        first_error = next(iter(self._errors.values()), "")
+        return first_error or self._reason
 
     @property
     def cooldown_seconds(self) -> float:
@@ -56,8 +61,11 @@ class BrokerMode:
         if self._active is False:
             return
         was_stable = self._active is None or self._clock() - self._changed_at >= STABLE_SECONDS
-        shortest = self._shortest_rest
-        self._cooldown = shortest if was_stable else min(max(2 * self._cooldown, shortest), MAX_COOLDOWN_SECONDS)
+        if was_stable:
+            self._cooldown = self._min_cooldown_seconds
+        else:
+            doubled = max(2 * self._cooldown, self._min_cooldown_seconds)
+            self._cooldown = min(doubled, MAX_COOLDOWN_SECONDS)
         self._change(to=False)
 
     def mark_available(self, loop: Loop) -> None:

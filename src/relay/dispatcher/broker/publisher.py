@@ -5,6 +5,8 @@ breaker, are skipped. When idle, the publisher scans the database once per poll 
 
 Broker messages can be lost, so a periodic sweep announces unclaimed deliveries again. A lost message is replaced within
 the sweep interval plus the time that messages wait in the broker.
+
+Each scan reads one page of endpoints, in id order. A "round" is one pass over all pages.
 """
 
 from __future__ import annotations
@@ -94,13 +96,16 @@ class BrokerPublisher:
 
     def _reset(self) -> None:
         self._announced = AnnouncementTracker(self._config.max_announced)
+        # The scan's cursor. It returns to `FIRST_ENDPOINT` at the end of a round.
         self._after = FIRST_ENDPOINT
         self._has_several_pages = False
+        # Maps each endpoint to read ahead of the scan to its fan-out: the number of endpoints reported with it.
         self._prioritized: dict[UUID, int] = {}
         self._announced_in_round = 0
         self._scan_seconds = 0.0
         self._pause = PACE_SECONDS
         self._backlog_checked_at = self._runtime.monotonic()
+        # Set only during a sweep. Unclaimed ids that were published before this time are published again.
         self._stale_before: float | None = None
 
     def prioritize(self, endpoints: Sequence[UUID]) -> None:
@@ -188,6 +193,7 @@ class BrokerPublisher:
         fresh = await self._select_prioritized(session)
         scan = await session.scan(after=self._after, max_per_endpoint=MAX_PER_ENDPOINT)
         self._scan_seconds += self._runtime.monotonic() - now
+        # A limit blocks one of the endpoints, and the database has no record of that yet.
         if scan.is_unmarked:
             await self._mark_blocked(self._after)
         fresh += self._announced.select_new(scan, self._runtime.monotonic(), stale_before=self._stale_before)
@@ -207,7 +213,8 @@ class BrokerPublisher:
     async def _wait_for_work(self, session: PublisherSession) -> None:
         """Sleep until there may be new deliveries to publish."""
         if self._announced.size:
-            await self._wakeup.wait(min(max(self._pause, IDLE_TO_SCAN_RATIO * self._scan_seconds), KEEPALIVE_SECONDS))
+            pause = max(self._pause, IDLE_TO_SCAN_RATIO * self._scan_seconds)
+            await self._wakeup.wait(min(pause, KEEPALIVE_SECONDS))
             self._pause = min(2 * self._pause, MAX_PAUSE_SECONDS)
             return
         self._pause = PACE_SECONDS

@@ -13,10 +13,7 @@ from uuid import UUID
 from relay.dispatcher.pipeline.endpoint_queues import EndpointQueues
 
 KEPT_WINDOWS = 2
-"""How many unclaimed deliveries a consumer keeps per endpoint, as a multiple of the endpoint's concurrency limit.
-
-The publisher uses the same multiple when it decides how many to publish.
-"""
+"""How many unclaimed deliveries a consumer keeps per endpoint, as a multiple of its concurrency limit ("window")."""
 
 MIN_PAUSE_SECONDS, MAX_PAUSE_SECONDS = 0.1, 2.0
 """Bounds of the exponential backoff between handoffs of one endpoint's excess deliveries to other dispatchers."""
@@ -53,6 +50,7 @@ class Rebalancer:
 
     def _try_start_pause(self, endpoint: UUID, now: float) -> bool:
         """Start a new pause between handoffs for the endpoint. Return False if the previous pause has not ended."""
+        # The default is doubled below, so the first pause is `MIN_PAUSE_SECONDS`.
         until, pause = self._pauses.get(endpoint, (now, MIN_PAUSE_SECONDS / 2))
         if now < until:
             return False

@@ -1,7 +1,7 @@
-"""Disable endpoints that have failed for too long, and dead-letter deliveries that may no longer wait.
+"""Disable endpoints that have failed for too long, and dead-letter deliveries that have waited for too long.
 
-Both limits must hold when no attempt is made, such as behind an open circuit breaker, so they have their own loop. It
-also ends the expired leases of pull consumers, which cannot wait for the slower reaper.
+Both time limits also apply while no attempt is made, such as behind an open circuit breaker, so they have their own
+loop. The loop also ends the expired leases of pull consumers, because the reaper runs too rarely for them.
 """
 
 from __future__ import annotations
@@ -58,7 +58,8 @@ class Expirer:
             _, policy = policies[delivery.endpoint_id]
             attempts.append(expired_attempt(delivery, policy))
         recorded = await self.queue.record(attempts, may_postpone=True)
-        # A later round finds the postponed leases again.
-        for event in dead_lettered(leased, attempts, replace(recorded, lost=recorded.lost | recorded.postponed)):
+        # A write is postponed if its endpoint is locked. A later step finds those leases again, so skip them here.
+        unrecorded = recorded.lost | recorded.postponed
+        for event in dead_lettered(leased, attempts, replace(recorded, lost=unrecorded)):
             self.emit(event)
         return len(leased) - len(recorded.postponed)

@@ -1,4 +1,7 @@
-"""Build the word index for searches, one block at a time."""
+"""Build the word index for searches, one block at a time.
+
+A block holds the words of the events in one range of receipt ids.
+"""
 
 from __future__ import annotations
 
@@ -9,6 +12,7 @@ from relay.store.search.index import WordIndex
 
 INTERVAL_SECONDS = 30.0
 BUSY_SECONDS = 5.0
+"""The delay before the next try if the store is too busy to hand out a block."""
 
 
 async def build_block(index: WordIndex, runtime: Runtime) -> Round:

@@ -1,4 +1,7 @@
-"""Run background jobs. `relay.store.jobs` declares their kinds and decides whose turn it is."""
+"""Run background jobs, such as resends and erasures, in short steps.
+
+`relay.store.jobs` declares the kinds of job and decides which job goes next.
+"""
 
 from __future__ import annotations
 

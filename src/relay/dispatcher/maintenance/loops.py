@@ -41,7 +41,8 @@ from relay.store.search.index import WordIndex
 class Maintenance:
     """The loops that maintain the whole installation.
 
-    When they make deliveries due, they pass the endpoints to `announce` or notify `scan_requests`.
+    When a loop makes deliveries due, it wakes the claimer: through `announce` if it knows their endpoints, and
+    otherwise through `scan_requests`.
     """
 
     def __init__(

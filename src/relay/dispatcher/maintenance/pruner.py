@@ -3,6 +3,8 @@
 Idempotency keys and rejections are deleted within a minute of expiring. At startup and then hourly, the pruner expires
 old dead letters, removes finished events from the journal, deletes their related rows, and deletes unused secrets. It
 works in short steps to avoid blocking other queries, and the next round resumes interrupted work.
+
+A "rejection" is a vendor's request that Relay rejected. A "day" is one daily partition of the journal.
 """
 
 from __future__ import annotations
@@ -43,8 +45,11 @@ class Pruner:
     windows: RetentionPeriods
     runtime: Runtime
     emit: Listener
+    # The monotonic time of the next hourly cleanup.
     _retention_due: float = -math.inf
+    # Whether lock contention has kept that cleanup from finishing.
     _is_blocked: bool = False
+    # The days that another dispatcher was pruning when this one reached them.
     _left_to_others: set[date] = field(default_factory=set)
 
     async def step(self) -> Round:
@@ -92,10 +97,12 @@ class Pruner:
                 return
 
     async def _prune_history(self) -> None:
-        """Remove expired events, and then the others' expired attempts. If a day is locked, raise `StoreBusy` last.
+        """Remove expired events, and then the expired attempts of the events that remain.
 
-        One pruner at a time is usually enough, and more would slow deliveries. A pruner that meets another therefore
-        stops. It helps with later days only if the other is still at the same day in a later round.
+        A locked day is skipped, and its `StoreBusy` is raised at the end.
+
+        One pruner at a time is usually enough, and more would slow deliveries. This one therefore stops at a day that
+        another is pruning. If it meets another at the same day again, it continues with the later days.
         """
         busy: list[StoreBusy] = []
         min_days = min(self.windows.delivered_days, self.windows.dead_days)
@@ -138,6 +145,7 @@ class Pruner:
             await self.runtime.sleep(rest_after(self.runtime.monotonic() - started, IDLE_TO_WORK_RATIO))
 
     async def _reclaim_space(self) -> None:
+        """Compact partitions and tables if the database's volume is nearly full."""
         started = self.runtime.monotonic()
         async for _ in self.reclaimer.pack_days():
             self._report_progress(0)

@@ -55,6 +55,7 @@ class QueueMetricsReporter:
         self._runtime = runtime
         self._emit = emit
         self._sample_due = -math.inf
+        # Whether the last measurement saved any totals of an organization's customers.
         self._has_totals = False
 
     async def step(self) -> Round:
@@ -65,6 +66,7 @@ class QueueMetricsReporter:
                 measure = partial(self._measure, session)
                 loop = MaintenanceLoop(Loop.REPORTER, measure, INTERVAL_SECONDS, MAX_INTERVAL_SECONDS)
                 try:
+                    # The loop's sleep is replaced with one that also ends when the lock is lost.
                     await loop.run(replace(self._runtime, sleep=partial(self._wait, session)), self._emit)
                 finally:
                     self._emit(ReportingEnded())
@@ -95,23 +97,24 @@ class QueueMetricsReporter:
 
 
 class BacklogWatch:
-    """The step after each queue measurement that stores the notices and logs the new ones."""
+    """Tracks the backlogs that a limit causes, such as an endpoint's rate limit. It stores them and logs new ones."""
 
     def __init__(self, worker_slots: int, emit: Listener) -> None:
         self._worker_slots = worker_slots
         self._emit = emit
-        self._notices: list[BacklogLimited] = []
+        self._limited: list[BacklogLimited] = []
+        # When each (endpoint, limit, value) last caused a backlog. The endpoint is None for the dispatchers' capacity.
         self._seen_at: dict[tuple[str | None, BacklogLimit, float], float] = {}
 
     async def check(self, session: QueueReporter, now: float) -> None:
-        """Update the notices. Without a backlog, this runs no statement."""
-        if session.backlog < MIN_BACKLOG and not self._notices:
+        """Update the stored backlogs. If there is no backlog, this runs no query."""
+        if session.backlog < MIN_BACKLOG and not self._limited:
             return
-        self._notices = await refresh_limited_backlogs(session.connection, self._worker_slots, self._notices)
+        self._limited = await refresh_limited_backlogs(session.connection, self._worker_slots, self._limited)
         self._seen_at = {key: at for key, at in self._seen_at.items() if now - at < FORGET_SECONDS}
-        for notice in self._notices:
-            is_shared = notice.limit is BacklogLimit.DISPATCHER_CAPACITY
-            key = (None if is_shared else notice.endpoint_id, notice.limit, notice.value)
+        for backlog in self._limited:
+            is_shared = backlog.limit is BacklogLimit.DISPATCHER_CAPACITY
+            key = (None if is_shared else backlog.endpoint_id, backlog.limit, backlog.value)
             if key not in self._seen_at:
-                self._emit(notice)
+                self._emit(backlog)
             self._seen_at[key] = now

@@ -23,7 +23,7 @@ class Round:
     has_more: bool = False
     """Whether to take the next step at once."""
     again_in: float | None = None
-    """If set, the next step follows after this many seconds, even if the poller finds no work."""
+    """If set, the next step follows after this many seconds, even if the loop seems to have no work."""
     is_held_up: bool = False
     """Whether lock contention blocked some of the work. Such a round is not reported as a success."""
 

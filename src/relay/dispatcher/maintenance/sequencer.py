@@ -1,9 +1,11 @@
-"""Make each ordering key's next delivery due once the previous one has finished.
+"""Make each ordering key's next delivery due ("release" it) once the previous one has finished.
 
-The loop runs when events arrive, when this process records outcomes, and when a key's timer is due. Explicit acks,
-discards and erasures send no notification, so it also polls: often after a release, and less often the longer nothing
-happens. If no endpoint is ordered, it leaves polling to the poller. It is then notified only of scans and of endpoints
-that have nothing to claim, and follows that only a few times a second.
+The loop runs when events arrive, when this process records outcomes, and when a key with `latest_only` has waited long
+enough. Explicit acks, discards and erasures send no notification, so the loop also polls. It polls often just after a
+release, and less often the longer nothing happens.
+
+While no endpoint is ordered, the loop runs at most a few times a second. It then waits for a notification, or for the
+shared `WorkPoller` to find work for it.
 """
 
 from __future__ import annotations
@@ -19,7 +21,7 @@ from relay.domain.telemetry.events import Listener, Loop, LoopSucceeded
 from relay.store.queue.ordering import OrderingStore
 
 PACE_SECONDS = 0.005
-"""The pause after each release, in which more marks collect."""
+"""The pause after each release query, so that the next one handles more keys at once."""
 
 UNUSED_PACE_SECONDS = 0.25
 """The pause while no endpoint is ordered. It is the longest that the first ordered endpoint's first event waits."""
@@ -49,6 +51,7 @@ class Sequencer:
         self._emit = emit
         self._wakeup = Wakeup(runtime.monotonic)
         self.is_used = False
+        """Whether any endpoint is ordered."""
 
     def notify(self) -> None:
         """Report that a delivery was queued or has finished."""

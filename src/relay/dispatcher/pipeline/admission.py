@@ -50,12 +50,15 @@ class Admission:
         self._recorder = recorder
         self._lease_seconds = lease_seconds
         self._runtime = runtime
+        # The PostgreSQL timeline of the latest claim. A failover changes it.
         self._timeline: int | None = None
 
     async def admit(self, claim: Claim, holders: Mapping[UUID, Holder], requested_at: float) -> None:
         """Send the claimed deliveries that may be sent, and release the rest.
 
         `requested_at` is the monotonic time at which the claim was requested.
+
+        `holders` says whose share of the concurrency slots each endpoint uses.
         """
         claimed_at = self._runtime.monotonic()
         if claim.numbering.timeline != self._timeline:
@@ -89,6 +92,7 @@ class Admission:
         for in_flight in admitted:
             is_large = in_flight.claimed.id in claim.large
             self._executor.in_flight.admit(in_flight, holders[in_flight.claimed.endpoint_id], is_large=is_large)
+        # A suspect endpoint has not responded lately, so it gets one send at a time.
         self._executor.in_flight.queues.mark_suspect(claim.suspect, claimed_at)
         if claim.starts_from_demand:
             self._executor.in_flight.queues.grant_credit(_event_ages(claim))
@@ -99,7 +103,10 @@ class Admission:
         self._executor.send(admitted)
 
     def settle_unread(self, claim: Claim) -> None:
-        """Dead-letter the claimed deliveries whose event is not in the journal, and release those over the budget."""
+        """Handle the claimed deliveries that came without a payload.
+
+        Release those whose payload did not fit in memory, and dead-letter those whose event is not in the journal.
+        """
         if claim.over_budget:
             self._recorder.release(claim.over_budget, HandBackReason.MEMORY, 0.0)
         if claim.missing_events:
@@ -124,7 +131,10 @@ class Admission:
 
 
 def _event_ages(claim: Claim) -> dict[UUID, list[float]]:
-    """Return the ages of the claimed events at each endpoint that starts from demand."""
+    """Return the ages of the claimed events at each healthy endpoint with `adaptive_concurrency`.
+
+    If its events are all new, such an endpoint gets "credit": its next claim may exceed its concurrency limit.
+    """
     ages: dict[UUID, list[float]] = {}
     for delivery, age in zip(claim.deliveries, claim.event_ages, strict=True):
         if delivery.endpoint_id in claim.starts_from_demand:

@@ -1,10 +1,14 @@
-"""Claim due deliveries as soon as there are send slots for them.
+"""Claim due deliveries as soon as there are concurrency slots for them.
 
-Each claim visits the next endpoints in the `Rotation`. Endpoints join it when a gateway announces new deliveries for
-them, or when the `Scanner` finds them. At light load, each announcement gets its own claim at once. As the load rises,
-claims are spaced further apart, so that each takes more deliveries.
+Endpoints wait in the `Rotation` for a "turn", which is a visit by a claim. They join it when a gateway announces new
+deliveries for them, or when the `Scanner` finds them in the database. Each claim follows a `Plan`, whose `shares` say
+how many deliveries to take from each endpoint. An `Allowance` adds the endpoints' concurrency limits.
 
-An idle claimer can offer its next claim to an append in the same process. It runs no other claim until the append ends
+At light load, each announcement gets its own claim at once. As the load rises, claims are spaced further apart, so that
+each takes more deliveries.
+
+An idle claimer can "offer" its next claim to a gateway in the same process. The gateway then leases an event's
+deliveries in the statement that stores the event (the "append"). The claimer runs no other claim until the append ends
 or the offer expires, so the planned slots need no reservation. It releases leases that arrive after that.
 """
 
@@ -49,7 +53,7 @@ CLAIM_TO_SCAN_RATIO, MAX_PAGE_PAUSE_SECONDS = 9, 0.1
 """While endpoints wait for a turn, a scan pauses after each page for this multiple of its duration, up to a maximum."""
 
 DELAYED_SECONDS = 0.5
-"""How long an endpoint waits for capacity before its deliveries show it, and the interval between such writes."""
+"""How long an endpoint waits for a free slot before the database records the wait, and how often that is checked."""
 
 OFFER_SECONDS = 0.1
 """How long an append can delay other claims, and how outdated its view of an endpoint's limits can be."""
@@ -57,6 +61,8 @@ OFFER_SECONDS = 0.1
 
 @dataclass(slots=True)
 class _OpenOffer:
+    """A claim that was offered to an append. The append fills `claim`, and `is_closed` is set when it has ended."""
+
     plan: Plan
     requested_at: float
     claim: Claim
@@ -126,7 +132,7 @@ class Claimer:
         self._wakeup.notify()
 
     def offer(self, endpoints: Sequence[UUID]) -> LeaseOffer | None:
-        """Plan a claim of one delivery from each endpoint for an append to run, unless anything else needs a claim."""
+        """Plan a claim of one delivery per endpoint, for an append to run. Return None if the claimer is busy."""
         if not self.is_idle or self._offer or self._rotation.is_active or self._admission.needs_quorum:
             return None
         if len(endpoints) > min(MAX_ENDPOINTS_PER_CLAIM, self.batch):
@@ -163,6 +169,7 @@ class Claimer:
             self._admission.release_claim(offer.claim, reason)
 
     async def _admit_offer(self, offer: _OpenOffer) -> None:
+        """Wait for the append to end, and send the deliveries that it leased. Withdraw an offer that expires first."""
         while (remaining := offer.requested_at + OFFER_SECONDS - self._runtime.monotonic()) > 0:
             if offer.is_closed:
                 self._offer = None
@@ -195,6 +202,7 @@ class Claimer:
             if not self._rotation.is_active:
                 await self._wait_for_work()
             elif not (plan.shares or self._rotation.unidentified() or self._rotation.turns.can_take(started)):
+                # Endpoints are waiting, but none of them can get a slot.
                 await self._wait_for_slots()
 
     async def poll(self) -> Claim:
@@ -241,6 +249,7 @@ class Claimer:
         Nothing is claimed. Only the next page of endpoints with an id greater than `after` is checked.
         """
         page = await self._queue.scans.page(after)
+        # A claim of zero deliveries from each endpoint only records the blocks.
         self._emit_blocked(await self._lease(Plan(dict.fromkeys(page.due, 0)), Allowance(others=0)))
 
     def _is_page_due(self) -> bool:
@@ -294,6 +303,7 @@ class Claimer:
         await self._admission.refresh_quorum()
 
     async def _identify(self, endpoints: list[UUID]) -> None:
+        """Look up each endpoint's tenant and health, which decide its share of the slots."""
         ownership = await self._queue.scans.identify(endpoints)
         self._rotation.identify(endpoints, ownership, self._runtime.monotonic())
 
@@ -304,6 +314,7 @@ class Claimer:
         return self._rotation.take(visits, self.batch, self._runtime.monotonic())
 
     async def _mark_delays(self) -> None:
+        """Record in the database which endpoints are waiting for this process's capacity."""
         now = self._runtime.monotonic()
         if now - self._delays_marked_at >= DELAYED_SECONDS:
             self._delays_marked_at = now
@@ -311,6 +322,7 @@ class Claimer:
                 await self._queue.claims.mark_capacity_waits(endpoints)
 
     async def _take_turns(self, plan: Plan, *, retried_by_caller: Collection[UUID] = ()) -> Claim:
+        """Run the planned claim, and return the endpoints that have more deliveries to the rotation."""
         started = self._runtime.monotonic()
         allowance = self._in_flight.queues.allowance(plan.shares, started)
         if self._rotation.end_refills(plan.shares):
@@ -389,6 +401,8 @@ class Claimer:
             self._emit(DeferralsRecorded(claim.deferrals))
 
     def _pause_after(self, claim: Claim, *, is_behind: bool) -> float:
+        """Return the time between this claim's start and the next. `is_behind` means that many endpoints wait."""
+        # An endpoint has more deliveries that are due now, or that wait only for its rate limit.
         is_unfinished = any(
             remainder.seconds <= 0 or remainder.awaits_tokens for remainder in claim.remainders.values()
         )

@@ -2,6 +2,9 @@
 
 A connector is closed after its last attempt if its endpoint changed, if it is idle, if its capacity is needed, or at
 shutdown. An organization may open a connection only while it holds fewer than remain free, so it cannot take them all.
+
+A connector sends the messages of an endpoint that needs more than one plain HTTP request, such as a Kafka topic. An
+endpoint's revision changes with its configuration.
 """
 
 from __future__ import annotations
@@ -36,7 +39,7 @@ DEFAULT_LIMITS = PoolLimits()
 
 
 class PoolEntry:
-    """A connector with its connections. It is also that connector's `Network`."""
+    """A connector with its connections. The connector uses this object as its `Network`, to reach servers."""
 
     def __init__(self, pool: ConnectorPool, endpoint: CachedEndpoint) -> None:
         assert endpoint.connect is not None, "a plain HTTP endpoint has no connector"
@@ -44,6 +47,7 @@ class PoolEntry:
         self.owner = endpoint.organization or endpoint.tenant
         self.shutdown = pool.shutdown
         self.attempts = 0
+        """The number of attempts that are using the connector now."""
         self._pool = pool
         self._transports: list[asyncio.Transport] = []
         self._dialing = 0
@@ -65,7 +69,7 @@ class PoolEntry:
         template = OutboundRequest("", "", headers, b"", seconds, public_only=public_only)
         token = await tokens.get(template, self, deadline=deadline)
         if isinstance(token, SendResult):
-            # This is a copy, because a connector takes a result that it has seen before for the same failure.
+            # `_replace()` makes a copy. A connector that gets the same object twice counts only one failure.
             raise SendFailed(tokens.redact(token)._replace())
         return token.value
 
@@ -125,8 +129,9 @@ class ConnectorPool:
         self.clock = clock
         self.shutdown = asyncio.Event()
         self._limits = limits
+        # The entry that gets each endpoint's next attempt.
         self._current: dict[UUID, PoolEntry] = {}
-        # The longest idle entry comes first.
+        # Each idle entry, with the timer that retires it. The longest idle entry comes first.
         self._idle: dict[PoolEntry, asyncio.TimerHandle] = {}
         self._connected: set[PoolEntry] = set()
         self._closing: set[asyncio.Task[None]] = set()
@@ -160,7 +165,7 @@ class ConnectorPool:
         self.retire(entry)
 
     def reserve_connection(self, entry: PoolEntry) -> None:
-        """Free one connection slot by discarding idle connectors, or raise `SendFailed`."""
+        """Make space for one more connection, discarding idle connectors if necessary, or raise `SendFailed`."""
         self._connected.add(entry)
         counts = {connected: connected.count_connections() for connected in self._connected}
         held: Counter[str] = Counter()

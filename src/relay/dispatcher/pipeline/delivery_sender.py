@@ -1,7 +1,8 @@
 """Send each delivery through the HTTP sender, or through its endpoint's connector if it has one.
 
-A plain HTTP delivery passes straight through. A connector's attempt runs as a task. A timer reports the result of an
-overdue task without waiting for it, so the attempt ends within its lease even if a client library hangs.
+A plain HTTP delivery passes straight through. A connector handles an endpoint that needs more than that, such as OAuth2
+or Kafka. Its attempt runs as a task. A timer reports the result of an overdue task without waiting for it, so the
+attempt ends within its lease even if a client library hangs.
 """
 
 from __future__ import annotations
@@ -22,7 +23,7 @@ from relay.transports.connector import SendFailed
 from relay.transports.interface import Outgoing
 
 GRACE_SECONDS = 0.5
-"""How long a connector has to report its own, more specific result after a deadline. The HTTP sender needs it."""
+"""How long a connector has after a deadline to report its own, more specific result, such as an HTTP timeout."""
 
 STALL_SECONDS = 1.0
 """If a timer runs this late, the process has stalled, and the endpoint is not blamed for the timeout."""
@@ -132,7 +133,10 @@ class DeliverySender:
             self._finish(delivery, result)
 
     def _start_grace(self, delivery: InFlightDelivery, seconds: float) -> None:
-        """Drain an overdue attempt's connections, so that dropping them does not fail healthy attempts."""
+        """Give an overdue attempt `GRACE_SECONDS` more.
+
+        New attempts get a new connector, because a timeout would drop this one's connections.
+        """
         attempt = self._attempts[delivery]
         if attempt.entry.count_connections():
             self._pool.retire(attempt.entry)
@@ -149,6 +153,7 @@ class DeliverySender:
         self._abort(delivery, result)
         if shares_connections:
             detail = "Relay disconnected because an earlier message timed out"
+            # `spares_endpoint` keeps the circuit breaker from counting the same timeout again.
             dropped = result._replace(detail=detail, spares_endpoint=True)
             sharing = [other for other, attempt in self._attempts.items() if attempt.entry is entry]
             for other in sharing:

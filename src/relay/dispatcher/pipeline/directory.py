@@ -1,4 +1,10 @@
-"""Remember what the scheduler must know about an endpoint before it claims from it."""
+"""Cache the facts that decide an endpoint's share of a claim: its tenant, its health and its payload size.
+
+A `Holder` is the tenant together with a `Standing`: responsive, slow, untested or failing. Slots are shared between
+holders.
+
+Entries expire in bulk. Updates go to the current dictionary, which periodically replaces the previous one.
+"""
 
 from __future__ import annotations
 
@@ -8,7 +14,7 @@ from uuid import UUID
 from relay.domain.delivery.shares import Holder, Standing
 
 GENERATION_SECONDS, GENERATION_SIZE = 300.0, 50_000
-"""A generation ends at either limit. An endpoint is forgotten after a whole generation without an update."""
+"""The age and the size at which the current dictionary becomes the previous one."""
 
 
 class Profile(NamedTuple):
@@ -39,7 +45,8 @@ class Directory:
 
     def set_payload_size(self, endpoint: UUID, size: int) -> None:
         if (known := self.get(endpoint)) is not None:
-            self.put(endpoint, Profile(known.holder, size and 1 << (size - 1).bit_length()))
+            next_power_of_two = 1 << (size - 1).bit_length() if size else 0
+            self.put(endpoint, Profile(known.holder, next_power_of_two))
 
     def expire(self, now: float) -> None:
         if now - self._started_at >= GENERATION_SECONDS or len(self._current) >= GENERATION_SIZE:

@@ -54,20 +54,25 @@ class CachedEndpoint:
     # None unless the endpoint uses OAuth2.
     tokens: TokenCache | None = None
     organization: str | None = None
+    # `max_in_flight` if the endpoint has `adaptive_concurrency`.
     adaptive_limit: int | None = None
+    # The most concurrency that the endpoint keeps while it is failing.
     failing_limit: int = 1
     rate_per_second: float = 0.0
     # None if each attempt is one HTTP request.
     connect: ConnectorFactory | None = None
     tls: TlsOptions | None = None
     public_only: bool = False
-    # Set if the endpoint has a script, or had one that a delivery may have pinned.
+    # The full configuration, if the endpoint has or had a script. A retry may still use an earlier script.
     scripted: Destination | None = None
-    # These replace `status_rules` and `failing_limit` for a delivery that follows `retry.for_vendors`.
+    # These replace `status_rules` and `failing_limit` for a delivery that has the retry policy for vendors' events.
     vendor_status_rules: StatusRules = DEFAULT_STATUS_RULES
     vendor_failing_limit: int = 1
+    # The only source whose events the endpoint receives, if it has one.
     source: str | None = None
+    # When only a vendor could use that source's name. Events from version 0.3.0 have no other sign of their origin.
     unmarked_period: UnmarkedPeriod | None = None
+    # The source's options and secrets, for `sign_as_vendor`.
     vendor: SigningSource | None = None
     # For a handler, this replaces `retry` for its own test events.
     test_retry: RetryPolicy | None = None
@@ -150,17 +155,20 @@ class EndpointCache:
         policies = await self._destinations.retry_policies(list(errors)) if errors else {}
         for endpoint, error in errors.items():
             unknown = EndpointRef(str(endpoint), "", endpoint)
-            loaded[endpoint] = _unusable(*policies.get(endpoint, (unknown, DEFAULT)), error)
+            ref, retry = policies.get(endpoint, (unknown, DEFAULT))
+            loaded[endpoint] = _unusable(ref, retry, error)
         return loaded
 
     def _build_entry(self, endpoint: UUID, found: Destination | Exception | None) -> CachedEndpoint | Exception | None:
+        """Return the cache entry, the exception that prevents one, or None if the endpoint does not exist."""
         if not isinstance(found, Destination):
             return found
         try:
             prepared = self._prepare(found)
         except Exception as error:  # noqa: BLE001 - one endpoint's error must not block the others
             return error
-        tokens, is_svix = self._token_cache(found), found.signature is SignatureProfile.SVIX
+        tokens = self._token_cache(found)
+        is_svix = found.signature is SignatureProfile.SVIX
         is_webhook = DRIVERS[found.transport].is_webhook
         is_handler = is_webhook and found.test_retry is not None
         for_vendors = vendor_retry_on(found.retry_on, is_webhook=is_webhook)

@@ -1,14 +1,16 @@
 """Track each endpoint's in-flight deliveries and its adaptive concurrency limit (its "window") in this process.
 
-As in TCP slow start, the limit starts small, grows with each response and shrinks with each failure. It cannot exceed
+As in TCP slow start, the window starts small, grows with each response and shrinks with each failure. It cannot exceed
 the endpoint's `max_in_flight` or half of the process's slots. With `adaptive_concurrency`, it also shrinks when
-responses slow down, but not for an occasional error.
+responses slow down ("congestion"), but not for an occasional error.
 
-Such an endpoint also starts from demand: new events go out beyond its window, "on credit", while half of the process's
-slots are free. Credit ends with a backlog, a failure, a 429, congestion, or `SLOW_SECONDS` without a response.
+So that a burst need not wait for the window to grow, an endpoint with `adaptive_concurrency` also gets "credit". New
+events may then exceed its window while half of the process's slots are free. Credit ends with a backlog, with
+`SLOW_SECONDS` without a response, or with "trouble": a failure, a 429 or congestion.
 
 An endpoint is "suspect" if its last attempt got no response or it has not responded for a while. Results also update
-the endpoint's standing in the `Directory`.
+the endpoint's `Standing` (responsive, slow, untested or failing) in the `Directory`. Its tenant and its standing form
+its `Holder`, whose share of the slots it uses.
 """
 
 from __future__ import annotations
@@ -28,10 +30,13 @@ INITIAL_WINDOW = 4
 """Concurrency allowed for an endpoint before its first response."""
 
 SILENT_SECONDS = 1.0
-"""An endpoint with deliveries in flight is silent after this long without a result. It then only borrows slots."""
+"""An endpoint with deliveries in flight is "silent" after this long without a result.
+
+It then gets more slots only through `lend_slot`, one at a time.
+"""
 
 SLOW_SECONDS = 2.0
-"""A response that takes this long makes its endpoint slow. A faster one proves its tenant to be quick for as long."""
+"""A response that takes this long makes its endpoint slow. After a faster one, `is_proven` is true for this long."""
 
 STUCK_SECONDS = 0.1
 """Seconds that an endpoint must stay at its concurrency limit before the limit is recorded as delaying its deliveries.
@@ -83,7 +88,7 @@ class EndpointQueue:
     # The deliveries that the next claim may take regardless of the window.
     credit: int = 0
     adaptive: AdaptiveConcurrency | None = None
-    # The database calls an endpoint suspect after any error. Until this time, this process's own results prevail.
+    # A claim reports an endpoint as suspect after any error. `mark_suspect` ignores that until this time.
     trusted_until: float = -math.inf
 
 
@@ -93,6 +98,8 @@ class EndpointQueues:
     def __init__(self, limit: int) -> None:
         self.directory = Directory()
         self._max_window = max(INITIAL_WINDOW, limit // 2)
+        # An active endpoint has deliveries in flight. It then becomes idle. After `IDLE_SECONDS` it is forgotten, or
+        # becomes dormant if `adaptive_concurrency` raised its window.
         self._active: dict[UUID, EndpointQueue] = {}
         self._idle: OrderedDict[UUID, EndpointQueue] = OrderedDict()
         self._dormant: OrderedDict[UUID, EndpointQueue] = OrderedDict()
@@ -102,13 +109,17 @@ class EndpointQueues:
         self._total_in_flight = 0
         self._troubled_at: OrderedDict[UUID, float] = OrderedDict()
         self._paused: set[UUID] = set()
-        # These endpoints get no turn at a claim until `ScriptWaits` announces them.
+        # Claims skip these endpoints until their scripts can get a worker.
         self.awaiting_script: set[UUID] = set()
         self._blocked_at: dict[UUID, float] = {}
+        # When each tenant last had a quick response, oldest first.
         self._quick_at: OrderedDict[str, float] = OrderedDict()
 
     def identify(self, holders: Mapping[UUID, Holder], now: float) -> None:
-        """Store holders from the database, except for endpoints whose latest results may not have been written yet."""
+        """Store each endpoint's holder as the database reports it.
+
+        An active or idle endpoint keeps its standing, because its latest results may not have been written yet.
+        """
         self._forget_idle(now)
         for endpoint, holder in holders.items():
             if (known := self.directory.get(endpoint)) is None:
@@ -233,7 +244,7 @@ class EndpointQueues:
         queue.window = 1
 
     def on_failure(self, queue: EndpointQueue, now: float, *, at_least: int = 1) -> None:
-        """Record an attempt that got no response, and set the concurrency limit to its half or `at_least`."""
+        """Record an attempt that got no response. Halve the concurrency limit, but not below `at_least`."""
         queue.suspect = True
         self.directory.set_standing(queue.endpoint, Standing.FAILING)
         queue.last_activity_at = now
@@ -289,7 +300,10 @@ class EndpointQueues:
         return INITIAL_WINDOW if queue is None else max(0, _window(queue, now) - queue.in_flight)
 
     def allowance(self, shares: Mapping[UUID, int], now: float) -> Allowance:
-        """Return the limits for a claim that gives each endpoint a share of its batch."""
+        """Return the limits for a claim that gives each endpoint a share of its batch.
+
+        `busy` has each endpoint's deliveries in flight. `stuck` lists those that have been full for `STUCK_SECONDS`.
+        """
         self._forget_idle(now)
         busy, windows, stuck = {}, {}, []
         for endpoint, share in shares.items():

@@ -251,6 +251,10 @@ def _database_time(delivery: InFlightDelivery, monotonic: float) -> datetime:
 
 
 def _is_from_source(claimed: ClaimedDelivery, endpoint: CachedEndpoint) -> bool:
+    """Return whether an endpoint that is tied to one source may get this event.
+
+    An event from an earlier source of the same name does not qualify.
+    """
     if claimed.source != endpoint.source:
         return may_receive(endpoint.source, claimed.source)
     if is_from_namesake(endpoint.unmarked_period, claimed.received_at, is_marked=VENDOR_MARK in claimed.forwarded):

@@ -2,6 +2,8 @@
 
 A process claims only what it can send at once, so a delivery waits only for its script. `admit` takes a slot of the
 endpoint, a slot of the process and memory for a large payload. `finish` frees them all and is idempotent.
+
+Slots and memory are charged to a `Holder`: one tenant's endpoints of similar health.
 """
 
 from __future__ import annotations
@@ -22,7 +24,7 @@ SMALL_OUTPUT_BYTES = 16 << 10
 """A script's output up to this size is not charged to the budget, because the concurrency limit bounds its memory."""
 
 FEW_SLOTS = 8
-"""A tenant can use the reserved slots until it holds this many."""
+"""Some slots are reserved for tenants that hold fewer than this many."""
 
 
 class InFlightDelivery:
@@ -67,10 +69,12 @@ class InFlightDelivery:
         self.is_finished = False
         self.queue: EndpointQueue | None = None
         self.trace_entropy = b""
+        # The signatures and passwords in the request, which must be redacted from its response.
         self.vendor_credentials: tuple[str, ...] = ()
 
     @property
     def has_vendor_retries(self) -> bool:
+        """Whether the delivery follows the endpoint's retry policy for vendors' events."""
         return self.retry is self.endpoint.retry.for_vendors
 
     @property
@@ -106,7 +110,8 @@ class InFlightDeliveries:
         """Add a claimed delivery, and charge it to the holder."""
         claimed = delivery.claimed
         delivery.queue = self.queues.acquire(claimed.endpoint_id, delivery.claimed_at)
-        self._sending[delivery] = holder, claimed.receipt_id if is_large else None
+        payload_key = claimed.receipt_id if is_large else None
+        self._sending[delivery] = holder, payload_key
         self.slots.add(holder, 1)
         if is_large:
             self.payloads.acquire(holder, claimed.receipt_id, claimed.payload)

@@ -40,7 +40,7 @@ class InternalFailures:
 
         `cause` becomes the delivery's last error, so it must not contain a credential. `error` is the unexpected
         exception to log, if there was one. With `keep_waiting`, the delivery is always requeued.
-        With `is_unsigned`, the failure counts toward the endpoint's health.
+        `is_unsigned` means that Relay could not sign as the vendor, which counts toward the endpoint's health.
         """
         lease, last_error = (claimed.id, claimed.lease_token), f"{ErrorClass.LOCAL}: {cause}"
         delay = internal_failure.next_delay(event_policy(endpoint.retry, claimed.forwarded), claimed.internal_failures)

@@ -52,6 +52,8 @@ def _report_lost_leases(batch: list[PendingOutcome], recorded: RecordResult, emi
 def report_failures_and_changes(
     batch: list[PendingOutcome], recorded: RecordResult, emit: Listener, wakeup: Wakeup
 ) -> None:
+    """Report the batch's retries and dead letters, and its effects on endpoints, such as an opened circuit breaker."""
+    # These outcomes changed nothing, because the lease was lost or an explicit ack came first.
     unchanged = recorded.lost | recorded.acked_concurrently
     if unchanged:
         batch = [
@@ -68,7 +70,8 @@ def report_failures_and_changes(
             dead_letters[outcome.endpoint.ref, outcome.record.dead_reason, is_customer] += 1
     for (endpoint, reason, is_customer), count in dead_letters.items():
         # An internal error is Relay's fault, even on a customer's endpoint.
-        emit(DeadLettered(endpoint, reason, count, (), is_customer and reason is not DeadReason.INTERNAL_ERROR))
+        is_customers_fault = is_customer and reason is not DeadReason.INTERNAL_ERROR
+        emit(DeadLettered(endpoint, reason, count, (), is_customers_fault))
     _report_endpoint_changes(batch, recorded, emit, wakeup)
 
 
@@ -81,14 +84,14 @@ def _report_endpoint_changes(
         emit(BreakerMoved(moved, transition.state, transition.trips, transition.cooldown_seconds))
         # An unblocked endpoint may have deliveries to claim.
         wakeup.notify()
+    # How long each endpoint is blocked. Infinity means that it is disabled.
     hold_seconds: dict[UUID, float] = {}
     disable_reasons: dict[UUID, str] = {}
     for outcome in filter(blocks_endpoint, batch):
         feedback, endpoint = outcome.decision.endpoint_feedback, outcome.record.endpoint_id
         assert feedback is not None, "an endpoint cannot be blocked without endpoint feedback"
-        hold_seconds[endpoint] = max(
-            hold_seconds.get(endpoint, 0.0), math.inf if feedback.disable else feedback.hold_seconds
-        )
+        requested = math.inf if feedback.disable else feedback.hold_seconds
+        hold_seconds[endpoint] = max(hold_seconds.get(endpoint, 0.0), requested)
         if feedback.disable:
             disable_reasons.setdefault(endpoint, outcome.record.reason or "")
     for endpoint, seconds in hold_seconds.items():

@@ -1,6 +1,9 @@
 """Hold one copy of each large payload, within a budget that tenants share.
 
 Small payloads arrive with the claim and are not counted here, because the concurrency limit bounds their memory.
+
+Memory is charged to a `Holder`: one tenant's endpoints of similar health. Part of the budget is a reserve for the
+holders that use little.
 """
 
 from __future__ import annotations
@@ -26,13 +29,15 @@ class Payloads:
 
     def __init__(self, budget_bytes: int) -> None:
         self.shares = Shares(budget_bytes, few=max(1, budget_bytes // 32))
+        # Each payload's content, and how many deliveries of each holder use it.
         self._held: dict[Hashable, tuple[bytes, Counter[Holder]]] = {}
 
     def select(
         self, holders: Mapping[UUID, Holder], wanted: Sequence[LargePayload]
     ) -> dict[LargePayload, bytes | None]:
-        """Return the wanted payloads that fit the budget, with the content of those that are already in memory."""
+        """Return the wanted payloads that fit the budget, each with its content, or None if it is not in memory yet."""
         selected: dict[LargePayload, bytes | None] = {}
+        # These charges are temporary, so that later payloads see the earlier ones. `acquire` makes the real ones.
         planned: dict[tuple[Holder, UUID], int] = {}
         for payload in wanted:
             holder = holders[payload.endpoint_id]

@@ -43,13 +43,16 @@ class PendingOutcome:
     endpoint: CachedEndpoint
     event_id: str
     event_type: str
+    # The durations of the claim query, of the wait between the claim and the send, and of the send.
     claim_seconds: float
     gate_seconds: float
     send_seconds: float
     accepted_at: float
     finished_at: float
+    # The headers that were stored with the event.
     forwarded: tuple[tuple[str, str], ...]
     trace_entropy: bytes
+    # The consecutive earlier tries that failed inside Relay, and how many of them may have reached the endpoint.
     internal_failures: int
     cut_short_tries: int
 
@@ -59,11 +62,15 @@ class PendingOutcome:
 
 
 def is_refusal(outcome: PendingOutcome) -> bool:
-    """Return whether the receiver permanently refused this delivery or later ones."""
+    """Return whether the receiver permanently refused this delivery or later ones.
+
+    `control` is the instruction in the response's `webhook-delivery` header, if there was one.
+    """
     return outcome.record.dead_reason is DeadReason.PERMANENT_FAILURE or outcome.decision.control is not None
 
 
 def without_refusal(outcome: PendingOutcome) -> PendingOutcome:
+    """Return the outcome with its refusal overruled, because the endpoint was updated during the attempt."""
     decision = after_config_change(outcome.decision)
     transition, delay_seconds, dead_reason = _transition(decision)
     record = outcome.record._replace(
@@ -159,4 +166,5 @@ def _failure_reason(result: SendResult, decision: Decision) -> str:
 
 
 def storable(error: str) -> str:
+    """Shorten an error, and remove the NUL characters that PostgreSQL cannot store."""
     return error.replace("\x00", "")[:MAX_DETAIL_LENGTH]

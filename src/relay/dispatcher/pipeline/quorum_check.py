@@ -5,6 +5,9 @@ servers (a quorum).
 
 One successful check covers every event committed before it. A backlog therefore needs no further checks, and can still
 be delivered while replicas are down.
+
+PostgreSQL can reuse transaction ids after a failover or a crash. Ids are therefore compared only if they have the same
+`numbering`, which identifies the timeline and the session in which they were read.
 """
 
 from __future__ import annotations
@@ -35,8 +38,11 @@ class QuorumCheck:
         self._timeout = timeout
         self._runtime = runtime
         self._emit = emit
+        # The latest snapshot whose committed transactions have all reached the quorum.
         self._confirmed = NOTHING_CONFIRMED
+        # The WAL position for which a wait timed out, until the replicas catch up.
         self._unconfirmed: ReplicationStatus | None = None
+        # When the quorum was lost, or None while it is available.
         self._missing_since: float | None = None
 
     @property
@@ -58,7 +64,8 @@ class QuorumCheck:
             return claim.deliveries
         is_new_server = self._confirmed.numbering != claim.numbering
         # A server promoted in the meantime confirms its own journal, not the old primary's.
-        confirmed = await self._wait_for_quorum() and self._confirmed.numbering == claim.numbering
+        has_quorum = await self._wait_for_quorum()
+        confirmed = has_quorum and self._confirmed.numbering == claim.numbering
         withheld = set(unconfirmed_ages)
         if confirmed:
             # The gateway cancels events that are not replicated in time. If the confirmation came late enough for that

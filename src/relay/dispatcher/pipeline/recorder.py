@@ -7,7 +7,7 @@ If the database rejects an outcome, it is retried without its response details, 
 The attempt then counts as cut short: see `relay.domain.delivery.internal_failure`. An outage or a full disk is not a
 rejection.
 
-Writes for an endpoint that an apply has locked are postponed, so that they do not delay other endpoints.
+`relay apply` locks the endpoints that it changes. Their writes are postponed, so that they do not delay the others.
 """
 
 from __future__ import annotations
@@ -125,6 +125,7 @@ class Recorder:
         self._releases: list[PendingRelease] = []
         self._postponed_outcomes: list[PendingOutcome] = []
         self._postponed_releases: list[PendingRelease] = []
+        # When the postponed writes are tried again.
         self._retry_at = 0.0
         self._is_stalled = False
         self._has_work = asyncio.Event()
@@ -137,7 +138,7 @@ class Recorder:
 
     @property
     def postponed(self) -> int:
-        """The unwritten entries that wait for an apply. Claims skip their endpoints, which bounds this number."""
+        """The number of entries that wait for a locked endpoint. Claims skip such endpoints, which bounds it."""
         return len(self._postponed_outcomes) + len(self._postponed_releases)
 
     def is_stalled(self) -> bool:
@@ -254,7 +255,7 @@ class Recorder:
         ]
 
     async def _postpone_held(self, release: PendingRelease, leases: list[tuple[UUID, UUID]], count: int) -> None:
-        """Postpone the leases that are still valid after `count` were released."""
+        """Postpone the leases that the write skipped and that are still valid. It handled `count` of them."""
         held = await self._queue.still_held(leases) if count < len(leases) else set()
         if held:
             remaining = tuple((delivery, token) for delivery, token in leases if delivery in held)
@@ -347,6 +348,7 @@ class Recorder:
         return list(filter(is_written, batch)), written
 
     def _drop(self, originals: list[PendingOutcome]) -> None:
+        """Remove outcomes from the front of the buffer, and lift the in-memory pauses that they put on endpoints."""
         del self._outcomes[: len(originals)]
         self._is_stalled = False
         for outcome in originals:

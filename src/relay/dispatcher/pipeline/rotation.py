@@ -1,8 +1,10 @@
 """Track when each endpoint is worth a claim.
 
-An endpoint with due deliveries waits in `Turns`. One that still has deliveries after its turn goes to
-the back, or waits for a concurrency slot or a later time. The rotation is only a hint: its sizes are bounded, and the
-next scan of the queue finds any endpoint that was dropped.
+An endpoint with due deliveries waits in `Turns` for its "turn", which is a visit by a claim. A new endpoint must first
+be "identified": the claimer looks up its tenant and health. An endpoint that still has deliveries after its turn goes
+to the back, or waits for a concurrency slot, for a later time, or for its rate limit's "tokens" to refill.
+
+The rotation is only a hint. Its sizes are bounded, and the next scan of the queue finds any endpoint that was dropped.
 """
 
 from __future__ import annotations
@@ -53,6 +55,7 @@ class Rotation:
         self._unidentified: dict[UUID, None] = {}
         # Maps each endpoint at its concurrency limit to the number of deliveries in flight at that limit.
         self._full: dict[UUID, int] = {}
+        # A heap of (time, endpoint). An entry is outdated unless `_scheduled` has the same time for the endpoint.
         self._timers: list[tuple[float, UUID]] = []
         self._scheduled: dict[UUID, float] = {}
         # When each rate-limited endpoint has the tokens for its next claim.
@@ -102,7 +105,7 @@ class Rotation:
                 self.has_overflowed = True
 
     def awaits_tokens(self, endpoint: UUID, now: float) -> bool:
-        """Return whether a claim would find the endpoint's bucket empty, and a timer will soon give it a turn."""
+        """Return whether the endpoint's rate limit allows nothing now, and a timer will soon give it a turn."""
         return 0 < self._refills.get(endpoint, now) - now <= MAX_REFILL_SECONDS
 
     def end_refills(self, endpoints: Iterable[UUID]) -> bool:
@@ -137,9 +140,15 @@ class Rotation:
         contended: bool,
         claim_seconds: float = 0.0,
     ) -> None:
-        """Keep the endpoints at which a claim left deliveries. `busy` is from the claim's allowance."""
+        """Decide what each endpoint waits for after a claim has left deliveries there.
+
+        A remainder has the seconds until the next delivery can be claimed, the number that the claim took, and the
+        limit that blocks the endpoint. `busy` has each endpoint's deliveries in flight before the claim. `contended`
+        means that another dispatcher had locked an endpoint.
+        """
         for endpoint, (seconds, claimed, blocked_by, awaits_tokens) in remainders.items():
-            # A claim reports an endpoint as full after one delivery if it is suspect, or after the last of its credit.
+            # The claim may report a full endpoint that this process would give more slots: a failing one that has
+            # slots for first attempts, or one with "credit" to exceed its concurrency limit.
             is_full = blocked_by is DeferralReason.ENDPOINT_CONCURRENCY
             if is_full and claimed:
                 is_full = not self._queues.free_failing_slots(endpoint) and not self._queues.credit(endpoint, now)
@@ -153,12 +162,13 @@ class Rotation:
             elif is_full and in_flight:
                 self._full[endpoint] = in_flight
             elif claimed:
-                # The lower limit keeps the scan moving.
+                # Use only half of the size limit, to leave space for the endpoints that a scan finds.
                 self.add([endpoint], now, extra=-self._limit // 2)
             else:
                 self._schedule(endpoint, now + (CONTENDED_SECONDS if contended else RETRY_SECONDS))
 
     def _await_tokens(self, endpoint: UUID, seconds: float, claimed: int, now: float) -> None:
+        """Give a rate-limited endpoint its next turn when its tokens arrive, which is in `seconds`."""
         if seconds > self._horizon_seconds or len(self._timers) >= self._limit:
             return
         if len(self._refills) >= self._limit:
@@ -179,6 +189,7 @@ class Rotation:
             heapq.heappush(self._timers, (at, endpoint))
 
     def _end_waits(self, now: float) -> None:
+        """Give a turn to the endpoints whose timer is due, and to the full ones that have a free slot again."""
         while self.next_timer <= now:
             at, endpoint = heapq.heappop(self._timers)
             if self._scheduled.get(endpoint) == at:

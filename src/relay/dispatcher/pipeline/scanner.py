@@ -1,9 +1,11 @@
 """Scan the queue for endpoints with deliveries that no notification has announced, such as retries.
 
-Scans become slow when a long-running transaction prevents PostgreSQL from vacuuming dead rows. The scanner then
-switches to narrow scans, which read only the recent part of each endpoint's queue, and aims to spend a fortieth of the
-time on the slow pages of full ("wide") scans. Only a wide scan finds a delivery that committed late, so one starts at
-least once a minute and always covers every endpoint. A narrow scan that takes longer than a wide one is abandoned.
+A normal ("wide") scan reads the whole queue. It becomes slow when a long-running transaction prevents PostgreSQL from
+vacuuming dead rows. The scanner then switches to "narrow" scans, which read only the recent part of each endpoint's
+queue.
+
+Only a wide scan finds a delivery that committed late, so one starts at least once a minute and always covers every
+endpoint. A narrow scan that takes longer than a wide one is abandoned.
 """
 
 from __future__ import annotations
@@ -19,6 +21,7 @@ MIN_INTERVAL_SECONDS = 0.010
 SLOW_SECONDS = 0.030
 NARROW_SECONDS, MAX_NARROW_SECONDS = 2.0, 60.0
 NARROW_TO_WIDE_RATIO = 40.0
+"""Scans stay narrow for this multiple of the time that a wide scan spent on its slow pages."""
 
 
 @dataclass(slots=True)
@@ -51,6 +54,7 @@ class Scanner:
         """How far a scan looks ahead. This reaches past the next scan, so that a timer can meet each due time."""
         self._slow_seconds = slow_seconds
         self._narrow_seconds = narrow_seconds
+        # The cursor, which is `FIRST_ENDPOINT` between scans.
         self._after = FIRST_ENDPOINT
         self._is_requested = True
         self._started_at = self._ended_at = float("-inf")
@@ -66,11 +70,11 @@ class Scanner:
     def next_page_at(self) -> float:
         """The monotonic time at which to read the next page."""
         if self._after != FIRST_ENDPOINT:
-            return self._started_at
+            return self._started_at  # A scan is in progress, so its next page is already due.
         return self._started_at + MIN_INTERVAL_SECONDS if self._is_requested else self._ended_at + self._poll_seconds
 
     async def next_page(self) -> ScanPage:
-        """Raises `StoreUnavailable`."""
+        """Read the next page, starting a scan if none is in progress. Raises `StoreUnavailable`."""
         started, is_first = self._monotonic(), self._after == FIRST_ENDPOINT
         if is_first:
             self._is_narrow = started < self._narrow_until

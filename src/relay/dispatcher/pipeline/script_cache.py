@@ -25,6 +25,7 @@ class ScriptCache:
         self._load = load
         self._connections = asyncio.Semaphore(MAX_LOADS)
         self._tenants: WeakValueDictionary[str, asyncio.Lock] = WeakValueDictionary()
+        # Maps (endpoint, revision) to the script and the endpoint configuration for which it was loaded.
         self._scripts: OrderedDict[tuple[UUID, int], tuple[Destination, Script]] = OrderedDict()
 
     async def get(self, destination: Destination, revision: int) -> Script | None:

@@ -10,7 +10,8 @@ from relay.dispatcher.pipeline.endpoint_queues import EndpointQueue, EndpointQue
 from relay.domain.runtime import Runtime
 
 CHECK_SECONDS = 0.05
-"""The interval between checks for free places. It is shorter than the time that a full queue of slow calls takes."""
+"""The interval between checks for space in a tenant's queue of script calls. A full queue of slow calls takes longer.
+"""
 
 
 class ScriptWaits:
@@ -34,7 +35,11 @@ class ScriptWaits:
         self._waiting: dict[str, deque[UUID]] = {}
 
     async def wait(self, tenant: str, queue: EndpointQueue) -> None:
-        """Hold an endpoint. The call that holds a tenant's first endpoint returns when all of them have resumed."""
+        """Stop claims for an endpoint until its tenant can queue script calls again.
+
+        The call for a tenant's first waiting endpoint resumes all of them, and returns after the last. Other calls
+        return at once.
+        """
         # With its old concurrency limit, the endpoint's next claim would overflow the worker's queue again.
         queue.window = max(1, min(queue.window, queue.in_flight))
         if queue.endpoint in self._queues.awaiting_script:
@@ -46,7 +51,9 @@ class ScriptWaits:
         waiting = self._waiting[tenant] = deque([queue.endpoint])
         while waiting:
             await self._runtime.sleep(CHECK_SECONDS)
-            if resumed := [waiting.popleft() for _ in range(min(len(waiting), self._free_places(tenant)))]:
+            count = min(len(waiting), self._free_places(tenant))
+            resumed = [waiting.popleft() for _ in range(count)]
+            if resumed:
                 self._queues.awaiting_script.difference_update(resumed)
                 self._announce(resumed)
         del self._waiting[tenant]

@@ -51,7 +51,9 @@ class TokenCache:
         self.tls = tls
         self._shared = shared
         self._token: Secret | None = None
+        # The current token, once the receiver has rejected it and it may be replaced.
         self._rejected: Secret | None = None
+        # The token is replaced at `_renew_at`. Before `_keep_until`, it is kept even if the receiver rejects it.
         self._renew_at = self._keep_until = 0.0
         self._fetch_task: asyncio.Task[Token | SendResult] | None = None
         # The method that worked last comes first.
@@ -111,6 +113,7 @@ class TokenCache:
                     return _failure(ErrorClass.OAUTH2_FAILED, state.error, retry_after=state.retry_at - now)
                 if remaining <= 0:
                     return _TIMED_OUT
+                # Only one process can write each version. The one that writes `fetching` first does the fetch.
                 fetching = replace(state, fetching_until=now + remaining)
                 if now >= state.fetching_until and await self._shared.write(fetching, version + 1):
                     state, result = await self._fetch(replace(request, timeout_seconds=remaining), network, state, now)

@@ -3,8 +3,8 @@
 A delivery keeps its slots while it waits here, and leaves before its lease gets too short for the request. Only a few
 of a tenant's deliveries wait here for a slow script. The others return to their queues, which is not a failure.
 
-A script run is stored before anything is sent, which pins the script even if this process dies. After an error, the
-delivery is requeued or dead-lettered. It is never sent untransformed.
+Each run of a script is stored before anything is sent. This "pins" the script's revision: retries use the same one,
+even if this process dies. After an error, the delivery is requeued or dead-lettered. It is never sent untransformed.
 """
 
 from __future__ import annotations
@@ -99,6 +99,7 @@ class Transformer:
         task.add_done_callback(self._tasks.discard)
 
     async def _read_pins(self, deliveries: Sequence[InFlightDelivery]) -> None:
+        """Read the deliveries' earlier script runs in one query, and then start a task for each delivery."""
         try:
             async with asyncio.timeout(max(map(self._spare_seconds, deliveries))):
                 runs = await self._runs.read([delivery.claimed.id for delivery in deliveries])
@@ -173,7 +174,10 @@ class Transformer:
         return pinned.revision
 
     async def _is_restricted(self, destination: Destination, revision: int) -> bool:
-        """Look up a customer's restrictions. They are not cached, because they can change without the endpoint."""
+        """Return whether a customer's script may choose only public addresses.
+
+        This is not cached, because a customer's restrictions can change without a change to the endpoint.
+        """
         if destination.public_only:
             return True
         async with self._scripts.turn(destination.tenant):
@@ -182,6 +186,7 @@ class Transformer:
     def _apply(
         self, delivery: InFlightDelivery, destination: Destination, script: Script, outcome: ScriptOutcome
     ) -> None:
+        """Send, dead-letter or cancel the delivery, depending on the script's outcome."""
         prepared = delivery.endpoint.prepared
         if isinstance(outcome, Transformed):
             transformed = TransformedDestination(destination, prepared, script, outcome)

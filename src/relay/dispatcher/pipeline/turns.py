@@ -1,7 +1,10 @@
 """Divide a claim between tenants first, and between each tenant's endpoints second.
 
-The tenants that hold the fewest slots go first, and ties go to the one that has waited longest. A tenant's endpoints
-take turns in arrival order. A tenant that has used up its share keeps its place and costs no query.
+Slots are charged to a `Holder`: one tenant's endpoints of one `Standing` (responsive, slow, untested or failing).
+Endpoints with the same `Profile`, which is a holder and an expected payload size, wait in one "line" in arrival order.
+
+The lines whose holders have the fewest slots go first, and ties go to the one that has waited longest. A line whose
+holder has no "headroom" left in its share keeps its place and costs no query.
 """
 
 from __future__ import annotations
@@ -17,10 +20,10 @@ from relay.dispatcher.pipeline.in_flight import InFlightDeliveries
 from relay.domain.delivery.shares import Holder, Standing
 
 CLAIM_BYTES = 16 << 20
-"""The large payloads to plan for one claim. Other tenants wait while they are read and signed."""
+"""The total size of the large payloads in one claim. Other tenants wait while they are read and signed."""
 
 TURN_DELIVERIES = 100
-"""For the same reason, one of several tenants gets this many deliveries per claim, or a third of a larger batch."""
+"""With several tenants, a line gets at most this many deliveries per claim, or a third of the batch if that is more."""
 
 
 @dataclass(slots=True)
@@ -49,11 +52,13 @@ class Turns:
         self._queues = in_flight.queues
         self._slots = in_flight.slots
         self._bytes = in_flight.payloads.shares
-        # Lines are grouped by the pools that they need, so that any number of them can be skipped when one is empty.
+        # Lines are grouped by standing and by whether their payloads are large. A whole group can then be skipped when
+        # it has no free slots or memory.
         self._lines: dict[tuple[Standing, bool], OrderedDict[Profile, _Line]] = {
             (standing, is_large): OrderedDict() for standing in Standing for is_large in (False, True)
         }
         self._line_of: dict[UUID, _Line] = {}
+        # When each endpoint began to wait, until `pop_delayed` reports it.
         self._unreported: OrderedDict[UUID, float] = OrderedDict()
         self._tickets = count()
 
@@ -101,7 +106,8 @@ class Turns:
                 plan.has_large_payloads = True
                 share = min(share, _divide_up(bytes_left, profile.payload_bytes))
             if share > 0:
-                taken = self._take_from(line, plan, (visits - len(plan.shares)) // lines_left, share, now)
+                line_visits = (visits - len(plan.shares)) // lines_left
+                taken = self._take_from(line, plan, line_visits, share, now)
                 batch, bytes_left = batch - taken, bytes_left - taken * profile.payload_bytes
                 # Later lines must see these slots as taken, although the claim may find fewer deliveries.
                 self._charge(profile, taken)
@@ -118,7 +124,10 @@ class Turns:
         return [endpoint for endpoint in delayed if self._queues.has_capacity(endpoint, before)]
 
     def _eligible(self, enough: int, now: float) -> Iterator[_Line]:
-        """Yield lines that may claim. In each group, stop after `enough` that hold nothing, because those go first."""
+        """Yield the lines that may claim.
+
+        Lines whose holders have no slots go first in a claim, so the search of a group stops after `enough` of those.
+        """
         for (standing, is_large), lines in self._lines.items():
             if not lines or not self._slots.free(standing) or (is_large and not self._bytes.free(standing)):
                 continue
@@ -146,17 +155,20 @@ class Turns:
             self._remove(endpoint)
             current = self._queues.directory.get(endpoint) or profile
             self._queues.directory.put(endpoint, current)
-            if current != profile:
+            if current != profile:  # The endpoint now belongs in another line.
                 self.add(endpoint, current, now)
                 continue
             if has_spare_slots:
                 self._queues.lend_slot(endpoint, now)
             most = _divide_up(left, len(endpoints) - index)
+            # An endpoint with "credit" may exceed its concurrency limit, if that leaves a margin for the others.
             spare = headroom - (share - left) - self._queues.credit_margin
             on_credit = min(most, spare, self._queues.credit(endpoint, now, planned=plan.total))
             if not responds:
                 most = max(1, min(most, self._queues.free_failing_slots(endpoint)))
-            plan.shares[endpoint] = granted = max(on_credit, min(most, self._queues.free_slots(endpoint, now)))
+            within_limit = min(most, self._queues.free_slots(endpoint, now))
+            granted = max(on_credit, within_limit)
+            plan.shares[endpoint] = granted
             plan.holders[endpoint] = profile.holder
             plan.total += granted
             left -= granted
@@ -166,6 +178,7 @@ class Turns:
         return self._slots.headroom(holder, is_proven=self._queues.is_proven(holder.tenant, now))
 
     def _headroom(self, profile: Profile, now: float) -> int:
+        """Return how many more deliveries fit in the holder's shares of the slots and of the payload memory."""
         holder, size = profile
         slots = self._slot_headroom(holder, now)
         return min(slots, _divide_up(self._bytes.headroom(holder), size)) if size else slots
@@ -187,4 +200,5 @@ class Turns:
 
 
 def _divide_up(total: int, parts: int) -> int:
+    """Divide, rounding up."""
     return -(-total // parts)
