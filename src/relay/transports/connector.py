@@ -1,7 +1,8 @@
-"""The interface between the dispatcher and a transport whose attempts are more than one fixed HTTP request.
+"""The interface between the dispatcher and a "connector", which sends one endpoint's deliveries.
 
-Such a transport has a module or package named `connector`, which is its only part that may do I/O. Its driver imports
-it inside the `connect` function that it passes to `prepare_messages`, so unused client libraries are never loaded.
+A transport needs a connector if an attempt is more than one fixed HTTP request, as with Kafka or SQS. It then has a
+module or package named `connector`, which is its only part that may do I/O. The transport's driver imports that module
+only when it first connects, so unused client libraries are never loaded.
 """
 
 from __future__ import annotations

@@ -67,9 +67,10 @@ class Credential(Generic[T]):
         """Return this credential from `credentials`, if it is set. Raise `ValueError` if it is invalid."""
         if (values := credentials.get(self.name)) is None:
             return None
-        plain = {
-            each.name: each.value_type(values.plain[each.name]) for each in self.fields if each.name in values.plain
-        }
+        plain = {}
+        for field in self.fields:
+            if field.name in values.plain:
+                plain[field.name] = field.value_type(values.plain[field.name])
         return self._value_type(**plain, **values.secrets)
 
 
@@ -77,5 +78,6 @@ def _declared_fields(value_type: type[Any]) -> Iterator[CredentialField]:
     hints = get_type_hints(value_type, include_extras=True)
     for field in fields(value_type):
         hint, declared = get_args(hints[field.name])
+        # For `str | None`, the first type is `str`.
         types = get_args(hint) or (hint,)
         yield replace(declared, name=field.name, value_type=types[0], is_required=field.default is MISSING)

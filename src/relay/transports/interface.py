@@ -1,4 +1,8 @@
-"""The interface that every transport implements."""
+"""The interface that every transport implements.
+
+A transport is a kind of endpoint, such as HTTP, Slack or SQS. Its "driver" validates an endpoint's configuration and
+turns it into a `PreparedDestination`, which builds the request for each attempt.
+"""
 
 # ruff: noqa: ARG002 - the default methods ignore arguments that some drivers need
 

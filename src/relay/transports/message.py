@@ -42,7 +42,7 @@ class Message:
     # The time of the attempt in Unix seconds, by the database's clock.
     timestamp: int
     timeout_seconds: float
-    # The names of the last attributes, which are a vendor's headers.
+    # The names of the attributes that are a vendor's headers. They come last in `attributes`.
     vendor_attributes: tuple[str, ...] = ()
 
     @property
@@ -53,6 +53,7 @@ class Message:
         """Return the attributes that are within a service's limit, preferring those that describe the event."""
         if fits(self.attributes):
             return self.attributes
+        # The optional attributes are added in this order, each only if it fits.
         first, rest = self.vendor_attributes[:1], self.vendor_attributes[1:]
         optional = (*first, "Relay-Query", "Relay-Journal-Position", "traceparent", *rest)
         kept = {name: value for name, value in self.attributes.items() if name not in optional}
@@ -60,7 +61,7 @@ class Message:
             if fits(larger := kept | {name: self.attributes[name]}):
                 kept = larger
             elif name == "Relay-Query":
-                kept |= [QUERY_OMITTED]
+                kept |= [QUERY_OMITTED]  # This attribute tells the receiver that the query is missing.
         # Restore the original order, which services show.
         return {name: kept[name] for name in (*self.attributes, *kept) if name in kept}
 

@@ -28,6 +28,7 @@ _MIN_WORD_LENGTH = 4
 
 _MAX_PAIRS = 8
 _PAIR_VALUE = re.compile(r"""=["']?([^\s;,&"']+)""")
+"""The value in `name=value`, which may be quoted."""
 _WORD = re.compile(r"\w+")
 
 
@@ -38,7 +39,9 @@ class Redactor:
 
     def __init__(self, *groups: Iterable[str]) -> None:
         # Within a group, replace the longest first, because one value may contain another.
-        ordered = (value for values in groups for value in sorted(values, key=len, reverse=True))
+        ordered: list[str] = []
+        for values in groups:
+            ordered += sorted(values, key=len, reverse=True)
         self._values = tuple(value for value in ordered if len(value) > MIN_PREFIX_LENGTH)
         # These are not compiled to a regex, because that would take longer than the rest of loading an endpoint.
         self._prefixes = tuple({value[:MIN_PREFIX_LENGTH].encode() for value in self._values})
@@ -85,6 +88,7 @@ class MessageRedactor:
         self.whole = Redactor(find_credentials(with_encodings(values), url))
         values += [part for value in values for part in _basic_credentials(value)]
         values += [spelling for value in url_credentials(url) for spelling in (value, unquote(value))]
+        # Every short substring of a credential, in lowercase.
         self._fragments: set[str] = set()
         for lowercase in {value.lower() for value in values}:
             for length in range(_MIN_WORD_LENGTH, MIN_PREFIX_LENGTH + 1):
@@ -167,7 +171,11 @@ def _path_tokens(url: str) -> list[str]:
     tokens: list[str] = []
     for token in set(url_credentials(url)):
         missing = max(0, MIN_PREFIX_LENGTH + 1 - len(token))
-        tokens += re.findall(f".{{{missing}}}{re.escape(token)}(?=/|$)", url) if missing else [token]
+        if missing:
+            # Match the token at the end of a path segment, with the `missing` characters before it.
+            tokens += re.findall(f".{{{missing}}}{re.escape(token)}(?=/|$)", url)
+        else:
+            tokens.append(token)
     return tokens
 
 

@@ -32,33 +32,40 @@ _REGISTERED: tuple[TransportDriver, ...] = (
     PubSubDriver(),
 )
 
-CHAT_TRANSPORTS: Mapping[str, ChatDriver] = {each.name: each for each in _REGISTERED if isinstance(each, ChatDriver)}
-
-DRIVERS: Mapping[str, TransportDriver] = {
-    each.name: each for each in (HttpDriver(CHAT_TRANSPORTS.values()), *_REGISTERED)
+CHAT_TRANSPORTS: Mapping[str, ChatDriver] = {
+    driver.name: driver for driver in _REGISTERED if isinstance(driver, ChatDriver)
 }
 
-CREDENTIALS: Mapping[str, Credential[Any]] = {each.name: each for driver in _REGISTERED for each in driver.credentials}
+DRIVERS: Mapping[str, TransportDriver] = {
+    driver.name: driver for driver in (HttpDriver(CHAT_TRANSPORTS.values()), *_REGISTERED)
+}
+
+CREDENTIALS: Mapping[str, Credential[Any]] = {
+    credential.name: credential for driver in _REGISTERED for credential in driver.credentials
+}
 
 WEBHOOKS = tuple(name for name, driver in DRIVERS.items() if driver.is_webhook)
 
 PULL_HAS_NO_SCRIPT = "A pull endpoint cannot have a transformation. Reshape events in your consumer."
 
 PORTAL_TRANSPORTS = tuple(
-    name for name, each in DRIVERS.items() if each.customer_use in (CustomerUse.ALL, CustomerUse.IF_LISTED)
+    name for name, driver in DRIVERS.items() if driver.customer_use in (CustomerUse.ALL, CustomerUse.IF_LISTED)
 )
 """The transports that `portal.transports` can list."""
 
-URL_FORMATS = tuple(each.url_format for each in DRIVERS.values() if each.url_format)
+URL_FORMATS = tuple(driver.url_format for driver in DRIVERS.values() if driver.url_format)
 
 
 def transport_for_url(url: str, credentials: Collection[str] = ()) -> str:
     """Return the transport that recognizes a URL, given the names of the credential objects that come with it."""
-    return next((each.name for each in _REGISTERED if each.recognizes(url, credentials)), DEFAULT_TRANSPORT)
+    for driver in _REGISTERED:
+        if driver.recognizes(url, credentials):
+            return driver.name
+    return DEFAULT_TRANSPORT
 
 
 def unsupported_fields(driver: TransportDriver) -> list[str]:
-    supported = {*driver.options, *(each.name for each in driver.credentials)}
+    supported = {*driver.options, *(credential.name for credential in driver.credentials)}
     return [name for name in (*OPTIONAL_FIELDS, *CREDENTIALS) if name not in supported]
 
 

@@ -117,7 +117,7 @@ class TransformedDestination:
     def request(self, claimed: ClaimedDelivery, *, timestamp: int, entropy: bytes) -> Outgoing:
         digest = sha256(self.output.body).digest()
         if digest != claimed.payload_sha256:
-            forwarded = tuple(each for each in claimed.forwarded if each[0] != ENCODING_HEADER)
+            forwarded = tuple((name, value) for name, value in claimed.forwarded if name != ENCODING_HEADER)
             claimed = claimed._replace(content_type="application/json", forwarded=forwarded)
         claimed = claimed._replace(payload=self.output.body, payload_sha256=digest)
         target = self.original
@@ -128,6 +128,7 @@ class TransformedDestination:
         return target.request(claimed, timestamp=timestamp, entropy=entropy)
 
     def read(self, result: SendResult) -> SendResult:
+        """Interpret a result, and also redact the script's variables, headers and additions to the URL."""
         values = [*self.script.variables.values(), *dict(private_headers(self.output.headers.items())).values()]
         if not isinstance(self.original, HttpDestination):
             return Redactor(find_credentials(values)).redact(self.original.read(result))
@@ -141,7 +142,11 @@ class TransformedDestination:
 def _url_values(url: str) -> set[str]:
     """Return a URL's path segments and query values."""
     path, _, query = url.partition("?")
-    return {*path.split("/"), *(each.partition("=")[2].lstrip("=") or each for each in query.split("&"))}
+    values = set(path.split("/"))
+    for parameter in query.split("&"):
+        _, _, value = parameter.partition("=")
+        values.add(value.lstrip("=") or parameter)
+    return values
 
 
 def _override(prepared: HttpDestination, output: Transformed) -> HttpDestination:

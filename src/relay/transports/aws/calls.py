@@ -32,6 +32,7 @@ ROLE_SESSION_SECONDS = 3600
 
 ILLEGAL_IN_XML = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\ufffe\uffff]")
 _GROUP_ID = re.compile(r"[!-~]{1,128}")
+"""A valid FIFO group ID: up to 128 visible ASCII characters."""
 
 
 def sqs_call(action: str, parameters: Mapping[str, object]) -> Call:
@@ -89,7 +90,7 @@ def describe_event_bus(bus: Resource) -> Call:
 
 
 def put_record(stream: Resource, message: Message, *, after: str | None = None) -> Call:
-    """`after` is the sequence number of the previous record with the same key."""
+    """Build a Kinesis call. `after` is the sequence number of the previous record with the same key."""
     data = _wrap("Kinesis", message)
     _check_size("Kinesis", len(data) + len(message.group_key), MAX_RECORD_BYTES)
     parameters = {"StreamARN": stream.arn, "PartitionKey": message.group_key, "Data": b64encode(data).decode()}
@@ -145,7 +146,8 @@ def _text(service: str, message: Message) -> str:
 def _attributes(service: str, message: Message) -> list[tuple[str, str]]:
     """Return the attributes for SQS or SNS, which reject empty values and count the rest toward the message's size."""
     fitting = message.attributes_within(lambda attributes: len(attributes) <= MAX_ATTRIBUTES)
-    attributes = [each for each in fitting.items() if each[1]]
+    attributes = [(name, value) for name, value in fitting.items() if value]
+    # Each attribute's name, data type ("String") and value count.
     size = len("".join([f"{name}String{value}" for name, value in attributes]))
     _check_size(service, len(message.body) + size, MAX_MESSAGE_BYTES)
     return attributes

@@ -36,7 +36,7 @@ _BY_PREFIX = {
     "eu-isoe-": Partition("aws-iso-e", "cloud.adc-e.uk", "api.cloud-aws.adc-e.uk"),
     "us-isof-": Partition("aws-iso-f", "csp.hci.ic.gov", "api.aws.hci.ic.gov"),
 }
-DOMAINS = sorted({each.domain for each in (_COMMERCIAL, *_BY_PREFIX.values())})
+DOMAINS = sorted({partition.domain for partition in (_COMMERCIAL, *_BY_PREFIX.values())})
 
 _ENABLED_BY_DEFAULT = frozenset({
     "ap-northeast-1", "ap-northeast-2", "ap-northeast-3", "ap-south-1", "ap-southeast-1", "ap-southeast-2",
@@ -47,7 +47,10 @@ _ENABLED_BY_DEFAULT = frozenset({
 
 
 def partition_of(region: str) -> Partition:
-    return next((each for prefix, each in _BY_PREFIX.items() if region.startswith(prefix)), _COMMERCIAL)
+    for prefix, partition in _BY_PREFIX.items():
+        if region.startswith(prefix):
+            return partition
+    return _COMMERCIAL
 
 
 def regional_origin(subdomain: str, region: str, variant: HostVariant = STANDARD_HOSTS) -> str:
@@ -65,6 +68,7 @@ def regional_origin(subdomain: str, region: str, variant: HostVariant = STANDARD
 
 
 def _is_always_fips(service: str, partition: Partition, variant: HostVariant) -> bool:
+    """Return whether the service's standard host already uses FIPS, so that its name has no `-fips`."""
     services = ("events",) if variant.dual_stack else ("events", "sns", "sqs", "sts")
     return partition.name == "aws-us-gov" and service in services
 

@@ -1,8 +1,8 @@
 """Parse the URLs and ARNs of AWS resources.
 
-Accounts and buckets become parts of hostnames, so each must match a strict pattern. A compatible server names its own
-regions, so `hosts` checks a region before it becomes part of one. Error messages never repeat the input, which may
-contain a credential.
+Accounts and buckets become parts of hostnames, so each must match a strict pattern. Regions are checked only loosely
+here, because a compatible server such as MinIO names its own. The `hosts` module checks a region before it becomes part
+of a hostname. Error messages never repeat the input, which may contain a credential.
 """
 
 from __future__ import annotations
@@ -35,8 +35,11 @@ _BY_SCHEME = {
 
 _REGION = re.compile(r"[\w-]{1,63}", re.ASCII)
 _ACCOUNT = re.compile(r"[0-9]{12}")
+# arn:aws:SERVICE:REGION:ACCOUNT:NAME
 _ARN = re.compile(r"arn:aws[a-z-]*:([a-z0-9]+):([^:]*):([^:]*):(.+)")
+# https://sqs.REGION.amazonaws.com/ACCOUNT/QUEUE
 _QUEUE_URL = re.compile(rf"https://sqs\.([a-z0-9-]+)\.(?:{'|'.join(map(re.escape, DOMAINS))})/(.+)")
+# BUCKET/PREFIX?region=REGION
 _BUCKET_URL = re.compile(r"([^/?#]*)/?([^?#]*)\?region=([^&#]*)")
 
 
@@ -122,7 +125,10 @@ def parse_resource(scheme: str, text: str) -> Resource:
 def _split(scheme: str, rest: str) -> Resource | None:
     if scheme == "s3":
         bucket = _BUCKET_URL.fullmatch(rest)
-        return Resource(scheme, bucket[3], "", bucket[1], _parse_prefix(bucket[2])) if bucket else None
+        if not bucket:
+            return None
+        name, prefix, region = bucket.groups()
+        return Resource(scheme, region, "", name, _parse_prefix(prefix))
     parts = rest.split("/")
     if len(parts) != 3:
         return None

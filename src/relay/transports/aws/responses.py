@@ -19,7 +19,9 @@ MAX_RESPONSE_BYTES = 32 * 1024
 
 ERROR_TEXT_FIELDS = ("message", "Message", "ErrorMessage")
 
+# An element that holds only text, such as <Code>Throttling</Code>.
 _XML_FIELD = re.compile(r"<(\w{1,64})>([^<]*)</\1>")
+# These four patterns match AWS's error codes.
 _THROTTLING = re.compile(r"Throttl|(?:Throughput|Limit)Exceeded|SlowDown|TooManyRequests")
 _TEMPORARY = re.compile(r"Internal|RequestTimeout|ServiceUnavailable|OperationAborted|ConditionalRequestConflict")
 _BAD_MESSAGE = re.compile(r"InvalidMessageContents|MalformedDetail|EntityTooLarge|MetadataTooLarge|MessageTooLong")
@@ -30,9 +32,10 @@ _ABOUT_SIZE = re.compile(
     r"|MessageTooLong",
     re.IGNORECASE,
 )
-"""A bad parameter can be in the message or in the configuration, and only the error's text says which.
+"""Matches an error's text if it says that the message is too large.
 
-Relay checks a message's content before sending it. That leaves its size, whose limit each destination sets.
+A bad parameter can be in the message or in the configuration, and only the text says which. Relay checks a message's
+content before sending it. That leaves its size, whose limit each destination sets.
 """
 
 
@@ -70,8 +73,9 @@ class Response(NamedTuple):
 
     def _classify(self, status: int, *, has_message: bool) -> SendResult:
         code = self.code
-        # Further lines can repeat the signed request.
-        text = next(filter(None, map(self.fields.get, ERROR_TEXT_FIELDS)), "").partition("\n")[0]
+        # Keep only the first line of the error's text, because later ones can repeat the signed request.
+        texts = filter(None, map(self.fields.get, ERROR_TEXT_FIELDS))
+        text, _, _ = next(texts, "").partition("\n")
         detail = ": ".join(filter(None, (code or f"HTTP {status}", text)))
         if status < 300 and not code:
             return results.unconfirmed(f"the response (HTTP {status}) is incomplete or has no confirmation")

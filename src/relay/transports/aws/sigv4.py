@@ -57,7 +57,8 @@ class Signer:
             headers.append(("X-Amz-Security-Token", self.key.session_token.expose()))
         if self._service == "s3":
             headers.append(("X-Amz-Content-SHA256", body_hash))
-        signed = sorted([("host", self._host), *[(name.lower(), " ".join(value.split())) for name, value in headers]])
+        normalized = [(name.lower(), " ".join(value.split())) for name, value in headers]
+        signed = sorted([("host", self._host), *normalized])
         names = ";".join([name for name, _ in signed])
         lines = "".join([f"{name}:{value}\n" for name, value in signed])
         signature = self._signature(time, f"{call.method}\n{call.path}\n\n{lines}\n{names}\n{body_hash}")
@@ -82,6 +83,7 @@ class Signer:
         return urlencode(signed | {"X-Amz-Signature": signature}, quote_via=quote)
 
     def _use_time(self, timestamp: int) -> str:
+        """Format a time as in 20240131T120000Z, and derive a new signing key if the date has changed."""
         time = _format_time(timestamp)
         if time[:8] != self._date:
             self._derive_key(time[:8])

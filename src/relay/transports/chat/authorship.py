@@ -1,8 +1,11 @@
-"""Tell the mentions that a script wrote from those that it copied from an event.
+"""Distinguish the mentions, such as `@here`, that a script wrote from those that it copied from an event.
 
-An output does not say where its text came from. A mention therefore counts as the script's only if the code or a
-variable contains it. If the event could also have supplied it, the script runs again on a copy of the event without it,
-and must write it there too.
+A script's output does not say where its text came from. A mention therefore counts as the script's only if the code or
+a variable contains it. If the event could also have supplied it, the script runs again on a copy of the event without
+it, and must write it there too.
+
+Each platform supplies a pattern for its mentions. The pattern's group `stem` is the part that a script must contain,
+such as `<@`. A match without a stem is not a mention.
 """
 
 from __future__ import annotations
@@ -22,6 +25,7 @@ WORD_JOINER = "\N{WORD JOINER}"
 RunScript = Callable[[ScriptInput], Awaitable[ScriptResult]]
 
 _EVERYONE = ("channel", "everyone", "group", "here")
+# The JSON escape of an ASCII character, such as \u0040 for `@`.
 _ASCII_ESCAPE = re.compile(rb"\\u00[0-7][0-9A-Fa-f]")
 _MAX_NAMES = 32
 """If an output mentions more names, the copy of the event loses every mention."""
@@ -31,19 +35,21 @@ _SIGN = r"(?:[!@](?:(?<![a-z0-9].)|(?<=\\[a-z].)|(?<=\\u.....)|(?<=%...))|%21|%4
 
 
 class Authorship:
-    """The sources of one output. The event is searched only if the script contains a mention."""
+    """Decides which parts of one output came from the script, and which may have come from the event."""
 
     def __init__(self, script: Script, given: ScriptInput) -> None:
         self._source = "\n".join([script.code, *script.variables.values()]).lower()
         self._contains = cache(self._source.__contains__)
         self._given = given
+        # The mentions that the script wrote in its second run, or None if it needed no second run.
         self._confirmed: set[str] | None = None
 
     async def confirm_mentions(self, message: object, pattern: re.Pattern[str], run: RunScript) -> None:
         """Run the script again if the event could have supplied one of the mentions that the script contains."""
-        names = {
-            _name(mention) for mention in _find_mentions(message, pattern) if self._contains(mention["stem"].lower())
-        }
+        names = set()
+        for mention in _find_mentions(message, pattern):
+            if self._contains(mention["stem"].lower()):
+                names.add(_name(mention))
         if names and (copy := _without_mentions(self._given, names)):
             outcome = (await run(copy)).outcome
             output = json.loads(outcome.body, parse_int=float) if isinstance(outcome, Transformed) else None
@@ -58,10 +64,7 @@ class Authorship:
         return self.names(word) and not any(json.dumps(word).encode() in text for text in self._event_texts)
 
     def copied_mentions(self, text: str, pattern: re.Pattern[str]) -> list[re.Match[str]]:
-        """Return the mentions that may come from the event, in order.
-
-        The pattern's group `stem` is the part that a script must contain. A match without it is not a mention.
-        """
+        """Return the mentions that may come from the event, in order."""
         return [match for match in _find_mentions(text, pattern) if not self._is_own(match)]
 
     def disarm(self, text: str, pattern: re.Pattern[str]) -> str:
@@ -90,12 +93,17 @@ class Authorship:
 
 def _without_mentions(given: ScriptInput, names: set[str]) -> ScriptInput | None:
     """Return the event without its mentions of these names, or None if it has none."""
-    endings = [re.escape(name).replace("_", r"\\*_") for name in sorted(names)] if len(names) <= _MAX_NAMES else [""]
-    # A script can join a mention of everyone from two fields, or by removing the markup between its parts.
+    # `endings` are patterns for the text after a mention's sign. Markdown may put backslashes before an underscore.
+    endings = [re.escape(name).replace("_", r"\\*_") for name in sorted(names)]
+    if len(names) > _MAX_NAMES:
+        endings = [""]  # This matches after every sign.
+    # A script can join a mention of everyone from two fields, or by removing the markup between its parts. An
+    # incomplete one, such as `@he`, is therefore removed too.
     starts: set[str] = set()
     for word in names.intersection(_EVERYONE):
         starts.update(word[:end] for end in range(len(word)))
     endings += [f"(?<!!!){start}(?![a-z0-9!])" for start in sorted(starts)]
+    # A match is a mention's sign, or the start of Telegram's `tg://user` link. It is replaced with `~`.
     pattern = re.compile(rf"{_SIGN}(?={'|'.join(endings)})|tg(?=://user)".encode(), re.IGNORECASE)
     context = json.dumps([given.event_type, given.event_id, given.forwarded]).encode()
     texts = [_unescape(given.payload), _unescape(given.params or b""), context]
@@ -126,7 +134,7 @@ def _usual_spelling(escape: bytes) -> bytes:
 
 
 def _substitute(pattern: re.Pattern[bytes], replacement: Callable[[bytes], bytes], text: bytes) -> bytes:
-    """Replace each match. `re.sub` would need about 100 bytes for each."""
+    """Replace each match, like `re.sub`, which would need about 100 bytes of memory per match."""
     result, end = bytearray(), 0
     for match in pattern.finditer(text):
         result += text[end : match.start()] + replacement(match[0])
@@ -153,6 +161,7 @@ def _key(mention: re.Match[str]) -> str:
 
 
 def _strings(pending: list[object]) -> Iterator[str]:
+    """Yield every string in these JSON values, including keys. This empties `pending`."""
     while pending:
         value = pending.pop()
         if isinstance(value, str):

@@ -266,6 +266,7 @@ class ChatDestination:
         )
 
     def _message(self, claimed: ClaimedDelivery) -> Mapping[str, object]:
+        """Return the default message, which shows a notice or an event's payload."""
         notice = read_notice(claimed)
         return self.driver.message(claimed) if notice is None else self.driver.notice_message(notice)
 

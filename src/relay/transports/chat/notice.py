@@ -43,18 +43,21 @@ class ChatNotice:
 
     @property
     def plain_text(self) -> str:
-        return "\n\n".join(filter(None, [*(each.text for each in self.parts), self.url]))
+        return "\n\n".join(filter(None, [*(part.text for part in self.parts), self.url]))
 
     def shortened_until(self, fits: Callable[[ChatNotice], bool]) -> ChatNotice:
-        """Shorten the longest prose, and then omit the last parts."""
+        """Return a notice that `fits`. Shorten the longest prose first, and then omit parts from the end."""
         notice = self
         while notice.parts != (_OMITTED,) and not fits(notice):
             parts = list(notice.parts)
-            length, index = max((0 if each.is_code else len(each.text), n) for n, each in enumerate(parts))
+            prose_lengths = [0 if part.is_code else len(part.text) for part in parts]
+            length, index = max(zip(prose_lengths, range(len(parts)), strict=True))
             if length > _MIN_PROSE_LENGTH:
                 parts[index] = Part(truncate(parts[index].text, length * 9 // 10, LengthUnit.CODE_POINTS))
             else:
-                parts[-2 if parts[-1] == _OMITTED else -1 :] = [_OMITTED]
+                if parts[-1] == _OMITTED:
+                    parts.pop()
+                parts[-1] = _OMITTED
             notice = replace(notice, parts=tuple(parts))
         return notice
 
@@ -74,7 +77,8 @@ def read_notice(claimed: ClaimedDelivery) -> ChatNotice | None:
     except msgspec.DecodeError:
         return None
     parts = []
-    for is_code, lines in groupby(show_controls(payload.text).split("\n"), lambda line: line.startswith((" ", "\t"))):
+    all_lines = show_controls(payload.text).split("\n")
+    for is_code, lines in groupby(all_lines, lambda line: line.startswith((" ", "\t"))):
         if text := dedent("\n".join(lines)).strip("\n"):
             parts.append(Part(text, is_code))
     if len(parts) > _MAX_PARTS:

@@ -15,7 +15,7 @@ from relay.transports.chat.authorship import Authorship
 
 _MAX_LENGTH = 256 * 1024
 _MAX_PARTS = 10_000
-"""A larger output fits in no platform's message, and is not worth parsing."""
+"""An output with more characters, or more objects and arrays, fits in no platform's message."""
 _MAX_COMMAS = _MAX_LENGTH // 2
 _LONGEST_TEXT = 41_000
 """This exceeds the limit of every field, so text that is cut here is truncated again, with an ellipsis."""
@@ -63,7 +63,11 @@ def count_items(part: object, name: str) -> int:
 
 
 def read_message(body: bytes, fields: MessageFields, authorship: Authorship, *, is_changed: bool) -> Written | None:
-    """Return the fields to send, or None if the output is data. A string is the message's text."""
+    """Return the fields to send, or None if the output is data. A string is the message's text.
+
+    `is_changed` says whether the output differs from the event's payload. `authorship.names` says whether the script's
+    code or variables contain a word.
+    """
     output = _parse_within_limits(body)
     if isinstance(output, str) and is_changed:
         output = {fields.text: output}
@@ -94,7 +98,8 @@ def _parse_within_limits(body: bytes) -> object:
     """Parse a script's output, or return None if it is too large to be a message."""
     if body.count(b"{") + body.count(b"[") > _MAX_PARTS or body.count(b",") > _MAX_COMMAS:
         return None
-    parsed = _cut(json.loads(body, object_hook=_cut_members)) if len(body) > _MAX_LENGTH else json.loads(body)
+    is_long = len(body) > _MAX_LENGTH  # It may still fit once its strings are cut.
+    parsed = _cut(json.loads(body, object_hook=_cut_members)) if is_long else json.loads(body)
     text = json.dumps(parsed, ensure_ascii=False, allow_nan=False)
     if len(text) > _MAX_LENGTH:
         return None

@@ -7,6 +7,7 @@ from collections.abc import Callable, Mapping
 
 from relay.transports.chat.text import LengthUnit, truncate
 
+# Discord's numbers for the types of component.
 _ROW, _BUTTON, _TEXT_DISPLAY = 1, 2, 10
 _LINK_STYLE = 5
 _MAX_ITEMS = 5
@@ -33,7 +34,7 @@ def can_enable_components(message: Mapping[str, object]) -> bool:
 def _is_list_of(test: Callable[[Mapping[str, object]], bool], value: object) -> bool:
     if not isinstance(value, list) or not 0 < len(value) <= _MAX_ITEMS:
         return False
-    return all(isinstance(each, dict) and test(each) for each in value)
+    return all(isinstance(item, dict) and test(item) for item in value)
 
 
 def _is_link_row(row: Mapping[str, object]) -> bool:
@@ -50,9 +51,10 @@ def _is_link_button(button: Mapping[str, object]) -> bool:
 
 def shorten_components(value: object, limit: int | None = None) -> object:
     if isinstance(value, list):
-        return [shorten_components(each) for each in value]
+        return [shorten_components(item) for item in value]
     if isinstance(value, dict):
-        return {name: shorten_components(each, _MAX_LENGTHS.get((_type(value), name))) for name, each in value.items()}
+        kind = _type(value)
+        return {name: shorten_components(member, _MAX_LENGTHS.get((kind, name))) for name, member in value.items()}
     return truncate(value, limit, LengthUnit.CODE_POINTS) if limit and isinstance(value, str) else value
 
 

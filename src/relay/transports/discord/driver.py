@@ -28,12 +28,15 @@ _SUPPRESS_EMBEDS = 1 << 2
 """The message flag that turns off link previews."""
 
 _SNOWFLAKE = re.compile(r"[1-9][0-9]{0,19}")
+"""A Discord ID."""
+# For example, /v10/webhooks/ID/TOKEN.
 _TOKEN_PATH = re.compile(r"/+(?:v[0-9]+/+)?webhooks/+(?P<id>[^/]+)/+[^/]+", re.IGNORECASE)
 _FENCE = "```"
 _FENCES = re.compile("`{3,}")
 # An underscore at the edge of a word would start italics or underlining.
 _UNDERSCORE = re.compile(r"(?<![A-Za-z0-9])_|_(?![A-Za-z0-9])")
-# The colon would start an emoji or continue a URL. The last two cases would start a heading, a quote or a list.
+# The characters that Markdown would interpret. The colon would start an emoji or continue a URL. The last two cases
+# would start a heading, a quote or a list.
 _MARKUP = re.compile(rf"[\\*~|`<\[]|{_UNDERSCORE.pattern}|:(?=[/a-z])|^[#>-]|(?<=\d)\.(?= )", re.MULTILINE)
 
 _DROPPED_COMPONENTS = (
@@ -51,6 +54,7 @@ _GONE = {
     403: "the webhook is not allowed to post in its channel: restore its access, then resume the endpoint",
     404: "the webhook does not exist: update the endpoint's URL and token, then resume it",
 }
+"""The advice for each HTTP status that means that the webhook no longer works."""
 
 _FORUM = "the webhook's channel is a forum: add ?thread_id= and a post's ID to the endpoint's URL, then resume it"
 _NO_THREAD = "the thread is locked, archived or deleted: reopen it or update the endpoint's URL, then resume it"

@@ -45,6 +45,7 @@ _MAX_LENGTHS: Mapping[str, object] = {
 
 
 def finish_message(message: dict[str, Any], authorship: Authorship) -> dict[str, Any]:
+    """Shorten a message's texts, and disable mentions unless the script itself wrote `allowed_mentions`."""
     finished = {name: _shorten(value, _MAX_LENGTHS.get(name)) for name, value in message.items()}
     if "components" in message:
         finished["components"] = shorten_components(message["components"])
@@ -60,9 +61,9 @@ def finish_message(message: dict[str, Any], authorship: Authorship) -> dict[str,
 def _length(value: object, limits: object) -> int:
     """Return the total length of the texts that have a limit. Discord does not count their outer whitespace."""
     if isinstance(value, list):
-        return sum(_length(each, limits) for each in value)
+        return sum(_length(item, limits) for item in value)
     if isinstance(value, dict) and isinstance(limits, dict):
-        return sum(_length(each, limits.get(name)) for name, each in value.items())
+        return sum(_length(member, limits.get(name)) for name, member in value.items())
     return len(value.strip()) if isinstance(value, str) and isinstance(limits, int) else 0
 
 
@@ -70,7 +71,7 @@ def _shorten(value: object, limits: object) -> object:
     if isinstance(value, str) and isinstance(limits, int):
         return truncate(value, limits, LengthUnit.CODE_POINTS)
     if isinstance(value, list) and isinstance(limits, dict):
-        return [_shorten(each, limits) for each in value]
+        return [_shorten(item, limits) for item in value]
     if isinstance(value, dict) and isinstance(limits, dict):
-        return {name: _shorten(each, limits.get(name)) for name, each in value.items()}
+        return {name: _shorten(member, limits.get(name)) for name, member in value.items()}
     return value

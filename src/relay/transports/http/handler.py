@@ -1,8 +1,11 @@
 """Give the requests of an endpoint with `sign_as_vendor` the vendor's authentication and headers.
 
+Such an endpoint is a "handler". It may also have a signature of its own, whose format is its "profile". If that is the
+vendor's format, the endpoint's secret may be a "copy" of the source's.
+
 Each header name is sent once. The first of these that has it wins:
 
-1. The vendor's signatures, and the headers that they cover. The endpoint's own signature joins a list of its format.
+1. The vendor's signatures, and the headers that they cover. A header that lists signatures also gets the endpoint's.
 2. The endpoint's OAuth2 token, script headers, custom headers and signature.
 3. The vendor's password or API key, and its other headers.
 4. Relay's `User-Agent`, and the event name and ID of the `github` profile.
@@ -29,13 +32,17 @@ from relay.domain.vendors.signing import CannotSign, SignedRequest, SigningSourc
 from relay.transports.redaction import Redactor, find_credentials
 
 _GITHUB_LABELS = ("x-github-delivery", "x-github-event")
+# A Base64 or hexadecimal value that is long enough to be a signature.
 _ENCODED_SIGNATURE = re.compile(r"[A-Za-z0-9+/]{27,}")
 _PADDED_SIGNATURE = re.compile(_ENCODED_SIGNATURE.pattern + "=*")
 
 
 @dataclass(slots=True)
 class HandlerRequest(OutboundRequest):
-    """A request with a vendor's or `hmac`'s `credentials`. They have any format, so only their values identify them."""
+    """A request that is signed as a vendor or with the `hmac` option.
+
+    `credentials` lists its signatures and passwords. They can have any format, so they are redacted by value.
+    """
 
     credentials: tuple[str, ...] = field(default=(), repr=False)
 
@@ -67,7 +74,7 @@ def with_source_secrets(destination: Destination) -> Destination:
 
 @dataclass(frozen=True, slots=True)
 class Handler:
-    """The vendor's side of an endpoint's requests."""
+    """Signs an endpoint's requests as its source's vendor would."""
 
     source: SigningSource
     has_oauth2: bool
@@ -76,6 +83,7 @@ class Handler:
 
     @classmethod
     def of(cls, destination: Destination, user_agent: str) -> Handler | None:
+        """Return None if the endpoint is not a handler, or if its source is gone and its own signature can stand in."""
         source = destination.vendor
         if source is None:
             return None
@@ -103,6 +111,7 @@ class Handler:
         if source.has_orphaned_copy:
             remedy = "turn off sign_as_vendor" if source.secret else "set the new source's secret"
             raise CannotSign(f"the endpoint has the secret of a deleted source; {remedy}", is_temporary=True)
+        # A masked source builds requests only for display.
         is_from_source = VENDOR_MARK in claimed.forwarded if source.is_masked else self._is_from_source(claimed)
         if not is_from_source:
             raise CannotSign(f"the event did not come from the vendor source {source.name}")
@@ -126,7 +135,10 @@ class Handler:
         return signed
 
     def _is_from_source(self, claimed: ClaimedDelivery) -> bool:
-        """Exclude an earlier application source of the same name. Version 0.3.0 did not mark vendors' events."""
+        """Return whether the event came from this vendor source, and not from an earlier source of the same name.
+
+        Version 0.3.0 did not store `VENDOR_MARK` with vendors' events, so their time of arrival decides.
+        """
         since = self.source.provider_since
         is_vendors = VENDOR_MARK in claimed.forwarded or since is None or claimed.received_at >= since
         return claimed.source == self.source.name and is_vendors
@@ -139,14 +151,14 @@ class Handler:
         """Merge the endpoint's usual request with the vendor's. `custom` are the endpoint's and script's headers."""
         headers = {header_key(name): (name, value) for name, value in own.headers}
         authentication = dict(signed.authentication)
-        vendors = (
-            dict(signed.headers) | authentication | _with_own_signatures(authentication, headers, signer, signed.body)
-        )
-        chosen = {header_key(name) for name, value in custom if value != self.default_user_agent}
-        fixed = chosen | SIGNATURE_HEADERS[signer.profile].difference(_GITHUB_LABELS)
+        merged_lists = _with_own_signatures(authentication, headers, signer, signed.body)
+        vendors = dict(signed.headers) | authentication | merged_lists
+        # Only the vendor's signatures can replace the endpoint's custom and signature headers.
+        custom_names = {header_key(name) for name, value in custom if value != self.default_user_agent}
+        protected = custom_names | SIGNATURE_HEADERS[signer.profile].difference(_GITHUB_LABELS)
         signatures = authentication.keys() - self._password_headers()
         for name, value in vendors.items():
-            if name in signatures or header_key(name) not in fixed:
+            if name in signatures or header_key(name) not in protected:
                 is_hidden = self.source.is_masked and name in signed.private
                 headers[header_key(name)] = (signed.spellings[name], MASK if is_hidden else value)
         return HandlerRequest(
@@ -165,7 +177,7 @@ class Handler:
 def _with_own_signatures(
     vendors: dict[str, str], own: dict[str, tuple[str, str]], signer: Signer, body: bytes
 ) -> dict[str, str]:
-    """Return the lists of signatures that the vendor and the endpoint's profile share, with both parties' items."""
+    """Return the signature headers that both the vendor and the endpoint set, each listing both parties' signatures."""
     merged = {}
     for name in vendors.keys() & SIGNATURE_HEADERS[signer.profile]:
         prefix = name.removesuffix("signature")  # For example, `webhook-` or `svix-`.

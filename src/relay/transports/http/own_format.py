@@ -1,4 +1,7 @@
-"""Add an endpoint's own format to a finished request, so that its signature covers exactly what is sent."""
+"""Add the headers of an endpoint's own format: its `hmac` signature, and its names for the event's ID and type.
+
+They are added to a finished request, so that the signature covers exactly what is sent.
+"""
 
 from __future__ import annotations
 
@@ -31,7 +34,7 @@ class OwnFormat:
 
     @classmethod
     def of(cls, destination: Destination) -> OwnFormat | None:
-        """Raise `ValueError` if the secret cannot sign."""
+        """Return None if the endpoint has no format of its own. Raise `ValueError` if its secret cannot sign."""
         if not has_format(destination):
             return None
         hmac, scheme = destination.hmac or {}, None

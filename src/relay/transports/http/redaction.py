@@ -11,6 +11,7 @@ from relay.domain.endpoints.portal import KEY_PREFIX, header_field
 from relay.transports.redaction import Redactor, find_credentials
 
 SIGNATURE = re.compile(
+    # A prefix, and then a whole signature in Base64 or hexadecimal, or part of one at the end of the text.
     rb"(?P<kept>\b(?:v1[=,]|v[12]a,|sha256=))"
     rb"(?:[0-9A-Za-z+/]{86}==|[0-9a-f]{64}|[0-9A-Za-z+/]{43}=|[0-9a-f]{8,63}\Z|[0-9A-Za-z+/]{8,86}=?\Z)"
     rb"|(?<=\bsha1=)(?:[0-9a-f]{40}|[0-9a-f]{8,39}\Z)"
@@ -29,7 +30,8 @@ def mask_signatures(text: bytes) -> bytes:
 def build_redactor(destination: Destination, from_script: Iterable[str] = (), *, by_customer: bool = False) -> Redactor:
     """Return a redactor for an endpoint's secrets, custom headers and URL, and for its script's values.
 
-    A customer's values come last. One that overlaps the organization's credential could otherwise hide only its start.
+    The organization's values are redacted before the customer's. Otherwise, a customer could choose a value that
+    overlaps the start of the organization's credential, and the rest of that credential would stay visible.
     """
     customer_fields = {name.removeprefix(KEY_PREFIX) for name in destination.portal_fields}
     organization_values: list[str] = []

@@ -40,6 +40,7 @@ from relay.transports.http.redirects import describe_redirect
 from relay.transports.redaction import Redactor
 
 _SENT_AS_STORED = {ordering_key.HEADER: "Relay-Ordering-Key", TEST_MARK[0]: "Relay-Test"}
+"""Maps the stored headers whose values are sent unchanged to their names in a request."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -95,6 +96,7 @@ class HttpDestination:
             result = describe_redirect(result)
         result = self.redactor.redact(result)
         echoed = result.snippet + result.header_lines
+        # Every signature's prefix contains one of these, so most responses skip the slower pattern.
         if b"v1" not in echoed and b"v2a" not in echoed and b"sha" not in echoed:
             return result
         snippet, header_lines = mask_signatures(result.snippet), mask_signatures(result.header_lines)

@@ -1,4 +1,8 @@
-"""Remember a cluster's brokers, outages and quotas. A timeout replaces the connector, so this state outlives it."""
+"""Remember a Kafka cluster's brokers, outages and quotas.
+
+A timeout replaces the endpoint's connections and their connector, so this state is kept apart from them. The
+"bootstrap" brokers are those in the endpoint's URL. The "advertised" ones come from the cluster's metadata.
+"""
 
 from __future__ import annotations
 
@@ -11,7 +15,7 @@ OUTAGE_GAP_SECONDS = 60.0
 """A partition that has not failed for this long is assumed to work again. A success is remembered as long."""
 
 MAX_REMEMBERED_BROKERS = 16
-"""A lookup may have to try all of them before it reaches the URL's."""
+"""The limit on advertised brokers. A lookup may have to try all of them before it reaches a bootstrap broker."""
 
 
 class _Outage(NamedTuple):
@@ -27,6 +31,7 @@ class Cluster:
         """The brokers to ask for metadata, in order."""
         self.throttled_until: dict[Broker, float] = {}
         self.has_confirmed = False
+        """Whether the cluster has ever confirmed one of this process's records."""
         self._bootstrap = bootstrap
         self._id: str | None = None
         self._outages: dict[int, _Outage] = {}
@@ -37,16 +42,20 @@ class Cluster:
         return broker not in self._bootstrap and cluster_id != self._id
 
     def learn(self, source: Broker, cluster_id: str | None, advertised: Sequence[Broker]) -> None:
-        """Prefer the advertised brokers to the URL's. They take turns, because an isolated one has stale metadata."""
+        """Store the brokers that `source` advertised, ahead of the bootstrap brokers.
+
+        The list starts after `source`, so that the next lookup asks another broker. An isolated one has stale metadata.
+        """
         start = advertised.index(source) + 1 if source in advertised else 0
-        listed = [each for each in self.brokers if each in self._bootstrap]
+        listed = [broker for broker in self.brokers if broker in self._bootstrap]
         in_turn = [*advertised[start:], *advertised[:start]][:MAX_REMEMBERED_BROKERS]
         self.brokers = list(dict.fromkeys((*in_turn, *listed)))
-        self.throttled_until = {each: until for each, until in self.throttled_until.items() if each in advertised}
+        self.throttled_until = {broker: until for broker, until in self.throttled_until.items() if broker in advertised}
         self._id = cluster_id
 
     def ask_last(self, broker: Broker) -> None:
-        self.brokers.sort(key=lambda each: each == broker)
+        """Move a broker to the end of the list."""
+        self.brokers.sort(key=lambda other: other == broker)
 
     def record_success(self, partition: int, now: float) -> None:
         self.has_confirmed = True
@@ -61,7 +70,7 @@ class Cluster:
         return now - started_at
 
     def has_working_partition(self, now: float) -> bool:
-        return any(now - each < OUTAGE_GAP_SECONDS for each in self._confirmed_at.values())
+        return any(now - confirmed_at < OUTAGE_GAP_SECONDS for confirmed_at in self._confirmed_at.values())
 
     def is_failing(self, partition: int, now: float) -> bool:
         outage = self._outages.get(partition)

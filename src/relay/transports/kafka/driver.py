@@ -47,7 +47,7 @@ class KafkaDriver(TransportDriver):
         url, aws = _parse_valid(config.url), AWS.read(config.credentials)
         if config.tls is not None and not url.tls:
             yield "tls", "A kafka:// URL does not use TLS. Use kafkas://, or omit `tls`."
-        logins = [each.name for each in self.credentials if each.name in config.credentials]
+        logins = [credential.name for credential in self.credentials if credential.name in config.credentials]
         logins += ["oauth2"] if config.oauth2 else []
         if len(logins) > 1:
             yield logins[-1], "Set only one of `login`, `oauth2` and `aws`."

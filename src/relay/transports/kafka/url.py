@@ -19,6 +19,7 @@ MAX_BROKERS = 6
 
 _BROKER = re.compile(r"(?P<host>\[[0-9A-Fa-f:.]+\]|[\w.-]+)(?::(?P<port>[0-9]{1,5}))?")
 _TOPIC = re.compile(r"[A-Za-z0-9._-]{1,249}")
+# For example, b-1.name.abc123.c2.kafka.eu-west-1.amazonaws.com. The group is the region.
 _MSK_HOST = re.compile(r".+\.kafka(?:-serverless)?\.([^.]+)\.amazonaws\.(?:com|com\.cn|eu)")
 
 
@@ -50,7 +51,7 @@ class KafkaUrl(NamedTuple):
     @property
     def msk_region(self) -> str | None:
         """The region in the brokers' hostnames, if all of them belong to Amazon MSK."""
-        regions = {each.msk_region for each in self.brokers}
+        regions = {broker.msk_region for broker in self.brokers}
         return regions.pop() if len(regions) == 1 else None
 
     def __str__(self) -> str:

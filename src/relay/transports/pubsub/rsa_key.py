@@ -44,6 +44,7 @@ def can_sign(pem: str) -> bool:
 
 
 def _is_consistent(key: RSAPrivateNumbers) -> bool:
+    """Check the relations between an RSA key's numbers (RFC 8017, section 3.2), without testing for primes."""
     n, e = key.public_numbers.n, key.public_numbers.e
     if key.p * key.q != n or key.d >= n or n % 2 == 0:
         return False

@@ -26,7 +26,7 @@ class PullDriver(TransportDriver):
     url_format = ""
     # These options and signatures have no effect, but version 0.2.0 accepted them.
     options = ("method", "retry_on")
-    signatures = tuple(each for each in SignatureProfile if each is not SignatureProfile.ED25519)
+    signatures = tuple(profile for profile in SignatureProfile if profile is not SignatureProfile.ED25519)
     secret_kind = SecretKind.UNUSED
     customer_use = CustomerUse.UNRESTRICTED_KEYS
     is_pulled = True

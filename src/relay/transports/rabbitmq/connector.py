@@ -3,7 +3,7 @@
 A channel carries one message at a time. RabbitMQ reports an error such as an oversized message by closing the channel,
 so on a shared channel it would fail unrelated messages too.
 
-During a resource alarm, RabbitMQ does not read from a connection that has published, and so does not notice its end.
+During an "alarm" (low memory or disk), RabbitMQ stops reading from publishers, and so does not notice a disconnect.
 The connection is therefore kept, because each replacement would stay open on the server too.
 """
 
@@ -29,7 +29,7 @@ PERSISTENT = 2
 MAX_CHANNELS = 256
 
 CHANNEL_LIMIT_SECONDS = 300.0
-"""How long a refusal reduces the number of channels. The limit can be raised, or others can close their channels."""
+"""How long Relay uses fewer channels after hitting the server's channel limit. More may be available later."""
 
 MIN_FRAME_BYTES = 4096
 """The lowest frame size limit that AMQP allows. A tiny one would make splitting a payload block the event loop."""
@@ -63,7 +63,7 @@ class RabbitMqConnector:
         while True:
             session = self._open_session()
             result = await session.publish(message, patience=(deadline - self._network.clock()) * ALARM_PATIENCE)
-            # This ends, because each refusal halves the number of channels.
+            # Retry only if the server's channel limit ended the connection. Each retry halves the number of channels.
             if result is not session.failure or session.notices.channel_limit is None or session.max_channels == 1:
                 return result
 
@@ -104,9 +104,12 @@ class _Session(aiormq.TransportFactory):
         self._free_channels: asyncio.LifoQueue[int] = asyncio.LifoQueue()
         self._last_channel = 0
         self._transport: asyncio.Transport | None = None
+        # The tasks that have reserved a channel.
         self._channel_holders: set[asyncio.Task[SendResult]] = set()
-        # The holders whose attempts ended during an alarm. RabbitMQ still reads their messages afterward.
+        # Those whose attempts ended during an alarm. RabbitMQ still reads their messages afterward.
         self._abandoned: set[asyncio.Task[SendResult]] = set()
+        # These bound what the server can send: the size of the messages in flight, which it may return, and the
+        # received bytes that no finished message accounts for.
         self._returnable_bytes = self._unexplained_bytes = 0
         self._opening = asyncio.create_task(self._open())
 
@@ -127,7 +130,10 @@ class _Session(aiormq.TransportFactory):
         return reader, asyncio.StreamWriter(self._transport, protocol, reader, asyncio.get_running_loop())
 
     async def publish(self, message: Message, *, patience: float) -> SendResult:
-        """Report an alarm that lasts for `patience` seconds. The dispatcher handles every other timeout."""
+        """Publish a message. If an alarm blocks it after `patience` seconds, return a throttled result.
+
+        The dispatcher handles every other timeout.
+        """
         sending = asyncio.create_task(self._send(message))
         try:
             await asyncio.wait([sending], timeout=patience)
@@ -143,7 +149,7 @@ class _Session(aiormq.TransportFactory):
 
     async def _send(self, message: Message) -> SendResult:
         # An abandoned message must not arrive after a later one with the same ordering key.
-        if earlier := [each for each in (self._opening, *self._abandoned) if not each.done()]:
+        if earlier := [other for other in (self._opening, *self._abandoned) if not other.done()]:
             await asyncio.wait(earlier)
         if self.failure is not None:
             return self.failure
@@ -230,7 +236,7 @@ class _Session(aiormq.TransportFactory):
     async def _publish_on(self, channel: AbstractChannel, message: Message) -> SendResult:
         exchange = self._exchange
         key = message.event_type if exchange.routing_key is None else exchange.routing_key
-        # An unroutable message comes back whole, with its headers and framing.
+        # An unroutable message comes back whole. Allow 1% for framing, and one frame for its headers.
         returnable, explained = len(message.body) * 101 // 100 + MIN_FRAME_BYTES, REPLY_BYTES
         self._returnable_bytes += returnable
         try:
@@ -275,6 +281,7 @@ def _properties(message: Message) -> spec.Basic.Properties:
 
 
 def if_short(text: str) -> str | None:
+    """Return the text if it fits in an AMQP short string, and otherwise None."""
     return text if len(text.encode()) <= MAX_SHORT_STRING_BYTES else None
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 
 _HEADER_BYTES = 7
+"""A frame starts with its type (1 byte), channel (2) and payload size (4). One more byte follows the payload."""
 
 # A method frame on channel 0, which is connection.close (10, 50) or connection.blocked (10, 60), up to its text.
 _NOTICE = re.compile(rb"\x01\0\0.{4}\0\x0a\0(?:(?P<close>\x32..)|\x3c)(?P<length>.)", re.DOTALL)

@@ -33,6 +33,7 @@ _WEBHOOK = re.compile(r"[TE][A-Z0-9]{1,31}/B[A-Z0-9]{1,31}")
 _TIMESTAMP = re.compile(r"[0-9]{1,12}\.[0-9]{6}")
 _ERROR_NAME = re.compile(rb"[a-z_]{1,64}")
 _TRUNCATED_ENTITY = re.compile(rf"&[a-z]*(?={ELLIPSIS}\Z)")
+"""The start of an entity, such as `&am`, that truncation left before the final ellipsis."""
 
 _BAD_TOKEN = "the webhook token was rejected: set a valid one with rotate-secret, then resume the endpoint"  # noqa: S105 - This is a message.
 _FORBIDDEN = "the webhook is not allowed to post in its channel: restore its access, then resume the endpoint"
@@ -100,7 +101,9 @@ class SlackDriver(ChatDriver):
 
     def notice_message(self, notice: ChatNotice) -> Mapping[str, object]:
         # Slack shows the block. It uses `text` for notifications.
-        notice = notice.shortened_until(lambda each: text_length(_fallback(each), LengthUnit.UTF16) <= _MAX_TEXT_LENGTH)
+        notice = notice.shortened_until(
+            lambda candidate: text_length(_fallback(candidate), LengthUnit.UTF16) <= _MAX_TEXT_LENGTH
+        )
         return {"text": _fallback(notice), "blocks": [_rich_text(notice)], **_PLAIN}
 
     def address(self, chat: Chat, message: Mapping[str, object]) -> Mapping[str, object]:
@@ -134,10 +137,10 @@ def _rich_text(notice: ChatNotice) -> dict[str, object]:
     """Return a rich text block. Its text has no markup, and its link does not depend on Slack's detection of URLs."""
     elements = [
         {
-            "type": "rich_text_preformatted" if each.is_code else "rich_text_section",
-            "elements": [{"type": "text", "text": _MENTION_START.sub(f"<{WORD_JOINER}", each.text)}],
+            "type": "rich_text_preformatted" if part.is_code else "rich_text_section",
+            "elements": [{"type": "text", "text": _MENTION_START.sub(f"<{WORD_JOINER}", part.text)}],
         }
-        for each in notice.parts
+        for part in notice.parts
     ]
     if notice.url:
         elements.append({"type": "rich_text_section", "elements": [{"type": "link", "url": notice.url}]})

@@ -1,4 +1,8 @@
-"""Fit a script's Slack message to the length limits, and disarm the mentions that it copied from the event."""
+"""Fit a script's Slack message to the length limits, and disarm the mentions that it copied from the event.
+
+To "disarm" a mention is to rewrite it so that it looks the same but notifies nobody. `Authorship` decides whether the
+script wrote it, by looking for its "stem" in the script: its start, such as `<!here`, `<@` or `@channel`.
+"""
 
 from __future__ import annotations
 
@@ -12,6 +16,7 @@ from relay.transports.chat.written import MessageFields, check_limit, count_item
 _EVERYONE = "(?:channel|everyone|group|here)"
 # Slack also finds a bare `@here` in a text object, unless that is `verbatim`. One in a link's path is harmless.
 _STEMS = rf"<!(?:{_EVERYONE}|subteam)|<@(?!{_EVERYONE})|(?<![a-z0-9])@{_EVERYONE}(?![a-z0-9])"
+# The second pattern also matches any `@handle`.
 _MENTION, _MENTION_OR_HANDLE = (
     re.compile(
         rf"https?://[\w.-]+(?:/[\w.-]+)*/@|(?P<stem>{stems})[a-z0-9^]*(?:[-._][a-z0-9]+)*", re.IGNORECASE | re.ASCII
@@ -40,7 +45,7 @@ _MAX_ITEMS_IN = {"section": ("fields", 10), "context": ("elements", 10), "action
 
 _MENTION_ELEMENTS = {"broadcast": "range", "usergroup": "usergroup_id", "user": "user_id"}
 """The mentions in rich text, each with the field that says who is meant."""
-# Cutting a word can turn it into a mention.
+# An entity or a handle that truncation cut short. A cut handle could be another mention.
 _CUT_TOKEN = re.compile(rf"(?:&[a-z]{{0,4}}|@\w{{0,8}})(?={ELLIPSIS}\Z)")
 
 
@@ -57,7 +62,7 @@ def _finish(value: object, authorship: Authorship, mentions: re.Pattern[str], li
     if isinstance(value, str):
         return authorship.disarm(value, mentions)
     if isinstance(value, list):
-        return [_finish(each, authorship, mentions, limit) for each in value]
+        return [_finish(item, authorship, mentions, limit) for item in value]
     if not isinstance(value, dict):
         return value
     kind = str(value.get("type"))
@@ -68,10 +73,12 @@ def _finish(value: object, authorship: Authorship, mentions: re.Pattern[str], li
         mentions = _MENTION_OR_HANDLE  # Slack turns a user group's handle into a mention.
     target = _MENTION_ELEMENTS.get(kind)
     # Many events have a field named `user`, so that word does not show where an element came from.
-    if target in value and not (authorship.names("user_id") if kind == "user" else authorship.wrote(kind)):
-        value = {"type": "text", "text": f"@{value[target]}"}
+    if target in value:
+        is_from_script = authorship.names("user_id") if kind == "user" else authorship.wrote(kind)
+        if not is_from_script:
+            value = {"type": "text", "text": f"@{value[target]}"}
     limits = {"fields": _MAX_FIELD_LENGTH, "text": _MAX_LENGTH_IN.get(kind, limit)}
-    finished = {name: _finish(each, authorship, mentions, limits.get(name, limit)) for name, each in value.items()}
+    finished = {name: _finish(part, authorship, mentions, limits.get(name, limit)) for name, part in value.items()}
     return _shorten(finished, limit) if kind in ("mrkdwn", "plain_text") else finished
 
 

@@ -24,11 +24,12 @@ _GENERAL_TOPIC = "1"
 _NUMBER = re.compile(r"-?[1-9][0-9]{0,19}")
 _TOPIC = re.compile(r"[1-9][0-9]{0,9}")
 _CHANNEL = re.compile(r"@[A-Za-z][A-Za-z0-9_]{3,31}")
+# For example, /botTOKEN or /file/botTOKEN.
 _TOKEN_PATH = re.compile(r"/+(?:file/+)?bot[^/]+")
 _USE_CHAT_URL = "use telegram:// followed by the chat ID or a channel's @name"
 
 _MAX_ENTITIES = 100
-"""Telegram ignores any further ones."""
+"""The limit on a message's entities, which are its formatted ranges of text. Telegram ignores any further ones."""
 
 _DETECTED = re.compile(r"@|://|\w\.[^\W\d]{2}|(?<!\w)[/#$]\w")
 """A sign that Telegram could make a word a mention, a link, a bot command or a tag."""
@@ -42,6 +43,7 @@ _GONE = {
     403: "the bot is not allowed to post in this chat: restore its access, then resume the endpoint",
     404: _UNAUTHORIZED,
 }
+"""The advice for each HTTP status that means that the token or the chat no longer works."""
 
 _NO_SUCH_CHAT = (
     "the bot cannot post in this chat: correct the endpoint's URL or add the bot to the chat (as an administrator in a"

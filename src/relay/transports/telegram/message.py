@@ -1,4 +1,7 @@
-"""Fit a script's Telegram message to the length limit, and disarm the mentions that it copied from the event."""
+"""Fit a script's Telegram message to the length limit, and disarm the mentions that it copied from the event.
+
+To "disarm" a mention is to keep it from notifying anyone. An "entity" is Telegram's term for a formatted range of text.
+"""
 
 from __future__ import annotations
 
@@ -12,12 +15,13 @@ from relay.transports.chat.written import MessageFields, check_limit
 MAX_TEXT_LENGTH = 4096
 """Maximum message length in UTF-16 units. Telegram documents this unit, although its servers count code points."""
 
-# Markdown escapes the underscores in a name. An `@` in a link's path is harmless.
+# This matches `@name`, whose underscores Markdown may escape, and `tg://user?id=1`. An `@` in a link's path is
+# harmless, so it matches without the group `stem`, which `Authorship` ignores.
 _MENTION = re.compile(
     r"https?://[\w.-]+(?:/[\w.-]+)*/@|(?P<stem>(?<![a-z0-9])@|tg://user)(?:(?<=@)(?:\\_|\w){3,}|(?<!@)[\w/?=\\]*)",
     re.IGNORECASE | re.ASCII,
 )
-# These may also match visible text, so the rest is never longer than the text that Telegram counts.
+# The markup, which does not count toward the limit. These may match too much, so no valid message is rejected.
 _HTML = re.compile(r"<[^<>]*>|(?<=&)#?\w+;")
 _MARKDOWN = re.compile(r"\]\((?:\\.|[^\\)])*\)?|```\w*|[\\*_~`|\[>!]")
 

@@ -47,10 +47,10 @@ class Client:
         self._signer: Signer | None = None
         confirms_in_header = server.service == "s3"
         self._options = {
-            each: RequestOptions(
-                each, server.tls, snippet_bytes=MAX_RESPONSE_BYTES, keep_success_headers=confirms_in_header
+            method: RequestOptions(
+                method, server.tls, snippet_bytes=MAX_RESPONSE_BYTES, keep_success_headers=confirms_in_header
             )
-            for each in HttpMethod
+            for method in HttpMethod
         }
 
     async def call(self, call: Call, attempt: Attempt) -> Response:

@@ -19,14 +19,16 @@ from relay.transports.aws.sigv4 import AccessKey
 from relay.transports.connector import SendFailed
 
 ROLE_KEY_SECONDS = calls.ROLE_SESSION_SECONDS - 300
+"""A role's key is renewed five minutes before it expires."""
 
 OWN_KEY_SECONDS = 60
-"""botocore replaces temporary credentials at least ten minutes before they expire."""
+"""How long Relay's own key is cached. botocore replaces temporary ones at least ten minutes before they expire."""
 
 SPARE_SECONDS = 240
 """How long a key is still used after its renewal is due. Both kinds of key are valid for longer."""
 
 RENEWAL_PAUSE_SECONDS = 10
+"""The pause between tries to renew a key that is still usable."""
 
 
 class StaticKey:
@@ -54,7 +56,7 @@ class CachedKey:
 
     async def get(self, attempt: Attempt, /) -> AccessKey:
         now = attempt.clock()
-        if now >= self._renew_at + SPARE_SECONDS:
+        if now >= self._renew_at + SPARE_SECONDS:  # There is no usable key.
             await self._renewal.run(attempt)
         elif now >= max(self._renew_at, self._retry_at):
             # Only this attempt waits, and it keeps half of its time for its message.

@@ -56,7 +56,10 @@ class _Sns(AwsConnector):
 
 
 class _EventBridge(AwsConnector):
-    """EventBridge confirms and drops an event for a missing bus, so an event is sent only if the bus was just seen."""
+    """Sends to an event bus.
+
+    EventBridge confirms an event for a missing bus and then drops it, so this checks first that the bus exists.
+    """
 
     def __init__(self, route: Route, network: Network) -> None:
         super().__init__(route, network)
@@ -80,7 +83,10 @@ class _EventBridge(AwsConnector):
 
 
 class _Kinesis(AwsConnector):
-    """Kinesis strictly orders records that arrive close together only if each names its predecessor."""
+    """Sends to a stream.
+
+    Kinesis strictly orders records that arrive close together only if each names its predecessor.
+    """
 
     def __init__(self, route: Route, network: Network) -> None:
         super().__init__(route, network)
@@ -93,6 +99,7 @@ class _Kinesis(AwsConnector):
         if previous is not None and response.code.startswith("InvalidArgument"):  # The stream may have been recreated.
             response = await self._client.call(calls.put_record(self._resource, message), attempt)
         result = response.confirm("ShardId", "SequenceNumber")
+        # Without an ordering key, `group_key` is the delivery ID, and no later record shares it.
         if result.error_class is None and message.group_key != message.delivery_id:
             self._latest[message.group_key] = response.fields["SequenceNumber"][:MAX_SEQUENCE_NUMBER_LENGTH]
             if len(self._latest) > MAX_SEQUENCE_NUMBERS:

@@ -16,6 +16,7 @@ class SharedStep:
     def __init__(self, step: Callable[[Attempt], Awaitable[None]]) -> None:
         self._step = step
         self._lock = asyncio.Lock()
+        # Runs are numbered from 1. These are the latest one that started and the latest one that finished.
         self._started = self._finished = 0
         self._failure: SendResult | None = None
 

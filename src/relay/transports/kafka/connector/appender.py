@@ -62,11 +62,13 @@ class _Request:
     batches: defaultdict[int, list[Message]] = field(default_factory=lambda: defaultdict(list))
     size: int = 0
     deadline: float = math.inf
+    # The latest time to send that leaves `CONFIRMATION_SHARE` of every record's attempt.
     send_by: float = math.inf
     finished: asyncio.Event = field(default_factory=asyncio.Event)
     task: asyncio.Task[_Response | SendFailed] = field(init=False)
 
     async def add(self, partition: int, message: Message, deadline: float) -> str:
+        """Add a record, wait for the request's response, and describe the record's position."""
         index = len(self.batches[partition])
         self.batches[partition].append(message)
         self.size += len(message.body)
@@ -93,6 +95,7 @@ class Appender:
         self._broker = broker
         self._cluster = cluster
         self._clock = clock
+        # The request that new records can still join.
         self._collecting: _Request | None = None
         self._unconfirmed: set[_Request] = set()
         self._turn = asyncio.Lock()
@@ -155,14 +158,15 @@ class Appender:
         with reading("the confirmation"):
             [(_, partitions)] = response.topics
             outcomes = {partition: (code, offset) for partition, code, offset, *_ in partitions}
-            outcomes = {each: outcomes[each] for each in request.batches}
+            # This raises `KeyError` if the response omits a partition.
+            outcomes = {partition: outcomes[partition] for partition in request.batches}
         errors = {code: partition_error(code) for code, _ in outcomes.values() if code}
         return _Response(outcomes, errors, response.throttle_time_ms)
 
     def _throttle(self, seconds: float) -> None:
         until = self._cluster.throttled_until[self._broker] = max(self._throttled_until, self._clock() + seconds)
         # A request that is already on its way would otherwise time out, which looks like an outage.
-        if any(each.send_by < until for each in self._unconfirmed):
+        if any(request.send_by < until for request in self._unconfirmed):
             self.connection.close(self._throttled())
 
     def _throttled(self) -> SendResult:

@@ -61,6 +61,7 @@ class MskLogin:
 
 
 async def _present(connection: Connection, token: Secret) -> None:
+    """Send the token. The broker returns an empty response if it accepts the token, and otherwise a reason."""
     await choose_mechanism(connection, "OAUTHBEARER")
     if reason := await exchange(connection, f"n,,\x01auth=Bearer {token.expose()}\x01\x01"):
         raise BrokerError(AUTHENTICATION_FAILED, f"the broker rejected the token: {reason.decode(errors='replace')}")
@@ -80,5 +81,5 @@ def _redacting(*secrets: Secret | None) -> Iterator[None]:
     try:
         yield
     except BrokerError as error:
-        redactor = Redactor(find_credentials(each.expose() for each in secrets if each))
+        redactor = Redactor(find_credentials(secret.expose() for secret in secrets if secret))
         raise ClusterError(redactor.redact(error.result)) from None

@@ -1,4 +1,7 @@
-"""One connection to a broker. Requests are written at once, and the broker responds to them in order."""
+"""One connection to a broker. Requests are written at once, and the broker responds to them in order.
+
+Each frame starts with its length in four bytes. A response then has its request's correlation ID, also in four bytes.
+"""
 
 from __future__ import annotations
 
@@ -33,6 +36,7 @@ class Connection(asyncio.Protocol):
     _transport: asyncio.Transport
 
     def __init__(self) -> None:
+        # The oldest and newest version that the broker supports for each type of request.
         self._versions: dict[int, tuple[int, int]] = {}
         self._pending: deque[tuple[int, asyncio.Future[bytes]]] = deque()
         self._correlation_id = 0

@@ -45,14 +45,14 @@ async def discover(
                     failures.append(outcome)
     except TimeoutError:
         failures += [
-            results.failed(ErrorClass.TOTAL_TIMEOUT, f"{each} did not respond in time") for each in asking.values()
+            results.failed(ErrorClass.TOTAL_TIMEOUT, f"{broker} did not respond in time") for broker in asking.values()
         ]
     finally:
         for task in asking:
             task.cancel()
         await asyncio.gather(*asking, return_exceptions=True)
-    # One blocked address must not dead-letter a delivery while an allowed broker is down.
-    raise SendFailed(min(failures, key=lambda each: classify(each) is OutcomeClass.PERMANENT))
+    # Prefer a temporary failure. One blocked address must not dead-letter a delivery while an allowed broker is down.
+    raise SendFailed(min(failures, key=lambda failure: classify(failure) is OutcomeClass.PERMANENT))
 
 
 def _read(cluster: Cluster, broker: Broker, task: asyncio.Task[Metadata]) -> Metadata | SendResult:

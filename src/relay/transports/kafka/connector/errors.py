@@ -26,7 +26,7 @@ _RESENDABLE = frozenset({
     56,  # KAFKA_STORAGE_ERROR
 })  # fmt: skip
 
-# Any other code is a temporary error.
+# Each code's result builder, name and explanation. Any other code is a temporary error.
 _KNOWN = {
     UNKNOWN_TOPIC: (results.misconfigured, "UNKNOWN_TOPIC_OR_PARTITION", "the topic does not exist; create it"),
     NOT_LEADER: (results.unavailable, "NOT_LEADER_OR_FOLLOWER", "the partition's leader is changing"),

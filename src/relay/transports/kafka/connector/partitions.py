@@ -39,11 +39,13 @@ class Metadata:
         """Return the key's partition. If that has failed, a message without an ordering key takes a live one."""
         partition = self.partition_of_key(message)
         if partition in self.failures and not message.has_ordering_key and (live := self.live_partitions()):
+            # The hash's remainder chose the failed partition, so use its quotient to spread these messages.
             return live[_hash(message) // len(self.leaders) % len(live)]
         return partition
 
     def live_partitions(self) -> list[int]:
-        return [partition for partition, leader in enumerate(self.leaders) if leader and partition not in self.failures]
+        online = [partition for partition, leader in enumerate(self.leaders) if leader]
+        return [partition for partition in online if partition not in self.failures]
 
 
 async def fetch_metadata(connection: Connection, topic: str) -> Metadata:

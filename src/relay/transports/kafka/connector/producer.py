@@ -5,7 +5,7 @@ Relay writes no record after its attempt has ended.
 
 A message for a failing partition first waits within its attempt, which covers a broker's clean shutdown. A longer wait
 would take the slots of the healthy partitions, so the delivery then returns to its queue without using an attempt.
-Attempts fail only when the outage has outlasted an election.
+Attempts fail only when the outage has lasted longer than the election of a new leader should.
 """
 
 from __future__ import annotations
@@ -41,11 +41,15 @@ HANDOVER_SECONDS = 1.0
 """For this long after a partition starts to fail, its messages wait within their attempts."""
 
 ELECTION_SECONDS = 30.0
-"""Until then, they are deferred. Kafka notices a dead broker after 9 seconds, or after 18 with ZooKeeper."""
+"""Until an outage is this old, its deliveries are deferred: they return to their queue without using an attempt.
+
+Kafka notices a dead broker after 9 seconds, or after 18 with ZooKeeper.
+"""
 
 DEFERRAL_SECONDS, MAX_DEFERRAL_SECONDS = 0.5, 10.0
+"""A deferral is a multiple of the first value, up to the second."""
 DEFERRALS_PER_SECOND = 200
-"""A larger backlog is deferred for longer. Claiming it again and again would delay the healthy partitions."""
+"""Deferred deliveries return at this rate. Claiming a large backlog again and again would delay healthy partitions."""
 
 GREETING_SHARE = 1 / 3
 """The share of an attempt's remaining time in which a leader must respond on a new connection."""
@@ -103,11 +107,16 @@ class Producer:
                 can_retry = error.can_resend and now < last_try_at
                 if can_retry and metadata.choose_partition(message) != partition:
                     continue
-                if not can_retry or outage + metadata.retry_at - now > HANDOVER_SECONDS:
+                outage_at_retry = outage + metadata.retry_at - now
+                if not can_retry or outage_at_retry > HANDOVER_SECONDS:
                     raise SendFailed(self._give_up(metadata, error, outage)) from error
             await asyncio.sleep(metadata.retry_at - now)  # noqa: TID251 - the attempt's deadline bounds it
 
     def _give_up(self, metadata: Metadata, error: PartitionFailed, outage: float) -> SendResult:
+        """Return the result for a message whose partition has been failing for `outage` seconds.
+
+        The result is a deferral, or a failure. With `spares_endpoint`, the circuit breaker ignores the failure.
+        """
         # If the endpoint has never worked, an unreachable leader is probably a mistake that the user is waiting to see.
         may_be_election = self._cluster.has_confirmed or error.code in (LEADER_NOT_AVAILABLE, NOT_LEADER)
         if error.can_resend and may_be_election and outage < ELECTION_SECONDS:
@@ -180,6 +189,7 @@ class Producer:
             connection.close()
 
     async def _appender(self, leader: Broker, attempt: Attempt) -> Appender:
+        """Return the sender of records for a leader's connection, and connect if there is no usable one."""
         opening = self._appenders.get(leader)
         if opening is None or not _is_alive(opening):
             self._appenders = {broker: task for broker, task in self._appenders.items() if _is_alive(task)}
