@@ -44,6 +44,7 @@ _LEVEL_NAMES = {
     for level in (logging.DEBUG, logging.INFO, logging.WARNING, logging.ERROR, logging.CRITICAL)
 }
 _ENCODER = msgspec.json.Encoder(enc_hook=str)
+# Any character other than printable ASCII and a newline.
 _NEEDS_ESCAPE = re.compile(r"[^ -~\n]")
 
 _SILENCED_LOGGERS = ("urllib3", "opentelemetry", "aiormq")
@@ -317,5 +318,6 @@ def _quoted(value: object) -> str:
     if isinstance(value, float) and not isfinite(value):
         return "none"
     text = str(value) if not isinstance(value, tuple | list) else ",".join(map(str, value))
-    plain = text.isprintable() and text and not set(text) & set(' "=')
-    return text if plain else json.dumps(text)
+    has_delimiter = not set(text).isdisjoint(' "=')
+    is_plain = text and text.isprintable() and not has_delimiter
+    return text if is_plain else json.dumps(text)

@@ -34,6 +34,7 @@ REPEAT_LOG_SECONDS = 60.0
 """Minimum interval between repeated log lines about a blocked background loop or about dropped spans."""
 
 LOOP_RESUMED = ("loop_resumed", "A background loop resumed after being blocked by a lock or a database outage.")
+"""The name and the description of a log event that no telemetry event declares."""
 
 _TRACE_FIELD = "trace"
 """The name of the field that holds a telemetry event's tracing data. The field is omitted from logs."""
@@ -88,6 +89,7 @@ class _LogListener:
             if not self._should_log_blocked(event.loop):
                 return
         elif type(event) is t.LoopSucceeded and event.whole and event.loop in self._blocked_since:
+            # `whole` means that no part of the loop's work is blocked.
             self._log_resumed(event.loop)
         level = type(event).log_level
         level = level if isinstance(level, int) else level(event)

@@ -1,7 +1,11 @@
 """Update metrics from telemetry events.
 
 This code runs on the hot path, so it writes directly to the array of metric values and never blocks or raises. A metric
-with a `Trigger` needs no code here. Events are ignored if their metrics belong to another process role.
+with a `Trigger`, which names the event that updates it, needs no code here. Events are ignored if their metrics belong
+to another process role.
+
+A "cell" is one element of the array, and `CellLayout` gives each series' position. Each endpoint ("consumer") has a
+"row" of cells for its own series.
 """
 
 from __future__ import annotations
@@ -92,7 +96,7 @@ class MetricsListener:
         cell = self._layout.cell(metric, labels)
         self._values[cell] = value
         if metric.merge is Merge.LATEST:
-            self._values[cell + 1] = self._clock()
+            self._values[cell + 1] = self._clock()  # The next cell holds the time of the update.
 
     def _observe(self, metric: Metric, times: Sequence[float]) -> None:
         """Add durations to a histogram.
@@ -100,6 +104,7 @@ class MetricsListener:
         Clock skew can make a duration negative. It is then counted as zero, because Prometheus would treat a decreasing
         sum as a counter reset.
         """
+        # A histogram has one cell per bound, one for +Inf, and then one for the sum.
         values, bounds, first = self._values, metric.bounds, self._layout.cell(metric)
         total = 0.0
         for seconds in times:

@@ -1,6 +1,9 @@
 """The definition of every metric.
 
 All labels except `consumer` have a fixed set of values, so their series exist from startup.
+
+A `Trigger` names the telemetry event that updates a metric, and the field that holds the value. `Merge` says how the
+values of an instance's worker processes are combined.
 """
 
 from __future__ import annotations
@@ -77,6 +80,7 @@ def _gauge(
 
 
 def _reported_gauge(name: str, description: str, *labels: Label) -> Metric:
+    """Define a gauge that only the one process that measures the delivery queue reports."""
     return _gauge(name, _DISPATCHER, Merge.REPORT, description, *labels)
 
 

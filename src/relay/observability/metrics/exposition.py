@@ -1,6 +1,8 @@
 """Merge the workers' metrics and render them in the Prometheus or OpenMetrics text format.
 
 Any worker returns the totals for the whole instance, and counters never decrease between scrapes.
+
+Each worker's values are an array of "cells", and `CellLayout` gives each series' position in it.
 """
 
 from __future__ import annotations
@@ -29,6 +31,7 @@ class InstanceCollector(Collector):
         self._workers = workers
         self._consumers = consumers
         self._sums: list[float] = [sum(cells) for cells in zip(*workers, strict=True)]
+        # The worker that measured the delivery queue last. Its `reported_at` cell is 0 if none is measuring it.
         self._reporter = max(workers, key=lambda worker: worker[layout.reported_at])
 
     def collect(self) -> Iterator[Family]:
@@ -58,6 +61,7 @@ class InstanceCollector(Collector):
     def _histogram(self, metric: Metric) -> Family:
         family = HistogramMetricFamily(metric.name, metric.description, labels=[label.name for label in metric.labels])
         for labels, cell in self._series(metric):
+            # A histogram has one cell per bound, one for +Inf, and then one for the sum.
             counts = accumulate(self._sums[cell : cell + len(metric.bounds) + 1])
             bounds = (*(str(bound) for bound in metric.bounds), "+Inf")
             family.add_metric(labels, list(zip(bounds, counts, strict=True)), self._sums[cell + len(bounds)])
@@ -70,7 +74,9 @@ class InstanceCollector(Collector):
             case Merge.MAX:
                 return max(worker[cell] for worker in self._workers)
             case Merge.LATEST:
-                return max(self._workers, key=lambda worker: worker[cell + 1])[cell]
+                # The next cell holds the time of the update.
+                latest = max(self._workers, key=lambda worker: worker[cell + 1])
+                return latest[cell]
             case Merge.REPORT:
                 return self._reporter[cell] if self._reporter[self._layout.reported_at] else metric.unreported
 

@@ -48,6 +48,7 @@ class CellLayout:
     # The index of the cell that holds the time at which this worker last measured the queue. The cell holds 0 if this
     # worker does not report queue metrics.
     reported_at: int
+    # The index of the first endpoint row, and the number of cells in each row.
     rows_at: int
     row_cells: int
     _series: dict[tuple[str, Labels], int] = field(repr=False)
@@ -86,16 +87,18 @@ def build_layout(process: Process, consumers: int) -> CellLayout:
     """Build the layout for a process role with the given number of endpoint rows."""
     series: dict[tuple[str, Labels], int] = {}
     row_offsets: dict[tuple[str, Labels], int] = {}
-    reported_at, at, row_at = 0, 1, 0
+    reported_at = 0
+    next_cell = reported_at + 1
+    row_cells = 0
     for metric in exported_by(process):
         for labels in label_combinations(metric):
             if metric.has_consumer:
-                row_offsets[metric.name, labels] = row_at
-                row_at += cells_per_series(metric)
+                row_offsets[metric.name, labels] = row_cells
+                row_cells += cells_per_series(metric)
             else:
-                series[metric.name, labels] = at
-                at += cells_per_series(metric)
+                series[metric.name, labels] = next_cell
+                next_cell += cells_per_series(metric)
         for labels in metric.extra:
-            series[metric.name, labels] = at
-            at += cells_per_series(metric)
-    return CellLayout(process, consumers, reported_at, at, row_at, series, row_offsets)
+            series[metric.name, labels] = next_cell
+            next_cell += cells_per_series(metric)
+    return CellLayout(process, consumers, reported_at, next_cell, row_cells, series, row_offsets)

@@ -65,7 +65,9 @@ def quantile(fraction: float, counts: Sequence[tuple[float, float]]) -> float | 
     total = counts[-1][1] if counts else 0.0
     if not total or isnan(total):
         return None
-    rank, low, below = fraction * total, 0.0, 0.0
+    rank = fraction * total
+    # The previous bucket's bound and cumulative count. The result is interpolated between that bucket and the next.
+    low, below = 0.0, 0.0
     for bound, count in counts:
         if count >= rank:
             if bound == inf:

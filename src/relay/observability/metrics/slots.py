@@ -15,6 +15,7 @@ from pathlib import Path
 from relay.observability.metrics.layout import CELL_BYTES, CellLayout
 
 HEADER_BYTES = 32
+"""Each file starts with a hash of its layout, which says where each series is in the array of values ("cells")."""
 _PATTERN = "slot-*.cells"
 
 

@@ -169,6 +169,7 @@ def _attempt_spans(attempt: AttemptTelemetry, ended: int) -> Iterator[_SpanSpec]
     if not request.is_sampled:
         return
     delivery = TraceParent(request.trace_id, os.urandom(8).hex(), request.flags)
+    # Work back from the end of the attempt. `gate_seconds` is the wait between the claim and the send.
     finished = ended - _ns(attempt.persist_seconds)
     sent = finished - _ns(attempt.send_seconds)
     claimed = sent - _ns(attempt.gate_seconds)
@@ -184,9 +185,10 @@ def _attempt_spans(attempt: AttemptTelemetry, ended: int) -> Iterator[_SpanSpec]
         links=() if published is None else (published,),
         events=(("claimed", claimed), ("sent", sent), ("answered", finished)),
     )
-    if attempt.trace_entropy:
+    if attempt.trace_entropy:  # It is empty if no request was sent.
         status = attempt.status_code
         is_http = attempt.display_url.startswith(("https:", "http:"))
+        has_failed = attempt.outcome_class is not OutcomeClass.SUCCESS if status is None else status >= 400
         yield _SpanSpec(
             "POST" if is_http else "send",
             SpanKind.CLIENT if is_http else SpanKind.PRODUCER,
@@ -195,7 +197,7 @@ def _attempt_spans(attempt: AttemptTelemetry, ended: int) -> Iterator[_SpanSpec]
             sent,
             finished,
             _request_attributes(attempt) if is_http else _message_attributes(attempt),
-            failed=attempt.outcome_class is not OutcomeClass.SUCCESS if status is None else status >= 400,
+            failed=has_failed,
             is_parent_remote=False,
         )
 
