@@ -1,6 +1,7 @@
-"""The child's side of a worker. It reads requests from stdin, responds on stdout, and exits when stdin closes.
+"""The main loop of a worker process that runs tenants' scripts or schemas.
 
-Python cannot interrupt native code, so a kernel CPU timer kills the process when a request takes too long.
+It reads requests from stdin, responds on stdout, and exits when stdin closes. Python cannot interrupt native code, so a
+kernel CPU timer kills the process when a request takes too long.
 """
 
 from __future__ import annotations
@@ -21,6 +22,7 @@ LENGTH_BYTES = 4
 
 
 def frame(message: msgspec.Struct) -> bytes:
+    """Encode a message as MessagePack, preceded by its length."""
     encoded = msgspec.msgpack.encode(message)
     return len(encoded).to_bytes(LENGTH_BYTES, "big") + encoded
 

@@ -76,6 +76,7 @@ class ValidatorPool:
         self._main_worker = Worker(program, limits, has_spare=True)
         self._slow_worker = Worker(program, limits, niceness=SLOW_WORKER_NICENESS)
         self._preview_worker = Worker(program, limits)
+        # The tenants that recently had a slow request.
         self._probation = Probation(limits.probation_requests)
 
     async def check_schema(

@@ -1,8 +1,11 @@
 """Check and run transformation scripts in confined child processes.
 
-A call first gets a few milliseconds on the quick worker. If it needs more, it starts again: on the slow worker if its
-script has recently finished such a call, and otherwise on the trial worker. Scripts that recently exceeded a limit use
-the runaway worker, where they delay only each other.
+Scripts are spread over four workers, so that slow ones do not delay the others:
+
+- The quick worker gives a call a few milliseconds. A call that needs more starts again on one of the next two.
+- The slow worker runs "proven" scripts, which have recently finished a longer call within the limits.
+- The trial worker runs the longer calls of other scripts.
+- The runaway worker runs scripts that recently exceeded a limit, where they delay only each other.
 """
 
 from __future__ import annotations
@@ -135,6 +138,7 @@ class _WorkerGroup:
         self._slow_worker = Worker(program, slow_limits)
         self._runaway_worker = Worker(program, slow_limits, niceness=SLOW_WORKER_NICENESS)
         self.workers = (self._quick_worker, self._trial_worker, self._slow_worker, self._runaway_worker)
+        # Each is a set of scripts. `record(is_slow=True)` adds a script, which leaves after a number of other calls.
         self._slow = Probation(limits.probation_requests)
         self._proven = Probation(_PROVEN_CALLS)
         self._runaway = Probation(limits.probation_requests)
@@ -174,6 +178,7 @@ class _WorkerGroup:
         return self._quick_worker
 
     def _is_demoted(self, script: tuple[str, int], is_quick: bool) -> bool:
+        """Return whether the script now belongs on a slower worker than the one that it has waited for."""
         return script in (self._slow if is_quick else self._runaway)
 
 

@@ -40,7 +40,7 @@ ResponseT = TypeVar("ResponseT")
 
 
 class LimitExceeded(Exception):
-    """The request killed its worker by exceeding the time or memory limit."""
+    """The request killed its worker by exceeding a limit. `is_crash` means a signal other than `LIMIT_SIGNAL`."""
 
     def __init__(self, *, is_crash: bool = False) -> None:
         super().__init__()
@@ -91,11 +91,12 @@ class Program(Generic[ResponseT]):
 
 
 class Probation:
-    """The senders of recent slow requests. Each is released after `requests` consecutive fast ones."""
+    """The tenants or scripts that recently had a slow request. Each leaves after `requests` consecutive fast ones."""
 
     def __init__(self, requests: int, capacity: int = 10_000) -> None:
         self._requests = requests
         self._capacity = capacity
+        # How many more fast requests each one needs.
         self._remaining: dict[Hashable, int] = {}
 
     def __contains__(self, sender: Hashable) -> bool:
@@ -205,6 +206,7 @@ class Worker(Generic[ResponseT]):
             return self._program.decode(await _exchange(process, request))
         except (OSError, EOFError, UnicodeDecodeError, msgspec.DecodeError) as error:
             code = await self._stop_process()
+            # A negative exit code is the signal that killed the process.
             if code is not None and -code in _LIMIT_SIGNALS:
                 raise LimitExceeded(is_crash=-code != LIMIT_SIGNAL) from None
             raise _WorkerLost(f"exit code {code}, {type(error).__name__}") from error

@@ -1,4 +1,15 @@
-"""Run one script in a fresh QuickJS context."""
+"""Run one script in a fresh QuickJS context.
+
+A "prelude" is JavaScript that runs before the script and adds "features" such as `URL` or `console`. The `features`
+module chooses them from the script's text. A prelude reports back through globals that start with two underscores.
+
+JavaScript's numbers are doubles, which would round a large integer such as a 64-bit ID. To keep its digits, a script
+may run several times, with different representations (`Integers`):
+
+- EXACT: every large integer is a BigInt. This run comes first.
+- MIXED: the input has BigInts, but the script's own parsing and conversions give doubles.
+- BOXED: every large integer is an object (a "box") that becomes a double in arithmetic.
+"""
 
 from __future__ import annotations
 
@@ -39,7 +50,7 @@ _NO_CALL = Call(b"{}", b"{}", 0, "", 0)
 _CANCELED = b'{"cancel":true}'
 _MAX_PROPERTIES_LENGTH = 256 * 1024
 
-# A frame above `JSON.parse` is a position in the parsed text.
+# A stack frame's `<input>:LINE:COLUMN`. One above `JSON.parse` is a position in the parsed text, so it does not match.
 _FRAME = re.compile(r"<input>:(\d{1,6}):\d+\)?$(?!\n    at parse \(native\))", re.MULTILINE)
 
 _NOT_JSON = ScriptFailure(FailureKind.INVALID_PAYLOAD, "The payload is not valid JSON, or is nested too deeply.")
@@ -59,6 +70,7 @@ _ROUNDED = ScriptFailure(
 )
 _BIGINT_ERRORS = ("TypeError: cannot convert BigInt to number", "TypeError: bigint argument with unary +")
 _BIGINT_REMEDY = ". Large integers are BigInts. Compare them with < and >, and write 1n for 1, or use Number(value)."
+# The errors that a script may get from using a BigInt as a double.
 _NEEDS_DOUBLE = re.compile(r"TypeError: (not a function|.*bigint)", re.IGNORECASE)
 _CAUGHT_BIGINT = f"The script caught an error from calculating with a large integer{_BIGINT_REMEDY}"
 _INVALID_FORMAT = re.compile(r"(Range|Type)Error: Invalid [\w ]+ for formatting: ")
@@ -90,13 +102,18 @@ def run_script(request: Request) -> Response:
 
 
 def _missing_feature(failure: ScriptFailure) -> str | None:
+    """Return the feature that may cure a failure: calls into Python, or tolerance of invalid formatting options."""
     if failure is _NEEDS_PYTHON:
         return "python"
     return "lenient" if _INVALID_FORMAT.match(failure.message) else None
 
 
 def _run_exactly(request: Request, added: frozenset[str], deadline: float) -> Response:
-    """Run a script with exact integers. If it calculates with one as a double, run it again with more doubles."""
+    """Run a script with BigInts. If it uses one as a double, try the MIXED and then the BOXED representation.
+
+    A later run's output is normally used only if a run with plain doubles gives the same, apart from rounding. `added`
+    has the features that earlier runs lacked.
+    """
 
     def remaining() -> Request:
         return msgspec.structs.replace(request, seconds=max(deadline - time.process_time(), 0.001))
@@ -146,16 +163,18 @@ def _agrees_with_doubles(request: Request, added: frozenset[str], response: Resp
 
 
 def _run(request: Request, added: frozenset[str], integers: Integers) -> Response:
+    """Run a script once, with one representation of large integers."""
     call = request.call or _NO_CALL
     data = call.properties + b" " + call.payload
     code, literals = with_exact_literals(request.code, data, integers)
     used = used_features(code) | added
     given = data + b" " + code
+    # This is None if the script cannot meet a long number.
     exact = exact_prelude(given, used, literals, integers)
     expects_doubles = exact is not None and (integers is Integers.BOXED or not knows_bigints(request.code))
     if expects_doubles:
         code = _adapt(code, integers)
-    # Exact arithmetic can produce the same digits as rounding.
+    # Exact arithmetic can produce the same digits as rounding, so check the output only if doubles may be involved.
     may_round = exact is not None and (expects_doubles or integers is Integers.MIXED or "conversion" in used)
     is_rounded = has_new_long_integer if integers is Integers.BOXED else has_rounded_integer
     context = _new_context(used, request.seconds)
@@ -187,7 +206,7 @@ def _run(request: Request, added: frozenset[str], integers: Integers) -> Respons
 
 
 def _call_strictly(context: _quickjs.Context, call_handler: _quickjs.Object) -> object:
-    """Call the handler, and raise a BigInt error that it caught. Its `catch` was written for bad input."""
+    """Call the handler. If it caught a BigInt error, raise that error, because its `catch` was meant for bad input."""
     try:
         return call_handler()
     finally:
@@ -203,7 +222,7 @@ def _adapt(code: bytes, integers: Integers) -> bytes:
 
 
 def _with_reports(context: _quickjs.Context, response: Response, *, has_logs: bool, has_warnings: bool) -> Response:
-    """Add the logs and warnings that the prelude recorded. Discard a response that lacked the worker's functions."""
+    """Add the logs and warnings that the prelude recorded. Fail instead if the run needed calls into Python."""
     if _is_set(context, "__needsPython"):
         return Response(failure=_NEEDS_PYTHON)
     if _is_set(context, "__caughtBigInt") and not response.failure:
@@ -289,6 +308,7 @@ def _may_repeat_keys(payload: bytes) -> bool:
 
 
 def _read_output(output: object, max_body_bytes: int) -> Response:
+    """Split the handler's output, which is the webhook's properties as JSON, a newline, and the body."""
     if not isinstance(output, str):
         return Response(failure=_NOT_PLAIN if output is False else _NO_WEBHOOK)
     properties, _, body = output.encode().partition(b"\n")
@@ -318,5 +338,7 @@ def _describe(error: str, code: bytes) -> ScriptFailure:
         message += _BIGINT_REMEDY
     if message == "ReferenceError: Intl is not defined":
         message += ". Use the toLocaleString method of a number or a date."
-    line = next((number - 1 for number in map(int, _FRAME.findall(stack)) if number > 1), None)
+    # Line 1 is the prelude, and the script starts on line 2.
+    script_lines = [number - 1 for number in map(int, _FRAME.findall(stack)) if number > 1]
+    line = script_lines[0] if script_lines else None
     return _ENGINE_LIMITS.get(message) or ScriptFailure(FailureKind.EXCEPTION, message, line)

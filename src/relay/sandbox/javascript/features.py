@@ -1,7 +1,10 @@
-"""Choose the prelude files that a call needs, because compiling them takes much of its time.
+"""Choose the "prelude" for a script: the JavaScript files that run first and add features such as `URL`.
 
-The engine gives all code the same file name. Each file is therefore joined into line 1 and the script starts on
-line 2, which tells their stack frames apart. Prelude files need semicolons, and comments on lines of their own.
+Compiling them takes much of a call's time, so a script gets only the features that its text suggests. The engine can
+also add two after a failed run: "python" for calls into Python, and "lenient" to tolerate invalid formatting options.
+
+The engine gives all code the same file name. Each file is therefore joined into line 1 and the script starts on line 2,
+which tells their stack frames apart. Prelude files need semicolons, and comments on lines of their own.
 """
 
 from __future__ import annotations
@@ -41,6 +44,7 @@ _MENTIONS = {
     "encoding": rb"Text(En|De)coder",
     "clone": rb"structuredClone",
 }
+"""Each feature, and a pattern for the code that may use it."""
 _DYNAMIC_LOOKUP = re.compile(rb"globalThis|this\[|Math\[|\beval\b|\bFunction\b")
 """Code with one of these may use a global without naming it."""
 
@@ -52,7 +56,7 @@ _LITERAL_MENTIONS = {
     "new digits": rb"atob|TextDecoder|fromCharCode|BigInt|\b\d+n\b",
     "rounding": rb"round|floor|ceil|trunc|toFixed|toPrecision|parseInt",
 }
-"""Features that are not globals, so a dynamic lookup does not turn them on."""
+"""The same, for features that are not globals, so a dynamic lookup does not turn them on."""
 
 _MODULES = {
     "Date": ("date_text",),
@@ -68,6 +72,7 @@ _LAZY_GLOBALS = {
     "encoding": 'TextEncoder: "encoding", TextDecoder: "encoding",',
     "clone": 'structuredClone: "clone",',
 }
+"""Each feature's globals, with the file that loads on their first use, as the members of a JavaScript object."""
 _STATEMENTS = {
     "Promise": "promise",
     "BigInt": "bigint",
@@ -75,7 +80,9 @@ _STATEMENTS = {
     "locale": "locale",
     "RegExp": "regexp_statics",
 }
+"""The file that runs at once for each feature."""
 _PYTHON = {"__utcOffset": utc_offset, "__asciiHostname": ascii_hostname, "__charset": find_charset, "__decode": decode}
+"""The Python functions that the prelude can call."""
 
 
 @lru_cache(maxsize=64)
@@ -127,10 +134,11 @@ def exact_prelude(
     literals: tuple[str, ...] = (),
     integers: Integers = Integers.EXACT,
 ) -> str | None:
-    """Return code that keeps the digits of long numbers, or None if a script with `given` text cannot meet one.
+    """Return code that keeps the digits of long numbers, or None if the script cannot meet one.
 
-    The code's value replaces `JSON` for the input and the output. It is several times slower.
-    In a mixed run, the script's own parsing and conversions make BigInts only of the `literals`.
+    `given` is the script's input and code, and `literals` are the long integers in that code. The returned code's value
+    replaces `JSON` for the input and the output, and is several times slower. With `Integers.MIXED`, the script's own
+    parsing and conversions make BigInts only of the `literals`.
     """
     parses_new_digits = used >= {"parse", "new digits"}
     if not (parses_new_digits or literals or may_round(given)):

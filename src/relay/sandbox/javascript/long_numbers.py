@@ -1,4 +1,11 @@
-"""Find the numbers that a double would round, in a script's input, code and output."""
+"""Find the numbers that a double would round, in a script's input, code and output.
+
+A "long" number has at least 16 digits, or an exponent of at least 3. An "unsafe" integer exceeds 2**53 - 1. For speed,
+searches often use a text's "shape", in which every digit and period is `0`.
+
+This module also rewrites scripts so that they work with BigInts. It has no JavaScript parser. To learn whether a match
+is in code or in a string, it changes the text there and checks whether the script still compiles.
+"""
 
 from __future__ import annotations
 
@@ -18,19 +25,28 @@ _LONG_NUMBER = b"0" * len(str(_MAX_SAFE_INTEGER))
 _LONG_EXPONENT = re.compile(rb"0e-?000+(?:[\s,\]}]|$)")
 _LONG_RUN = re.compile(_LONG_NUMBER + rb"0*+(?:e-?0++)?")
 
+# A long integer in JSON text.
 _DIGITS = re.compile(rb"(?<![\d.])[1-9]\d{15,307}+(?!\d)")
-# JavaScript writes a double of more than 21 digits with an exponent.
+# A large double as JavaScript prints it: up to 21 digits, or with an exponent, as in 1.234567890123456e+21.
 _PRINTED_DOUBLE = re.compile(rb"(?<![\d.])(?:[1-9]\d{15,20}(?!\d)|[1-9]\.\d{14,16}e\+\d{2,3})")
+# A long integer in code, such as 1234567890123456789 or 1_234_567_890_123_456.
 _LITERAL = re.compile(rb"""(?<![\w$.'"`])(?<!\d[eE][+-])[1-9](?:_?\d){15,}+(?![\w$.])""")
 _INTEGER_LIMITS = (2**53, 2**63 - 1, 2**63, 2**64 - 1, 2**64)
 _SCALING = (b"*", b"/", b"%", b"*=", b"/=", b"%=")
+# Text in parentheses or brackets, with one level of nesting.
 _GROUP = rb"\((?:[^()]|\([^()]*+\))*+\)|\[(?:[^\[\]]|\[[^\[\]]*+\])*+\]"
+# `typeof` and its operand, as in `typeof event.items[0]?.id`.
 _TYPEOF = re.compile(rb"(?<![\w$.])typeof\b\s*+((?:[\w$]++|%s)(?:\s*+(?:\??\.[\w$]*+|%s))*+)" % (_GROUP, _GROUP))
+# The last character before a division by something other than a literal, as the `a` in `a / b`.
 _DIVIDEND = re.compile(rb"[\w$)\]](?=\s*+/\s*+[A-Za-z_$(])")
+# The remainder and bitwise operators.
 _NEEDS_LAST_DIGITS = re.compile(rb"[%^~]|<<|>>|(?<!&)&(?!&)|(?<!\|)\|(?!\|)")
+# Any long number, including a decimal.
 _ROUNDABLE = re.compile(rb"\d[\d.]{15,}+(?:e\+?\d++)?")
+# The word BigInt, or a literal such as 10n.
 _KNOWS_BIGINTS = re.compile(rb"(?i:bigint)|\b(\d[\d_]*|0[xXoObB][\da-fA-F_]+)n\b")
 _MAX_COMPILED_BYTES = 200_000
+# A function that checks syntax. Valid code throws 0 before any of it runs.
 _COMPILES = "((run) => (code) => { try { run('throw 0;' + code); } catch (error) { return error === 0; } })(eval)"
 
 
@@ -91,7 +107,7 @@ def with_boxes_as_numbers(code: bytes) -> bytes:
 
 @lru_cache(maxsize=64)
 def needs_bigints(code: bytes) -> bool:
-    """Return whether `code` tests for their type, or has a remainder or bitwise operator, which needs every digit."""
+    """Return whether `code` tests for the type `bigint`, or has an operator that needs every digit, such as `%`."""
     # An `@` is a syntax error, except in a string, a comment or a regular expression.
     return b"bigint" in code or not _compiler()(_NEEDS_LAST_DIGITS.sub(b"@", code).decode())
 
@@ -103,7 +119,7 @@ def with_checked_division(code: bytes) -> bytes:
 
 
 def _rewrite(code: bytes, pattern: re.Pattern[bytes], template: bytes) -> bytes:
-    """Replace the matches that are in code, unless that is a syntax error, as it is before a regular expression."""
+    """Replace the matches that are in code. Skip those whose replacement would be a syntax error."""
     matches = _in_code(code, _first_matches(pattern, code))
     if not matches:
         return code
@@ -165,7 +181,7 @@ def _in_code(code: bytes, candidates: list[re.Match[bytes]]) -> list[re.Match[by
 
 
 def _may_be_identifier(match: re.Match[bytes]) -> bool:
-    """Return whether a long integer is unsafe, and is not a factor."""
+    """Return whether a long integer may be an ID: it is unsafe, and is not next to `*`, `/` or `%`."""
     before = match.string[max(0, match.start() - 20) : match.start()].rstrip()
     after = match.string[match.end() : match.end() + 20].lstrip()
     is_comment = before.endswith(b"*/") or after.startswith((b"//", b"/*"))
@@ -206,6 +222,8 @@ def differ_only_by_rounding(first: bytes, second: bytes) -> bool:
 
 def has_rounded_integer(given: bytes, output: bytes) -> bool:
     """Return whether `output` has the double nearest to an integer in `given`, printed with other digits."""
+    # Find the large doubles that only the output has. One is a rounded input if it is the same double as an integer in
+    # the input, but has other digits.
     written = _long_runs(output)
     read = _long_runs(given) if written else set()
     new = set(_PRINTED_DOUBLE.findall(b" ".join(written - read)))
@@ -214,7 +232,8 @@ def has_rounded_integer(given: bytes, output: bytes) -> bool:
     inputs = b" ".join(read)
     numbers = (Decimal(text.decode()) for text in new.difference(_PRINTED_DOUBLE.findall(inputs)))
     printed = {float(number): number for number in numbers if _is_double(number)}
-    return any(printed.get(float(integer), integer) != integer for integer in map(int, _DIGITS.findall(inputs)))
+    integers = map(int, _DIGITS.findall(inputs))
+    return any(printed.get(float(integer), integer) != integer for integer in integers)
 
 
 def has_new_long_integer(given: bytes, output: bytes) -> bool:

@@ -28,7 +28,11 @@ class Request(msgspec.Struct, array_like=True):
 
 
 class Response(msgspec.Struct, array_like=True):
-    """A failure or the arguments for `check_output`, with the script's logs, CPU time and warnings."""
+    """A failure or a handler's output, with the script's logs, CPU time and warnings.
+
+    `properties` is the returned webhook object without its payload, as JSON. `body` is None if the payload is
+    unchanged.
+    """
 
     properties: bytes = b""
     body: bytes | None = None

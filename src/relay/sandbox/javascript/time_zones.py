@@ -14,6 +14,7 @@ import tzdata  # type: ignore[import-untyped]  # Only its path is used.
 _NOT_ZONES = {"__pycache__", "Factory"}
 # Node.js accepts these too. Its other aliases mislead: BST is Dhaka, for example.
 _ALIASES = {"pst": "america/los_angeles", "cst": "america/chicago", "ist": "asia/kolkata", "jst": "asia/tokyo"}
+# Times are clamped to these Unix milliseconds, so that `datetime` can represent them in any zone.
 _YEAR_2 = -62_104_060_800_000
 _YEAR_9999 = 253_370_764_800_000
 

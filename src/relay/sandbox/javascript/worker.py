@@ -1,4 +1,7 @@
-"""The script worker's entry point. It loads the engine and confines itself before it reads a request."""
+"""The script worker's entry point. It loads the engine and confines itself before it reads a request.
+
+Confinement is a seccomp filter that limits the process's system calls. Customers' scripts run only with it.
+"""
 
 from __future__ import annotations
 
