@@ -13,7 +13,10 @@ from uuid import UUID
 from relay.dispatcher.pipeline.endpoint_queues import EndpointQueues
 
 KEPT_WINDOWS = 2
-"""How many unclaimed deliveries a consumer keeps per endpoint, as a multiple of its concurrency limit ("window")."""
+"""How many unclaimed deliveries a consumer keeps per endpoint, as a multiple of its concurrency limit ("window").
+
+The publisher uses the same multiple when it decides how many to publish.
+"""
 
 MIN_PAUSE_SECONDS, MAX_PAUSE_SECONDS = 0.1, 2.0
 """Bounds of the exponential backoff between handoffs of one endpoint's excess deliveries to other dispatchers."""
