@@ -114,7 +114,9 @@ def read_rows(
     """Map the rows of one statement by column name. `computed` returns a row's fields that are not plain columns."""
     if computed is not None:
         return _convert([dict(row.items(), **computed(row)) for row in rows], into)
-    return _convert(rows if issubclass(into, tuple) else [dict(row.items()) for row in rows], into)
+    if issubclass(into, tuple):
+        return _convert(rows, into)
+    return _convert([dict(row.items()) for row in rows], into)
 
 
 def read_row(row: asyncpg.Record, into: type[T], /, **computed: object) -> T:
@@ -132,6 +134,7 @@ def _convert(rows: Sequence[asyncpg.Record | dict[str, object]], into: type[T]) 
     values: Sequence[object] = rows
     if issubclass(into, tuple):
         columns = itemgetter(*names)
+        # For a single name, `itemgetter` returns a bare value, which `zip` wraps in a tuple.
         values = list(map(columns, rows) if len(names) > 1 else zip(map(columns, rows)))
     try:
         mapped: list[T] = msgspec.convert(values, list_type, builtin_types=_DECODED_BY_DRIVER)

@@ -6,6 +6,8 @@ a client that stalls or disappears.
 
 A transaction pooler such as PgBouncer keeps no session state between transactions. With a pooler, each use of a
 connection is therefore one transaction that sends its own settings and caches no prepared statements.
+
+Inside `track_timelines`, a connection also records its server's PostgreSQL timeline, so that a failover can be noticed.
 """
 
 from __future__ import annotations
@@ -43,6 +45,7 @@ STATEMENT_CACHE_SIZE = 100
 """Number of prepared statements cached per connection. This is asyncpg's default."""
 
 _WARNING = "01000"
+"""The SQLSTATE of a generic warning."""
 
 _REPEATABLE_READ = "set transaction isolation level repeatable read"
 
@@ -131,6 +134,7 @@ class Database(StatementRunner):
         self._waits_for_standbys = commits is CommitMode.SERVER_DEFAULT
         self.disk: DiskGuard | None = None
         """The guard of the embedded database's volume. Writes that can wait or be rejected consult it."""
+        # The server process IDs of the sessions that were told to omit attempt history because the disk is nearly full.
         self._sessions_without_history: set[int] = set()
 
     @property
@@ -168,6 +172,7 @@ class Database(StatementRunner):
         if commits.value is not None:
             settings["synchronous_commit"] = commits.value
         connections: weakref.WeakSet[asyncpg.Connection] = weakref.WeakSet()
+        # These sessions show other processes which version of Relay is connected: see `upgrade_gate`.
         announces = name in ANNOUNCING_SESSIONS
 
         async def dial(*args: Any, **kwargs: Any) -> asyncpg.Connection:  # noqa: ANN401 - passed through to asyncpg
@@ -175,6 +180,9 @@ class Database(StatementRunner):
             connections.add(connection)
             return connection
 
+        server_settings = {"application_name": CONNECTING if announces else name}
+        if not pooled:
+            server_settings |= settings
         with errors.translate_errors():
             pool = await asyncpg.create_pool(
                 dsn,
@@ -184,7 +192,7 @@ class Database(StatementRunner):
                 init=partial(announce_schema, name=name) if announces else None,
                 timeout=connect_seconds,
                 command_timeout=timeout,
-                server_settings={"application_name": CONNECTING if announces else name} | ({} if pooled else settings),
+                server_settings=server_settings,
                 statement_cache_size=0 if pooled else STATEMENT_CACHE_SIZE,
                 reset=_skip_reset,
             )
@@ -211,6 +219,7 @@ class Database(StatementRunner):
 
     @asynccontextmanager
     async def _prepared_connection(self, timeout: float | None) -> AsyncIterator[Connection]:
+        """Borrow a connection that needs a pooler's transaction, or its timeline recorded."""
         async with self._acquire(timeout) as connection:
             if self._setup_sql is None:
                 await record_timeline(connection)
@@ -247,18 +256,18 @@ class Database(StatementRunner):
     @asynccontextmanager
     async def long_transaction(self, seconds: float) -> AsyncIterator[Connection]:
         """Like `transaction`, but with its own time limit. Also pass `seconds` as a slow statement's `timeout`."""
-        patient = copy.copy(self)
-        patient._timeout = seconds
-        async with patient.transaction() as connection:
+        with_longer_timeout = copy.copy(self)
+        with_longer_timeout._timeout = seconds
+        async with with_longer_timeout.transaction() as connection:
             await connection.execute(f"set local statement_timeout = {math.ceil(seconds * 1000)}")
             yield connection
 
     @asynccontextmanager
     async def shared_transaction(self) -> AsyncIterator[Connection]:
         """Like `transaction`, but all of this task's uses of `connection` and `transaction` in the block join it."""
-        patient = copy.copy(self)
-        patient._timeout = max(self._timeout, DEFAULT_TIMEOUT_SECONDS)
-        async with patient.transaction() as connection:
+        with_longer_timeout = copy.copy(self)
+        with_longer_timeout._timeout = max(self._timeout, DEFAULT_TIMEOUT_SECONDS)
+        async with with_longer_timeout.transaction() as connection:
             shared = SharedTransaction(connection)
             with sharing(shared):
                 yield connection
@@ -305,7 +314,7 @@ class Database(StatementRunner):
                 raise
 
     async def _set_history(self, connection: Connection, *, omit: bool) -> None:
-        """Set the result of the SQL function `keeps_history` for a session."""
+        """Tell a session whether to store attempt history. The SQL function `keeps_history` reads this setting."""
         session = connection.get_server_pid()
         if omit:
             self._sessions_without_history.add(session)
@@ -320,9 +329,9 @@ class Database(StatementRunner):
         try:
             yield
         except TimeoutError:
-            for each in list(self._connections):
-                if not is_closed(each) and each.get_server_pid() not in self._pool.borrowed_sessions:
-                    discard_connection(each)
+            for connection in list(self._connections):
+                if not is_closed(connection) and connection.get_server_pid() not in self._pool.borrowed_sessions:
+                    discard_connection(connection)
             raise
 
     async def close(self, timeout: float = CLOSE_SECONDS) -> None:

@@ -16,6 +16,7 @@ from relay.domain.events.routing import ALL
 from relay.store.db.calls import Queryable, on
 
 _TO_LIKE = str.maketrans({ALL: "_%", "_": r"\_", "%": r"\%", "\\": r"\\"})
+"""Converts an event type pattern to SQL `LIKE` syntax: `order.*` becomes `order._%`."""
 
 
 class UnknownConsumer(ValueError):
@@ -26,7 +27,8 @@ class UnknownConsumer(ValueError):
 class ReceiptFilter:
     """Filters for receipts. `type` is an event type pattern. `since` is inclusive and `until` is exclusive.
 
-    `failed` and `progress` narrow `open`, which must be set, except for `not_sent`. `subject` is a subject's digest.
+    `failed` and `progress` select among the receipts that `open` selects, so `open` must be set with them. The
+    exception is the progress `not_sent`. `subject` is a subject's digest.
     """
 
     open: bool | None = None

@@ -60,7 +60,7 @@ class LockHolder:
 class FailingEndpoint:
     """An endpoint that has had no success since its last failure. A customer's `tenant_name` is its uid, if any.
 
-    It `is_outside_list` if its tenant's open problems are not read, as for a customer.
+    `is_outside_list` means that Relay's list of open problems does not cover its tenant, as for a customer.
     """
 
     id: UUID

@@ -1,8 +1,10 @@
 """Lend connections from an asyncpg pool, and keep returned ones for the next callers.
 
-Returning a connection to asyncpg's pool and acquiring it again costs more CPU time than sending a small query.
-When all connections are in use, tenants take turns at them. A tenant leaves one connection to the others, because
-its own queries can all wait for the same lock.
+Returning a connection to asyncpg's pool and acquiring it again costs more CPU time than sending a small query. A
+connection that is kept instead is called a spare.
+
+When all connections are in use, tenants take turns at them. One tenant may use all connections but one, because its own
+queries can all wait for the same lock.
 """
 
 from __future__ import annotations
@@ -29,7 +31,7 @@ _tenant = ContextVar("tenant", default="")
 
 @contextmanager
 def borrowing_for(tenant: str) -> Iterator[None]:
-    """Use this tenant's turns for the connections that the block waits for. All other callers share one turn."""
+    """Count the connections that the block borrows as this tenant's. All callers without a tenant queue as one."""
     token = _tenant.set(tenant)
     try:
         yield
@@ -54,14 +56,14 @@ class ConnectionPool:
         self._freed = asyncio.Event()
         self._turns = FairLock()
         self._is_closing = False
-        # Maps each connection in use to its tenant's share.
+        # Maps each connection in use to its tenant's share: the semaphore that limits that tenant's connections.
         self._borrowed: dict[PoolConnectionProxy, asyncio.Semaphore | None] = {}
         self._shares: WeakValueDictionary[str, asyncio.Semaphore] = WeakValueDictionary()
 
     @property
     def borrowed_sessions(self) -> set[int]:
         """The server process ids of the connections that are in use."""
-        return {each.get_server_pid() for each in self._borrowed if not is_closed(each)}
+        return {connection.get_server_pid() for connection in self._borrowed if not is_closed(connection)}
 
     async def borrow(self) -> PoolConnectionProxy:
         share = None

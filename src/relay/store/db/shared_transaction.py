@@ -19,7 +19,10 @@ Step = Callable[[], Awaitable[object]]
 
 @dataclass(frozen=True, slots=True)
 class SharedTransaction:
-    """A transaction's connection, and the steps that the lock order puts at its end or after its commit."""
+    """A transaction's connection, and the steps that are postponed so that locks are taken in the standard order.
+
+    `version_steps` run at the end of the transaction, followed by `last_steps`. `later_steps` run after its commit.
+    """
 
     connection: asyncpg.pool.PoolConnectionProxy | asyncpg.Connection
     task: asyncio.Task[object] | None = field(default_factory=asyncio.current_task)
@@ -47,9 +50,10 @@ def current_shared() -> SharedTransaction | None:
 
 
 async def bump_version(step: Step) -> None:
-    """Increment a version now, or just before the shared transaction's last steps if there is one.
+    """Run a step that increments a version now, or just before the shared transaction's last steps if there is one.
 
-    Every tenant's configuration changes wait for the lock on the versions row, so it is taken as late as possible.
+    The counters in the `versions` row tell gateways that their cached configuration is outdated. Every tenant's
+    configuration changes wait for the lock on that row, so it is taken as late as possible.
     """
     if shared := current_shared():
         shared.version_steps.append(step)

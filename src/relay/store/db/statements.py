@@ -26,6 +26,7 @@ SCHEMA_FILE = "schema.sql"
 """The file that defines a feature's tables."""
 
 _NAME = re.compile(r"^-- name: ([a-z_]+)$", re.MULTILINE)
+# The list of parameters can continue on further comment lines, up to the `-- index:` line.
 _PARAMETERS = re.compile(r"^-- parameters:((?:.|\n-- )*?)\n-- index:", re.MULTILINE)
 _INDEX = re.compile(r"^-- index: (.+)$", re.MULTILINE)
 _FENCED = re.compile(r"^-- fenced", re.MULTILINE)
@@ -54,7 +55,7 @@ class Statement:
 
 def parse(source: str) -> list[Statement]:
     """Split a `.sql` file into statements. Raise `ValueError` if a header is missing or incorrect."""
-    parts = _NAME.split(repeat_for_jobs(source))[1:]
+    parts = _NAME.split(repeat_for_jobs(source))[1:]  # Names alternate with bodies.
     return [_statement(name, body) for name, body in zip(parts[::2], parts[1::2], strict=True)]
 
 

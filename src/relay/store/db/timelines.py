@@ -3,7 +3,8 @@
 A failover starts a new timeline and can lose recent commits, so a caller that waits for the quorum must know which
 timeline it wrote to. Inside `track_timelines`, every connection that can write records its server's timeline.
 
-Without a quorum, the server's epoch stands in for its timeline, and is recorded only if it has synchronous standbys.
+Without a quorum, the server's epoch stands in for its timeline. That is its start time, which a restart or a failover
+changes. It is recorded only if the server has synchronous standbys.
 """
 
 from __future__ import annotations
@@ -20,7 +21,10 @@ from relay.store.db.calls import on
 
 @dataclass(slots=True)
 class TimelineTracker:
-    """The PostgreSQL timelines seen in a `track_timelines` block. `is_open` becomes false when the block ends."""
+    """The PostgreSQL timelines seen in a `track_timelines` block. `is_open` becomes false when the block ends.
+
+    `statement` names the query that reads a timeline. `last_session` is the connection on which it last ran.
+    """
 
     statement: str
     timelines: set[int] = field(default_factory=set)

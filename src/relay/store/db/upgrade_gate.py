@@ -3,9 +3,12 @@
 The number of a version's newest migration identifies the version. Every session has that number in a setting. Other
 sessions cannot see a setting, so one session of each worker also holds the number as a shared advisory lock.
 
-- The gate: turning on one of `gated_features.sql` fails while an older process is connected.
-- The fence: otherwise, the same transaction records the feature's release in `upgrade_fence`. From then on, a query of
-  an older gateway or dispatcher fails when it is planned, in `passes_upgrade_fence.sql`.
+Two checks protect the features in `gated_features.sql`:
+
+- The gate: turning a feature on fails while an older process is connected.
+- The fence: once a feature is on, older processes cannot use the database. The transaction that turns it on raises the
+  oldest allowed schema number in `upgrade_fence`. From then on, a query of an older gateway or dispatcher fails when it
+  is planned, in `passes_upgrade_fence.sql`.
 
 A cached plan skips the fence. An older session therefore takes the lock before its first plan, and the fence rises only
 while no such session holds it.

@@ -1,9 +1,11 @@
-"""Close Relay's objects to PUBLIC and to web roles, such as Supabase's `anon`.
+"""Revoke access to Relay's database objects from PUBLIC and from web roles. This module calls that closing an object.
+
+A web role is one that an HTTP API such as PostgREST gives to its visitors, for example Supabase's `anon`.
 
 - A new object is closed in the transaction that creates it. An existing one changes only on request.
 - Other roles keep their privileges, because Relay's own processes may use them.
-- Functions run with their caller's privileges, and a role with grants on only the tables calls them through PUBLIC.
-  They are therefore closed only if a web role can use the schema. Such roles then get a grant of their own.
+- Functions are closed only if a web role can use the schema. They run with their caller's privileges, and a role that
+  has grants on only the tables needs PUBLIC's right to call them. When they are closed, that role gets its own grant.
 """
 
 from __future__ import annotations
@@ -18,6 +20,7 @@ from relay.store.db.migrate.functions import function_sources
 from relay.store.db.migrate.names import foreign_overloads, is_relay_object
 
 _PUBLIC = 0
+"""The OID that stands for PUBLIC in a list of grants."""
 
 _PUBLIC_FUNCTION = "passes_upgrade_fence"
 """The planner calls this function for every role that reads a table."""
@@ -54,6 +57,7 @@ where oid = any ($1::oid[]) and proname <> $3 and pg_has_role(proowner, 'usage')
   and exists (select from unnest($2::oid[]) web
               where has_schema_privilege(web, pronamespace, 'usage') and has_function_privilege(web, oid, 'execute'))"""
 
+# The web roles, and PUBLIC, that can read or change any of the given tables.
 _EXPOSED_TO = """
 select string_agg(case role when 'public' then 'PUBLIC' else quote_ident(role) end, ', ' order by role)
 from (select rolname from pg_roles where oid = any ($2::oid[]) union all select 'public') r (role)

@@ -1,11 +1,15 @@
-"""Keep the previous release out of a half-migrated database that lacks its functions.
+"""Keep the previous release out of a half-migrated database that lacks its SQL functions.
 
-The previous release checks its functions only until a later migration is recorded. After that, it reads only the fence.
-An upgrade that skips it never installs those functions, so the fence is held above every release until this version's
-functions are installed. The hold is added to the fence's number, so lifting it restores that number.
+The upgrade fence is the oldest schema number that may use the database: see `relay.store.db.upgrade_gate`. A hold
+raises it above every release for a while, by adding `_HOLD`. Lifting the hold subtracts that again.
+
+The previous release checks that its functions are installed only until a later migration is recorded. After that, it
+reads only the fence. An upgrade that skips the previous release never installs those functions. It therefore holds the
+fence until this version's functions are installed.
 
 The hold cannot start at the previous release's last migration. That release may still install its functions and run
-there, and it would not lift the hold. That migration blanks a function's hash instead, which its install overwrites.
+there, and it would not lift the hold. The upgrade blanks one function's stored hash at that point instead. The previous
+release overwrites the hash when it installs its functions, so a hash that is still blank means that a hold is needed.
 """
 
 from __future__ import annotations
@@ -35,7 +39,7 @@ async def lift_hold(connection: Connection) -> bool:
 async def holding_fence(connection: Connection, migration: Migration, *, is_last: bool) -> AsyncIterator[None]:
     """Start, keep or end the hold, in the transaction that records a migration.
 
-    The block sees the fence without the hold, so that the migration can raise it for good.
+    The block sees the fence without the hold, so that the migration can raise the fence permanently.
     """
     must_hold = False
     if migration.number > PREVIOUS_SCHEMA:

@@ -12,6 +12,7 @@ from relay.store.db.errors import NotMigrated
 from relay.store.db.statements import STORE_DIRECTORY
 
 _FUNCTIONS = re.compile(r"^-- functions: (.+)$", re.MULTILINE)
+# Matches a call such as `select lock_alone(array['receipts']::regclass[]);`, which locks tables exclusively.
 _LOCK_CALL = re.compile(r"^select lock_alone\((.*?)\);", re.MULTILINE | re.DOTALL)
 _QUOTED_NAME = re.compile(r"'(\w+)'")
 
@@ -47,7 +48,7 @@ class Migration:
 
     @property
     def locked_tables(self) -> list[str]:
-        """The tables that the migration passes to `lock_alone`."""
+        """The tables that the migration locks exclusively with the SQL function `lock_alone`."""
         calls = " ".join(_LOCK_CALL.findall(self.sql))
         return sorted(set(_QUOTED_NAME.findall(calls)))
 

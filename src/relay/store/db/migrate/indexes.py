@@ -18,6 +18,7 @@ _DROP = re.compile(r"drop index concurrently if exists \w+;")
 
 _IS_PARTITIONED = "select relkind = 'p' from pg_class where oid = to_regclass($1)"
 _IS_VALID = "select indisvalid from pg_index where indexrelid = to_regclass($1)"
+# A partition of the table $1 that has no index attached to the parent index $2 yet.
 _NEXT_PARTITION = """
 select p.inhrelid::regclass::text from pg_inherits p
 where p.inhparent = to_regclass($1) and not exists (
@@ -41,7 +42,8 @@ async def run_index_migration(session: MigrationSession, migration: Migration) -
     elif match := _CREATE.fullmatch(statement):
         index = _Index(*match.groups())
         is_partitioned = await session.connection.fetchval(_IS_PARTITIONED, index.table)
-        await (_build_by_partition if is_partitioned else _build)(session, index)
+        build = _build_by_partition if is_partitioned else _build
+        await build(session, index)
     else:
         raise ValueError(
             f"{migration.name} must contain one statement: `create [unique] index concurrently NAME on TABLE ...;` or "
@@ -65,7 +67,8 @@ async def _build_by_partition(session: MigrationSession, index: _Index) -> None:
     create_parent = f"create {index.kind} if not exists {index.name} on only {index.table} {index.definition}"
     await session.transact(partial(connection.execute, create_parent))
     while partition := await connection.fetchval(_NEXT_PARTITION, index.table, index.name):
-        child = replace(index, name=f"{partition}_{index.name.removeprefix(f'{index.table}_')}", table=partition)
+        suffix = index.name.removeprefix(f"{index.table}_")
+        child = replace(index, name=f"{partition}_{suffix}", table=partition)
         await _build(session, child)
         attach = f"alter index {index.name} attach partition {child.name}"
         await session.transact(partial(connection.execute, attach), [partition])

@@ -1,7 +1,9 @@
 """Recognize a database that a later release has migrated, and decide whether this version may use it.
 
-Migrations keep earlier releases working. One that cannot raises the upgrade fence first, as a new feature does. This
-version therefore runs if all of its own migrations are applied, and the fence does not exceed its schema number.
+The upgrade fence is the oldest schema number that may use the database. Migrations keep earlier releases working, and
+one that cannot do so raises the fence first. Turning on a new feature can raise it too. This version therefore runs if
+all of its own migrations are applied, and the fence does not exceed its schema number.
+
 Released processes rely on `schema_migrations` and `upgrade_fence` for this, so their columns must stay.
 """
 
@@ -61,6 +63,6 @@ async def _read(connection: Connection, bundled: Sequence[Migration]) -> LaterSc
     # No release leaves a gap in the numbers. `pending_migrations` rejects the migrations that follow one.
     if not later or rows[-1]["number"] != len(rows):
         return None
-    pending_migrations({row["number"]: row["sha256"] for row in own}, bundled)
+    pending_migrations({row["number"]: row["sha256"] for row in own}, bundled)  # Raises if an applied file differs.
     is_fenced = await connection.fetchval("select oldest_schema > $1 from upgrade_fence", bundled[-1].number)
     return LaterSchema(later[0]["name"], later[0]["applied_at"], is_fenced)

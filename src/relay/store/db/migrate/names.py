@@ -18,6 +18,7 @@ from relay.store.db.migrate.functions import function_sources
 
 OWN_SCHEMA_ADVICE = "run `CREATE SCHEMA relay` as Relay's role and add `?search_path=relay` to DATABASE_URL"
 
+# Captures the kind and name of a new object: `create unique index concurrently foo` gives ("index", "foo").
 _CREATED = re.compile(
     r"\bcreate (?:or replace |unique |constraint |unlogged )*(table|view|type|sequence|function|index|trigger)\s+"
     r"(?:concurrently |if not exists |public\.)*(\w+)"
@@ -27,6 +28,7 @@ _DAILY_TABLE = r"(journal|delivery_attempts)_(\d{8}|default)(_again|_compacted)*
 _DAILY = {"table": re.compile(_DAILY_TABLE), "index": re.compile(rf"{_DAILY_TABLE}_\w+")}
 """The names of partitions, of the copies that pruning makes, and of their indexes."""
 
+# Captures the type of each input argument in a function's argument list: `a text, out b uuid` gives only `text`.
 _INPUT_TYPE = re.compile(r"(?:^|,)\s*+(?!out )(?:inout |variadic )?\w+\s+(double precision[][]*|[]\w[]+)")
 
 _HAS_MIGRATION_TABLE = """
@@ -79,7 +81,10 @@ async def require_free_names(connection: Connection) -> None:
 
 async def require_free_function_names(connection: Connection, applied: Iterable[Migration]) -> None:
     """Raise `NotMigrated` if an upgrade would replace a function that Relay did not install."""
-    names = function_sources().keys() - {word for each in applied for word in re.findall(r"\w+", each.sql)}
+    mentioned = set()
+    for migration in applied:
+        mentioned.update(re.findall(r"\w+", migration.sql))
+    names = function_sources().keys() - mentioned
     if await connection.fetchval("select to_regclass('schema_functions') is not null"):
         names -= {name for (name,) in await connection.fetch("select name from schema_functions")}
     if taken := await _find_taken_function(connection, names):
@@ -104,6 +109,7 @@ async def _find_taken_function(connection: Connection, names: set[str]) -> str |
 
 
 async def _has_own_types(connection: Connection, name: str, types: list[int]) -> bool:
+    """Return whether Relay's SQL defines the function `name` with these argument types, which are OIDs."""
     for arguments in set(re.findall(rf"create (?:or replace )?function {name}\(([^)]*)", _all_sql())):
         own_types = _INPUT_TYPE.findall(arguments)
         if types == await connection.fetchval("select array(select to_regtype(unnest($1::text[]))::oid)", own_types):
@@ -123,6 +129,7 @@ def _all_sql() -> str:
 
 @cache
 def _created() -> frozenset[tuple[str, str]]:
+    """Return the (kind, name) of every object that this or an earlier version creates."""
     sql = _all_sql()
     retired = files("relay.store").joinpath("older_releases/retired.txt").read_text(encoding="utf-8")
     functions = [("function", name) for name in re.findall(r"^\w+$", retired, re.MULTILINE)]

@@ -1,7 +1,9 @@
 """Refuse to migrate while a process older than the previous release is connected.
 
 A live upgrade spans one release. This check runs before the first pending migration, on the schema of any release, so
-it reads only PostgreSQL's own views. An older process that connects later is fenced out, or fails `require_release`.
+it reads only PostgreSQL's own views. An older process that connects later is stopped by the checks in `upgrade_gate`.
+
+Each process announces its version: one session with a known name holds an advisory lock on its schema number.
 """
 
 from __future__ import annotations
