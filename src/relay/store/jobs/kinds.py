@@ -25,6 +25,7 @@ class History:
     owner: str = "tenant"
     """The column whose jobs are limited and pruned together."""
     age: str = "created_at"
+    """The column that orders an owner's jobs from oldest to newest."""
     prunable: str = "true"
     """A further condition for deleting a finished job."""
     on_cancel: str = "status = 'canceled', finished_at = now()"
@@ -37,7 +38,7 @@ class JobKind:
     name: str
     """The name that `relay doctor` shows."""
     loop: Loop
-    """The loop that takes its steps: the eraser if it erases data, and otherwise the replayer."""
+    """The background loop that takes its steps: `ERASER` if it erases data, and otherwise `REPLAYER`."""
     table: str
     index: str
     """The index of unfinished jobs."""
@@ -45,9 +46,10 @@ class JobKind:
     """The columns of `index`."""
     unfinished: str = "j.status = 'running'"
     turn: str = "j.tenant || ''"
-    """The job's tenant. The concatenation keeps the planner off indexes of tenants that include finished jobs."""
+    """The job's tenant, for taking turns. The concatenation keeps the planner off indexes with finished jobs."""
     key: str = "id"
     due: str = "next_step_at"
+    """The column that holds the time of the next step."""
     columns: str = "j.*"
     """The columns that a step receives. They include the key, `tenant` and `failures`."""
     on_failure: str = ""
@@ -132,6 +134,7 @@ _GROUPS = {
     "job of the replayer": [kind for kind in KINDS if kind.loop is Loop.REPLAYER],
     "job of the eraser": [kind for kind in KINDS if kind.loop is Loop.ERASER],
 }
+# Captures a block's key in `_GROUPS`, and its SQL.
 _BLOCK = re.compile(r"^ *-- for each (job.*?)\n(.*?)^ *-- end\n", re.MULTILINE | re.DOTALL)
 
 

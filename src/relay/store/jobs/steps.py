@@ -31,7 +31,7 @@ Entropy = Callable[[int], bytes]
 
 @dataclass(frozen=True, slots=True)
 class StepResult:
-    """The amount of work that a step did, and the work that follows its commit."""
+    """The number of items that a step handled, and the telemetry and wake-up that are due after its commit."""
 
     handled: int = 1
     events: tuple[TelemetryEvent, ...] = ()
@@ -73,11 +73,11 @@ class JobSteps(ABC):
     kind: ClassVar[JobKind]
     idle_ratio: ClassVar[float] = 1.0
     required_reserve: ClassVar[float] = 0.0
-    """The job waits while less than this share of the disk's reserve is free."""
+    """The job waits while less than this share of the disk's reserve is free. The reserve is not for new events."""
 
     def __init__(self, database: Database) -> None:
         self._database = database
-        self._last_tenant = ""
+        self._last_tenant = ""  # The tenant that had the last turn. The empty string sorts before all tenants.
 
     @property
     def loop(self) -> Loop:
@@ -109,6 +109,7 @@ class JobSteps(ABC):
             raise await self._back_off(job, error) from error
 
     async def _lock_next(self, connection: Connection) -> asyncpg.Record | None:
+        """Lock a due job of the tenant after the last one, and start over from the first tenant if there is none."""
         name, transaction = self.kind.statement("lock_next"), on(connection)
         job = await transaction.fetch_one(name, self._last_tenant) or await transaction.fetch_one(name, "")
         if job is not None:

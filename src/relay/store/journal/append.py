@@ -2,6 +2,9 @@
 
 A batch is atomic: when `append` returns, every appended event and all of its deliveries are on the primary's disk.
 Events that do not reach enough standbys in time can be canceled afterward with `Journal.void`.
+
+A single event without special options first tries a cheaper statement, the fast path. If that returns no rows, the
+general statement for batches runs.
 """
 
 from __future__ import annotations
@@ -96,11 +99,11 @@ class Appended(NamedTuple):
     """The result of appending one event to the journal.
 
     Attributes:
-        position: The event's journal position, or None for an idempotency key conflict.
+        position: The event's journal position, or None for a conflict or if the event was rate limited.
         response: If the request is a retry, the response to the original request.
         earlier: If the request is a retry, the original receipt id.
         lsn_before: A WAL position before the commit, or 0 for a conflict or without a quorum.
-        timeline: The argument for `Barrier.confirmed`, or 0 if there is nothing to wait for.
+        timeline: The commit's PostgreSQL timeline, for `Barrier.confirmed`, or 0 if there is nothing to wait for.
         is_closed: Whether the receipt closed at once with the outcome `no_subscribers`.
         wait_seconds: If the event was rate limited, the time until its tenant may post again.
         has_newer_rules: Whether the routing rules have changed, though not for this event's tenant.
@@ -167,17 +170,21 @@ class Journal:
     ) -> list[Appended]:
         """Append a batch of events and return one result per event, in order.
 
-        The batch must not repeat an idempotency key for the same tenant and source. Set `quorum` to also read the WAL
-        position and timeline that a quorum confirmation needs. `customers` are the events' cached customers, which
-        the append checks. `lock_timeout` limits each wait for a token bucket or an idempotency key. With
-        the snapshot's `rules_mark`, changes to other tenants' endpoints do not make `versions` outdated.
-        With an `offer`, a single event's deliveries may be stored with a lease. Set `are_repeats` for events from
-        `find_repeats`, which need no disk space.
+        The batch must not repeat an idempotency key for the same tenant and source.
+
+        - `quorum` also reads the WAL position and timeline that a quorum confirmation needs.
+        - `customers` are the events' cached customers. The append checks that they are still current.
+        - `lock_timeout` limits each wait for a rate limit's token bucket or for an idempotency key.
+        - `rules_mark` is the UUID of the cached rules' version. With it, changes to other tenants' endpoints do not
+          make `versions` outdated.
+        - `offer` comes from a dispatcher that is ready to send. A single event's deliveries may be leased to it.
+        - `are_repeats` is for events from `find_repeats`, which need no disk space.
 
         Nothing was stored if this raises `StaleSnapshot` (`versions` is outdated), `CustomersChanged`, `StoreBusy` or
         `WriteRejected`. After a plain `StoreUnavailable`, the outcome is unknown.
         """
         lifetimes = [self._lifetime(event.key) if event.key else None for event in group]
+        # The shortest lifetime is the batch's default. `_event_options` passes the others.
         key_seconds = min(
             (seconds for seconds in lifetimes if seconds is not None), default=self._key_retention_seconds
         )
@@ -215,7 +222,11 @@ class Journal:
     async def review_duplicate(
         self, key: tuple[str, str, str], first: UUID, *, has_subject: bool
     ) -> tuple[str | None, bool]:
-        """Return the type of a redelivered event, and whether it is lost. Its scoped `key` is then free again."""
+        """Return the type of an event that a vendor sent again, and whether its `first` copy is lost.
+
+        It is lost if retention removed its payload before it reached an endpoint. Its idempotency `key`, given as
+        (tenant, source, key), is then free again.
+        """
         async with self._database.connection() as connection:
             (row,) = await connection.fetch(statements.text("review_duplicate"), *key, first, has_subject)
         return row["type"], row["is_lost"]
@@ -299,6 +310,7 @@ def _key_columns(group: Sequence[NewEvent]) -> tuple[list[str], list[str], list[
 
 
 def _stored_bytes(group: Sequence[NewEvent]) -> int:
+    """Estimate the disk space for the events. Each has an envelope, a receipt and its deliveries."""
     return sum(len(event.envelope.payload) + ROW_BYTES * (2 + len(event.fan_out)) for event in group)
 
 
@@ -361,24 +373,24 @@ def _is_ordinary(event: NewEvent) -> bool:
 
 def _event_fields(event: NewEvent, day: date) -> dict[str, object]:
     """Return the fields of the SQL type `new_event` in order, except for the ordinal."""
-    e = event.envelope
+    envelope = event.envelope
     return {
-        "receipt": e.receipt_id,
+        "receipt": envelope.receipt_id,
         "day": day,
         "partition": event.partition,
-        "tenant": e.tenant,
-        "source": e.source,
-        "event_id": None if e.event_id == ids.write(ids.EVENT, e.receipt_id) else e.event_id,
-        "type": e.type,
-        "schema": e.schema,
-        "received_at": e.received_at,
-        "content_type": e.content_type,
-        "payload_sha256": e.payload_sha256,
-        "forwarded": msgspec.json.encode(e.forwarded).decode() if e.forwarded else None,
-        "hops": e.hops,
-        "checked_us": e.checked_us,
-        "assigned_us": e.assigned_us,
-        "channels": e.channels or None,
+        "tenant": envelope.tenant,
+        "source": envelope.source,
+        "event_id": None if envelope.event_id == ids.write(ids.EVENT, envelope.receipt_id) else envelope.event_id,
+        "type": envelope.type,
+        "schema": envelope.schema,
+        "received_at": envelope.received_at,
+        "content_type": envelope.content_type,
+        "payload_sha256": envelope.payload_sha256,
+        "forwarded": msgspec.json.encode(envelope.forwarded).decode() if envelope.forwarded else None,
+        "hops": envelope.hops,
+        "checked_us": envelope.checked_us,
+        "assigned_us": envelope.assigned_us,
+        "channels": envelope.channels or None,
         "fan_out": None if event.is_unwanted else len(event.fan_out),
     }
 
@@ -388,7 +400,8 @@ def _schema_pin(envelope: Envelope) -> bool | None:
 
 
 def _one_event_arguments(event: NewEvent, customers: Sequence[Customer]) -> dict[str, object]:
-    key, customer = event.key, customers[0] if customers else None
+    key = event.key
+    customer = customers[0] if customers else None
     deliveries, endpoints = zip(*event.fan_out, strict=True)
     return {
         **_event_fields(event, ids.day_of(event.envelope.receipt_id)),
@@ -451,11 +464,18 @@ def _event_options(
     """Return a row of the SQL type `event_options` for each event, or None if no event needs one."""
     envelopes = [event.envelope for event in group]
     has_options = any(
-        e.subject_digest or e.has_unique_id or e.payload_retention_seconds or e.deliver_at for e in envelopes
+        envelope.subject_digest or envelope.has_unique_id or envelope.payload_retention_seconds or envelope.deliver_at
+        for envelope in envelopes
     )
     if not has_options and set(lifetimes) <= {None, key_seconds}:
         return None
     return [
-        (e.subject_digest, e.has_unique_id, e.payload_retention_seconds, lifetime, e.deliver_at)
-        for e, lifetime in zip(envelopes, lifetimes, strict=True)
+        (
+            envelope.subject_digest,
+            envelope.has_unique_id,
+            envelope.payload_retention_seconds,
+            lifetime,
+            envelope.deliver_at,
+        )
+        for envelope, lifetime in zip(envelopes, lifetimes, strict=True)
     ]

@@ -1,6 +1,7 @@
 """Read a tenant's events in journal order, without writing anything.
 
-Positions are in commit order, so a reader that continues from its last position misses no event.
+Positions are in commit order, so a reader that continues from its last position misses no event. A position is a
+partition and a number. A partition's last position is its head.
 """
 
 from __future__ import annotations
@@ -32,7 +33,7 @@ class FeedEntry(NamedTuple):
 
 
 class FeedEvent(msgspec.Struct, frozen=True):
-    """An event with its payload. `forwarded` holds the producer's headers that each delivery repeats."""
+    """An event with its payload. `forwarded` holds the sender's headers that each delivery repeats."""
 
     receipt_id: UUID
     event_id: str
@@ -79,13 +80,14 @@ class JournalFeed:
         return await self._database.fetch("feed_entries", tenant, last.partition, after, last.number, into=FeedEntry)
 
     async def events(self, tenant: str, receipts: Sequence[UUID]) -> list[FeedEvent]:
-        """Load these events in journal order, except for void and erased ones."""
+        """Load these events in journal order, except those that were erased, or canceled for lack of a quorum."""
         await payload_memory.reserve_for(self._database, tenant, receipts)
         return [_event(row) for row in await self._database.fetch("feed_events", tenant, receipts)]
 
 
 def _event(row: asyncpg.Record) -> FeedEvent:
     stored = msgspec.json.decode(row["forwarded"] or "[]", type=list[tuple[str, str]])
+    # Marks are stored among the headers, but are Relay's own notes about the event.
     forwarded = [(name, value) for name, value in stored if name not in marks.ALL]
     from_vendor = [(name, value) for name, value in stored if name == marks.VENDOR]
     return read_row(row, FeedEvent, forwarded=forwarded, from_vendor=from_vendor)

@@ -1,4 +1,7 @@
-"""Apply routing rules to an event. A large payload can take seconds, so one thread examines those in turn."""
+"""Apply routing rules to an event. A large payload can take seconds, so one thread examines those in turn.
+
+`TooComplex` means that a large payload has too many JSON values to parse in the available memory.
+"""
 
 from __future__ import annotations
 
@@ -31,7 +34,7 @@ async def apply_rules(rules: Sequence[Rule], event: FilterInput) -> list[bool]:
 
 
 async def accepts(rule: Rule, event: FilterInput) -> bool:
-    """Return whether the rule accepts a stored event. One that is too complex matches, as beyond the work limit."""
+    """Return whether the rule accepts a stored event. If the event is too complex to filter, only its source counts."""
     try:
         return all(await apply_rules([rule], event))
     except TooComplex:
@@ -46,4 +49,4 @@ def _apply_to_large(rules: Sequence[Rule], event: FilterInput) -> list[bool] | N
     except TooComplex:
         return None
     finally:
-        event.steps_left = copy.steps_left
+        event.steps_left = copy.steps_left  # All filters share the event's work limit.

@@ -22,7 +22,7 @@ MAX_BYTES = 2 * 1024 * 1024
 async def read_events(
     connection: Queryable, tenant: str, receipts: Sequence[UUID]
 ) -> tuple[dict[UUID, FilterInput], Sequence[UUID]]:
-    """Return the first events by receipt ID, and the receipts that are left for another call.
+    """Read events in order, up to `MAX_BYTES`. Return them by receipt ID, and the receipts left for another call.
 
     Erased and pruned events are omitted.
     """

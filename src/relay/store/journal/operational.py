@@ -1,6 +1,7 @@
-"""Append operational events in the transaction of their cause.
+"""Append operational events, which Relay itself publishes about endpoints and deliveries.
 
-Appending locks a journal partition's head, so it must be the last step of its transaction.
+Each is written in the transaction of its cause. Appending locks the position counter of a journal partition, so it must
+be the last step of its transaction.
 """
 
 from __future__ import annotations

@@ -1,10 +1,11 @@
 """Make the work on large payloads take turns, so that it fits in memory.
 
-Storing, reading, searching, validating or transforming a payload copies it several times, here, in a sandbox or in
-PostgreSQL. Each of these steps reserves the payload's size first. An HTTP connection has a `Reservation` for its
-request's reads, and other work uses `turn`.
+Storing, reading, searching, validating or transforming a payload copies it several times: in this process, in a
+script's sandbox or in PostgreSQL. Each of these steps first reserves the payload's size from a shared budget. Such a
+reservation is called a turn. An HTTP connection has a `Reservation` for its request's reads. Other work uses `turn`.
 
-A response that waits for its client is only one copy. It gives up its turn, and counts against its own tenant's reads.
+A response that waits for a slow client holds only one copy. It gives up its turn, and counts against a second budget
+for unsent responses. Further reads wait while that budget is used up.
 """
 
 from __future__ import annotations
@@ -38,6 +39,8 @@ _NO_TURN = nullcontext()
 
 
 class _Unsent(NamedTuple):
+    """A response that has waited for its client `since` a time on the event loop's clock."""
+
     tenant: str
     size: int
     since: float
@@ -52,11 +55,13 @@ class PayloadMemory:
         self.unsent: dict[Reservation, _Unsent] = {}
         self._limit = limit
         self._wait_seconds = wait_seconds
-        self._used = self._waiting_first = 0
+        self._used = 0  # The bytes of all current turns.
+        self._waiting_first = 0  # The number of callers in `acquire_first`.
         self._next = FairLock()
         self._freed = asyncio.Event()
 
     async def acquire(self, tenant: str, size: int, *, is_read: bool) -> None:
+        """Wait for a turn, or raise `PayloadMemoryFull`. With `is_read`, also wait until its response would fit."""
         try:
             async with asyncio.timeout(self._wait_seconds):
                 while True:
@@ -133,6 +138,7 @@ class Reservation:
         self._expiry: asyncio.TimerHandle | None = None
 
     async def grow(self, tenant: str, size: int, *, is_read: bool = True) -> None:
+        """Replace the reservation with one of `size` bytes, unless the payload is small or already covered."""
         if size > max(self.size, LARGE_BYTES):
             self.release()  # Two requests that kept their memory could wait for each other.
             await self._memory.acquire(tenant, size, is_read=is_read)
@@ -156,7 +162,7 @@ class Reservation:
 
     def end_sending(self) -> None:
         if self._memory.unsent.pop(self, None):
-            self._memory.release(0)
+            self._memory.release(0)  # This only wakes the waiting reads.
 
 
 RESERVATION: ContextVar[Reservation | None] = ContextVar("reservation", default=None)

@@ -31,9 +31,11 @@ _FIRST = UUID(int=0)
 class RoutingSnapshot:
     """The routing configuration and its version numbers.
 
-    `partitions` maps tenants other than customers to journal partitions. `mark` is a UUID that identifies this
-    version of the rules even if its version number is reused. It is None until the rules first change.
-    `credentials_mark` does the same for the credentials version, which covers `partitions`.
+    `partitions` maps tenants other than customers to journal partitions.
+
+    `mark` is a UUID that identifies this version of the rules, because a failover can cause a version number to be
+    reused. It is None until the rules first change. `credentials_mark` does the same for the credentials version, which
+    covers `partitions`.
     """
 
     versions: Versions
@@ -63,12 +65,15 @@ def read_rule(
     channels: Sequence[str],
     source: str | None,
 ) -> Rule:
-    """Build a routing rule from an endpoint's columns."""
+    """Build a routing rule from an endpoint's columns.
+
+    The stored filter of an endpoint with a `source` also tests that source. `own_filter` removes that added condition.
+    """
     filters_source = False
     if source is not None and filter_text is not None:
         stored = json.loads(filter_text)
         own = own_filter(stored, source)
-        filters_source = own == stored  # Only such a filter is stored without an added condition.
+        filters_source = own == stored  # No condition was added, so the user's own filter names the source.
         filter_text = json.dumps(own) if own else None
     return Rule(
         endpoint,
@@ -90,8 +95,8 @@ async def _load_all(database: Database, page_size: int) -> RoutingSnapshot:
     # Intern repeated tenants and patterns. This halves the memory used by a million endpoints.
     tenants: dict[str, str] = {}
     interned_patterns: dict[tuple[str, ...], tuple[str, ...]] = {}
-    after, rows = _FIRST, page_size
-    while rows == page_size:
+    after, row_count = _FIRST, page_size
+    while row_count == page_size:
         page = await database.fetch("list_rules", after, page_size)
         for endpoint, tenant, name, event_types, filter_text, channels, source in page:
             if event_types is None:
@@ -101,7 +106,7 @@ async def _load_all(database: Database, page_size: int) -> RoutingSnapshot:
             rules.append(
                 read_rule(endpoint, name, tenants.setdefault(tenant, tenant), patterns, filter_text, channels, source)
             )
-        rows = len(page)
+        row_count = len(page)
         after = page[-1]["id"] if page else after
     versions = Versions(row["rules"], row["credentials"], row["schemas"])
     partitions = _with_tenants(SharedMap(), row["tenants"])
@@ -120,7 +125,7 @@ async def _apply_changes(database: Database, known: RoutingSnapshot) -> RoutingS
     for id_text, tenant, name, patterns, filter_text, channels, source in _CHANGES.decode(row["changes"] or "[]"):
         # Queries return this UUID subclass too. It is hashed and encoded for each event without calling Python code.
         endpoint = pgproto.UUID(id_text)
-        if patterns is None:
+        if patterns is None:  # The endpoint no longer has a rule.
             removed.append((tenant, endpoint))
         else:
             changed.append(read_rule(endpoint, name, tenant, patterns, filter_text, channels, source))
@@ -134,5 +139,6 @@ def _with_tenants(partitions: SharedMap[str, int], tenants: str | None) -> Share
     return partitions.with_changes(_TENANTS.decode(tenants or "{}"))
 
 
+# Each change is (endpoint ID, tenant, name, event type patterns, filter, channels, source).
 _CHANGES = msgspec.json.Decoder(list[tuple[str, str, str, tuple[str, ...] | None, str | None, list[str], str | None]])
 _TENANTS = msgspec.json.Decoder(dict[str, int | None])

@@ -1,4 +1,4 @@
-"""Find recent events to try a change on. Receipts are returned newest first."""
+"""Sample recent events, to preview the effect of a configuration change. Receipts are returned newest first."""
 
 from __future__ import annotations
 
@@ -14,7 +14,8 @@ from relay.store.db.database import Database
 class SampledEvent:
     """A stored event without its payload of `size` bytes. `schema` names the version that validated it.
 
-    `is_schema_pinned` is None if the event has no schema, or if a release before 0.7.0 stored it.
+    `is_schema_pinned` says whether the sender chose that version. It is None if the event has no schema, or if a
+    release before 0.7.0 stored it.
     """
 
     receipt: UUID
@@ -77,5 +78,5 @@ class Samples:
         return [(row["tenant"], row["type"]) for row in rows]
 
     async def describe(self, tenants: Sequence[str], receipts: Sequence[UUID]) -> Sequence[SampledEvent]:
-        """Return these tenants' events in the given order, except tests and void events."""
+        """Return these tenants' events in the given order, except tests and events canceled for lack of a quorum."""
         return await self._database.fetch("describe_sample", tenants, receipts, into=SampledEvent)

@@ -88,6 +88,7 @@ class AckStore:
         seen: set[UUID] = set()
         closed: set[UUID] = set()
         for row in sorted(rows, key=itemgetter(0)):
+            # `ordinal` is the request's position in `requests`, starting at 1.
             ordinal, delivery, endpoint, consumer, acked_at, is_new, outcome, closes, scheduled_for = row
             receipt = requests[ordinal - 1].receipt_id
             results[ordinal - 1] = Ack(

@@ -1,5 +1,7 @@
 """Find ready deliveries for the one dispatcher that publishes them to the broker.
 
+The broker is an optional message queue that tells the dispatchers which deliveries to claim.
+
 At most one process holds the publishing lock. A stalled or unreachable holder loses it within
 `LEADER_IDLE_TIMEOUT_SECONDS`. The holder tracks in memory which deliveries it has published.
 """
@@ -47,7 +49,7 @@ class ReadyQueue:
     Attributes:
         block_marker: An opaque value that changes each time the endpoint becomes blocked.
         rows: The deliveries. Empty if the endpoint is blocked, for example by a circuit breaker.
-        holder: The endpoint's tenant and standing. It is meaningful only if there are rows.
+        holder: The endpoint's tenant, and how likely it is to respond soon. It is meaningful only if there are rows.
     """
 
     endpoint_id: UUID

@@ -1,4 +1,8 @@
-"""Lease due deliveries. A claim issues a lease token, and every later write checks that the token is still current."""
+"""Lease due deliveries. A claim issues a lease token, and every later write checks that the token is still current.
+
+An endpoint is blocked while a limit, such as its rate limit or circuit breaker, stops its deliveries. A probe is the
+trial request that an open circuit breaker allows.
+"""
 
 from __future__ import annotations
 
@@ -33,6 +37,7 @@ PROBE_GRACE_SECONDS = 5.0
 """How long to wait after a circuit breaker's trial request times out before allowing another one."""
 
 _BRIEF_BLOCKS = (None, DeferralReason.ENDPOINT_CONCURRENCY, DeferralReason.RATE_LIMIT)
+"""The values of `Remainder.blocked_by` that mean no block, or one that ends soon."""
 
 _PAIRS = msgspec.json.Decoder(tuple[tuple[str, str], ...])
 
@@ -82,13 +87,15 @@ class Claim:
         contended: Whether an eligible endpoint was skipped because another process had locked it.
         newly_blocked: (endpoint, reason) pairs for endpoints that a limit has just started to block.
         suspect: Endpoints that did not respond to their last request or have not responded recently.
-        starts_from_demand: Endpoints with `adaptive_concurrency` that have no failure or recent 429 on record.
+        starts_from_demand: Endpoints with `adaptive_concurrency` that have no failure or recent 429 on record. Their
+            claims may grow quickly to keep up with new events.
         deferrals: The number of `deferred` attempts that this claim recorded: one per delivery and limit.
         missing_events: The (delivery id, lease token) pairs of claimed deliveries whose event is not in the journal.
             They are not in `deliveries`.
         large: The large payloads, by delivery id.
         over_budget: The leases of deliveries whose payload was not selected. The caller must release them.
-        written_by: The low 32 bits of the transaction id that queued each delivery.
+        written_by: The low 32 bits of the transaction id that queued each delivery. With `before_xid` and `numbering`,
+            it lets the dispatcher check that the delivery has reached the quorum.
         event_ages: The seconds since each delivery's event was appended.
         before_xid: An upper bound on the transaction ids in `written_by`.
         numbering: The timeline and session within which those transaction ids can be compared.
@@ -157,7 +164,7 @@ class LeaseRequest(NamedTuple):
 
 @dataclass(slots=True)
 class LeaseOffer:
-    """A dispatcher's offer to send an event's deliveries, if the append leases them.
+    """A dispatcher's offer to send a new event's deliveries without a claim, if the gateway's append leases them.
 
     The append fills `claim` after its commit, or passes its deliveries' ids to `release` if its outcome is unknown.
     The gateway must then call `close`, even if the append failed.
@@ -276,7 +283,10 @@ class ClaimStore:
         return {payload: content or read.get(payload.receipt_id) for payload, content in selected.items()}
 
     async def _events(self, leased: Sequence[asyncpg.Record]) -> Sequence[asyncpg.Record | None]:
-        """Return a row with the event columns for each leased delivery, or None if its event is not in the journal."""
+        """Return a row with the event columns for each leased delivery, or None if its event is not in the journal.
+
+        A leased row usually has these columns already. A second query reads them for the others.
+        """
         days = {row["receipt_id"]: row["journal_day"] for row in leased if row["event_id"] is None}
         if not days:
             return leased

@@ -2,6 +2,8 @@
 
 A claim issues a lease token, and every later write checks that the token is still current. Callers decide what to send
 and how to classify responses.
+
+An apply (`relay apply`) changes a tenant's configuration in one long transaction, which locks its endpoints.
 """
 
 from __future__ import annotations
@@ -65,6 +67,7 @@ class Queue:
         return await record_outcomes(self._records, attempts, self._limits.breaker, may_postpone=may_postpone)
 
     async def changed_since(self, revisions: Mapping[UUID, int]) -> set[UUID]:
+        """Return the endpoints whose configuration has changed since the given revisions, except disabled ones."""
         async with self._records.connection() as connection:
             rows = await connection.fetch(statements.text("changed_since"), list(revisions), list(revisions.values()))
         return {row[0] for row in rows}
@@ -106,7 +109,7 @@ class Queue:
         await self._records.execute("track_signing_failures", *zip(*leases, strict=True))
 
     async def release_unrecorded(self, lease: tuple[UUID, UUID], delay_seconds: float | None) -> bool:
-        """Count a rejected attempt as cut short, and return whether its lease was still valid.
+        """Release the lease of an attempt whose record the database rejected. Return whether it was still valid.
 
         The delivery is retried after the delay, or dead-lettered if that is None.
         """
@@ -182,11 +185,13 @@ class Queue:
     async def dead_letter_removed(self, *, batch: int) -> list[DeadLettered]:
         """Dead-letter a batch of deliveries to removed endpoints. Return the counts by endpoint."""
         rows = await self._removed.next_batch(batch)
-        return [
-            DeadLettered(EndpointRef(*endpoint), DeadReason.ENDPOINT_REMOVED, count, is_customer=is_customer)
-            for (*endpoint, is_customer, is_source_test), count in Counter(map(tuple, rows)).items()
-            if not is_source_test
-        ]
+        counts = Counter(map(tuple, rows))  # Each delivery has a row, and the rows of similar ones are equal.
+        dead = []
+        for (*endpoint, is_customer, is_source_test), count in counts.items():
+            if not is_source_test:
+                reason = DeadReason.ENDPOINT_REMOVED
+                dead.append(DeadLettered(EndpointRef(*endpoint), reason, count, is_customer=is_customer))
+        return dead
 
     async def unknown_ids(self, deliveries: Sequence[UUID]) -> list[UUID]:
         async with self._claims.connection() as connection:

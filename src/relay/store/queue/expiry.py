@@ -1,6 +1,7 @@
 """Disable endpoints that have failed for too long, and dead-letter deliveries that may no longer wait.
 
-Each call is one transaction, which also writes the resulting operational events. Several processes can call at once.
+Each call is one transaction. It also writes the operational events with which Relay reports these changes to
+subscribers. Several processes can call at once.
 """
 
 from __future__ import annotations
@@ -42,7 +43,7 @@ class ExpiryStore:
         return FailingChecked(len(rows), disabled)
 
     async def expire_deliveries(self, *, batch: int) -> list[DeadLettered]:
-        """Dead-letter up to `batch` pending deliveries that are too old or whose disabled endpoint skips them."""
+        """Dead-letter up to `batch` pending deliveries that are too old, or whose disabled endpoint skips them."""
         return [
             DeadLettered(EndpointRef(name, tenant, endpoint), DeadReason(reason), count, is_customer=is_customer)
             for endpoint, name, is_customer, reason, count, tenant in await self._expiring.next_batch(batch)

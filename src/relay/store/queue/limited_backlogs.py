@@ -1,5 +1,7 @@
 """Find, store and read the backlogs that Relay's own limits cause.
 
+Each finding is a `BacklogLimited`, which this module calls a notice. It names the limit and a command that raises it.
+
 The dispatcher that reports the queue metrics stores them. The API, the console and `relay doctor` only read them.
 """
 
@@ -31,7 +33,10 @@ class LimitedBacklog(NamedTuple):
 async def refresh_limited_backlogs(
     connection: Connection, worker_slots: int, previous: Sequence[BacklogLimited]
 ) -> list[BacklogLimited]:
-    """Measure the backlogs, and replace the stored notices. They are shown only while `connection` stays open."""
+    """Measure the backlogs, and replace the stored notices. They are shown only while `connection` stays open.
+
+    `previous` is the result of the last call.
+    """
     rows = await on(connection).fetch(
         "measure_backlogs",
         MIN_BACKLOG,
@@ -42,8 +47,11 @@ async def refresh_limited_backlogs(
     shown = {notice.endpoint_id: notice for notice in previous}
     revisions, notices = {}, []
     for row in map(dict, rows):
-        revision, workers = row.pop("revision"), Workers(row.pop("workers"), worker_slots, row.pop("all_leased"))
-        if notice := find_bottleneck(Backlog(**row), workers, shown.get(ids.write(ids.ENDPOINT, row["endpoint"]))):
+        # The columns that remain after these are the fields of `Backlog`.
+        revision = row.pop("revision")
+        workers = Workers(row.pop("workers"), worker_slots, row.pop("all_leased"))
+        last_notice = shown.get(ids.write(ids.ENDPOINT, row["endpoint"]))
+        if notice := find_bottleneck(Backlog(**row), workers, last_notice):
             revisions[row["endpoint"]] = revision
             notices.append(notice)
     encoded = [msgspec.json.encode(notice).decode() for notice in notices]

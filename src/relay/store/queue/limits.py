@@ -21,7 +21,8 @@ class Allowance:
         others: The limit for each endpoint that is not in `windows`.
         shares: Each endpoint's part of the batch. If empty, the parts are equal.
         stuck: Endpoints that have been at their concurrency limit long enough to record the delay as a deferral.
-        is_rate_limited: Whether an endpoint has just waited for tokens, so that the claim's fast path would decline.
+        is_rate_limited: Whether an endpoint has just waited for its rate limit. The claim then skips its cheap
+            statement, which handles only endpoints that no limit blocks.
     """
 
     busy: Mapping[UUID, int] = field(default_factory=dict)

@@ -1,4 +1,10 @@
-"""Release parked deliveries in order, and reorder a backlog after its endpoint's options change."""
+"""Release parked deliveries in order, and reorder a backlog after its endpoint's options change.
+
+At an ordered endpoint, only the first delivery of each ordering key can be due. The others are parked. Releasing a
+delivery makes it due. A mark is a row in `order_marks`, which says that a key's next delivery may be ready for release.
+
+With `latest_only`, a delivery is replaced by a later one of its series: the same ordering key, type and vendor source.
+"""
 
 from __future__ import annotations
 
@@ -21,7 +27,7 @@ RELEASE_BATCH = 200
 """The number of marks that one release consumes. Each ordered delivery waits for one or two releases."""
 
 FIRST_CHANGE_BATCH, CHANGE_BATCH = 2_500, 1_000
-"""The number of deliveries in each of the two steps of the request that changes an endpoint, and in each later step."""
+"""The deliveries that one step reorders. The request that changes an endpoint takes two steps of the first size."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,7 +59,7 @@ class OrderingStore:
         self._next_tenant = ""
 
     async def release(self, *, batch: int = RELEASE_BATCH) -> Release:
-        """Divide `batch` marks between tenants, and make each marked key's next delivery due if it has the turn."""
+        """Check `batch` marked keys, divided between tenants, and release each key's next delivery if it is ready."""
         async with self._releases.connection() as connection:
             (row,) = await connection.fetch(statements.text("release_ordered"), batch, self._next_tenant)
         self._next_tenant = row["resume_from"]
@@ -88,7 +94,7 @@ async def apply_order_change(database: Database, endpoint: UUID) -> None:
 async def replace_outdated(
     connection: Connection, tenant: str, endpoint_by_delivery: Mapping[UUID, UUID]
 ) -> Counter[ReceiptOutcome]:
-    """Replace this transaction's new deliveries that have a successor, and count the receipts that this closes."""
+    """Replace this transaction's new deliveries that a later event has outdated. Count the receipts that close."""
     if not await on(connection).fetch("hold_latest_only", tenant, list(set(endpoint_by_delivery.values()))):
         return Counter()
     rows = await on(connection).fetch("replace_outdated", tenant, list(endpoint_by_delivery))

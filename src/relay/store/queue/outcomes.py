@@ -1,4 +1,8 @@
-"""Record the outcomes of delivery attempts. `functions/record/record_attempts.sql` lists the steps."""
+"""Record the outcomes of delivery attempts. `functions/record/record_attempts.sql` lists the steps.
+
+A plain success is a first attempt that only acknowledges its delivery. An apply (`relay apply`) changes a tenant's
+configuration in one long transaction, which locks its endpoints.
+"""
 
 from __future__ import annotations
 
@@ -67,6 +71,7 @@ async def record_outcomes(
         attempts = [for_full_disk(attempt) for attempt in attempts]
     plain = _plain_successes(attempts)
     closed: dict[UUID, ReceiptOutcome] = {}
+    # Use the cheap statement if it covers the whole batch, or enough of it to be worth a second transaction.
     if plain and len(plain) >= min(len(attempts), MIN_SPLIT):
         async with database.connection() as connection:
             recorded, closed = await _record_successes(connection, plain)

@@ -1,4 +1,4 @@
-"""Let a user's action probe an endpoint before its circuit breaker's cooldown ends."""
+"""Let a user's action probe an endpoint: send it a trial request before its circuit breaker's cooldown ends."""
 
 from __future__ import annotations
 

@@ -60,10 +60,14 @@ class PullQueue:
         max_bytes: int,
         isolate_after: int,
     ) -> tuple[list[PulledDelivery], list[Lease]]:
-        """Lease due deliveries. Return them, and separately the leases of those whose event is not in the journal."""
+        """Lease due deliveries. Return them, and separately the leases of those whose event is not in the journal.
+
+        A delivery is leased by itself if its last lease expired and it has had `isolate_after` attempts.
+        """
         fetch = partial(
             self._database.fetch, "lease_deliveries", endpoint, batch, token, seconds, max_bytes, isolate_after
         )
+        # The last argument limits the first payload. If that is larger, a row without an ID gives its size instead.
         rows = await fetch(max_bytes)
         while rows and rows[0]["id"] is None:
             await payload_memory.reserve(tenant, rows[0]["bytes"])
@@ -84,7 +88,7 @@ class PullQueue:
     async def find(
         self, endpoint: UUID, leases: Collection[Lease], *, with_origin: bool = False
     ) -> list[LeasedDelivery]:
-        """Return the deliveries that still have these leases. Only `with_origin` shows vendors' events and tests."""
+        """Return the deliveries that still have these leases. `with_origin` also identifies vendor and test events."""
         rows = await self._database.fetch("find_leases", endpoint, *_columns(leases), BATCH_EXPIRED, with_origin)
         return [LeasedDelivery(**row) for row in rows]
 

@@ -1,4 +1,7 @@
-"""Find the endpoints that have deliveries to claim."""
+"""Find the endpoints that have deliveries to claim.
+
+An endpoint's `Holder` is its tenant and its standing, which says how likely the endpoint is to respond soon.
+"""
 
 from __future__ import annotations
 
@@ -36,7 +39,7 @@ class ScanPage:
 
     Attributes:
         due_in: The seconds until a claim should visit each endpoint, in id order. Zero or less means now. This accounts
-            for rate limits, holds and circuit breakers, but not for concurrency limits.
+            for rate limits, pauses after a 429 and circuit breakers, but not for concurrency limits.
         resume_after: The cursor for the next page, or `FIRST_ENDPOINT` if this is the last.
         ownership: The holders of the endpoints that are due now.
     """
@@ -107,9 +110,11 @@ def holder_of(row: asyncpg.Record) -> Holder:
 
 
 def _ownership(rows: Sequence[asyncpg.Record]) -> Ownership:
-    return Ownership({row["endpoint_id"]: holder_of(row) for row in rows}, not rows or rows[0]["has_several_tenants"])
+    holders = {row["endpoint_id"]: holder_of(row) for row in rows}
+    return Ownership(holders, has_several_tenants=not rows or rows[0]["has_several_tenants"])
 
 
 async def _rewind(connection: Connection, rows: Sequence[asyncpg.Record]) -> None:
+    """Move each endpoint's read position back to `missed_from`, so that claims find deliveries that committed late."""
     if missed := {row["endpoint_id"]: row["missed_from"] for row in rows if row["missed_from"] is not None}:
         await connection.execute(statements.text("rewind_queues"), list(missed), list(missed.values()))

@@ -1,4 +1,4 @@
-"""Read and store the script runs of deliveries."""
+"""Read and store script runs, which record each run of an endpoint's transformation script for a delivery."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Let endpoints take turns in a maintenance statement that handles one batch of deliveries at a time."""
+"""Page through the endpoints with a maintenance statement, so that one endpoint's backlog cannot starve the others."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from relay.store.queue.scans import FIRST_ENDPOINT
 
 
 class Sweep:
-    """A statement that takes a batch size and an endpoint ID, and handles the deliveries of greater IDs in order.
+    """A statement that takes a batch size and an endpoint ID, and handles the deliveries of the following endpoints.
 
     Each row has an `endpoint_id`. It stands for one delivery, unless it has a number of `deliveries`.
     """

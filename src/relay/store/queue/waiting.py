@@ -39,6 +39,6 @@ async def cancel(connection: Connection, tenant: str, delivery: UUID) -> Receipt
 
 
 async def send_now(connection: Connection, tenant: str, delivery: UUID, endpoint: UUID) -> None:
-    """End a locked delivery's planned wait or backoff, and let it probe an open circuit breaker."""
+    """Make a locked delivery due now, and let it be the trial request of an open circuit breaker."""
     await on(connection).execute("send_delivery_now", tenant, delivery)
     await request_probes(connection, tenant, {endpoint: delivery})

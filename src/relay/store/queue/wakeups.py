@@ -4,10 +4,12 @@ A wake-up is only a hint. Dispatchers also poll, so a lost wake-up delays delive
 own transaction, because NOTIFY takes a server-wide lock at commit. Its payload lists the endpoints that have new
 deliveries. An empty payload means that any endpoint may have some.
 
-PostgreSQL wakes every listener for every notification, so only one dispatcher listens all the time: the first
-responder, which holds an advisory lock. After a wake-up, each of the others stops listening for `BACKUP_SECONDS` and
-then scans the queue. It finds deliveries if the first responder is short of slots, slow or gone. While wake-ups keep
-coming and its scans find nothing, the pause doubles.
+PostgreSQL wakes every listener for every notification, so only one dispatcher listens all the time. It holds an
+advisory lock, and is called the first responder.
+
+The other dispatchers are backups. After a wake-up, each stops listening for `BACKUP_SECONDS` and then scans the queue.
+It finds deliveries if the first responder is busy, slow or gone. While wake-ups keep coming and its scans find nothing,
+the pause doubles.
 """
 
 from __future__ import annotations
@@ -91,6 +93,7 @@ class WakeupListener:
                 command_timeout=self._ping_timeout_seconds,
                 server_settings={"application_name": self._name, **TCP_SETTINGS},
             )
+        # `interrupted` ends a period of listening: the connection was lost, or a backup got a wake-up.
         lost, interrupted = asyncio.Event(), asyncio.Event()
         connection.add_termination_listener(lambda _: lost.set())
         connection.add_termination_listener(lambda _: interrupted.set())

@@ -7,6 +7,9 @@ While the quorum is unavailable, repeated barriers detect when it returns. A bar
 
 With a quorum of 1, Relay does not count standbys. If the server has synchronous standbys, the barrier alone decides, so
 earlier commits get the guarantee of the server's own `synchronous_commit`.
+
+A commit is identified with its server's PostgreSQL timeline, which a failover changes. With a quorum of 1, the server's
+epoch takes that role: its start time, which a restart or a failover changes.
 """
 
 from __future__ import annotations
@@ -117,9 +120,13 @@ class Barrier:
         self._missing_since: float | None = None
         self._barrier_pid: int | None = None  # The backend process whose commit is waiting for standbys.
         self.missing: str | None = None
+        """Why the quorum is unavailable, or None while it is available."""
         self.timeline = 0
+        """The server's timeline at the last check."""
         self.names: tuple[str, ...] = ()
+        """The names in `synchronous_standby_names`."""
         self.standby_setting: str | None = None
+        """The value of `synchronous_standby_names`, or None unless the server is configured for the quorum."""
         self.durability = Durability(quorum, quorum)
 
     @property
@@ -181,7 +188,7 @@ class Barrier:
                     continue
                 async with asyncio.timeout(self._longest_seconds):
                     status = await self._check_standbys(
-                        probing=self.missing is not None or any(each.now for each in waiters)
+                        probing=self.missing is not None or any(waiter.now for waiter in waiters)
                     )
                 await self._handle_status(status, waiters)
             except TimeoutError:
@@ -224,10 +231,11 @@ class Barrier:
             return
         self._mark_quorum_regained()
         # A server that has restarted or taken over since a commit may lack it.
-        self._settle([each for each in waiters if each.timeline == epoch], confirmed=True)
+        self._settle([waiter for waiter in waiters if waiter.timeline == epoch], confirmed=True)
         self._settle(waiters, confirmed=False)
 
     async def _check_standbys(self, *, probing: bool) -> ReplicationStatus:
+        """Return the standbys' status once they have caught up. With `probing`, make a barrier without polling."""
         async with self._database.dedicated_connection() as connection:
             polled = None if probing else await self._poll_standbys(connection)
             if polled is not None:
@@ -267,7 +275,7 @@ class Barrier:
         if status.confirms(self._quorum):
             self._mark_quorum_regained()
             # Confirm only commits from the current timeline. A newly promoted server may lack earlier ones.
-            self._settle([each for each in waiters if each.timeline in (None, self.timeline)], confirmed=True)
+            self._settle([waiter for waiter in waiters if waiter.timeline in (None, self.timeline)], confirmed=True)
             self._settle(waiters, confirmed=False)
         elif status.configuration_problem(self._quorum) is not None:
             self._mark_quorum_lost(status.describe_missing(self._quorum))
@@ -277,7 +285,7 @@ class Barrier:
             self._wait_again(waiters)
 
     def _wait_again(self, waiters: list[_Waiter]) -> None:
-        self._waiting = [each for each in waiters if not each.result.done()] + self._waiting
+        self._waiting = [waiter for waiter in waiters if not waiter.result.done()] + self._waiting
         self._wakeup.set()
 
     def _update_state(self, status: ReplicationStatus) -> None:
