@@ -1,8 +1,8 @@
 """Create and revoke API keys, remove tenants, and run the transaction in which any credential changes.
 
-Outside an apply, every change first increments a counter, the credentials version. This serializes the changes and
-stops other processes from accepting a revoked credential. When this module raises one of its exceptions, nothing has
-been changed.
+Every change increments a counter, the credentials version. This serializes the changes and stops other processes from
+accepting a revoked credential. The increment comes first, except in an apply (`relay apply`), which makes many changes
+in one shared transaction. When this module raises one of its exceptions, nothing has been changed.
 
 The first credential must be an admin key, which can create other keys. A tenant's last admin key cannot be revoked.
 """
@@ -205,6 +205,7 @@ class CredentialStore:
     async def change_transaction(
         self, tenant: str | None, credentials_version: int | None, *, lock_tenant: bool = False
     ) -> AsyncIterator[Connection]:
+        """Open the transaction for a credential change. Keep applies out of the tenant, and increment the version."""
         async with self.database.transaction() as connection:
             if tenant is not None:
                 await exclude_applies(connection, tenant, credentials_version)

@@ -42,10 +42,10 @@ class SignedRequests:
 
         Can raise `StoreUnavailable`.
         """
-        arguments = [
-            [*column] for column in zip(*((*request, fingerprint) for request, fingerprint in requests), strict=True)
-        ]
-        key_columns = [[*column] for column in zip(*idempotency_keys, strict=True)] or [[], [], []]
+        # The statement takes one array per column.
+        records = [(*request, fingerprint) for request, fingerprint in requests]
+        arguments = [list(column) for column in zip(*records, strict=True)]
+        key_columns = [list(column) for column in zip(*idempotency_keys, strict=True)] or [[], [], []]
         # This write does not need a synchronous commit. It precedes the event in the WAL, so it reaches the disk no
         # later than the event does.
         rows = await self._database.fetch("claim_signed_requests", *arguments, float(seconds), *key_columns)

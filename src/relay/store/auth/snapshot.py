@@ -41,6 +41,12 @@ class _Key(msgspec.Struct):
 
 
 class _Source(msgspec.Struct):
+    """A source's row. A vendor's has a `provider` and no `auth`. Hashes and ciphertexts are hexadecimal.
+
+    `keyed` says whether the source has API keys. The `previous_` fields describe the secret before the last rotation,
+    which stays valid for another `previous_for` seconds.
+    """
+
     tenant: str
     name: str
     auth: frozenset[Proof]
@@ -70,6 +76,8 @@ class _Tenant(msgspec.Struct):
 
 
 class _Changes(msgspec.Struct):
+    """The changed rows. `keys` are by the SHA-256 of their secrets, and None marks a removed row."""
+
     keys: dict[str, _Key | None]
     sources: dict[UUID, _Source | None]
     tenants: dict[str, _Tenant | None]
@@ -120,7 +128,9 @@ class CredentialReader:
     async def _load_all(self) -> _Snapshot:
         """Load all credentials in pages. The version is read first, so the pages may include later changes."""
         current, _ = await self._read_changes("changed_credentials", None, None)
-        credentials, after, has_more = CredentialSet(current["version"]), ("", b"", UUID(int=0)), True
+        credentials = CredentialSet(current["version"])
+        after = ("", b"", UUID(int=0))  # The last tenant, key and source that were read.
+        has_more = True
         while has_more:
             page, changes = await self._read_changes("page_of_credentials", *after, self._page_size)
             assert changes is not None, "even an empty page is described"
@@ -142,11 +152,14 @@ class CredentialReader:
         # Count expiry from before the query, so that a slow response cannot extend a credential's life.
         requested_at = self._monotonic()
         (row,) = await self._database.fetch(statement, *arguments)
-        return row, None if row["changes"] is None else _changes(_decode(row["changes"]), self._vault, requested_at)
+        if row["changes"] is None:
+            return row, None
+        return row, _changes(_decode(row["changes"]), self._vault, requested_at)
 
 
 def _changes(rows: _Changes, vault: Vault, requested_at: float) -> CredentialChanges:
     """Convert the changed rows. In both the rows and the result, None removes an entry."""
+    # Whether each top-level tenant is an organization, each customer's parent, and who restricts its customers' keys.
     tenants: dict[str, bool | None] = dict.fromkeys(rows.tenants)
     parents: dict[str, str | None] = dict.fromkeys(rows.tenants)
     restricting: dict[str, bool | None] = dict.fromkeys(rows.tenants)

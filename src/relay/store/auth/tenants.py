@@ -2,6 +2,8 @@
 
 Gateways keep standard tenants and organizations in memory with the credentials, so a change to one increments the
 credentials version. They look customers up on demand, so a change to a customer does not.
+
+An apply (`relay apply`) changes a tenant's configuration in one long transaction, and excludes other changes to it.
 """
 
 from __future__ import annotations
@@ -166,7 +168,8 @@ class TenantStore:
             for is_own, transport, values, count in rows
             if transport is not None
         ]
-        return groups, len(rows) < _MAX_GROUPS and sum(row["endpoints"] for row in rows) <= limit
+        is_complete = len(rows) < _MAX_GROUPS and sum(row["endpoints"] for row in rows) <= limit
+        return groups, is_complete
 
     async def external_id(self, tenant: str) -> str:
         """Return the tenant's identifier in the trust policy of a cloud role. Raises `NoSuchTenant`."""
@@ -209,6 +212,7 @@ class TenantStore:
         rows = await self._database.fetch("find_customers", *zip(*texts, strict=True))
         found: dict[CustomerKey, Customer] = {}
         for organization, reference, tenant, parent, uid in rows:
+            # A match by uid within the organization wins over a match by id.
             if uid is not None and parent == organization:
                 found[organization, uid_first(reference)] = Customer(tenant, parent, uid)
             else:

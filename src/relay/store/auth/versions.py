@@ -1,7 +1,10 @@
 """Order the changes to tenants, sources and API keys with the credentials version.
 
-An ordinary change increments the version first, which locks the versions row. An apply locks that row last, so it
-excludes its tenant's other changes with an advisory lock, and checks at its end that it missed none.
+The credentials version is a counter in the `versions` row, by which gateways notice that their cached credentials are
+outdated. An ordinary change increments it first, which locks that row.
+
+An apply (`relay apply`) makes many changes in one shared transaction, and locks that row last. It therefore excludes
+its tenant's other changes with an advisory lock, and checks at its end that it missed none.
 """
 
 from __future__ import annotations
@@ -30,7 +33,8 @@ class ApplyInProgress(Exception):
 async def exclude_applies(connection: Queryable, tenant: str, seen_version: int | None) -> None:
     """Keep applies out of the tenant until the transaction ends. Call this before taking any other lock.
 
-    A caller with a version holds its process's turn to change credentials, so it gets `ApplyInProgress` at once.
+    A caller with a `seen_version` blocks its process's other credential changes, so it must not wait. It gets
+    `ApplyInProgress` at once.
     """
     if seen_version is None:
         await on(connection).execute("wait_for_apply", tenant)

@@ -42,6 +42,7 @@ async def dump_session(database: Database) -> AsyncIterator[str]:
 
     May raise `StoreUnavailable`, `NoTemporaryDirectory` or `OSError`.
     """
+    # `guard` keeps retention from dropping partitions during the dump. `lent` is the session that `pg_dump` gets.
     async with database.transaction() as guard, database.dedicated_connection() as lent:
         for connection in (guard, lent):
             await on(connection).execute("prepare_bulk_session")
@@ -95,7 +96,7 @@ class _Client(_Forwarder):
     def __init__(self, server: asyncio.Transport, greeting: bytes) -> None:
         super().__init__(server)
         self._greeting = greeting
-        self._startup: bytes | None = b""
+        self._startup: bytes | None = b""  # The startup message so far, or None once it is complete.
         self._transport: asyncio.Transport | None = None
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
@@ -107,6 +108,7 @@ class _Client(_Forwarder):
             super().data_received(data)
             return
         self._startup += data
+        # The message begins with its own length.
         if len(self._startup) >= _LENGTH.size and len(self._startup) >= _LENGTH.unpack_from(self._startup)[0]:
             assert self._transport is not None, "data arrives only on a connection"
             self._startup = None

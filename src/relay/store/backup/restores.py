@@ -158,11 +158,12 @@ async def _record(connection: Connection, since: datetime | None) -> Restore:
     # An older backup lacks some tables, and another schema on the search path may have tables with their names.
     schema = await on(connection).fetch_value("relay_schema")
     await connection.execute("select set_config('search_path', $1, true)", schema)
-    await connection.execute(next(each.sql for each in migrations() if each.name.endswith("_restores")))
-    heads = [row["next_number"] for row in await on(connection).fetch("lock_heads")]
+    # The table of restores may be missing too, so run the migration that creates it.
+    await connection.execute(next(migration.sql for migration in migrations() if migration.name.endswith("_restores")))
+    next_positions = [row["next_number"] for row in await on(connection).fetch("lock_heads")]
     (activity,) = await on(connection).fetch("last_activity")
-    restore = plan_restore(since or activity["since"], activity["now"], max(heads))
-    await on(connection).execute("record_restore", restore.resumed_at, heads, restore.since, restore.until)
+    restore = plan_restore(since or activity["since"], activity["now"], max(next_positions))
+    await on(connection).execute("record_restore", restore.resumed_at, next_positions, restore.since, restore.until)
     if await connection.fetchval("select to_regclass('portal_tokens') is not null"):
         await on(connection).execute("end_portal_sessions")
     await on(connection).execute("reset_restored_deliveries")

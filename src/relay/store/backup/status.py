@@ -1,7 +1,10 @@
 """Store the status of backups, so that any process can report it.
 
-A restored database gets a new status and a new series of files. A trial restore therefore cannot rotate away the
-backups of the installation that it came from.
+Each installation writes its own series of backup files, and regularly renews a claim on it. The claim reveals a
+second copy of the installation: see `relay.domain.backups`. An inventory lists the files that Relay last saw.
+
+A restored database gets a new status and a new series. A trial restore therefore cannot rotate away the backups of the
+installation that it came from.
 """
 
 from __future__ import annotations

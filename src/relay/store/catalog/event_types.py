@@ -137,6 +137,7 @@ class EventTypeStore:
         return [_catalog_row(row) for row in rows]
 
     async def _list(self, tenant: str, start: str, skipped: str, limit: int) -> list[EventType]:
+        """List the types from `start` on, except for the type `skipped`."""
         async with self._database.connection() as connection:
             owner = await on(connection).fetch_value("catalog_owner", tenant)
             rows = await on(connection).fetch("list_event_types", tenant, owner, start, skipped, limit)
@@ -149,6 +150,7 @@ class EventTypeStore:
 
 
 async def _hold_own_entry(connection: Connection, tenant: str, event_type: str) -> None:
+    """Lock an entry for a change. Raise `CatalogInherited` if the tenant only inherits its catalog."""
     await hold_tenant(connection, tenant)
     if await on(connection).fetch_value("catalog_owner", tenant) != tenant:
         raise CatalogInherited

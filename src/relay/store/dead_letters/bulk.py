@@ -21,7 +21,8 @@ from relay.store.queue.ordering import replace_outdated
 class BulkResult:
     """The number of dead letters that a bulk operation covered, and whether more remain.
 
-    `next` is the cursor for the next call, or None to start from the oldest dead letter.
+    `next` is the cursor for the next call, or None to start from the oldest dead letter. `maybe_outdated` counts the
+    dead letters that were skipped because they might overwrite a later event at a `latest_only` endpoint.
     """
 
     count: int
@@ -32,7 +33,7 @@ class BulkResult:
 
 @dataclass(frozen=True, slots=True)
 class BulkLimits:
-    """Limits on the rows that one bulk call scans and the deliveries that it creates."""
+    """Limits on one bulk call: the sizes of the batches that it scans, and the number of deliveries that it creates."""
 
     windows: tuple[int, ...] = PICK_WINDOWS
     fan_out: int = MAX_FAN_OUT
@@ -57,7 +58,7 @@ class BulkActions:
         after: DeadLetterCursor | None = None,
         dry_run: bool = False,
     ) -> BulkResult:
-        """Skip deliveries to removed endpoints and events that still match no rule, and do not count them."""
+        """Re-drive a batch. Deliveries to removed endpoints and events that still match no rule are not counted."""
         requeuer = self.requeuer
         rules = await current_rules(requeuer)
         picked = await pick(
@@ -74,13 +75,15 @@ class BulkActions:
             return BulkResult(picked.count, picked.next is not None, picked.next, maybe_outdated)
         rows = await requeuer.restart(picked.deliveries, "dead", filters.until, is_bulk=True)
         locked = await requeuer.lock_receipts({*(row["receipt_id"] for row in rows), *picked.unrouted})
+        # Dead deliveries restart. Unrouted events, which matched no routing rule, need new deliveries.
         await requeuer.reopen(rows)
         unrouted = [row for row in locked if row["unrouted"]]
         routed, has_more = await route_again(requeuer, unrouted, rules, self.limits.fan_out, is_bulk=True)
-        created = {each.id: each.endpoint_id for each in routed}
+        created = {delivery.id: delivery.endpoint_id for delivery in routed}
         requeuer.closed += await replace_outdated(requeuer.connection, requeuer.tenant, created)
         await requeuer.queue_behind_live({row["id"]: row["endpoint_id"] for row in rows} | created)
-        count = len(rows) + len({each.receipt_id for each in routed}) + requeuer.closed[ReceiptOutcome.NO_SUBSCRIBERS]
+        routed_events = len({delivery.receipt_id for delivery in routed})
+        count = len(rows) + routed_events + requeuer.closed[ReceiptOutcome.NO_SUBSCRIBERS]
         await self._audit(AuditAction.DEAD_LETTERS_REDRIVE, filters, count)
         if has_more:
             # Events that were left for later come before `picked.next`, so keep the old cursor. The call that
@@ -96,7 +99,7 @@ class BulkActions:
         after: DeadLetterCursor | None = None,
         dry_run: bool = False,
     ) -> BulkResult:
-        """Close each receipt that has no outstanding deliveries left as incomplete."""
+        """Discard a batch. A receipt with no outstanding deliveries left closes as incomplete."""
         requeuer = self.requeuer
         picked = await pick(
             requeuer.connection, requeuer.tenant, filters, limit=limit, after=after, windows=self.limits.windows

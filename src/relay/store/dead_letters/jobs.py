@@ -28,7 +28,10 @@ BATCH = 500
 
 @dataclass(frozen=True, slots=True)
 class BulkJob:
-    """A bulk re-drive or discard. It has moved `count` dead letters of an expected `total`, if that is known."""
+    """A bulk re-drive or discard. It has moved `count` dead letters of an expected `total`, if that is known.
+
+    `maybe_outdated` counts those that it skipped, which might overwrite a later event at a `latest_only` endpoint.
+    """
 
     id: UUID
     is_discard: bool
@@ -98,7 +101,8 @@ class BulkSteps(JobSteps):
         self._batch = batch
 
     async def step(self, connection: Connection, job: asyncpg.Record) -> StepResult:
-        bulk, after = _read(job), msgspec.json.decode(job["cursor"], type=DeadLetterCursor | None)
+        bulk = _read(job)
+        after = msgspec.json.decode(job["cursor"], type=DeadLetterCursor | None)
         if not bulk.is_discard and self._database.disk is not None:
             self._database.disk.check_reserve(CHANGE_SHARE)
         entry_id = ids.uuid7(int(job["now"].timestamp() * 1000), self._entropy(ids.ENTROPY_BYTES))
@@ -106,6 +110,7 @@ class BulkSteps(JobSteps):
         requeuer = Requeuer(connection, job["tenant"], self._entropy)
         actions = BulkActions(requeuer, author)
         apply = actions.discard if bulk.is_discard else actions.redrive
+        # Leave out the dead letters that are newer than the job.
         filters = replace(bulk.filters, until=min(bulk.filters.until or job["created_at"], job["created_at"]))
         try:
             result = await apply(filters, limit=self._batch, after=after)

@@ -1,7 +1,9 @@
 """List and group dead letters, and select them for bulk operations.
 
-Dead deliveries and events that matched no routing rule appear in one list. Each page comes from one snapshot. Discarded
-and re-driven dead letters are excluded.
+Dead deliveries and unrouted events, which matched no routing rule, appear in one list. A cursor holds a delivery's ID
+or an unrouted event's receipt ID. The scans collect the latter in a set called `unrouted`, to tell the two apart.
+
+Each page comes from one snapshot. Discarded and re-driven dead letters are excluded.
 """
 
 from __future__ import annotations
@@ -56,7 +58,8 @@ class DeadLetter:
     """A failed delivery, or an event that matched no routing rule and therefore has no delivery or endpoint.
 
     `display_url` is the URL of the last attempt, if there was one. `was_received` means that the endpoint received the
-    event but never acknowledged it.
+    event but never acknowledged it. `names_no_customer` means that an organization's application sent the event to the
+    organization itself, and no endpoint got it.
     """
 
     tenant: str
@@ -297,7 +300,7 @@ def _pick_scan(
 
     The function also adds the ids of events that matched no routing rule to `unrouted`.
     """
-    name, more = statement
+    name, extra_arguments = statement
     match = type_match(filters.type)
 
     async def read(
@@ -311,13 +314,14 @@ def _pick_scan(
             window=window,
             limit=limit,
             **match.arguments(),
-            **more,
+            **extra_arguments,
         )
-        floor, cursors = _parse_window(row, unrouted)
+        batch_end, cursors = _parse_window(row, unrouted)
         if filters.until is None:
-            return floor, cursors
-        is_over = floor is not None and floor.at >= filters.until
-        return None if is_over else floor, [cursor for cursor in cursors if cursor.at < filters.until]
+            return batch_end, cursors
+        if batch_end is not None and batch_end.at >= filters.until:
+            batch_end = None  # No later batch can match.
+        return batch_end, [cursor for cursor in cursors if cursor.at < filters.until]
 
     return read
 
@@ -344,7 +348,7 @@ def _list_scan(
 
     The function also adds the ids of events that matched no routing rule to `unrouted`.
     """
-    name, more = _list_statement(filters, endpoints)
+    name, extra_arguments = _list_statement(filters, endpoints)
     match = type_match(filters.type)
     since = filters.since or MIN_TIME
 
@@ -360,7 +364,7 @@ def _list_scan(
             window=window,
             limit=limit,
             **match.arguments(),
-            **more,
+            **extra_arguments,
         )
         return _parse_window(row, unrouted)
 
@@ -402,12 +406,13 @@ def _first_page(cursors: Sequence[DeadLetterCursor], limit: int) -> Page[DeadLet
 def _parse_window(
     row: asyncpg.Record | None, unrouted: set[UUID]
 ) -> tuple[DeadLetterCursor | None, Sequence[DeadLetterCursor]]:
+    """Return the cursor at the end of a batch, or None at the end of the list, and the cursors of its matches."""
     assert row is not None, "expected one row, got none"
     unrouted.update(
         row_id for row_id, is_delivery in zip(row["ids"], row["deliveries"], strict=True) if not is_delivery
     )
-    floor = DeadLetterCursor(row["floor_at"], row["floor_id"]) if row["floor_at"] else None
-    return floor, list(starmap(DeadLetterCursor, zip(row["ats"], row["ids"], strict=True)))
+    batch_end = DeadLetterCursor(row["floor_at"], row["floor_id"]) if row["floor_at"] else None
+    return batch_end, list(starmap(DeadLetterCursor, zip(row["ats"], row["ids"], strict=True)))
 
 
 async def _load(

@@ -1,4 +1,8 @@
-"""Keep a bulk re-drive from overwriting later events at `latest_only` endpoints."""
+"""Keep a bulk re-drive from overwriting later events at `latest_only` endpoints.
+
+Such an endpoint wants only the latest event of each ordering key and type. A dead letter is outdated if a later such
+event exists. It may be outdated if Relay cannot tell, for example because later events were erased or pruned.
+"""
 
 from __future__ import annotations
 
@@ -12,7 +16,8 @@ from relay.store.dead_letters.requeue import Requeuer
 async def drop_outdated(requeuer: Requeuer, picked: BulkSelection, rules: RuleSet) -> tuple[BulkSelection, int]:
     """Return the dead letters to re-drive, and the number that stay in the queue because they may be outdated.
 
-    An unrouted event that is known to be outdated stays selected, so that it gets a replaced delivery.
+    An event that matched no routing rule stays selected if it is known to be outdated. It then gets a delivery in the
+    state `replaced`.
     """
     endpoints = await requeuer.fetch("latest_only_among", [rule.endpoint_id for rule in rules.rules])
     latest_only = {row["id"] for row in endpoints}

@@ -2,6 +2,8 @@
 
 Each request's changes and its idempotency key are written in one transaction. A delivery that is being sent is never
 re-driven. A receipt stays open until all of its deliveries are acknowledged or discarded.
+
+A re-drive also requests a probe: a trial request that an endpoint gets even while its circuit breaker is open.
 """
 
 from __future__ import annotations
@@ -100,7 +102,7 @@ class RedriveTransaction:
         found = await self._find(receipt)
         if found is None:
             return None
-        if found["expected"] > 0:
+        if found["expected"] > 0:  # The event has deliveries.
             deliveries = await on(self._connection).fetch(
                 "deliveries_of_receipt", self._tenant, receipt, *ids.delivery_range(receipt), endpoints
             )
@@ -182,7 +184,7 @@ class RedriveTransaction:
         delivery = await on(connection).fetch_value(
             "deliveries_of_receipt", tenant, receipt, *ids.delivery_range(receipt), [endpoint]
         )
-        # Another endpoint's test is no event of this source.
+        # An event that this endpoint never got must be from its source. That excludes other endpoints' tests.
         is_foreign = delivery is None and source not in (None, event["source"])
         if is_foreign or not await on(connection).fetch_value("may_receive", tenant, endpoint, receipt):
             raise OtherSource
@@ -230,8 +232,9 @@ class RedriveTransaction:
         if endpoints is not None:
             rules = RuleSet(rules.version, tuple(rule for rule in rules.rules if rule.endpoint_id in endpoints))
         rows = await self._requeuer.lock_receipts({receipt})
+        # `closed_unrouted` marks an event that matched no rule and was then discarded, or that had no subscribers.
         locked = [row for row in rows if row["unrouted"] or row["closed_unrouted"]]
-        await self._find(receipt)  # An erasure may have held the lock.
+        await self._find(receipt)  # This raises if the payload was erased while the lock was awaited.
         created, _ = await route_again(self._requeuer, locked, rules, is_bulk=False)
         if endpoints is not None and locked and not created:
             raise NotRedrivable(

@@ -71,7 +71,10 @@ class Requeuer:
         *,
         is_bulk: bool,
     ) -> list[asyncpg.Record]:
-        """Start a new generation of the deliveries that qualify. Lock their receipts next, and then call `reopen`."""
+        """Start a new generation of the deliveries. Lock their receipts next, and then call `reopen`.
+
+        `which` selects among them by state. With `dead`, `until` also excludes those that died at that time or later.
+        """
         return await self.fetch("redrive_deliveries", list(deliveries), which, until, is_bulk)
 
     async def reopen(self, restarted: Sequence[asyncpg.Record]) -> None:
@@ -86,14 +89,14 @@ class Requeuer:
         self.has_new_deliveries |= bool(restarted)
 
     async def insert(self, new: Sequence[NewDelivery], *, is_bulk: bool) -> None:
-        """Insert deliveries, and park those of ordered endpoints. The caller updates their receipts."""
-        deliveries = [each.id for each in new]
+        """Insert deliveries. Those of ordered endpoints wait for their turn. The caller updates their receipts."""
+        deliveries = [delivery.id for delivery in new]
         await self.fetch(
             "insert_routed_deliveries",
             deliveries,
-            [each.receipt_id for each in new],
-            [each.endpoint_id for each in new],
-            [each.day for each in new],
+            [delivery.receipt_id for delivery in new],
+            [delivery.endpoint_id for delivery in new],
+            [delivery.day for delivery in new],
             is_bulk,
         )
         await self.fetch("order_routed_deliveries", deliveries)
@@ -102,12 +105,14 @@ class Requeuer:
     async def add_deliveries(self, receipts: Sequence[UUID], endpoint: UUID, *, is_bulk: bool) -> list[UUID]:
         """Give each locked receipt a delivery to the endpoint, and return their IDs."""
         new = [
-            NewDelivery(ids.delivery_id(each, self.entropy(ids.SIBLING_BYTES)), each, endpoint, ids.day_of(each))
-            for each in receipts
+            NewDelivery(
+                ids.delivery_id(receipt, self.entropy(ids.SIBLING_BYTES)), receipt, endpoint, ids.day_of(receipt)
+            )
+            for receipt in receipts
         ]
         await self.insert(new, is_bulk=is_bulk)
         await self.fetch("expect_replayed", receipts)
-        return [each.id for each in new]
+        return [delivery.id for delivery in new]
 
     async def queue_behind_live(self, endpoint_by_delivery: Mapping[UUID, UUID]) -> None:
         """Make deliveries that this transaction queued yield to the other deliveries of their endpoints."""

@@ -52,7 +52,7 @@ async def route_again(
     Return the deliveries, and whether some events were skipped because a limit on the work was reached.
     """
     created: list[NewDelivery] = []
-    fan_outs: dict[UUID, int] = {}
+    fan_outs: dict[UUID, int] = {}  # The number of new deliveries of each receipt.
     filtered_out: list[UUID] = []
     matches, has_more = await _match(requeuer, locked, rules)
     for row in locked:
@@ -82,7 +82,7 @@ async def _match(
 ) -> tuple[dict[UUID, Sequence[Rule]], bool]:
     """Return the rules that accept each event whose type has a subscriber, and whether some were left unread."""
     subscribers: dict[UUID, Sequence[Rule]] = {}
-    conditional: list[UUID] = []
+    conditional: list[UUID] = []  # The events whose type alone does not decide, so that they must be read.
     for row in locked:
         rules_of_type = rules.route(requeuer.tenant, row["type"])
         if rules_of_type:

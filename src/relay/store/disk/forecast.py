@@ -1,4 +1,8 @@
-"""Report the volume's space, and how long it lasts at the last week's traffic. Any process can do this."""
+"""Report the space on the embedded database's volume, and how long it lasts at the last week's traffic.
+
+Any process can do this. The space that is available for new events is the free space minus a reserve, and minus the
+space that pending deliveries (the backlog) still need. `relay.domain.disk` has the rules.
+"""
 
 from __future__ import annotations
 
@@ -35,12 +39,12 @@ class DiskForecast:
         self._database = database
         self._periods = periods
         self._daily_growth = 0.0
-        self._remaining_growth = 0
-        self._available_then = 0
-        self._expires_at = -math.inf
-        self._counted_at = -math.inf
+        self._remaining_growth = 0  # The bytes until retention stops the growth.
+        self._available_then = 0  # The available space when the growth was measured.
+        self._expires_at = -math.inf  # When to measure the growth again.
+        self._counted_at = -math.inf  # When the backlog was last counted.
         self._free_at_count = 0
-        self._repairs: Counter[tuple[str, str]] = Counter()
+        self._repairs: Counter[tuple[str, str]] = Counter()  # By tenant and actor.
 
     async def status(self) -> DiskStatus | None:
         """Return None for an external database. A full volume needs no query, because its server may be down."""
@@ -71,7 +75,7 @@ class DiskForecast:
             self._database.disk.check_reserve(CHANGE_SHARE)
 
     def require_space_for_repair(self, tenant: str, actor: str) -> None:
-        """Like `require_space_for_change`, but allow each credential `MAX_REPAIRS` until there is space again."""
+        """Like `require_space_for_change`, but let each credential make `MAX_REPAIRS` changes until there is space."""
         try:
             self.require_space_for_change()
         except DiskFull:
@@ -84,8 +88,11 @@ class DiskForecast:
     async def count_backlog(self) -> None:
         """Count the pending deliveries if the last count is old, or if the free space has changed by 2%."""
         disk, now = self._database.disk, self._runtime.monotonic()
-        if disk is None or (space := disk.measure()).free < space.reserve * CHANGE_SHARE:
-            return  # Nothing can add to the backlog.
+        if disk is None:
+            return
+        space = disk.measure()
+        if space.free < space.reserve * CHANGE_SHARE:
+            return  # Re-drives and other changes are rejected now, so nothing can add to the backlog.
         seconds = BACKLOG_SECONDS if space.backlog > space.available else GROWTH_SECONDS
         if now >= self._counted_at + seconds or abs(space.free - self._free_at_count) > space.free // 50:
             limit = space.free // DELIVERY_BYTES

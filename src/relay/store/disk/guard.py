@@ -1,4 +1,7 @@
-"""Keep new data out of the volume's reserve.
+"""Keep new data out of the reserve of the embedded database's volume.
+
+The reserve is the space that only deliveries, crash recovery and pruning may use. A file holds part of it, so that
+other programs cannot take it.
 
 The guard measures the volume again after each mebibyte that it admits, so a burst cannot pass between two samples.
 Near the reserve, lock files limit the concurrent large writes of all processes to the number that fit.
@@ -21,7 +24,7 @@ from relay.store.disk.volume import Volume
 SAMPLE_SECONDS = 0.1
 SAMPLE_BYTES = MIB
 CONCURRENT_WRITES = 64
-"""A large write needs no turn if this many of its size fit."""
+"""A large write needs no lock file if this many of its size fit."""
 TURN_SECONDS = 5.0
 _POLL_SECONDS = 0.02
 
@@ -37,7 +40,7 @@ class DiskGuard:
         self._volume = volume
         self._space = DiskSpace(0, 0)
         self._expires_at = -math.inf
-        self._admitted = 0
+        self._admitted = 0  # The bytes that were checked since the last measurement.
 
     def measure(self) -> DiskSpace:
         try:

@@ -1,5 +1,7 @@
 """Return the space of pruned rows to a nearly full volume.
 
+The journal has a partition for each day. A day is expired once it is past retention, but some of its events may remain.
+
 Pruning normally copies an expired day's remaining events, which needs space for all of them. Packing needs almost none.
 It stores each event again in the first free space of the same partition, and vacuums between batches. The gaps thus
 move to the end of the files, which vacuum then cuts off. Packing is safe to interrupt, and starts over.
@@ -38,6 +40,8 @@ REWRITE_RETRY_SECONDS = 900.0
 
 @dataclass(frozen=True, slots=True)
 class _ExpiredDay:
+    """An expired day that still has `kept` events. `vacuum` is the SQL statement that vacuums its partition."""
+
     day: date
     kept: int
     kept_bytes: int
@@ -72,6 +76,7 @@ class SpaceReclaimer:
         """If the volume is full, rewrite one table that is nearly empty, and return its name."""
         if (space := self._nearly_full()) is None or space.available:
             return None
+        # The new copy may take a quarter of the free space, on all servers together.
         rows = min(space.free // (4 * space.servers * REWRITE_ROW_BYTES), MAX_REWRITE_ROWS)
         now = self._runtime.monotonic()
         skipped = [name for name, due_at in self._rewrite_after.items() if now < due_at]
@@ -93,9 +98,9 @@ class SpaceReclaimer:
         return space if space is not None and space.is_nearly_full else None
 
     async def _pack(self, day: _ExpiredDay, space: DiskSpace) -> AsyncIterator[None]:
-        # If the partition has no gaps after all, it grows by this much.
+        # The bytes to move between two vacuums. If the partition has no gaps after all, it grows by this much.
         round_bytes = max(min(day.kept_bytes // VACUUMS_PER_DAY, space.free // (4 * space.servers)), 1)
-        reached: UUID | None = UUID(int=0)
+        reached: UUID | None = UUID(int=0)  # The last receipt that was moved, or None at the end.
         while reached is not None:
             await self._wait_for_snapshots()
             await self._vacuum(day)

@@ -1,4 +1,8 @@
-"""Keep a new subscription to operational events from claiming space that the volume does not have."""
+"""Keep a new subscription to operational events from claiming space that the volume does not have.
+
+Operational events are the `relay.*` events that Relay itself publishes, for example when a delivery runs out of
+retries. Once they have a subscriber, each pending delivery can cause some, and so needs more disk space.
+"""
 
 from __future__ import annotations
 
@@ -16,7 +20,7 @@ from relay.store.disk.guard import DiskGuard
 
 def needs_space(disk: DiskGuard | None, patterns: Collection[str]) -> bool:
     """Return whether `subscribing` has anything to check."""
-    return disk is not None and any(each.startswith("relay.") for each in patterns)
+    return disk is not None and any(pattern.startswith("relay.") for pattern in patterns)
 
 
 @asynccontextmanager

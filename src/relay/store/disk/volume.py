@@ -1,4 +1,8 @@
-"""Measure the embedded database's volume, and hold a part of its reserve in a file."""
+"""Measure the embedded database's volume, and hold a part of its reserve in a file.
+
+The reserve is the space that new events may not use. The file keeps other programs from taking it, and is shrunk or
+deleted when the database needs the space.
+"""
 
 from __future__ import annotations
 
@@ -33,7 +37,7 @@ class Volume:
     def __init__(self, directory: Path, usage: Callable[[Path], tuple[int, int, int]] | None = None) -> None:
         self.directory = directory
         self.pending_deliveries = 0
-        """The last count of this process's `DiskForecast`, if it has one."""
+        """The pending deliveries that need space, as this process's `DiskForecast` last counted them."""
         self._usage = usage or shutil.disk_usage
         self._reserve_file = directory / RESERVE_FILE
         clusters = self.clusters()
@@ -41,10 +45,11 @@ class Volume:
         # An operator may have moved the only data directory to a larger disk, with a symlink or a mount.
         self._measured = clusters[0] if len(clusters) == 1 else directory
         self._tables = (clusters[0] if clusters else directory / "r1") / "base"
-        self._data: int | None = None
-        self._free_then = -math.inf
+        self._data: int | None = None  # The size of one server's tables.
+        self._free_then = -math.inf  # The free space when `_data` was measured.
 
     def clusters(self) -> list[Path]:
+        """Return the servers' data directories, which are named `r1`, `r2` and so on."""
         return sorted(self.directory.glob("r[1-9]"))
 
     def measure(self) -> DiskSpace:
@@ -63,9 +68,10 @@ class Volume:
             self._reserve_file.unlink(missing_ok=True)
 
     def shrink_reserve_if_needed(self) -> None:
-        """Release just enough to keep `WORKING_BYTES` free, because a program that fills the disk would take it all.
+        """Shrink the reserve file just enough to keep `WORKING_BYTES` free.
 
-        Keep as much again in the file for the next start.
+        A program that is filling the disk would take any more. The file keeps at least `WORKING_BYTES` for the next
+        start.
         """
         size = max(self.measure().free - WORKING_BYTES, WORKING_BYTES)
         if size < file_size(self._reserve_file):
@@ -73,6 +79,7 @@ class Volume:
                 file.truncate(size)
 
     def hold_reserve_if_possible(self) -> None:
+        """Allocate the reserve file, or else a minimal one, if it takes at most a third of the free space."""
         space = self.measure()
         for size in (space.reserve_file, WORKING_BYTES):
             if space.free >= 3 * size and file_size(self._reserve_file) < size:

@@ -67,9 +67,9 @@ async def register_keys(
             elif marker.key_id is None:
                 await on(connection).execute("set_key_mark_id", marker.ciphertext, key_id)
                 known.add(key_id)
-        if missing and (
-            allow_missing is MissingKeys.NONE or (allow_missing is MissingKeys.SOME and len(missing) == len(markers))
-        ):
+        is_all_missing = len(missing) == len(markers)
+        is_rejected = allow_missing is MissingKeys.NONE or (allow_missing is MissingKeys.SOME and is_all_missing)
+        if missing and is_rejected:
             raise _key_mismatch(len(missing), len(markers))
         if vault.newest not in known:
             await on(connection).execute("insert_key_mark", vault.encrypt(_MARKER_PLAINTEXT), vault.newest)

@@ -2,6 +2,8 @@
 
 A secret is replaced only if it has not changed since it was read and the new key is not retired. A key is retired only
 when no secret is encrypted with it.
+
+A key's marker is its row in the database, which records whether the key is retired: see `relay.store.encryption.keys`.
 """
 
 from __future__ import annotations
@@ -94,7 +96,7 @@ class Reencryption:
             counts.update(await self._identify_keys(window))
             unnamed = 0
         newest = counts.pop(self._vault.newest, 0)
-        older = sum(counts.pop(each, 0) for each in self._vault.key_ids)
+        older = sum(counts.pop(key_id, 0) for key_id in self._vault.key_ids)
         return SecretCounts(newest, older, counts.total(), unnamed)
 
     async def _identify_keys(self, window: int) -> list[bytes | None]:
@@ -131,6 +133,7 @@ class Reencryption:
         return ReencryptionBatch(rows[-1]["id"] if rows else None, len(rows), written, tuple(unreadable))
 
     async def _write(self, replacements: Sequence[tuple[UUID, bytes, bytes]]) -> int:
+        """Store (ID, old ciphertext, new ciphertext) triples, and return how many secrets got a new ciphertext."""
         async with self._database.transaction() as connection:
             held = await on(connection).fetch("hold_key_marks", [self._vault.newest])
             if any(row["is_retired"] for row in held):

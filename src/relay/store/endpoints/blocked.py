@@ -1,4 +1,7 @@
-"""Find the endpoints that the egress policy may block, and retry their deliveries once it allows them."""
+"""Find the endpoints that the egress policy may block, and retry their deliveries once it allows them.
+
+The egress policy decides which network addresses Relay may connect to.
+"""
 
 from __future__ import annotations
 
@@ -12,7 +15,10 @@ from relay.store.db.database import Database
 
 @dataclass(frozen=True, slots=True)
 class EndpointToCheck:
-    """One of the team's handlers, or an endpoint whose last attempt was blocked."""
+    """One of the team's own handlers, or an endpoint whose last attempt was blocked.
+
+    `public_only` means that the endpoint may reach only public addresses.
+    """
 
     id: UUID
     name: str

@@ -72,7 +72,7 @@ class Destinations:
         return {row["id"]: self._destination_or_error(row, sources.get(row["id"])) for row in rows}
 
     async def _complete_handlers(self, defaults: HandlerDefaults, rows: Sequence[asyncpg.Record]) -> bool:
-        """Store the rules of the handlers that were linked since this process started. Return whether there are any."""
+        """Store the retry and timeout options of handlers that still lack them. Return whether any were stored."""
         store = HandlerStore(self._database)
         has_upgraded = False
         for row in rows:
@@ -82,7 +82,7 @@ class Destinations:
         return has_upgraded
 
     async def signing_sources(self, handlers: Mapping[UUID, str]) -> dict[UUID, SigningSource]:
-        """Load the current options and secrets of each endpoint's named source."""
+        """Load the options and secrets that handlers sign with. `handlers` maps endpoint IDs to source names."""
         rows = await self._database.fetch("signing_sources", list(handlers), list(handlers.values()))
         return {
             row["id"]: SigningSource(
@@ -104,7 +104,7 @@ class Destinations:
         return await read_script(self._database, self._vault, endpoint_id, revision)
 
     async def has_restricted_author(self, endpoint_id: UUID, revision: int) -> bool:
-        """Return whether the portal's restrictions now apply to the author of a revision that a customer wrote."""
+        """Return whether the customer who wrote a script's revision is now subject to the portal's restrictions."""
         return not await self._database.fetch_value("is_by_unrestricted_key", endpoint_id, revision)
 
     async def retry_policies(self, endpoint_ids: Sequence[UUID]) -> dict[UUID, tuple[EndpointRef, RetryPolicy]]:
@@ -122,6 +122,7 @@ class Destinations:
         return [EndpointRef(*row) for row in rows]
 
     def shared_token(self, destination: Destination) -> SharedToken:
+        """Return the stored OAuth2 token that all dispatchers share for this endpoint."""
         return SharedToken(self._database, self._vault, destination.endpoint_id, destination.oauth2, destination.tls)
 
     def retry_policy(self, overrides: dict[str, object] | None) -> RetryPolicy:
@@ -141,7 +142,8 @@ class Destinations:
         config = read_config(row)
         if row["config_ciphertext"]:
             config = restore_credentials(config, decrypt_credentials(self._vault, row["config_ciphertext"]))
-        timeout, retry = config.timeout_seconds, endpoint_policy(self._default_retry, config)
+        timeout = config.timeout_seconds
+        retry = endpoint_policy(self._default_retry, config)
         return Destination(
             endpoint_id=row["id"],
             tenant=row["tenant"],

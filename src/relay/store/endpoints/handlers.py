@@ -1,4 +1,8 @@
-"""Find handlers, and store the rules of those that an earlier release wrote."""
+"""Find handlers, and complete those that an earlier release wrote.
+
+A handler's rules are its stored options `retry`, `retry_on`, `breaker_holds` and `timeout_seconds`. A handler from an
+earlier release may lack them. `relay.domain.endpoints.handlers` chooses their values.
+"""
 
 from __future__ import annotations
 
@@ -23,9 +27,11 @@ class HandlerStore:
     async def upgrade(self, installation: HandlerDefaults, only: UUID | None = None) -> bool:
         """Store the rules of every handler that lacks them. A migration cannot, because it does not know the settings.
 
-        Return whether there was one.
+        `only` limits this to one endpoint. Return whether any handler lacked its rules.
         """
-        first, last, found = only or UUID(int=0), only or UUID(int=2**128 - 1), False
+        first = only or UUID(int=0)
+        last = only or UUID(int=2**128 - 1)
+        found = False
         while rows := await self._database.fetch("handlers_without_rules", first, last, WEBHOOKS):
             changes = []
             for row in rows:
@@ -35,5 +41,6 @@ class HandlerStore:
                     {"id": str(row["id"]), "revision": row["revision"], **defaults.from_older_release(current)}
                 )
             await self._database.execute("store_handler_rules", json.dumps(changes))
-            first, found = UUID(int=rows[-1]["id"].int + 1), True
+            first = UUID(int=rows[-1]["id"].int + 1)  # Continue after this page.
+            found = True
         return found

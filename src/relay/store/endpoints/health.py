@@ -42,7 +42,9 @@ _MAX_ATTEMPTS = 1_000
 class EndpointQueueHealth:
     """An endpoint's rate limit, circuit breaker and delivery counts. The counts are capped at `MAX_COUNTED`.
 
-    If the endpoint asked Relay to back off, for example with a 429, `held_until` is when sending resumes.
+    If the endpoint asked Relay to back off, for example with a 429, `held_until` is when sending resumes. `tokens` and
+    `burst` are the content and size of the rate limit's token bucket. The fields from `breaker` to `probe_until`
+    describe the circuit breaker.
     """
 
     endpoint_id: UUID
@@ -141,6 +143,7 @@ class EndpointHealthReader:
         totals: Counter[str] = Counter()
         while True:
             (row,) = await self._database.fetch("count_attempts", tenant, endpoint, first, before, batch)
+            # `floor` is the ID at which the batch ended, or None after the last batch.
             totals.update({name: count for name, count in row.items() if name != "floor"})
             if row["floor"] is None:
                 return dict(totals)
@@ -161,5 +164,5 @@ class EndpointHealthReader:
         attempts: dict[UUID, list[RecentAttempt]] = defaultdict(list)
         for row, attempt in zip(rows, read_rows(rows, RecentAttempt), strict=True):
             attempts[row["endpoint_id"]].append(attempt)
-        found = {each.endpoint_id: EndpointHealth(each, tuple(attempts[each.endpoint_id])) for each in queues}
+        found = {queue.endpoint_id: EndpointHealth(queue, tuple(attempts[queue.endpoint_id])) for queue in queues}
         return [found[endpoint] for endpoint in endpoints if endpoint in found]

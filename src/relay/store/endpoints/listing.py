@@ -42,7 +42,11 @@ async def fetch_failing_page(
     limit: int,
     source: str | None,
 ) -> list[asyncpg.Record]:
-    owner = tenant if isinstance(tenant, str) else tenant.organization
-    customers = [] if isinstance(tenant, str) else await customers_if_few(connection, owner)
-    tenants = None if customers is None else [owner, *customers]
+    if isinstance(tenant, str):
+        owner: str | None = tenant
+        customers: list[str] | None = []
+    else:
+        owner = tenant.organization
+        customers = await customers_if_few(connection, owner)
+    tenants = None if customers is None else [owner, *customers]  # None if there are too many to list.
     return await on(connection).fetch("list_failing_endpoints", owner, before, limit, state, search, tenants, source)

@@ -1,7 +1,11 @@
 """Give the endpoints that 0.4.0 or earlier wrote the source that their settings imply.
 
-This compares decrypted secrets, so it is no SQL migration. It runs with every `relay migrate`, and before a change to
-an unchecked endpoint, because a migration without all secret keys leaves some unchecked.
+An endpoint's link is its `source` option, which limits it to that source's events. An older endpoint implies a link by
+naming a source in its filter or metadata, or by signing with a vendor source's secret. It is unchecked until this
+module has looked for such a link.
+
+The check compares decrypted secrets, so it cannot be a SQL migration. It runs with every `relay migrate`. It also runs
+before a change to an unchecked endpoint, because a migration without all secret keys leaves some unchecked.
 """
 
 from __future__ import annotations
@@ -67,7 +71,8 @@ async def check_tenant(
         warn(f"The tenant {tenant} {_UNREADABLE}")
         return
     async for page in copies.pages(tenant):
-        unchecked, unrelated = [row for row in page if not row["is_link_checked"]], {}
+        unchecked = [row for row in page if not row["is_link_checked"]]
+        unrelated = {}  # The revisions of the endpoints that imply no link.
         await copies.mark_page(unchecked, vendors)
         for row in unchecked:
             secret = readable_secret(vault, row["ciphertext"])
@@ -125,14 +130,17 @@ def _has_valid_filter(config: EndpointConfig) -> bool:
 
 
 def _relinked(old: EndpointConfig, secret: Secret, vendors: Vendors) -> EndpointConfig:
+    """Return the configuration with the link that it implies."""
     if old.source is None:
         return with_stored_link(old, secret, vendors, WEBHOOKS)
     # An earlier release may have given a linked endpoint a secret of its own.
     vendor = vendors.get(old.source)
-    return old if vendor is None or vendor.secret in (None, secret) else replace(old, sign_as_vendor=False)
+    has_other_secret = vendor is not None and vendor.secret not in (None, secret)
+    return replace(old, sign_as_vendor=False) if has_other_secret else old
 
 
 def _describe(old: EndpointConfig, new: EndpointConfig, held: list[str]) -> str | None:
+    """Return a warning for the endpoint's owner, if one is needed. `held` names the sources that have its secret."""
     if new.source not in (old.source, filtered_source(old)):
         return (
             f"signs with the secret of the source {new.source}, so it now gets only that source's events. "

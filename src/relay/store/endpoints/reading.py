@@ -49,7 +49,8 @@ async def read_credentials(
     """
     secret_ids = [row["config_secret_id"] for row in rows if row["config_secret_id"]]
     found = {}
-    for secret in await on(connection).fetch("get_secrets", secret_ids) if secret_ids else ():
+    secrets = await on(connection).fetch("get_secrets", secret_ids) if secret_ids else []
+    for secret in secrets:
         with suppress(DecryptionFailed):
             found[secret["id"]] = decrypt_credentials(vault, secret["ciphertext"])
     return found

@@ -1,7 +1,8 @@
 """Find the endpoints whose signing secret is also a vendor source's.
 
-The vendor and its handlers may keep using a secret after its source was rotated or deleted. A copy is therefore marked
-before the source drops it, and stays protected until the endpoint gets another secret.
+Such a secret is called a copy. The vendor and its handlers may keep using a secret after its source was rotated or
+deleted. A copy is therefore marked with its source's name before the source drops it. It is treated as that source's
+secret until the endpoint gets another one.
 """
 
 from __future__ import annotations
@@ -26,14 +27,14 @@ _NEWEST = UUID(int=2**128 - 1)
 
 
 class SigningSecret(NamedTuple):
-    """An endpoint's secret, which is None if it is missing or unreadable."""
+    """An endpoint's secret, or None if it is missing or unreadable. `origins` are the sources that have or had it."""
 
     value: Secret | None = None
     origins: tuple[SecretOrigin, ...] = ()
 
 
 class ExposedSecret(NamedTuple):
-    """An endpoint that signs API keys' events with the secret of these sources."""
+    """An endpoint that signs with the secret of these vendor sources, but also gets events posted with an API key."""
 
     tenant: str
     endpoint: str
@@ -49,14 +50,19 @@ class SecretCopies:
 
     async def read(self, endpoint: Endpoint, vendors: Vendors) -> tuple[SigningSecret, SigningSecret]:
         """Return the endpoint's current secret, and the previous one if that still signs."""
-        found = {True: SigningSecret(), False: SigningSecret()}
+        current = previous = SigningSecret()
         for row in await self._database.fetch("get_endpoint_secrets", endpoint.tenant, endpoint.id):
             secret = readable_secret(self._vault, row["ciphertext"])
+            # For each source that has or had the secret, whether a customer's own key set it.
             owners = {name: vendors[name].is_customers for name in held_sources(endpoint.config.url, secret, vendors)}
             if row["copied_from"]:
                 owners[row["copied_from"]] = row["is_customers"]
-            found[row["is_current"]] = SigningSecret(secret, tuple(map(SecretOrigin._make, owners.items())))
-        return found[True], found[False]
+            origins = tuple(SecretOrigin(name, is_customers) for name, is_customers in owners.items())
+            if row["is_current"]:
+                current = SigningSecret(secret, origins)
+            else:
+                previous = SigningSecret(secret, origins)
+        return current, previous
 
     async def mark(self, tenant: str) -> None:
         """Mark the copies of the tenant's vendor secrets."""
@@ -76,14 +82,19 @@ class SecretCopies:
         async for tenant in self.tenants(unchecked=False):
             vendors = await self._vendors(tenant)
             async for page in self.pages(tenant):
-                for row in (each for each in page if each["source"] is None):
+                for row in page:
+                    if row["source"] is not None:
+                        continue
                     held = held_sources(row["url"], readable_secret(self._vault, row["ciphertext"]), vendors)
-                    whole = await self._database.fetch_one("get_endpoint", tenant, row["id"]) if held else None
-                    if whole and gets_api_events(read_config(whole)):
-                        yield ExposedSecret(tenant, whole["name"], sorted(held))
+                    endpoint = await self._database.fetch_one("get_endpoint", tenant, row["id"]) if held else None
+                    if endpoint and gets_api_events(read_config(endpoint)):
+                        yield ExposedSecret(tenant, endpoint["name"], sorted(held))
 
     async def tenants(self, *, unchecked: bool) -> AsyncIterator[str]:
-        """Yield the tenants with a vendor source and an endpoint that is unchecked, or else that has no source."""
+        """Yield the tenants that have or had a vendor source, and that have an endpoint without a source.
+
+        With `unchecked`, look instead for an endpoint that `older_links` has not examined yet.
+        """
         after, seen = UUID(int=0), set[str]()
         while after is not None:
             ((after, tenants),) = await self._database.fetch("list_vendor_tenants", after, _PAGE_SIZE, unchecked)

@@ -38,10 +38,10 @@ async def read_transformations(
     connection: Connection, vault: Vault, endpoints: Sequence[asyncpg.Record]
 ) -> dict[UUID, Transformation]:
     """Return the current transformations by endpoint ID. Variables whose encryption key is lost are masked."""
-    wanted = {each["id"]: each for each in endpoints if each["transformation_enabled"] is not None}
+    wanted = {endpoint["id"]: endpoint for endpoint in endpoints if endpoint["transformation_enabled"] is not None}
     if not wanted:
         return {}
-    revisions = [each["transformation_revision"] for each in wanted.values()]
+    revisions = [endpoint["transformation_revision"] for endpoint in wanted.values()]
     found = {}
     for row in await on(connection).fetch("get_transformations", list(wanted), revisions):
         try:
@@ -72,7 +72,7 @@ async def delete_exposed_revisions(
 ) -> None:
     """Delete the replaced revisions through which a retry could pass a secret or a URL's token to a customer.
 
-    A delivery that is pinned to one becomes a dead letter, and its re-drive uses the current script.
+    A delivery whose retries must use a deleted revision becomes a dead letter. Its re-drive uses the current script.
     """
     if by_customer and portal.has_moved(old, new):
         await delete_replaced_secrets(connection, endpoint_id)

@@ -16,7 +16,7 @@ from relay.store.db.database import Database
 from relay.store.jobs.steps import StepResult
 
 SCANNED_BATCHES = 10
-"""Scanning is faster than erasing by this factor, so that one tenant's backlog does not hide another's payloads."""
+"""A step scans this many batches and erases one, so that one tenant's backlog does not hide another's payloads."""
 
 TOLERATED_LAG = timedelta(minutes=10)
 
@@ -43,5 +43,6 @@ class PayloadExpiry:
         async with self._database.connection() as connection:
             has_more = await on(connection).fetch_value("find_expired_payloads", SCANNED_BATCHES * self._batch)
             served = await on(connection).fetch_value("expire_payloads", self._last_tenant, self._batch)
+        # `served` is the tenant whose payloads were erased, or None if none were due.
         self._last_tenant = served or self._last_tenant
         return StepResult() if has_more or served is not None else None

@@ -28,7 +28,10 @@ BATCH = 200
 
 @dataclass(frozen=True, slots=True)
 class Erasure:
-    """The progress of an erasure by subject, in events."""
+    """The progress of an erasure by subject, in events.
+
+    `covers` is a tenant, `TENANT/*` for an organization with its customers, or `*` for all tenants.
+    """
 
     id: UUID
     total: int
@@ -69,7 +72,11 @@ class ErasureStore:
 
         The erasure belongs to `tenant`, which is also the default for `covers`.
         """
-        scope = (covers.organization, True) if isinstance(covers, AllTenants) else (covers or tenant, False)
+        if isinstance(covers, AllTenants):
+            covered_tenant, with_customers = covers.organization, True
+        else:
+            covered_tenant, with_customers = covers or tenant, False
+        scope = (covered_tenant, with_customers)
         async with self._database.transaction() as connection:
             await on(connection).execute("erase_rejections", subject_digest, *scope)
             await on(connection).execute("insert_erasure", tenant, erasure_id, subject_digest, *scope)

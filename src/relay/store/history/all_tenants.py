@@ -20,9 +20,10 @@ MAX_MERGED = 25_000
 
 @dataclass(slots=True)
 class AllTenantsScan:
-    """A `WindowScan` down to the receipt `first`. `customers` is None unless the organization is small.
+    """Scans batches of receipts for `scan_page`, from newer ones down to the receipt `first`.
 
-    The scan collects the `tenants` of its matches, and their `endpoints` that have the name in the filter.
+    `customers` is None unless the organization has few. The scan collects the `tenants` of its matches, and their
+    `endpoints` that have the name in the filter.
     """
 
     connection: Connection
@@ -35,6 +36,7 @@ class AllTenantsScan:
     endpoints: set[UUID] = field(default_factory=set)
 
     async def __call__(self, before: UUID, window: int, limit: int) -> tuple[UUID | None, Sequence[UUID]]:
+        """Scan `window` receipts. Return the ID at which the batch ended (None at the end), and the matches."""
         if before <= self.first:
             return None, ()
         statement, arguments = self._choose_index(window)
@@ -65,5 +67,6 @@ class AllTenantsScan:
         if self.customers is None:
             return "candidate_receipts", {}
         tenants = [self.organization, *self.customers]
+        # `share` is the number of entries to read for each tenant.
         merge = {"tenants": tenants, "share": min(window, self.max_merged // len(tenants))}
         return "candidate_receipts_of_tenants", merge

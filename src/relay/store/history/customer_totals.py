@@ -1,4 +1,4 @@
-"""Add up the workload of an organization's customers.
+"""Add up the workload of an organization's customers: their throughput and backlog.
 
 A small organization is measured on demand. That would take seconds for a large one, so the dispatcher that reports the
 queue metrics measures it and stores the result. Large organizations take turns.
@@ -73,15 +73,15 @@ class CustomerTotalsRecorder:
             rows = await on(connection).fetch("busy_customers", timeout=MEASUREMENT_TIMEOUT_SECONDS)
             busy = {row["organization"]: BusyTenants(row["backlogged"], row["senders"], row["acks"]) for row in rows}
             deadline = self._monotonic() + ROUND_SECONDS
-            for each in organizations:
+            for organization in organizations:
                 started = self._monotonic()
                 try:
-                    workloads[each] = await read_busy_workload(
-                        connection, busy.get(each, BusyTenants()), self._deadlines, MEASUREMENT_TIMEOUT_SECONDS
+                    workloads[organization] = await read_busy_workload(
+                        connection, busy.get(organization, BusyTenants()), self._deadlines, MEASUREMENT_TIMEOUT_SECONDS
                     )
                 finally:
                     now = self._monotonic()
-                    self._turns.record(each, started, now, failed=each not in workloads)
+                    self._turns.record(organization, started, now, failed=organization not in workloads)
                 if now >= deadline:
                     break
         return workloads

@@ -1,4 +1,7 @@
-"""Read the facts that a diagnosis needs beyond a receipt and its deliveries."""
+"""Read the facts that explain why an event was not delivered, beyond those in its receipt and deliveries.
+
+A delivery has the turn if it is first in its ordering key, so that the key's other deliveries wait for it.
+"""
 
 from __future__ import annotations
 
@@ -128,7 +131,7 @@ async def read_skipped(
     except TooComplex:
         return ()  # A replay would skip the event too.
     finally:
-        payload_memory.release()  # A live page stays open.
+        payload_memory.release()  # A live console page keeps its request open, which would hold the memory.
 
 
 async def _match_skipped(
@@ -139,6 +142,8 @@ async def _match_skipped(
     if is_notice(event.type, event.source):
         return ()
 
+    # Each endpoint has up to two rules: the one that it had when the event skipped it, and its current one. The columns
+    # of the current rule have the prefix `current_`.
     rules: dict[tuple[int, str], Rule] = {}
     for index, row in enumerate(rows):
         for prefix in ("", "current_"):

@@ -35,7 +35,10 @@ class ExcludedEndpoints:
     async def of(
         self, receipt: ReceiptView, *, name: str | None, endpoint_id: UUID | None, limit: int
     ) -> tuple[list[ExcludedEndpoint], int]:
-        """Return the nearest misses and the total. With `name`, return only the endpoint with that name or ID."""
+        """Return the endpoints that came closest to matching, and the number of all that did not get the event.
+
+        With `name`, return only the endpoint with that name or ID.
+        """
         rows = await self._database.fetch(
             "excluded_endpoints",
             receipt.tenant,

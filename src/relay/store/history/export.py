@@ -79,6 +79,7 @@ class ExportReader:
         period = (ids.first_at(earliest), ids.first_at(until + _CLOCK_MARGIN), earliest, until)
         after = {"id": _FIRST_ID}
         async for rows in self._children("export_deliveries", endpoints, after, *period, pages=_DELIVERY_PAGES):
+            # Yield one page even if there are no rows.
             for start in range(0, max(len(rows), 1), self._page_size):
                 yield _ids(rows[start : start + self._page_size])
 
@@ -105,13 +106,18 @@ class ExportReader:
     async def _children(
         self, statement: str, parents: Sequence[object], after: Mapping[str, object], *filters: object, pages: int = 1
     ) -> AsyncIterator[list[asyncpg.Record]]:
-        """Yield the pages of one level. `after` maps the columns that order a parent's rows to their lowest values."""
+        """Yield pages of the rows that belong to `parents`, such as the deliveries of some endpoints.
+
+        `after` maps the columns that order a parent's rows to their lowest values. Each query reads `pages` pages.
+        """
         while True:
             rows = await self._in_turn(statement, parents, *after.values(), *filters, pages * self._page_size)
             yield rows
             if len(rows) < pages * self._page_size:
                 return
-            parents, after = parents[rows[-1]["n"] - 1 :], {column: rows[-1][column] for column in after}
+            last = rows[-1]
+            parents = parents[last["n"] - 1 :]  # `n` is the position of the row's parent, starting at 1.
+            after = {column: last[column] for column in after}
 
     async def _in_turn(self, statement: str, *arguments: object) -> list[asyncpg.Record]:
         async with self._turn:

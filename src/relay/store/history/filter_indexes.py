@@ -1,8 +1,11 @@
 """Find the receipts of a rare state, type or source through that filter's index, in one tenant or many.
 
-A general scan fills a page quickly if matches are common, and an index does if they are rare. Nothing tells in advance
-which filter is rare, so the general scan and each filter's index take turns. Each of them finds every match in the
-range that it covers, and the next one continues from there.
+The general scan reads receipts newest first, and tests each one. It fills a page quickly if matches are common, and an
+index does if they are rare. Nothing tells in advance which filter is rare, so the general scan and each filter's index
+take turns. Each of them finds every match in the range that it covers, and the next one continues from there.
+
+An index is read at several keys: tenants, pairs of a tenant and a type, or source names. A batch's `floor` is the
+receipt ID at which it ended, or None if no older receipts remain.
 """
 
 from __future__ import annotations
@@ -42,9 +45,10 @@ _STATEMENTS = {
 
 @dataclass
 class IndexedScan:
-    """A `WindowScan` down to the receipt `first`. Its calls must share a snapshot, and go from newer to older receipts.
+    """Scans batches of receipts for `scan_page`, from newer ones down to the receipt `first`.
 
-    `matching` takes an index's candidates and a limit, and applies the filters that `general` applies.
+    Its calls must share a snapshot. `matching` takes an index's candidates and a limit, and applies the filters that
+    `general` applies.
     """
 
     connection: Connection
@@ -74,7 +78,7 @@ class IndexedScan:
         while True:
             share = self._share(keys, window)
             (row,) = await on(self.connection).fetch(_STATEMENTS[index], keys=keys, share=share, **arguments)
-            keys = self._keys[index] = row["keys"]
+            keys = self._keys[index] = row["keys"]  # The keys that may still have entries.
             # If most keys had no entries, the others get further with a second try.
             if row["floor"] is None or self._share(keys, window) < 2 * share:
                 return row["floor"], await self.matching(row["found"], limit)
@@ -91,6 +95,7 @@ class IndexedScan:
         return {"tenant": None, "organization": self.scope.organization}
 
     def _share(self, keys: Sequence[object], window: int) -> int:
+        """Return the number of index entries to read for each key."""
         return max(1, min(window, self.max_merged // max(len(keys), 1)))
 
     async def _find_keys(self, index: _Index) -> Sequence[object] | None:

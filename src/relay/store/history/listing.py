@@ -1,6 +1,7 @@
 """List receipts and deliveries, newest first.
 
-The filters determine which index is scanned. Each page comes from one snapshot.
+The filters determine which index is scanned. Each page comes from one snapshot. A scan reads one batch (window)
+and returns its matches and its `floor`: the ID at which it ended, or None if nothing older remains.
 """
 
 from __future__ import annotations
@@ -74,6 +75,7 @@ class History:
         """
         first = ids.first_at(filters.since) if filters.since else OLDEST
         before = min(before, ids.first_at(filters.until)) if filters.until else before
+        # Without other filters, every row matches, so one batch is enough. The extra row shows whether more follow.
         windows = (limit + 1,) if isinstance(tenant, str) and filters.is_only_time else WINDOWS
         async with self._database.snapshot() as connection:
             scan, tenants = await receipt_scan(connection, tenant, filters, first)

@@ -57,6 +57,7 @@ class DeliveryView:
         held_reason: Why sending to the endpoint is blocked, or None if it is not.
         held_until: When that block ends.
         is_behind_backlog: Whether earlier deliveries will still use up the rate limit when this one is due.
+        history_omitted: Whether some of its attempts were not stored, because the disk was nearly full.
         event_id: The event's id. Like `event_type` and `is_test`, it is set only in an endpoint's list.
     """
 
@@ -118,6 +119,8 @@ class ReceiptView:
     In a list of receipts, `deliveries` may be truncated.
 
     Attributes:
+        checked_us: The microseconds from the event's arrival until it was validated.
+        assigned_us: The microseconds from its arrival until it had a receipt ID.
         expected: The total number of deliveries.
         discarded: The number of discarded dead letters.
         unrouted_at: When the event was dead-lettered for matching no routing rule.
@@ -125,7 +128,8 @@ class ReceiptView:
         past: The state of each delivery before each of its re-drives.
         evidence: The further facts for a diagnosis. A list of receipts omits them.
         query: The query of a vendor's request. A list of receipts omits it.
-        names_no_customer: See the SQL function of this name. A list of receipts omits it.
+        names_no_customer: Whether an organization's application sent the event to the organization itself, and no
+            endpoint got it. A list of receipts omits it.
     """
 
     id: UUID
@@ -285,9 +289,10 @@ def delivery_views(rows: Sequence[asyncpg.Record]) -> tuple[DeliveryView, ...]:
 
 
 def _computed_fields(row: asyncpg.Record) -> dict[str, object]:
-    awaited = row["awaited"]
+    awaited = row["awaited"]  # Null, or the delivery ID, receipt ID and event ID as text.
     state, scheduled_for, is_behind_backlog = row["state_and_schedule"]
-    # The SQL function `shown_reason` has the same rule.
+    # A delivery is also stored as `endpoint_removed` if its endpoint changed to another source. The SQL function
+    # `shown_reason` has the same rule.
     has_other_source = row["dead_reason"] == DeadReason.ENDPOINT_REMOVED and not row["endpoint_removed"]
     reason = DeadReason.SOURCE_CHANGED if has_other_source else row["dead_reason"]
     return {

@@ -17,6 +17,7 @@ from relay.store.history.signals import delete_tenant_signals
 from relay.store.stats.attempts import compact_attempt_stats
 
 INTERVAL = timedelta(minutes=5)
+"""A day has one p99 commit latency for each interval of this length."""
 
 
 class SignalRollup:
@@ -61,7 +62,8 @@ class SignalRollup:
     async def _roll_up_commits(self, day: date) -> None:
         """Compute a day's range of p99 commit latencies. Read one hour at a time to avoid blocking the event loop."""
         midnight = datetime.combine(day, time(), UTC)
-        p99s, commits = list[float](), 0
+        p99s: list[float] = []
+        commits = 0
         for hour in range(24):
             start = midnight + timedelta(hours=hour)
             rows = await self._database.fetch("commits_between", start, start + timedelta(hours=1))
@@ -69,8 +71,10 @@ class SignalRollup:
             for row in rows:
                 intervals.setdefault((row["minute"] - start) // INTERVAL, []).append(row["counts"])
                 commits += row["commits"]
-            for counted in map(signals.merge_histograms, intervals.values()):
-                p99s += [p99] if (p99 := signals.percentile(counted, 0.99)) is not None else []
+            for histograms in intervals.values():
+                p99 = signals.percentile(signals.merge_histograms(histograms), 0.99)
+                if p99 is not None:
+                    p99s.append(p99)
         if not p99s:
             return
         low, high = (signals.quantile(p99s, quantile) for quantile in signals.DAILY_QUANTILES)

@@ -38,7 +38,7 @@ AGGREGATION_BATCH_SIZE = 10_000
 
 @dataclass(frozen=True, slots=True)
 class Signal:
-    """A signal's current value, normal range and thresholds. The value and the range are None when unknown."""
+    """A signal's current value, normal range and thresholds (`marks`). The value and range are None when unknown."""
 
     value: float | None
     normal: NormalRange | None
@@ -61,7 +61,8 @@ class DeadLetterInflow:
 class SignalsSnapshot:
     """A tenant's three health signals, with its throughput, queue depth and the number of running processes.
 
-    Durations are in seconds. Commit statistics cover all tenants, because they share the journal.
+    Durations are in seconds. Commit statistics cover all tenants, because they share the journal. `inflow` lists new
+    dead letters by endpoint, and `more_inflow` counts the endpoints that it leaves out.
     """
 
     at: datetime
@@ -86,7 +87,8 @@ class SignalsSnapshot:
         """Add the workload of an organization's customers. Their open receipts cause at most a warning."""
         if self.customers is None:
             return self
-        theirs, oldest, receipt = self.customers.workload, self.oldest_open, self.oldest_receipt
+        theirs = self.customers.workload
+        oldest, receipt = self.oldest_open, self.oldest_receipt
         if (age := theirs.oldest_open_seconds) > (oldest.value or 0.0):
             verdict = signals.worst([oldest.verdict, signals.at_most_warning(oldest.marks.verdict(age))])
             oldest, receipt = replace(oldest, value=age, verdict=verdict), theirs.oldest_open
@@ -119,12 +121,13 @@ class SignalStore:
             workload = await read_workload(connection, [tenant], self._deadlines)
             oldest = await _oldest_open(connection, tenant, workload.oldest_open_seconds)
             inflow, more = await _inflow(connection, tenant)
-            kind, customers = await on(connection).fetch_value("read_tenant_kind", tenant), None
+            kind = await on(connection).fetch_value("read_tenant_kind", tenant)
+            customers = None
             if kind == TenantKind.ORGANIZATION:
                 customers = await read_customer_totals(connection, tenant, self._deadlines)
             elif kind == TenantKind.CUSTOMER:
                 oldest = replace(oldest, verdict=signals.at_most_warning(oldest.verdict))
-                inflow = [replace(each, verdict=signals.at_most_warning(each.verdict)) for each in inflow]
+                inflow = [replace(entry, verdict=signals.at_most_warning(entry.verdict)) for entry in inflow]
             return SignalsSnapshot(
                 at=processes["now"],
                 commit=commit,
@@ -184,14 +187,15 @@ async def _inflow(connection: Connection, tenant: str) -> tuple[list[DeadLetterI
     found: dict[str, dict[DeadReason, int]] = {}
     for row in await on(connection).fetch("recent_dead_letters", tenant):
         found.setdefault(row["consumer"], {})[DeadReason(row["reason"])] = row["letters"]
-    named = sorted(found, key=lambda each: (each != "", -sum(found[each].values()), each))[:MAX_CONSUMERS]
+    # Unrouted events, whose name is empty, come first.
+    named = sorted(found, key=lambda name: (name != "", -sum(found[name].values()), name))[:MAX_CONSUMERS]
     others = await on(connection).fetch("top_dead_letter_endpoints", tenant, MAX_CONSUMERS_FROM_YESTERDAY)
     named += [row["consumer"] for row in others if row["consumer"] not in found]
     rows = await on(connection).fetch("dead_letter_baseline", tenant, signals.BASELINE_DAYS, named)
     past = {row["consumer"]: list(zip(row["lows"], row["highs"], strict=True)) for row in rows}
     known = await on(connection).fetch("days_counted", tenant, named)
     days = {row["consumer"]: min(row["days"], signals.BASELINE_DAYS) for row in known}
-    inflow = [_consumer_inflow(each, found.get(each, {}), past.get(each, []), days.get(each, 0)) for each in named]
+    inflow = [_consumer_inflow(name, found.get(name, {}), past.get(name, []), days.get(name, 0)) for name in named]
     return inflow, max(len(found) - MAX_CONSUMERS, 0)
 
 

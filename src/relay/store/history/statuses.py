@@ -12,7 +12,10 @@ from relay.store.db.database import Database
 
 @dataclass(frozen=True, slots=True)
 class EventStatus:
-    """An event's delivery progress. `last_error` is that of one failed delivery."""
+    """An event's delivery counts. `last_error` is that of one failed delivery.
+
+    `expected` counts all deliveries, and `received` those that got a 2xx response but needed an explicit ack.
+    """
 
     expected: int
     acked: int
@@ -22,7 +25,7 @@ class EventStatus:
     last_error: str | None
     reason: str | None
     outcome: str | None
-    # How many of the `acked` deliveries a script, a user or a newer event canceled, and how many the last did.
+    # How many of the `acked` deliveries were canceled by a script, a user or a newer event. `replaced` counts the last.
     canceled: int
     replaced: int
     had_cancellation: bool = False
@@ -39,7 +42,7 @@ class EventStatuses:
         self._database = database
 
     async def summarize(self, tenants: Collection[str], receipts: Collection[UUID]) -> dict[UUID, EventStatus]:
-        """Return each event's status. Omit events that were voided, were pruned or belong to other tenants."""
+        """Return each event's status. Omit other tenants' events, pruned ones and those that missed the quorum."""
         rows = await self._database.fetch("summarize_receipts", [*tenants], [*receipts]) if receipts else []
         return {row["id"]: read_row(row, EventStatus) for row in rows}
 
@@ -48,7 +51,8 @@ class EventStatuses:
 
         Only the first 100 pending deliveries of each event are checked.
         """
-        found: dict[UUID, set[str]] = {each: set() for each in receipts}
-        for row in await self._database.fetch("blocking_limits", [*tenants], [*receipts]) if receipts else ():
+        found: dict[UUID, set[str]] = {receipt: set() for receipt in receipts}
+        rows = await self._database.fetch("blocking_limits", [*tenants], [*receipts]) if receipts else []
+        for row in rows:
             found[row["receipt_id"]].add(row["blocked_by"])
         return found

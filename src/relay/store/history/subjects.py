@@ -12,7 +12,8 @@ from relay.store.history.all_tenants import AllTenantsScan
 
 
 def subject_scan(tenant: str | AllTenants, across: AllTenantsScan) -> WindowScan[UUID]:
-    """Read the index of subjects, and let `across` check its other filters."""
+    """Return a function for `scan_page` that reads the index of subjects. `across` checks the other filters."""
+    # The statement takes either a tenant or an organization.
     within = (tenant, None) if isinstance(tenant, str) else (None, tenant.organization)
     filters = across.filters
 
@@ -20,6 +21,7 @@ def subject_scan(tenant: str | AllTenants, across: AllTenantsScan) -> WindowScan
         (row,) = await on(across.connection).fetch(
             "receipts_of_subject", *within, filters.subject, before, across.first, window, filters.event_id
         )
-        return row["floor"], await across.matching(row["found"], limit)
+        batch_end = row["floor"]
+        return batch_end, await across.matching(row["found"], limit)
 
     return read

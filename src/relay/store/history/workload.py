@@ -63,7 +63,7 @@ class EndpointQueueSummary:
     open_breakers: int
     with_open_breaker: Sequence[EndpointRef]
     failing: Sequence[UUID] = ()
-    """The first few active endpoints that are failing. The totals that 0.3.0 stores lack them."""
+    """The first few active endpoints that are failing. A summary that 0.3.0 stored lacks them."""
 
     def __add__(self, other: EndpointQueueSummary) -> EndpointQueueSummary:
         return EndpointQueueSummary(
@@ -86,7 +86,7 @@ class QueueDepth:
     in_flight: int
     dead: int
     scheduled: int = 0
-    """The totals that 0.4.0 stores lack this."""
+    """Counts that 0.4.0 stored lack this field."""
 
     def __add__(self, other: QueueDepth) -> QueueDepth:
         return _capped_depth(*map(add, astuple(self), astuple(other)))
@@ -175,5 +175,6 @@ def _queue_summary(row: asyncpg.Record) -> EndpointQueueSummary:
 def _accepted_per_second(row: asyncpg.Record, now: datetime) -> float:
     if row["events"] < MAX_ACCEPTED:
         return float(row["events"]) / ACCEPTED_SECONDS
+    # The count stopped at its limit, so divide by the time since the oldest event that it includes.
     # Ids use the gateways' clocks, which may be ahead of the database's.
     return float(row["events"]) / max(now.timestamp() - ids.unix_ms(row["first"]) / 1000, 0.1)

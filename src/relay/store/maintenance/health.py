@@ -87,7 +87,10 @@ _PROBE_KILOBYTES = 1000
 
 
 SCHEDULED_PER_MEASUREMENT, MAX_SKIPPED_COUNTS = 2_000, 60
-"""After counting the scheduled deliveries, the reporter skips one count for every so many of them."""
+"""Counting many scheduled deliveries is slow, so later measurements reuse the count.
+
+It is reused once for every `SCHEDULED_PER_MEASUREMENT` deliveries, and at most `MAX_SKIPPED_COUNTS` times.
+"""
 
 LAG_SCAN_SIZE = 20_000
 """Number of endpoints whose delivery lag is measured in one query. Such a query takes about 200 ms on the server."""
@@ -149,6 +152,7 @@ class QueueReporter:
         customers = await read_installation_activity(connection, timeout)
         self.activity = customers.organizations
         self.backlog = row["pending"] if row["in_flight"] or late is not None else 0
+        # This maps each tenant to the age of its oldest open receipt, and whether the tenant is a customer.
         ages = json.loads(row["oldest_open_ages"] or "{}")
         self._oldest_open = {tenant: max(age, 0.0) for tenant, (age, _) in ages.items()}
         return QueueMeasured(
@@ -160,8 +164,8 @@ class QueueReporter:
             # The lag is zero if every endpoint with a backlog is paused, disabled or removed.
             oldest_pending_age=max(late or 0.0, 0.0) if row["pending"] else math.nan,
             oldest_open_receipt_age=max([0.0, *(age for age, is_customer in ages.values() if not is_customer)]),
-            dead_by_consumer=tuple((each[0], each[1]) for each in dead),
-            open_breakers=tuple(dict.fromkeys(each["name"] for each in breakers)),
+            dead_by_consumer=tuple((count[0], count[1]) for count in dead),
+            open_breakers=tuple(dict.fromkeys(breaker["name"] for breaker in breakers)),
             default_partition_rows=row["default_partition_rows"],
             journal_default_partition_rows=row["journal_default_partition_rows"],
             days_ahead=(
@@ -249,7 +253,7 @@ class HealthStore:
         return min(limits, key=lambda limit: limit.connections)
 
     async def identity(self) -> tuple[int, int]:
-        """Return the running server's epoch and the database's OID."""
+        """Return the running server's start time in microseconds, and the database's OID."""
         (row,) = await self._database.fetch("read_identity")
         return row["server"], row["database"]
 
@@ -345,7 +349,8 @@ async def _max_lag(connection: Connection, scan_size: int, timeout: float) -> fl
     after: UUID | None = FIRST_ENDPOINT
     while after is not None:
         sample = await _sample_lag(connection, after, scan_size, timeout)
-        found += [] if sample.late is None else [sample.late]
+        if sample.late is not None:
+            found.append(sample.late)
         after = sample.resume_after
     return max(found, default=None)
 

@@ -106,7 +106,10 @@ class Retention:
         return await self._remove("prune_signed_requests", batch)
 
     async def prune_rejections(self, days: float, *, batch: int) -> int:
-        """Delete up to `batch` rejections that are past `days` or their payload retention, and return the count."""
+        """Delete up to `batch` stored vendor requests that were rejected, and return the count.
+
+        They expire after `days`, or with their payload retention.
+        """
         deleted: int = await self._database.fetch_value("prune_rejections", days, batch, timeout=self._step_seconds)
         return deleted
 
@@ -129,7 +132,10 @@ class Retention:
         return day
 
     async def expire_successes(self, days: float, *, batch: int) -> int:
-        """Clear the attempts older than `days` from up to `batch` delivery rows. Return the number of rows examined."""
+        """Clear the attempts older than `days` from up to `batch` delivery rows. Return the number of rows examined.
+
+        A successful first attempt can be stored in its delivery's row, so dropping a day of attempts leaves it there.
+        """
         async with self._database.transaction(self._step_seconds) as connection:
             await set_lock_timeout(connection)
             return int(await on(connection).fetch_value("expire_successes", days, batch))

@@ -1,8 +1,13 @@
-"""Read and write the stored form of a recipient's memory, which has two parts that earlier releases introduced.
+"""Read and write a notice recipient's memory in the stored form that earlier releases also use.
 
-The columns `reported` and `reported_dead_letters` repeat the open reports about endpoints and dead letters, and
-override the memory. The kinds that 0.6.0 added are under the key `newer_reports`. The reports about sources
-without a handler are under `handler_reports`, because 0.6.0 would forget them at every check.
+The memory holds a report for each problem that the recipient was notified of. A report is open until its problem ends.
+Its key is a topic, and for some topics a colon and the subject's ID. The stored form differs in three ways:
+
+- The columns `reported` and `reported_dead_letters` repeat the open reports about endpoints and dead letters, and
+  override the memory.
+- The kinds that 0.6.0 added are under the key `newer_reports`.
+- The reports about sources without a handler are under `handler_reports`, because 0.6.0 would forget them at every
+  check.
 """
 
 from __future__ import annotations
@@ -21,12 +26,14 @@ Reported = Mapping[UUID, datetime | None]
 
 
 def read_memory(memory: Memory, failures: Reported, dead_letters: Reported, now: datetime) -> Memory:
+    """Return the memory as corrected by the columns `reported` (`failures`) and `reported_dead_letters`."""
     reports = dict(memory.reports)
     for endpoint, report in _open_reports(memory, Topic.ENDPOINT):
         if endpoint not in failures:
             reports[Topic.ENDPOINT.key(endpoint)] = replace(report, ended_at=now)
     for endpoint, disabled_at in failures.items():
-        key, kind = Topic.ENDPOINT.key(endpoint), Kind.ENDPOINT_DISABLED if disabled_at else Kind.ENDPOINT_FAILING
+        key = Topic.ENDPOINT.key(endpoint)
+        kind = Kind.ENDPOINT_DISABLED if disabled_at else Kind.ENDPOINT_FAILING
         reports[key] = replace(memory.open_report(key) or Report(kind, None, now), latest=disabled_at)
     for endpoint, dead_at in dead_letters.items():
         key = Topic.DEAD_LETTERS.key(endpoint)

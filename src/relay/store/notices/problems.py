@@ -1,4 +1,7 @@
-"""Read the present state of everything that a notice can be about."""
+"""Read the present state of everything that a notice can be about.
+
+In this module, a subject is an endpoint or a source that may have a problem. A suspect is a tenant with such subjects.
+"""
 
 from __future__ import annotations
 
@@ -38,18 +41,23 @@ class ProblemStore:
         self._database = database
 
     async def suspects(self, operators: Collection[str]) -> list[Suspect]:
-        """Return the suspects by owner. They include `operators`, unless those have no recipients."""
+        """Return the suspects, ordered by owner. They include the `operators` tenants that have recipients."""
         return await self._database.fetch("find_suspects", MEMORY_TIME, BACKLOG_AGE, list(operators), into=Suspect)
 
     async def watch(
         self, subjects: Mapping[str, Collection[UUID]], batch: int = _WATCH_BATCH
     ) -> dict[str, WatchedTenant]:
         """Return each tenant with those of its subjects that still exist."""
-        viewers = [tenant for tenant, own in subjects.items() for _ in own]
-        flat = [each for own in subjects.values() for each in own]
+        # These parallel lists pair each subject with the tenant that watches it.
+        viewers: list[str] = []
+        subject_ids: list[UUID] = []
+        for tenant, own_subjects in subjects.items():
+            viewers += [tenant] * len(own_subjects)
+            subject_ids += own_subjects
         tenants: dict[str, WatchedTenant] = {}
-        for start in range(0, max(len(flat), 1), batch):
-            part = viewers[start : start + batch], flat[start : start + batch]
+        # Run once even without subjects, to read the tenants themselves.
+        for start in range(0, max(len(subject_ids), 1), batch):
+            part = viewers[start : start + batch], subject_ids[start : start + batch]
             for row in await self._database.fetch("watch_tenants", list(subjects), *part, BACKLOG_AGE, BACKLOG_WINDOW):
                 new = msgspec.json.decode(row[0], type=WatchedTenant)
                 old = tenants.get(new.id, WatchedTenant(new.id))
@@ -59,7 +67,7 @@ class ProblemStore:
         return tenants
 
     async def operators(self) -> list[str]:
-        """Return the tenants that hear about the disk and the backups."""
+        """Return the tenants that get the notices about the disk and the backups."""
         return list(await self._database.fetch_value("operators_tenants"))
 
     async def count_deliveries(self, endpoints: Sequence[UUID], retry: RetryPolicy) -> dict[UUID, Affected]:
@@ -79,6 +87,7 @@ class ProblemStore:
 
 
 def _retries_until(row: asyncpg.Record, default: RetryPolicy) -> datetime | None:
+    """Estimate when a failing endpoint's delivery runs out of retries. Return None if that is unknown."""
     if row["failing_since"] is None:
         return None
     try:

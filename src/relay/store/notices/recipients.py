@@ -1,4 +1,8 @@
-"""Read the recipients of notices, and record the notices that each has had."""
+"""Read the recipients of notices, and record the notices that each has had.
+
+A recipient's memory holds a report for each problem that it was notified of. A widespread failure is one that affects a
+large share of an organization's customers at once.
+"""
 
 from __future__ import annotations
 
@@ -28,7 +32,14 @@ _WIDESPREAD = (Kind.WIDESPREAD_FAILURE, Kind.WIDESPREAD_FAILURE_ENDED)
 
 @dataclass(frozen=True)
 class Recipient:
-    """One of a tenant's email addresses or subscribed endpoints, with its own state."""
+    """One of a tenant's email addresses or subscribed endpoints, with its own state.
+
+    Attributes:
+        held_at: When an outage among the organization's customers was last seen.
+        arrived: The receipts of its unconfirmed notices that have since been delivered.
+        reported: With `reported_dead_letters`, the part of its memory that has its own columns. Use `memory` instead.
+        lease_token: The token of its last lease, which reveals a change by another dispatcher.
+    """
 
     tenant: str
     tenant_name: str
@@ -56,12 +67,13 @@ class Recipient:
 
     @property
     def delay(self) -> timedelta:
+        """How long a problem must last before this recipient is notified."""
         default = DEFAULT_NOTIFY_AFTER_SECONDS if self.is_customer else TEAM_NOTIFY_AFTER_SECONDS
         return timedelta(seconds=self.notify_after_seconds or default)
 
 
 class Lease(NamedTuple):
-    """The right to tell a recipient something, and to change its memory."""
+    """The right to send a recipient a notice, and to change its memory."""
 
     tenant: str
     address: str
@@ -93,7 +105,8 @@ class RecipientStore:
         return activity
 
     async def available(self, tenants: Sequence[str], *, has_mailer: bool) -> list[Recipient]:
-        intervals = [each.burst_interval for each in (CUSTOMER_LIMIT, TEAM_LIMIT)]
+        """Return the tenants' recipients that can get a notice now."""
+        intervals = [limit.burst_interval for limit in (CUSTOMER_LIMIT, TEAM_LIMIT)]
         for_tests = CUSTOMER_LIMIT.test_interval, TEAM_LIMIT.test_interval
         rows = await self._database.fetch("available_recipients", tenants, has_mailer, intervals, *for_tests)
         return [msgspec.json.decode(row[0], type=Recipient) for row in rows]
@@ -109,7 +122,8 @@ class RecipientStore:
     ) -> bool:
         """Store a notice for an endpoint together with its memory, so that a crash cannot lose or repeat it.
 
-        `keys` are its reports. Return False if another dispatcher has changed the recipient since it was read.
+        `keys` are those of the reports that the notice carries. Return False if another dispatcher has changed the
+        recipient since it was read.
         """
         async with self._database.transaction() as connection:
             if lease := await _lease(connection, recipient, token, timedelta()):
@@ -155,7 +169,7 @@ async def _record_sent(
     connection: Connection, recipient: Recipient, lease: Lease, kind: Kind, memory: Memory, receipt: UUID | None
 ) -> None:
     limit = CUSTOMER_LIMIT if recipient.is_customer else TEAM_LIMIT
-    cost = limit.refill
+    cost = limit.refill  # A notice's cost against the rate limit is a length of time.
     await _record_memory(connection, lease, memory)
     if kind in _WIDESPREAD:
         await on(connection).execute("record_widespread_notice", *lease, kind is Kind.WIDESPREAD_FAILURE)

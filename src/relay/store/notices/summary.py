@@ -1,4 +1,7 @@
-"""Read the open problems by the rules of notices, whether or not anyone receives those."""
+"""Read the open problems by the rules of notices, whether or not anyone receives those.
+
+In this module, a subject is an endpoint or a source that may have a problem.
+"""
 
 from __future__ import annotations
 
@@ -22,7 +25,7 @@ _ANY_AGE = timedelta(days=36_500)
 
 
 class ProblemReader:
-    """A read-only view of the notifier's input."""
+    """Lists the problems that notices would report, without changing anything."""
 
     def __init__(self, database: Database) -> None:
         self._database = database

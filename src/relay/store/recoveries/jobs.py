@@ -78,5 +78,6 @@ class RecoveryStore:
 
 
 def _read(row: asyncpg.Record) -> Recovery:
-    counts, error = msgspec.json.decode(row["counts"], type=RecoveryCounts), row["last_error"] or row["task_error"]
+    counts = msgspec.json.decode(row["counts"], type=RecoveryCounts)
+    error = row["last_error"] or row["task_error"]
     return read_row(row, Recovery, spec=read_row(row, RecoverySpec), counts=counts, last_error=error)

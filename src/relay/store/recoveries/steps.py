@@ -1,8 +1,10 @@
 """Carry out recoveries in short steps.
 
 A recovery searches its tenants for endpoints that need it, adds a task for each, and is done when no task is left.
-Tasks are jobs of their own, so tenants take turns and a stuck one holds up no other. The search pauses while a full
-batch of tasks is at work, so that a large recovery neither holds ordered endpoints for long nor crowds out small ones.
+Tasks are jobs of their own, so tenants take turns and a stuck one holds up no other.
+
+The search pauses while a full batch of tasks is at work. An ordered endpoint sends nothing while its task runs, so a
+large recovery would otherwise stop such endpoints for long. It would also crowd out small recoveries.
 """
 
 from __future__ import annotations
@@ -32,7 +34,9 @@ class RecoverySteps(JobSteps):
         self._limits = limits or RecoveryLimits()
 
     async def step(self, connection: Connection, job: asyncpg.Record) -> StepResult:
-        after, found, wait = job["search_after"], 0, self._limits.poll_seconds
+        after = job["search_after"]  # The last tenant searched. It is empty at first, and None at the end.
+        found = 0
+        wait = self._limits.poll_seconds
         if after is not None and not await on(connection).fetch_value(
             "has_enough_tasks", job["id"], self._limits.tenants
         ):

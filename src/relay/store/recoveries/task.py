@@ -1,7 +1,10 @@
 """Recover one endpoint: enable it, list the events that it missed, and queue them in journal order.
 
-Each step commits with the task's position, so a crash neither skips nor repeats an event. An ordered endpoint sends
-nothing from the first step to the last, so live events cannot overtake older ones. A task never waits for the receiver.
+Each step commits with the task's position, so a crash neither skips nor repeats an event. A task never waits for the
+receiver. An event skipped the endpoint if it got no delivery because the endpoint was disabled.
+
+The task of an ordered endpoint holds the order: the endpoint sends nothing from the first step to the last, so live
+events cannot overtake older ones.
 """
 
 from __future__ import annotations
@@ -31,7 +34,10 @@ CLOCK_MARGIN = timedelta(minutes=5)
 
 @dataclass(frozen=True, slots=True)
 class RecoveryLimits:
-    """The sizes of a recovery's steps, and its waits."""
+    """The sizes of a recovery's steps, and its waits.
+
+    One step searches `tenants` tenants, adds `listed` events to a task's list, or examines `page` events from it.
+    """
 
     tenants: int = 200
     listed: int = LISTED_PAGES * PAGE_SIZE
@@ -66,7 +72,9 @@ class TaskStep:
         self.closed: tuple[ReceiptsClosed, ...] = ()
 
     async def take(self, failures: int) -> RecoveryCounts:
+        """Take the task's next step, after `failures` failed ones in a row. Return what to add to the counts."""
         task, phase = self._task, Phase(self._task["phase"])
+        # `cause` says why the endpoint is disabled, and `is_named` whether the recovery was started for it alone.
         # A dry run enables nothing, so its endpoint is still disabled in the later phases.
         can_enable = (phase is Phase.START or task["dry_run"]) and may_enable(task["cause"], is_named=task["is_named"])
         is_disabled_again = phase is not Phase.START and task["cause"] in ("failing", "gone") and not can_enable
@@ -81,9 +89,14 @@ class TaskStep:
             self._counts.left_alone = 1
             await self._end()
         elif task["is_assigning_series"] and not task["dry_run"]:
+            # Until `latest_only` is applied to the whole backlog, an outdated event could go unnoticed.
             await self._continue(phase, self._limits.poll_seconds)
+        elif phase is Phase.START:
+            await self._start()
+        elif phase is Phase.LIST:
+            await self._list()
         else:
-            await {Phase.START: self._start, Phase.LIST: self._list, Phase.SEND: self._send}[phase]()
+            await self._send()
         return self._counts
 
     async def _start(self) -> None:
@@ -97,7 +110,7 @@ class TaskStep:
         await self._continue(Phase.LIST)
 
     async def _hold_order(self) -> None:
-        """Stop the release of ordered deliveries, and take the turn from those that have it."""
+        """Stop ordered deliveries from becoming due, and make those that are already due wait again."""
         await on(self._connection).execute("hold_order", self._task["id"])
         await on(self._connection).execute("add_order_change", *self._endpoint, False)
         await on(self._connection).execute("apply_order_change", self._task["endpoint_id"], PAGE_SIZE)
@@ -121,7 +134,7 @@ class TaskStep:
         (skipped,) = await on(self._connection).fetch(
             "read_skipped_span", task["endpoint_id"], task["since"], limits.settle_seconds
         )
-        if skipped["is_settling"]:
+        if skipped["is_settling"]:  # An append that skips the endpoint may still commit.
             await self._continue(Phase.LIST, limits.poll_seconds)
             return
         began, ended = skipped["began"], skipped["ended"]
@@ -174,6 +187,7 @@ class TaskStep:
             await self._continue(Phase.CLEAN_UP)
 
     async def _drop_listed(self, count: int) -> bool:
+        """Delete the first `count` events from the task's list, and return whether the list is now empty."""
         return bool(await on(self._connection).fetch_value("drop_replay_events", *self._list_key, count, []))
 
     async def _continue(self, phase: Phase, wait_seconds: float = 0.0) -> None:

@@ -96,4 +96,4 @@ def read_replay(row: asyncpg.Record) -> Replay:
     types = None if row["types"] is None else tuple(row["types"])
     spec = ReplaySpec(ReplayMode(row["mode"]), row["since"], row["until"], types, row["dry_run"], row["as_listed"])
     values = {**row, "spec": spec, "status": ReplayStatus(row["status"])}
-    return Replay(**{each.name: values[each.name] for each in fields(Replay)})
+    return Replay(**{field.name: values[field.name] for field in fields(Replay)})

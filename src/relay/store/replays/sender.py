@@ -1,7 +1,10 @@
 """Queue past events for one endpoint, on behalf of a replay or a recovery.
 
-The caller decides under the receipts' locks, so an event never gets a second delivery to the same endpoint. The
-deliveries yield to live events, like those of a bulk re-drive.
+The caller selects the events while their receipts are locked, so an event never gets a second delivery to the same
+endpoint. The deliveries yield to live events, like those of a bulk re-drive.
+
+A page is a list of (receipt ID, event type) rows. An event skipped the endpoint if it got no delivery because the
+endpoint was disabled. At a `latest_only` endpoint, an event is outdated if it would overwrite a later one.
 """
 
 from __future__ import annotations
@@ -50,7 +53,7 @@ class EventSender:
         self._dry_run = dry_run
         self._erased: set[UUID] = set()
         self._outdated: set[UUID] = set()
-        self._before_forgotten: set[UUID] = set()
+        self._before_forgotten: set[UUID] = set()  # Events that an erased or pruned event may have outdated.
         self.maybe_outdated = 0
         self.closed: tuple[ReceiptsClosed, ...] = ()
 
@@ -71,7 +74,7 @@ class EventSender:
     ) -> tuple[set[UUID], int]:
         """Return the receipts that the endpoint subscribed to when they skipped it, and the number examined.
 
-        It stops where the subscription changed.
+        It examines the page only up to the first change of the subscription.
         """
         receipts = [receipt for receipt, _ in page]
         subscriptions = await on(self._connection).fetch("subscriptions_when_skipped", self._endpoint, receipts)
@@ -126,10 +129,13 @@ class EventSender:
         return rows
 
     async def _drop_outdated(self, selected: Sequence[asyncpg.Record]) -> list[asyncpg.Record]:
-        """Return the events that have no successor. Replace the unrouted others, which would stay dead letters.
+        """Return the events that are not outdated.
 
-        An event whose successor may have been erased or pruned is left as it is, and counted in `maybe_outdated`.
-        The hold delays live events, so only a page with work takes it. That page is then checked again.
+        An outdated event that matched no routing rule gets a replaced delivery, or it would stay a dead letter. An
+        event that may be outdated is left as it is, and counted in `maybe_outdated`.
+
+        `hold_latest_only` keeps new events from overtaking the checked ones, which delays them. Only a page with work
+        therefore takes that lock, and is then read again.
         """
         if selected and not self._dry_run and await self._requeuer.fetch("hold_latest_only", [self._endpoint]):
             selected = await self._read([row["receipt_id"] for row in selected])
@@ -142,7 +148,7 @@ class EventSender:
         return certain
 
     async def queue(self, selected: Sequence[asyncpg.Record]) -> tuple[int, int, int]:
-        """Queue events that `lock` returned. Return the numbers of re-driven, new and expired ones."""
+        """Queue events that `lock` returned. Return how many were re-driven, got a new delivery, or had no payload."""
         selected = await self._drop_outdated(selected)
         sendable = [row for row in selected if row["receipt_id"] not in self._erased]
         expired = len(selected) - len(sendable)

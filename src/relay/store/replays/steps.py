@@ -1,11 +1,13 @@
 """Carry out replays in short steps.
 
-A replay first lists the events of its period, which an index can find only by receipt ID. A dry run needs no list.
-A replay of failures reads only the events that its endpoint has not acknowledged.
+A replay first copies the receipts of its period to a list, because an index can find them only by receipt ID. A dry run
+needs no list. A replay of failures reads only the events that its endpoint has not acknowledged.
 
 A step examines a page of receipts and queues their deliveries in the same transaction as the replay's progress, so a
-crash neither skips nor repeats an event. With `as_listed`, a failed delivery that is being retried stays on the list
-until that attempt ends.
+crash neither skips nor repeats an event.
+
+With `as_listed`, a replay resends the deliveries that are shown as failed, whatever the endpoint now subscribes to. If
+one of them is being sent, it stays on the list until that attempt ends.
 """
 
 from __future__ import annotations
@@ -39,7 +41,10 @@ INACTIVE_WAIT_SECONDS = 2.0
 
 @dataclass(frozen=True, slots=True)
 class _Progress:
-    """The progress of one step. `counted` is the number of deliveries that it queued, or would have in a dry run."""
+    """The progress of one step. `counted` is the number of deliveries that it queued, or would have in a dry run.
+
+    `reached` is the replay's cursor, and `expired` counts the events whose payloads are gone.
+    """
 
     status: ReplayStatus
     reached: UUID | None
@@ -70,7 +75,8 @@ async def _lock_matching(
 ) -> tuple[list[asyncpg.Record], int]:
     """Lock the events that the endpoint subscribes to. Return their histories, and the number of events examined.
 
-    A pinned endpoint also gets the events that failed or skipped it while it had other channels.
+    A pinned endpoint is one whose channels are payload versions. It also gets the events that failed, or that it
+    skipped while it was disabled, when it had other channels.
     """
     candidates, examined = await sender.match(page, spec.includes)
     subscribed, skipped = set(candidates), set[UUID]()
@@ -126,14 +132,18 @@ class ReplaySteps(JobSteps):
     async def _examine_page(self, connection: Connection, replay: Replay, sender: EventSender, size: int) -> _Progress:
         if replay.first_receipt is None:
             return _Progress(ReplayStatus.DONE, None)
+        # The cursor is exclusive, so it starts just below the first receipt.
         after = replay.listed or replay.reached or UUID(int=replay.first_receipt.int - 1)
         if replay.spec.dry_run:
             return await self._count_page(connection, replay, sender, after)
         key = (replay.tenant, replay.id)
-        if after != replay.last_receipt and not await on(connection).fetch_value(
-            "list_replay_events", replay=replay.id, limit=LISTED_PAGES * self._page_size, **_candidates(replay, after)
-        ):
-            return _Progress(ReplayStatus.RUNNING, replay.reached)
+        if after != replay.last_receipt:
+            limit = LISTED_PAGES * self._page_size
+            is_list_complete = await on(connection).fetch_value(
+                "list_replay_events", replay=replay.id, limit=limit, **_candidates(replay, after)
+            )
+            if not is_list_complete:
+                return _Progress(ReplayStatus.RUNNING, replay.reached)
         page = await on(connection).fetch("next_replay_events", *key, size, replay.reached)
         examined = await self._examine(replay, sender, page)
         is_done = await self._drop_listed(connection, replay, examined.count, keep=examined.postponed)
@@ -149,10 +159,11 @@ class ReplaySteps(JobSteps):
         return _Progress(status, reached, examined.count, examined.sent, examined.expired)
 
     async def _drop_listed(self, connection: Connection, replay: Replay, count: int, keep: Sequence[UUID] = ()) -> bool:
+        """Delete the first `count` events of the list, except for `keep`. Return whether the list is now empty."""
         return bool(await on(connection).fetch_value("drop_replay_events", replay.tenant, replay.id, count, keep))
 
     async def _examine(self, replay: Replay, sender: EventSender, page: Sequence[asyncpg.Record]) -> _Examined:
-        """Send a page's events, or the first if payloads are large."""
+        """Queue a page's events. If payloads are large, examine only the first part of the page."""
         postponed: list[UUID] = []
         if replay.spec.as_listed:
             examined = len(page)

@@ -1,6 +1,7 @@
-"""Encrypt a search's position after its first pass.
+"""Convert a search's position to a cursor and back.
 
-Such a position can be the edge of a block, which shows when other tenants' events arrived, so it must not be readable.
+A search's first pass reads the newest events, and its position is a plain receipt ID. A position in a later pass can be
+the edge of a block of the word index. That shows when other tenants' events arrived, so such a position is encrypted.
 """
 
 from __future__ import annotations
@@ -12,6 +13,7 @@ from relay.store.encryption.vault import DecryptionFailed, Vault
 from relay.store.search.events import Position
 
 _PLAIN_BYTES = len(Position().to_bytes())
+"""The length of a position in the first pass."""
 _PURPOSE = "at:"
 """Keeps a stored secret's ciphertext from being accepted as a cursor."""
 

@@ -1,11 +1,16 @@
-"""Encode the words of a block of events.
+"""Encode the words of a block of the search index. A block covers a range of consecutive events of all tenants.
 
-A block numbers its tenants, with each organization's next to each other, and records exactly which of them used each
-hash. A lookup examines only its caller's numbers. Other tenants' words therefore never select a block, even if they are
-common or their hashes collide, and the hashes need no key. They lie beside the payloads, and are deleted with them.
+A block numbers its tenants, with each organization's next to each other. An owner, which is a tenant or an
+organization, thus has a span of numbers. The block records exactly which numbers used each word's hash.
 
-One byte of a word's hash selects a bucket of sorted entries. An entry has four bytes: two more of the hash, one for a
-group of eight tenants, and one with a bit for each of them.
+A lookup examines only its caller's span. Other tenants' words therefore never select a block, even if they are common
+or their hashes collide. The hashes need no secret key: they lie beside the payloads, and are deleted with them.
+
+The lowest byte of a word's hash selects a bucket of sorted entries. An entry has four bytes, from high to low:
+
+- two bytes: the upper half of the hash
+- one byte: a group of eight tenants, which is a tenant's number divided by 8
+- one byte: a bit for each tenant of that group that used the hash
 
 After a release, a change to the hashes or to the rules for words needs a new table, because that release uses this one.
 """
@@ -70,9 +75,16 @@ def has_word(span: bytes | None, bucket: bytes, hashed: int) -> bool:
     """Return whether a tenant in the span used the hash. A span of None has every tenant."""
     first, last = _SPAN.unpack(span or _EVERYONE)
     entries = struct.unpack(f">{len(bucket) // 4}I", bucket)
-    start, end = (bisect_left(entries, hashed + (group << 8)) for group in (first // 8, last // 8 + 1))
-    own = (2 << last) - (1 << first)
-    return any((each & 0xFF) << 8 * (each >> 8 & 0xFF) & own for each in entries[start:end])
+    # Find the hash's entries for the groups that overlap the span.
+    first_group, end_group = first // 8, last // 8 + 1
+    start = bisect_left(entries, hashed + (first_group << 8))
+    end = bisect_left(entries, hashed + (end_group << 8))
+    span_bits = (2 << last) - (1 << first)  # A bit for each tenant number from `first` to `last`.
+    for entry in entries[start:end]:
+        group, tenant_bits = (entry >> 8) & 0xFF, entry & 0xFF
+        if (tenant_bits << (8 * group)) & span_bits:
+            return True
+    return False
 
 
 class BlockWords:
@@ -89,6 +101,7 @@ class BlockWords:
     async def encode(self) -> EncodedBlock:
         organizations: defaultdict[str, list[int]] = defaultdict(list)
         tenants: dict[str, list[int]] = {}
+        # Each bucket maps the upper three bytes of an entry to its last byte.
         buckets: list[defaultdict[int, int]] = [defaultdict(int) for _ in range(_BUCKETS)]
         # Tenants with many words have the most in common, so putting them in the same groups saves entries.
         owners = sorted(self._tokens, key=lambda owner: (owner[0], len(self._tokens[owner])))
@@ -96,14 +109,17 @@ class BlockWords:
             number = min(position, _MAX_TENANTS - 1)
             organizations[organization].append(number)
             tenants[tenant] = [number]
-            runs, group, bit = list(self._tokens[organization, tenant]), number // 8 << 8, 1 << number % 8
+            runs = list(self._tokens[organization, tenant])
+            group = (number // 8) << 8
+            bit = 1 << (number % 8)
             for start in range(0, len(runs), _SLICE_TOKENS):
                 for bucket, hashed in map(hash_word, words(runs[start : start + _SLICE_TOKENS])):
                     buckets[bucket][hashed | group] |= bit
                 await self._pacer.pause()
         encoded = []
-        for each in buckets:
-            encoded.append(struct.pack(f">{len(each)}I", *sorted(map(sum, each.items()))))
+        for bits_by_prefix in buckets:
+            entries = sorted(map(sum, bits_by_prefix.items()))  # Adding the two parts gives the whole entry.
+            encoded.append(struct.pack(f">{len(entries)}I", *entries))
             await self._pacer.pause()
         offsets = list(accumulate(map(len, encoded), initial=0))
         return EncodedBlock(_spans(organizations), _spans(tenants), offsets, b"".join(encoded))

@@ -1,12 +1,15 @@
 """Search events, one page at a time.
 
-A search reads events newest first for as long as its pages fill. Once a page does not, it makes several passes over the
-older events: for exact IDs, for the subject, for whole words, and for the rest. An event's content decides which pass
-returns it, so it appears once even if the index changes between pages.
+A search runs in passes, each of which reads events newest first, one window (batch) at a time:
 
-The last pass reads every event, and also returns the whole words that the index lacks. An event that was stored late
-always belongs to that pass, because a rebuild can add its words between two pages. If the pass for whole words found
-nothing, the last pass ignores the index, so "no match" never depends on it.
+1. `RECENT` returns every match, for as long as its pages fill. The other passes then cover the older events.
+2. `RECEIPT`, `EVENT_ID` and `SUBJECT` look up the text as an exact ID or subject.
+3. `WORDS` reads the ranges in which the word index has all of the text's whole words.
+4. `REST` reads every event. It returns the remaining matches, including whole words that the index lacks.
+
+An event's content decides which pass returns it, so it appears once even if the index changes between pages. An event
+that was stored late always belongs to `REST`, because a rebuild of the index can add its words between two pages. If
+`WORDS` found nothing, `REST` ignores the index, so "no match" never depends on it.
 
 A process examines one window at a time, and tenants take turns. Searches therefore leave the other connections free.
 Large payloads have their own turns, so that a wait for their memory delays no other search.
@@ -51,7 +54,10 @@ class SearchLimits:
 
 
 class Position(NamedTuple):
-    """Where a search continues. `split` is where its first pass ended, and each later one starts."""
+    """Where a search continues: in the pass `current`, below the receipt ID `before`.
+
+    `split` is where the first pass ended, and each later one starts. `found_words` says whether `WORDS` had a match.
+    """
 
     before: UUID = NEWEST
     current: Pass = Pass.RECENT
@@ -65,14 +71,18 @@ class Position(NamedTuple):
 
     def to_bytes(self) -> bytes:
         """Encode the position. In the first pass, it is the same as any other list's."""
-        return self.before.bytes + (
-            self.split.bytes + bytes([self.current | self.found_words << 7]) if self.current else b""
-        )
+        if not self.current:
+            return self.before.bytes
+        last_byte = self.current | self.found_words << 7  # The pass, with `found_words` in the highest bit.
+        return self.before.bytes + self.split.bytes + bytes([last_byte])
 
     @classmethod
     def from_bytes(cls, raw: bytes) -> Position:
         before, rest = UUID(bytes=raw[:16]), raw[16:]
-        return cls(before, Pass(rest[-1] & 127), UUID(bytes=rest[:-1]), rest[-1] > 127) if rest else cls(before)
+        if not rest:
+            return cls(before)
+        split, last_byte = rest[:-1], rest[-1]
+        return cls(before, Pass(last_byte & 127), UUID(bytes=split), found_words=last_byte > 127)
 
 
 class EventSearch:
@@ -149,7 +159,8 @@ class _Walk:
         if self.large:
             return
         if len(self._found) > self._limit:
-            self._found.sort(key=lambda each: (each[0].current, -each[0].before.int))
+            # Order the matches by pass, and newest first within a pass.
+            self._found.sort(key=lambda found: (found[0].current, -found[0].before.int))
             del self._found[self._limit :]
             self.at, self.is_page_ready = self._found[-1][0], True
         else:
@@ -164,12 +175,13 @@ class _Walk:
             within = self._ranges.popleft()
             events = self._windows.popleft() if self._windows else self._limits.windows[-1]
             candidates, floor = await self._matcher.candidates(filters, within, events, self._limits.window_bytes)
-            await self._collect([each for each in candidates if each.size <= LARGE_BYTES])
-            self.large = [each for each in candidates if each.size > LARGE_BYTES]
+            await self._collect([event for event in candidates if event.size <= LARGE_BYTES])
+            self.large = [event for event in candidates if event.size > LARGE_BYTES]
             if floor > within.first:
                 self._ranges.appendleft(IdRange(within.first, floor))
 
     def _advance(self, before: UUID) -> None:
+        """Continue below `before`. If that ends the current pass, start the next one or finish the search."""
         current, split = self.at.current, self.at.split
         if before > self._first:
             self.at = self.at._replace(before=before)
@@ -199,6 +211,7 @@ class _Walk:
                 return filters
 
     async def _plan(self) -> tuple[list[IdRange], UUID]:
+        """Return the ranges that the current pass must read next, and the lowest ID that this plan covers."""
         within = IdRange(self._first, self.at.before)
         if self.at.current is Pass.WORDS:
             return await self._likely(within)
@@ -208,9 +221,11 @@ class _Walk:
         return [within], self._first
 
     async def _likely(self, within: IdRange) -> tuple[list[IdRange], UUID]:
+        """Return the ranges in which the word index allows a match, and the lowest ID covered."""
         return await likely_ranges(self._database, self._matcher.text.words, self._matcher.owner, within)
 
     async def _collect(self, candidates: list[Candidate]) -> None:
+        """Keep the candidates that match and belong to the current pass."""
         current, checked_to = self.at.current, NEWEST
         likely: list[IdRange] = []
         for event in candidates:
@@ -219,14 +234,16 @@ class _Walk:
                 return
             if (found := await self._matcher.match(event)) is None:
                 continue
-            (its_pass, match), receipt = found, event.receipt_id
+            its_pass, match = found
+            receipt = event.receipt_id
             if current is its_pass is Pass.WORDS:
                 self.at = self.at._replace(found_words=True)
             if current is Pass.REST and its_pass is Pass.WORDS:
+                # `WORDS` has returned this event only if the index led there. Otherwise, this pass must.
                 if self.at.found_words and receipt < checked_to:
                     remaining = IdRange(candidates[-1].receipt_id, millisecond_of(receipt).end)
                     likely, checked_to = await self._likely(remaining)
-                if not any(each.first <= receipt < each.end for each in likely):
+                if not any(id_range.first <= receipt < id_range.end for id_range in likely):
                     its_pass = Pass.REST
             if current in (Pass.RECENT, its_pass):
                 self._found.append((self.at._replace(before=receipt), match))
@@ -236,5 +253,9 @@ class _Walk:
         async with self._database.snapshot() as connection:
             receipts = await load_receipts(connection, self._matcher.scope.tenants, list(matches), deliveries)
         # An event may have been erased since it matched.
-        kept = [each for each in receipts if each.erased_at is None or matches[each.id].field == "event_id"]
-        return Page(tuple((each, matches[each.id]) for each in kept), None if self._is_finished else self.at)
+        kept = []
+        for receipt in receipts:
+            match = matches[receipt.id]
+            if receipt.erased_at is None or match.field == "event_id":
+                kept.append((receipt, match))
+        return Page(tuple(kept), None if self._is_finished else self.at)

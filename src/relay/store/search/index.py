@@ -32,7 +32,7 @@ SETTLE = timedelta(seconds=30)
 LEASE = timedelta(minutes=1)
 
 MILLISECOND = 1 << 80
-"""The number of IDs in a millisecond."""
+"""The number of IDs in a millisecond. An ID's timestamp is followed by 80 other bits."""
 
 _LOOKUP_BLOCKS = 2_000
 _LOOKUP_BYTES = 1024 * 1024
@@ -83,6 +83,7 @@ class WordIndex:
             return lease
 
     async def _add_block(self, connection: Connection, now: datetime) -> bool:
+        """Add an empty block above the indexed range, or else below it. Return whether one was added."""
         sql, size = on(connection), (self.block_events, BLOCK_BYTES, INDEXED_BYTES)
         settled = ids.first_at(min(now, await sql.fetch_value("oldest_append_start") or now) - SETTLE)
         (indexed,) = await sql.fetch("indexed_range")
@@ -136,14 +137,24 @@ async def likely_ranges(
 
     `owner` is an organization and one of its tenants, only an organization, or empty for all tenants.
     """
+    # The inner sort makes the choice among words of equal length repeatable.
     longest = sorted(sorted(words), key=len, reverse=True)[:_LOOKUP_WORDS]
     buckets, hashes = zip(*map(hash_word, longest), strict=True)
-    key, is_tenant = owner_key(owner[-1]) if owner else None, len(owner) > 1
+    key = owner_key(owner[-1]) if owner else None
+    is_tenant = len(owner) > 1
     blocks = await on(connection).fetch("read_search_buckets", *within, buckets, key, is_tenant, max_blocks, max_bytes)
-    floor = max(within.first, blocks[-1]["first_id"]) if blocks and blocks[-1]["is_last"] else within.first
+    floor = within.first
+    if blocks and blocks[-1]["is_last"]:  # The lookup reached its limit.
+        floor = max(floor, blocks[-1]["first_id"])
+
+    # Cut the blocks that certainly lack a word out of the range.
     ranges, end = [], within.end
     for first_id, end_id, span, entries, _ in blocks:
-        if entries is not None and not (entries and all(map(partial(has_word, span), entries, hashes))):
+        if entries is None:  # The block is not built, so it may have any word.
+            continue
+        has_all_words = entries and all(map(partial(has_word, span), entries, hashes))
+        if not has_all_words:
             ranges.append(IdRange(max(end_id, floor), end))
             end = first_id
-    return [each for each in (*ranges, IdRange(floor, end)) if each.first < each.end], floor
+    ranges.append(IdRange(floor, end))
+    return [id_range for id_range in ranges if id_range.first < id_range.end], floor

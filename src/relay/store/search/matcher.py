@@ -1,4 +1,4 @@
-"""Examine one window of events for a search. PostgreSQL discards most of them, and the rest are checked here."""
+"""Examine one window (batch) of events for a search. PostgreSQL discards most, and the rest are checked here."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ _DIRECT_SHARE = 0.5
 
 
 class Pass(IntEnum):
-    """The passes of a search, in order. Cursors hold these numbers."""
+    """The passes of a search, in order. `relay.store.search.events` describes them. Cursors hold these numbers."""
 
     RECENT = 0
     RECEIPT = 1
@@ -61,7 +61,10 @@ class Query:
 
 
 class Scope(NamedTuple):
-    """The tenants that a search covers, and the stored hashes of its text as their subject."""
+    """The tenants that a search covers. `share` is their part of the installation's recent events.
+
+    `subject_hashes` are the values that their events would store if the search's text were the subject.
+    """
 
     tenants: list[str]
     organization: str | None
@@ -70,7 +73,11 @@ class Scope(NamedTuple):
 
 
 class Candidate(NamedTuple):
-    """An event that may match. `payload` is None if it is large."""
+    """An event that may match. `payload` is None if it is large.
+
+    `has_subject` means that the search's text is its subject. `is_visible` is false if it was canceled for lack of a
+    quorum, or its receipt is gone. `is_last` marks the event at which the window reached its size limit.
+    """
 
     receipt_id: UUID
     event_id: str
@@ -89,7 +96,7 @@ class Matcher:
     def __init__(self, database: Database, query: Query, scope: Scope) -> None:
         self.scope = scope
         self.text = SearchText(query.text)
-        self.owner = [each for each in (scope.organization, query.tenant) if isinstance(each, str)]
+        self.owner = [name for name in (scope.organization, query.tenant) if isinstance(name, str)]
         self._database = database
         self._query = query
         self._prefilter = prefilter(self.text.needles)
@@ -116,7 +123,7 @@ class Matcher:
                 floor, receipts = await scan(within.end, events, events)
             if len(receipts) >= events:
                 floor = receipts[-1]
-            days = [ids.day_of(each) for each in receipts]
+            days = [ids.day_of(receipt) for receipt in receipts]
         floor = max(floor or within.first, within.first)
         if not days:
             return [], floor
@@ -138,7 +145,9 @@ class Matcher:
             max_bytes=max_bytes,
             small_bytes=INDEXED_BYTES,
         )
-        return found, found[-1].receipt_id if found and found[-1].is_last else floor
+        if found and found[-1].is_last:
+            floor = found[-1].receipt_id
+        return found, floor
 
     async def match(self, event: Candidate) -> tuple[Pass, Match] | None:
         """Return the pass that the event belongs to and why it matches, or None if it does not."""
@@ -163,15 +172,18 @@ class Matcher:
         found = text.find("event_id", event.event_id.encode())
         for start in range(0, len(payload), INDEXED_BYTES):
             await self._pacer.pause()
+            # Prefer a match of whole words. After the payload's first piece, stop looking once there is any match.
             if found is None or not (found.whole or start):
-                other = text.find("payload", payload, start, in_form=in_form)
-                found = other if other and other.whole else found or other
+                in_payload = text.find("payload", payload, start, in_form=in_form)
+                if found is None or (in_payload and in_payload.whole):
+                    found = in_payload
         if found is None:
             return None
         indexed = words(tokens(readable(event.event_id, event.content_type, payload)))
         has_words = bool(text.words) and text.words <= indexed
         if has_words or (text.words and len(payload) <= INDEXED_BYTES and b"\0" not in payload):
-            # Unlike an excerpt's neighbors, words allow for escapes and for punctuation within an identifier.
+            # `find` checks only adjacent characters. Words also allow for escapes, and punctuation in an identifier.
             both = b"%b %b" % (event.event_id.encode(), payload)
             found = found._replace(whole=has_words or text.has_folded_words(both, in_form=in_form))
-        return Pass.WORDS if has_words and not is_late(event.receipt_id, event.committed_at) else Pass.REST, found
+        is_in_index = has_words and not is_late(event.receipt_id, event.committed_at)
+        return (Pass.WORDS if is_in_index else Pass.REST), found

@@ -1,4 +1,8 @@
-"""Store the rejected requests of vendor sources. Each is encrypted with its own key, which is stored as a secret."""
+"""Store the rejected requests of vendor sources, so that they can be retried once the source is fixed.
+
+Each rejection is encrypted with its own key, which is stored as a secret. If the same request arrives again, it is
+added to the first one's row as a repeat, without its body. A `Copy` is one arrival, either the first or a repeat.
+"""
 
 from __future__ import annotations
 
@@ -71,21 +75,21 @@ class RejectionStore:
         """Store the rejections that fit. Return their ids, and the source's usage. Can raise `KeysRetired`."""
         kept = set()
         disk = self._database.disk
-        space = UNGUARDED if disk is None else disk.writing(sum(each.request.size for each in rejections))
+        space = UNGUARDED if disk is None else disk.writing(sum(rejection.request.size for rejection in rejections))
         async with space, self._database.transaction() as connection:
             await on(connection).execute("lock_rejections", source_id)
             ((count, size, stored),) = await on(connection).fetch("measure_rejections", source_id)
             usage, fingerprints = Usage(count, size), set(stored)
-            for each in rejections:
-                is_known = each.fingerprint in fingerprints
-                if is_known and (grown := await self._repeat(connection, tenant, source_id, each, usage)):
+            for rejection in rejections:
+                is_known = rejection.fingerprint in fingerprints
+                if is_known and (grown := await self._repeat(connection, tenant, source_id, rejection, usage)):
                     usage = grown
-                elif usage.admits(each.cause, each.request.size):
-                    usage = usage.plus(await self._insert(connection, tenant, source_id, each))
-                    fingerprints.add(each.fingerprint)
+                elif usage.admits(rejection.cause, rejection.request.size):
+                    usage = usage.plus(await self._insert(connection, tenant, source_id, rejection))
+                    fingerprints.add(rejection.fingerprint)
                 else:
                     continue
-                kept.add(each.id)
+                kept.add(rejection.id)
         return kept, Usage(usage.count, usage.size, frozenset(fingerprints))
 
     async def _insert(self, connection: Connection, tenant: str, source_id: UUID, new: NewRejection) -> int:
@@ -166,9 +170,9 @@ class RejectionStore:
             if (cipher := self._cipher(row["ciphertext"])) is None:
                 return position, [Rejection.SECRET_UNREADABLE]
             first = msgspec.msgpack.decode(cipher.decrypt(_NONCE, row["request"], None), type=KeptRequest)
-            repeats = [each.with_body(first.body) for each in _decrypt_repeats(cipher, row["repeats"])]
+            repeats = [repeat.with_body(first.body) for repeat in _decrypt_repeats(cipher, row["repeats"])]
             results = await verify([Copy(position.received_at, first), *repeats])
-            if causes := [str(each) for each in results if not isinstance(each, Retried)]:
+            if causes := [str(result) for result in results if not isinstance(result, Retried)]:
                 await on(connection).execute("set_rejection_cause", position.id, shown_cause(causes))
             else:
                 await on(connection).execute("delete_rejection", position.id)

@@ -26,6 +26,14 @@ class VendorRow:
     """The fields that only a vendor source has.
 
     `secret` is None if it is unset or cannot be decrypted. Without a `url_token`, the secret is the URL's token.
+
+    Attributes:
+        overrides: The options that this source sets, in place of its provider's defaults.
+        not_kept: The record of rejected requests that were not stored for a retry.
+        by_customer: Whether a customer's own key has configured the source.
+        created_since_0_5: If false, the source keeps the event types and size limit of earlier releases.
+        is_restricted: Whether `by_customer` is set, and the organization restricts its customers' keys.
+        scheme_by_customer: Whether the customer chose how the secret is used.
     """
 
     provider: str
@@ -50,7 +58,10 @@ class VendorRow:
 
     @property
     def takeover_requires(self) -> str | None:
-        """The option with which a restricted customer could expose or weaken its organization's secret, if any."""
+        """The option that an organization must also set when it replaces a restricted customer's secret, if any.
+
+        The customer chose that option, and could use it to expose or weaken the organization's secret.
+        """
         if not (self.is_restricted and self.scheme_by_customer):
             return None
         return next((name for name in SCHEME_OPTIONS if self.overrides.get(name)), None)

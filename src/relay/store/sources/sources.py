@@ -47,6 +47,7 @@ _ACTIVITY_PARAMETERS = {
     "signed": SignedRejected,
     "types": SeenTypes,
 }
+"""Maps each parameter of the statement `record_source_activity` to the type of record that it takes."""
 
 
 class WaitingEvents(NamedTuple):
@@ -105,7 +106,7 @@ class SourceStore:
                 source_id,
                 tenant,
                 name,
-                [str(each) for each in config.auth],
+                [str(proof) for proof in config.auth],
                 config.certificate_subject,
                 sha256,
                 encrypted_id,
@@ -132,6 +133,7 @@ class SourceStore:
         return replaced_at
 
     async def unmarked_period(self, tenant: str, name: str) -> UnmarkedPeriod | None:
+        """Return the period in which only a vendor could use this name. It identifies vendor events from 0.3.0."""
         return read_period(await self._database.fetch_value("unmarked_period", tenant, name))
 
     async def was_vendor_source(self, tenant: str, name: str) -> bool | None:
@@ -195,7 +197,8 @@ class SourceStore:
         async with self._credentials.change_transaction(tenant, credentials_version) as connection:
             source = await self.fetch_source(connection, tenant, source_id)
             desired = decide(source)
-            changes, is_new = source_changes(source.config, desired), desired.needs_new_secret(source.config)
+            changes = source_changes(source.config, desired)
+            has_new_secret = desired.needs_new_secret(source.config)
             if not changes:
                 return source, False
             if desired.certificate_subject != source.certificate_subject:
@@ -204,7 +207,7 @@ class SourceStore:
                 "has_keys_of_source", tenant, source_id
             ):
                 raise SourceHasKeys
-            stored = await self._store_secret(connection, desired.auth, secret if is_new else None, secret_id)
+            stored = await self._store_secret(connection, desired.auth, secret if has_new_secret else None, secret_id)
             row = await write_unique(
                 connection,
                 "change_source",
@@ -212,7 +215,7 @@ class SourceStore:
                 source_id,
                 [str(proof) for proof in desired.auth],
                 desired.certificate_subject,
-                is_new,
+                has_new_secret,
                 *stored,
                 desired.type_from,
             )
@@ -223,10 +226,10 @@ class SourceStore:
                 AuditAction.SOURCE_CHANGE,
                 subject,
                 source.name,
-                {"new_secret": is_new},
+                {"new_secret": has_new_secret},
                 changes=changes,
             )
-        return read_source(row, self._vault), is_new
+        return read_source(row, self._vault), has_new_secret
 
     async def rotate_source(
         self,
@@ -280,11 +283,13 @@ class SourceStore:
         if Proof.HMAC in auth:
             await store_secret(connection, self._vault, secret_id, secret)
             encrypted_id = secret_id
-        return hash_secret(secret.expose()) if Proof.BEARER in auth else None, encrypted_id
+        sha256 = hash_secret(secret.expose()) if Proof.BEARER in auth else None
+        return sha256, encrypted_id
 
 
 async def _check_certificate_subject(connection: Connection, subject: str | None, *, is_operator: bool) -> None:
     if subject is not None and not is_operator and await on(connection).fetch_value("is_shared"):
         raise OperatorRequired
     if subject is not None and not current_shared():
-        await set_lock_timeout(connection)  # Do not hold the versions row while an apply claims the same subject.
+        # `relay apply` may be claiming the same subject. Waiting for it would block all other credential changes.
+        await set_lock_timeout(connection)

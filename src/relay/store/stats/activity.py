@@ -18,13 +18,14 @@ from relay.store.db.calls import Connection, on
 
 
 async def read_customer_activity(connection: Connection, organization: str) -> CustomerActivity:
-    """Return the organization's counts. Their `is_widespread` says whether it has a widespread failure.
+    """Return the organization's counts of active and failing customers.
 
     A large organization's counts are those that `CustomerTotalsRecorder` last stored.
     """
     if stored := await on(connection).fetch_value("stored_customer_activity", organization):
         return msgspec.json.decode(stored, type=CustomerActivity)
-    return customer_activity((await _groups(connection, [organization]))[organization])
+    groups = await _groups(connection, [organization])
+    return customer_activity(groups[organization])
 
 
 async def read_installation_activity(connection: Connection, timeout: float | None = None) -> InstallationActivity:

@@ -1,9 +1,12 @@
 """Store and read the rollups of delivery attempts.
 
-Dispatchers append the counts of many endpoints to `recent_attempts` at once, and add to a row per top-level tenant and
-minute in `attempt_stats`. Every five minutes, the new counts are added to a row per endpoint and hour there, so that
-only a chart by the minute has to unpack more than that. Recent counts are deleted after an hour. Minutes are merged
-into hours after an hour, hours into days after a day, and days are deleted after 30 days.
+Dispatchers append the counts of many endpoints to `recent_attempts` at once. They also add them to a row per top-level
+tenant and minute in `attempt_stats`.
+
+Every five minutes, the new counts are added to a row per endpoint and hour in `attempt_stats`. Only an endpoint's chart
+by the minute therefore has to read much of `recent_attempts`, whose rows are deleted after an hour.
+
+Minutes are merged into hours after an hour, hours into days after a day, and days are deleted after 30 days.
 """
 
 from __future__ import annotations
@@ -21,6 +24,7 @@ TOTALS = UUID(int=0)
 """The endpoint id of the rows that sum up a top-level tenant and its customers."""
 
 _ALL_ENDPOINTS = (UUID(int=1), UUID(int=2**128 - 1))
+"""The inclusive range of all endpoint ids, without `TOTALS`."""
 
 
 class AttemptStatsStore:

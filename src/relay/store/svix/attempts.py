@@ -1,8 +1,11 @@
-"""List attempts by message or endpoint, and erase their responses.
+"""List attempts by message or endpoint for the Svix-compatible API, and erase their responses. A message is an event.
 
 Attempts have no index by endpoint, because every delivery would pay for it. An endpoint's list therefore goes through
-time in batches. A batch reads the deliveries of its period's events, and the irregular ones that may also have an
-attempt in it. See irregular_deliveries.sql.
+time in batches, and finds the attempts through their deliveries.
+
+A regular delivery succeeded at its first attempt, soon after its event, so the time in its ID tells when it was
+attempted. All other attempted deliveries are irregular. A batch reads the deliveries of its period's events, and the
+irregular ones that may also have an attempt in that period. See irregular_deliveries.sql.
 """
 
 from __future__ import annotations
@@ -91,12 +94,12 @@ class AttemptStore:
             if end is not None:
                 batch = replace(batch, high=end) if selection.is_ascending else replace(batch, low=end)
             attempts = await self._read(tenant, replace(batch, limit=limit), wanted, receipts)
-            found.update((each.id, each) for each in attempts)
-            return end, [each.id for each in attempts]
+            found.update((attempt.id, attempt) for attempt in attempts)
+            return end, [attempt.id for attempt in attempts]
 
         start = selection.low if selection.is_ascending else selection.high
         page = await scan_page(scan, start, selection.limit, self._windows)
-        return Page(tuple(found[each] for each in page.items), page.next)
+        return Page(tuple(found[attempt_id] for attempt_id in page.items), page.next)
 
     async def _end_of_batch(self, rest: Selection, wanted: AttemptFilter, window: int) -> UUID | None:
         """Return an ID that no attempt has, about `window` deliveries into `rest`. Return None if it has fewer."""
@@ -112,7 +115,7 @@ class AttemptStore:
             window=window,
             with_regular=wanted.is_success is not False,
         )
-        ends = [ids.first_at(each) for each in (*row["times"], *map(_time_of, row["ids"]))]
+        ends = [ids.first_at(at) for at in (*row["times"], *map(_time_of, row["ids"]))]
         return min(ends, default=None) if rest.is_ascending else max(ends, default=None)
 
     async def _read(

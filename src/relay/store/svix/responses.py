@@ -1,4 +1,4 @@
-"""Store the responses that are repeated for an idempotency key.
+"""Store the responses that the Svix-compatible API repeats for an idempotency key.
 
 A request leases its key while it runs, without holding a connection. If its process dies, the lease expires.
 """
