@@ -12,7 +12,7 @@ from relay.store.db.errors import NotMigrated
 from relay.store.db.statements import STORE_DIRECTORY
 
 _FUNCTIONS = re.compile(r"^-- functions: (.+)$", re.MULTILINE)
-# Matches a call such as `select lock_alone(array['receipts']::regclass[]);`, which locks tables exclusively.
+# Matches a call such as `select lock_alone(array['journal'::regclass]);`, which locks tables exclusively.
 _LOCK_CALL = re.compile(r"^select lock_alone\((.*?)\);", re.MULTILINE | re.DOTALL)
 _QUOTED_NAME = re.compile(r"'(\w+)'")
 
