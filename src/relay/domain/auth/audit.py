@@ -98,6 +98,7 @@ _INTERNAL_FIELDS = frozenset(
 
 
 def config_changes(old: EndpointConfig, new: EndpointConfig) -> tuple[FieldChange, ...]:
+    """Return an endpoint's changed fields. A transport's credentials, such as `aws`, are listed by name only."""
     before, after = old.credentials, new.credentials
     credentials = (FieldChange(name, hidden=True) for name in before | after if before.get(name) != after.get(name))
     return (*_changes(old, new), *credentials)

@@ -1,5 +1,8 @@
 """Authenticate a request against a snapshot of every active credential.
 
+An application's `Source` authenticates with a bearer token, a signature or a client certificate. A `VendorSource` is
+found by the secret token in its ingest URL.
+
 Signatures are verified in `signed_requests` and certificates by the HTTP server. This module maps their results to an
 identity, following these rules:
 
@@ -66,7 +69,8 @@ class CredentialSet:
 
     `tenants` maps each tenant to whether it is an organization. It omits customers, because there can be very many.
     `parents` maps each customer that has credentials of its own to its organization.
-    `restricting` contains the organizations that have `restrict_customer_keys`.
+    `restricting` contains the organizations that have `restrict_customer_keys`, which applies the portal's limits to
+    their customers' own keys.
     """
 
     def __init__(self, version: int) -> None:
@@ -75,14 +79,21 @@ class CredentialSet:
         self.parents: SharedMap[str, str] = SharedMap()
         self.restricting: SharedMap[str, bool] = SharedMap()
         self.is_empty = True
+        # API keys, by the SHA-256 of their secrets.
         self._keys: SharedMap[bytes, Key] = SharedMap()
         self._by_id: SharedMap[UUID, Source | VendorSource] = SharedMap()
+        # These two are keyed by (tenant, source name).
         self._sources: SharedMap[tuple[str, str], Source] = SharedMap()
         self._vendors: SharedMap[tuple[str, str], VendorSource] = SharedMap()
+        # The IDs of all tenants' sources that sign their requests, by source name.
         self._signing_ids: SharedMap[str, tuple[UUID, ...]] = SharedMap()
+        # By the name in the source's client certificate.
         self._by_subject: SharedMap[str | None, Source] = SharedMap()
+        # By the SHA-256 of the source's bearer secret.
         self._by_secret: SharedMap[bytes, tuple[Source, SourceSecret]] = SharedMap()
+        # By the secret's ID.
         self._signing_secrets: SharedMap[UUID, tuple[Source, SourceSecret]] = SharedMap()
+        # By the SHA-256 of the ingest URL's token. The number is the URL's expiry on the monotonic clock.
         self._by_url: SharedMap[bytes, tuple[VendorSource, float]] = SharedMap()
 
     def with_changes(self, version: int, changes: CredentialChanges) -> CredentialSet:
@@ -165,11 +176,14 @@ class CredentialSet:
         return self._with_restriction(vendor), until
 
     def owner_of(self, vendor: VendorSource) -> Owner:
-        """Return the organization, tenant and source whose shares of a gateway the source's requests use."""
+        """Return the organization, tenant and source whose shares of a gateway's buffers the source's requests use."""
         return self.parents.get(vendor.tenant) or vendor.tenant, vendor.tenant, vendor.name
 
     def _with_restriction(self, vendor: VendorSource) -> VendorSource:
-        """Apply the organization's setting, which can change without the source."""
+        """Return the source as restricted if a customer configured it and its organization restricts customer keys.
+
+        This is decided at each lookup, because the organization's setting can change while the source does not.
+        """
         organization = self.parents.get(vendor.tenant) if vendor.by_customer else None
         return vendor.restricted if organization is not None and organization in self.restricting else vendor
 
@@ -228,6 +242,7 @@ class CredentialSet:
     def _authenticate_source(
         self, source: Source, key: Key | None, presented: PresentedCredentials, now: float, *, bearer: bool
     ) -> Identity | AuthFailure:
+        """Check that the request passes every method that its source requires. `bearer` means that its token passed."""
         satisfied = {Proof.BEARER} if bearer else set()
         if presented.signed is not None:
             name, secret_id = presented.signed
@@ -276,4 +291,5 @@ _V = TypeVar("_V")
 
 
 def _replace(table: SharedMap[_K, _V], old: Iterable[_K], new: Mapping[_K, _V]) -> SharedMap[_K, _V]:
+    """Return a copy of the table without the `old` keys, and with the `new` entries."""
     return table.with_changes({**dict.fromkeys(old), **new})

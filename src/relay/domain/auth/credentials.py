@@ -209,7 +209,10 @@ NO_CREDENTIALS = PresentedCredentials()
 
 @dataclass(frozen=True, slots=True)
 class Identity:
-    """The authenticated caller. `actor` is the readable name of its credential."""
+    """The authenticated caller. `actor` is the readable name of its credential.
+
+    `type_from` says where its source's requests carry the event type. `endpoint` is the one that its key may consume.
+    """
 
     tenant: str
     source: str

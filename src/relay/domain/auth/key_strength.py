@@ -13,11 +13,12 @@ MAX_LENGTH = 256
 
 _HEX_OR_BASE64 = re.compile(rf"[A-Za-z0-9+/_-]{{{MIN_LENGTH},{MAX_LENGTH}}}={{0,2}}")
 _HEX_OR_UUID = re.compile(r"[0-9a-f-]+", re.IGNORECASE)
+# A word in ordinary case, optionally with a number: "relay", "Relay", "PROD2".
 _WORD = re.compile(r"(?:[A-Z]?[a-z]*|[A-Z]+)[0-9]*")
 _PLACEHOLDER = re.compile(r"[Cc]hange[Mm]e|[Rr]eplace|[Ee]xample|[Pp]assword|[Ss]ecret|CHANGEME|REPLACE|EXAMPLE")
 
 _MIN_PATTERNS = 20
-"""The shortest random secret has about 29 different patterns of four characters."""
+"""A pattern is the three steps between four adjacent characters. The shortest random secret has about 29 of them."""
 
 
 def is_strong_key(secret: str) -> bool:

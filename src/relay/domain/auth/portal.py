@@ -33,6 +33,7 @@ MAX_USER_LENGTH = 256
 
 MAX_LOGO_BYTES = 65_536
 
+# The start of a normalized URL, such as "https://app.example.com:8443", up to the slash of its path.
 _ORIGIN = re.compile(r"https?://(?P<host>[a-z0-9-]+(?:\.[a-z0-9-]+)*)(?::[0-9]+)?(?=/)")
 _COLOR = re.compile(r"#(?:[0-9A-Fa-f]{3}){1,2}")
 _DATA_IMAGE = re.compile(r"data:image/(?:png|jpeg|gif|webp|svg\+xml);base64,(?P<data>[A-Za-z0-9+/]+={0,2})")

@@ -23,7 +23,7 @@ _UID = re.compile(UID)
 
 @dataclass(frozen=True, slots=True)
 class UidOrId:
-    """A reference that starts with `acct_`, and names the customer with that uid before the one with that ID.
+    """A reference that starts with `acct_`. It is looked up first as a customer's uid, and then as a tenant ID.
 
     Only the Svix-compatible API has these. Everywhere else, such text is always an ID.
     """

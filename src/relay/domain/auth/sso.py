@@ -22,6 +22,7 @@ _ABSENT = object()
 _EMAIL_CLAIMS = frozenset(("email", "email_verified"))
 _NAME_CLAIMS = ("preferred_username", "name", "email", "upn", "unique_name")
 _GOOGLE_ISSUERS = ("https://accounts.google.com", "accounts.google.com")
+# For example, "groups=platform:acct_default:admin".
 _ROLE = re.compile(r"([^=\s]+)=(.+):([\w.-]+):(read|support|admin|operator)", re.ASCII)
 
 
@@ -93,9 +94,9 @@ def add_user_info(roles: Iterable[Role], claims: Claims, info: Claims) -> Claims
         if value is not _ABSENT and _find_claim(merged, role.claim) is _ABSENT:
             merged[role.claim] = value
     # An address and its verification must come from the same source.
-    source = claims if "email" not in info or _EMAIL_CLAIMS.issubset(claims) else info
+    email_source = claims if "email" not in info or _EMAIL_CLAIMS.issubset(claims) else info
     others = {name: value for name, value in merged.items() if name not in _EMAIL_CLAIMS}
-    return others | {name: source[name] for name in _EMAIL_CLAIMS if name in source}
+    return others | {name: email_source[name] for name in _EMAIL_CLAIMS if name in email_source}
 
 
 def explain_no_role(roles: Sequence[Role], claims: Claims) -> str:
@@ -108,6 +109,7 @@ def explain_claim(name: str, claims: Claims) -> str:
     """Say why the roles that use a claim do not match."""
     value = _find_claim(claims, name)
     if value is _ABSENT:
+        # Microsoft Entra sends `_claim_names` or `hasgroups` in place of a list that is too long.
         elsewhere = claims.get("_claim_names")
         if name == "groups" and (claims.get("hasgroups") or (isinstance(elsewhere, dict) and name in elsewhere)):
             return (

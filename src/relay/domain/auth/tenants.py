@@ -16,7 +16,7 @@ from relay.domain.options import Declaration, declared_options
 
 DEFAULT_NOTIFY_AFTER_SECONDS = 3_600
 TEAM_NOTIFY_AFTER_SECONDS = 120
-"""The default delay for a tenant that is not a customer."""
+"""How long a problem lasts before a notice is sent, by default, for a tenant that is not a customer."""
 MAX_NOTIFY_AFTER_SECONDS = 30 * 86_400
 
 MAX_PAYLOAD_RETENTION_SECONDS = 3650 * 86_400
@@ -56,7 +56,7 @@ class Setting(Declaration):
     """The console's labels for false and true, or for an enum's members."""
     organization_only: bool = False
     fallback: str = ""
-    """If None means the organization's value: the value that applies if the organization has none, in words."""
+    """Set only if None inherits the organization's value. It describes the default if that is None too."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -108,6 +108,7 @@ class TenantConfig:
             hint="Leave empty for no limit.",
         ),
     ] = None
+    # Operational events are those that Relay itself publishes about endpoints and deliveries.
     operational_events: Annotated[
         bool,
         Setting(
@@ -226,6 +227,7 @@ def check_config(config: TenantConfig) -> TenantConfig:
         raise InvalidTenant("kind", "A tenant cannot be converted to or from a customer.")
     if config.uid is not None and not is_customer:
         raise InvalidTenant("uid", "Only a customer can have a uid.")
+    # A customer's only defaults are those for the signature and header format of its requests.
     has_own_format = config.kind is TenantKind.CUSTOMER and config.endpoint_defaults
     if config.endpoint_defaults is not None and config.kind is not TenantKind.ORGANIZATION and not has_own_format:
         raise InvalidTenant(

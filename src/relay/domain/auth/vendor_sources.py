@@ -1,6 +1,7 @@
-"""Sources that receive a vendor's webhooks at an ingest URL.
+"""Sources that receive a vendor's webhooks at an ingest URL, and the records of their recent activity.
 
-A vendor source is not a `Source`, so its secret can never authenticate a bearer token or a signed request.
+A vendor source is a separate class from an application's `Source`, so its secret can never authenticate a bearer token
+or a signed request.
 """
 
 from __future__ import annotations
@@ -66,7 +67,7 @@ class RequestCount:
 
 @dataclass(frozen=True, slots=True)
 class NotKept(RequestCount):
-    """The rejections that a source could not keep."""
+    """The rejected requests that a source could not store for a later retry."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,7 +77,7 @@ class Rejected(RequestCount):
 
 @dataclass(frozen=True, slots=True)
 class SignedRejected(RequestCount):
-    """Those of the `Rejected` requests that no scanner would send."""
+    """The `Rejected` requests whose cause is not typical of a bot that probes URLs, such as a wrong signature."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -86,8 +87,10 @@ class SeenTypes:
     receipts: dict[str, UUID]
 
     def plus(self, later: SeenTypes) -> SeenTypes:
+        """Add later events, and keep only the `MAX_SEEN_TYPES` most recently seen types."""
         earlier = [(name, receipt) for name, receipt in self.receipts.items() if name not in later.receipts]
-        return SeenTypes(dict([*earlier, *later.receipts.items()][-MAX_SEEN_TYPES:]))
+        oldest_first = [*earlier, *later.receipts.items()]
+        return SeenTypes(dict(oldest_first[-MAX_SEEN_TYPES:]))
 
 
 Activity = LastEvent | LastDuplicate | LastRejection | NotKept | Rejected | SignedRejected | SeenTypes
@@ -117,6 +120,7 @@ class VendorRevision:
 
     source_id: UUID
     secret_id: UUID | None
+    # The options that the source sets, in place of its provider's defaults.
     overrides: Mapping[str, Any] = field(hash=False)
     is_restricted: bool = False
     """Whether the tenant's rate limit and the operator's size limit bind the source."""
@@ -153,7 +157,7 @@ class VendorSource:
 
     @cached_property
     def token_key(self) -> Secret | None:
-        """The key that encrypts the token headers of the source's events, unless it is absent or unreadable."""
+        """The key that encrypts the credentials among its events' headers, or None if it is absent or unreadable."""
         return self.decrypt(self.token_key_ciphertext) if self.token_key_ciphertext else None
 
     @cached_property
@@ -195,7 +199,10 @@ class VendorSource:
 def stored_options(
     provider: str, overrides: Mapping[str, Any], *, has_former_types: bool = False
 ) -> VendorOptions | None:
-    """Parse stored options. Return None if this version cannot use them, as when a newer version wrote them."""
+    """Parse stored options. Return None if this version cannot use them, as when a newer version wrote them.
+
+    With `has_former_types`, the source derives event types as release 0.4.0 did.
+    """
     try:
         return parse_options(provider, overrides, has_former_types=has_former_types)
     except InvalidOption:
