@@ -45,7 +45,7 @@ class AttemptRecord(NamedTuple):
     endpoint_feedback: EndpointFeedback | None = None
     # See `relay.domain.delivery.response_headers`.
     response_headers: str | None = None
-    # The attempt does not count toward the retry policy. See `ClaimedDelivery.is_free` and `Retry.is_free`.
+    # True if the attempt does not count toward the retry policy. See `ClaimedDelivery.is_free` and `Retry.is_free`.
     is_free: bool = False
 
 
@@ -62,6 +62,7 @@ class AttemptTelemetry(NamedTuple):
     attempt: int
     generation: int
     outcome_class: OutcomeClass
+    # The decision for the delivery, such as to retry it or to dead-letter it.
     verdict: Verdict
     status_code: int | None
     error_class: ErrorClass | None

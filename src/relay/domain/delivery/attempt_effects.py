@@ -1,7 +1,9 @@
 """Decide what a finished attempt means for its endpoint's circuit breaker and health.
 
-The circuit breaker asks whether the receiver is up, so a 4xx is a response. Health asks whether deliveries succeed, so
-a 4xx is a failure. The database also exempts test events and canceled deliveries, in `record/exemptions.sql`.
+The circuit breaker asks whether the receiver is up, so a 4xx counts as a response. Health asks whether deliveries
+succeed, so a 4xx counts as a failure. A probe is the trial request that an open breaker allows.
+
+The database also exempts test events and canceled deliveries, in `record/exemptions.sql`.
 """
 
 from __future__ import annotations

@@ -36,7 +36,7 @@ class RetryPolicy:
     jitter: float
     # Fixed delays in seconds between attempts, used instead of doubling. The last delay repeats if attempts remain.
     schedule: tuple[float, ...] = ()
-    # The policy for vendors' events, unless they follow this one: see `vendor_retries`.
+    # The separate policy for vendors' events, or None if they follow this one. See `vendor_retries`.
     for_vendors: RetryPolicy | None = field(default=None, compare=False, repr=False)
 
     def numbers(self) -> dict[str, float]:
@@ -116,7 +116,10 @@ def next_retry_delay(
 
 
 def free_retry_delay(policy: RetryPolicy, *, attempt: int, draw: float, retry_after: float) -> float:
-    """Return the seconds to wait after an attempt that does not count. `attempt` includes earlier such attempts."""
+    """Return the seconds to wait after a free attempt, which is one that does not count toward `max_attempts`.
+
+    `attempt` is its number when free attempts are counted too.
+    """
     planned_attempts, _ = planned_retries(policy)
     seconds = _base_delay(policy, attempt)
     if attempt >= planned_attempts:

@@ -1,7 +1,9 @@
 """Decide whether one of Relay's own limits causes an endpoint's backlog, and how to raise that limit.
 
-A limit is the cause only if deliveries are overdue, the receiver is accepting requests, and the limit is used up.
-Measurements are noisy, so a notice and its command need less evidence to stay than to appear.
+A limit is the cause only if deliveries are overdue, the receiver is accepting requests, and the limit is used up. The
+result is a notice (`BacklogLimited`) with a suggested command that raises the limit.
+
+Measurements are noisy, so an existing notice and its command stay on less evidence than a new one needs.
 """
 
 from __future__ import annotations
@@ -27,7 +29,10 @@ FAILURE_WINDOW_SECONDS, MAX_FAILURE_SHARE, MAX_ONGOING_FAILURE_SHARE = 10.0, 0.2
 """If a larger share of the recent requests failed, the receiver needs attention before any limit does."""
 
 HEADROOMS = (2.0, 1.25, 3.2)
-"""Multiples of the demand. A new command allows the first, and a previous command stays if it matches any."""
+"""The send rates to suggest, as multiples of the arrival rate.
+
+A new command uses the first. The previous command is kept if any of them would produce it.
+"""
 
 TARGET_DRAIN_SECONDS = (60.0, 120.0, 20.0)
 """How soon a command drains a backlog that has stopped growing. The values are used like `HEADROOMS`."""
@@ -58,10 +63,12 @@ class Backlog:
     due: int
     # The ordered deliveries that wait behind one that is due or leased.
     parked: int
+    # The ages of the oldest and the newest due delivery.
     oldest_seconds: float
     newest_seconds: float
     # The arrival rate in the last quarter of the backlog's age.
     recent_per_second: float
+    # The time since the endpoint's last claim, and the tokens that it left in the rate limit's token bucket.
     seconds_since_claim: float
     tokens_after_claim: float
     # Whether the bucket was empty within the last second. A batch of tokens can take several claims to spend.
@@ -98,33 +105,38 @@ def find_bottleneck(backlog: Backlog, workers: Workers, previous: BacklogLimited
     if limit is None or not _is_behind(backlog, limit):
         return None
     size = backlog.due + backlog.parked
-    per_second = backlog.rate_per_second
+    sends_per_second = backlog.rate_per_second
     if limit is not BacklogLimit.RATE_LIMIT:
-        per_second = min(per_second, backlog.leased / backlog.lease_seconds)
-    value = {
+        sends_per_second = min(sends_per_second, backlog.leased / backlog.lease_seconds)
+    limit_value = {
         BacklogLimit.RATE_LIMIT: backlog.rate_per_second,
         BacklogLimit.ENDPOINT_CONCURRENCY: backlog.max_in_flight,
         BacklogLimit.DISPATCHER_CAPACITY: workers.slots,
     }[limit]
-    is_ongoing = previous is not None and (previous.limit, previous.value) == (limit, value)
+    is_ongoing = previous is not None and (previous.limit, previous.value) == (limit, limit_value)
     failure_share = MAX_ONGOING_FAILURE_SHARE if is_ongoing else MAX_FAILURE_SHARE
-    is_failing = backlog.recent_failures > failure_share * per_second * FAILURE_WINDOW_SECONDS
-    is_stalled = backlog.seconds_since_claim > MIN_WAIT_SECONDS + max(1 / per_second, backlog.lease_seconds)
-    arrivals = size / max(backlog.oldest_seconds - backlog.newest_seconds, MIN_ARRIVAL_SECONDS)
-    is_growing = arrivals > per_second and backlog.newest_seconds < MIN_WAIT_SECONDS
-    drains_soon = size / per_second < (MIN_DRAIN_SECONDS if is_growing or is_ongoing else MIN_SHRINKING_DRAIN_SECONDS)
+    is_failing = backlog.recent_failures > failure_share * sends_per_second * FAILURE_WINDOW_SECONDS
+    is_stalled = backlog.seconds_since_claim > MIN_WAIT_SECONDS + max(1 / sends_per_second, backlog.lease_seconds)
+    arrivals_per_second = size / max(backlog.oldest_seconds - backlog.newest_seconds, MIN_ARRIVAL_SECONDS)
+    is_growing = arrivals_per_second > sends_per_second and backlog.newest_seconds < MIN_WAIT_SECONDS
+    drains_soon = size / sends_per_second < (
+        MIN_DRAIN_SECONDS if is_growing or is_ongoing else MIN_SHRINKING_DRAIN_SECONDS
+    )
     if is_failing or is_stalled or drains_soon:
         return None
-    remedies = [_remedy(limit, backlog, workers, target=target) for target in _targets(backlog, arrivals, per_second)]
+    remedies = [
+        _remedy(limit, backlog, workers, target=target)
+        for target in _targets(backlog, arrivals_per_second, sends_per_second)
+    ]
     remedy = _choose_remedy(remedies, previous)
     return BacklogLimited(
         consumer=backlog.name,
         endpoint_id=ids.write(ids.ENDPOINT, backlog.endpoint),
         tenant=backlog.tenant,
         limit=limit,
-        value=value,
+        value=limit_value,
         backlog=size,
-        drain_seconds=math.ceil(size / per_second),
+        drain_seconds=math.ceil(size / sends_per_second),
         command=remedy.command,
         suggested_options=remedy.options,
     )
@@ -152,26 +164,28 @@ def _is_behind(backlog: Backlog, limit: BacklogLimit) -> bool:
     if backlog.due >= MIN_BACKLOG and backlog.oldest_seconds >= MIN_WAIT_SECONDS:
         return True
     # An ordering key has one delivery due or leased at a time. A higher rate helps only if the keys can go faster.
-    rate, keys = backlog.rate_per_second, backlog.due + backlog.leased
+    rate, active_keys = backlog.rate_per_second, backlog.due + backlog.leased
     is_large = backlog.parked >= max(MIN_BACKLOG, rate * MIN_WAIT_SECONDS)
-    return limit is BacklogLimit.RATE_LIMIT and is_large and rate < keys / backlog.lease_seconds
+    return limit is BacklogLimit.RATE_LIMIT and is_large and rate < active_keys / backlog.lease_seconds
 
 
 def _exhausted_limit(backlog: Backlog, workers: Workers) -> BacklogLimit | None:
+    """Return the limit that the endpoint has used up, if any."""
     # An endpoint gets at most half of a worker's slots, and busy tenants three quarters: see `shares`.
     ceiling = workers.slots // 2
     slots = min(backlog.max_in_flight, ceiling)
     # Every claim empties a small bucket, so also check that the slots could sustain the rate.
-    is_empty = backlog.tokens_after_claim < 1 or backlog.has_awaited_tokens
-    if is_empty and backlog.rate_per_second * backlog.request_seconds < slots * workers.count:
+    is_out_of_tokens = backlog.tokens_after_claim < 1 or backlog.has_awaited_tokens
+    if is_out_of_tokens and backlog.rate_per_second * backlog.request_seconds < slots * workers.count:
         return BacklogLimit.RATE_LIMIT
-    # A lease outlasts its request, and by far if Relay is short of CPU time. More slots would not help then.
-    requests_per_lease = min(backlog.request_seconds / backlog.lease_seconds, 1)
-    own_use = requests_per_lease * backlog.leased / (workers.count * slots)
-    shared_use = requests_per_lease * workers.leased / (workers.count * workers.slots * 3 / 4)
-    if not backlog.leased or max(own_use, shared_use) < BUSY:
+    # Count only the part of a lease that its request takes. The rest is long if Relay is short of CPU time, and more
+    # slots would not help then.
+    sending_share = min(backlog.request_seconds / backlog.lease_seconds, 1)
+    endpoint_utilization = sending_share * backlog.leased / (workers.count * slots)
+    dispatcher_utilization = sending_share * workers.leased / (workers.count * workers.slots * 3 / 4)
+    if not backlog.leased or max(endpoint_utilization, dispatcher_utilization) < BUSY:
         return None
-    if slots < ceiling and own_use >= min(shared_use, FULL):
+    if slots < ceiling and endpoint_utilization >= min(dispatcher_utilization, FULL):
         return BacklogLimit.ENDPOINT_CONCURRENCY
     return BacklogLimit.DISPATCHER_CAPACITY
 

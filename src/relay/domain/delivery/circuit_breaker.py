@@ -1,11 +1,12 @@
-"""The per-endpoint circuit breaker.
+"""Limits and helpers for the per-endpoint circuit breaker.
 
-The state lives in the database, where SQL statements implement the logic. Times are seconds on the database's clock.
+The breaker's state lives in the database, where SQL statements implement these rules:
 
-- Waiting uses no attempts. A request behind an open breaker counts toward its retry policy, unless a user asked for it.
 - An open breaker holds every delivery, or only retries, as the endpoint's `breaker_holds` says.
+- A delivery uses no attempts while it is held. A request that is sent while the breaker is open counts toward its retry
+  policy, unless a user asked for it.
 - After a cooldown, one trial request (the probe) is allowed. If its outcome is not recorded in time, another is
-  allowed. A user's action can probe early.
+  allowed. A user's action can start a probe early.
 - A response closes the breaker, unless its request started before the breaker opened.
 """
 
@@ -22,7 +23,10 @@ from relay.domain.delivery.request import ErrorClass, SendResult
 MAX_REDUCED_CONCURRENCY = 32
 
 FIRST_ATTEMPTS_PER_SECOND = 10
-"""The pace to sustain at a receiver that fails slowly, until its breaker opens. It equals the default rate limit."""
+"""The rate of first attempts to sustain while a receiver fails slowly, until its breaker opens.
+
+It equals the default rate limit.
+"""
 
 NOT_CONNECTED = frozenset(
     {
@@ -38,7 +42,10 @@ NOT_CONNECTED = frozenset(
         ErrorClass.OAUTH2_FAILED,
     }
 )
-"""The errors that no message can cause. The SQL function `is_connected` lists them too."""
+"""The errors that occur before the event is sent, so its content is not their cause.
+
+The SQL function `is_connected` lists them too.
+"""
 
 
 class BreakerState(StrEnum):
@@ -50,17 +57,20 @@ class BreakerState(StrEnum):
 
 
 def free_attempt_policy(retry: RetryPolicy) -> RetryPolicy:
-    """Return the retry policy for a probe that a user asked for, whose failure exhausts nothing."""
+    """Return the retry policy for a probe that a user asked for. Its limits are raised, so a failure is not final."""
     return replace(retry, max_attempts=retry.max_attempts + MAX_LOST_RESULTS, window_seconds=math.inf)
 
 
 def reduced_concurrency(max_in_flight: int) -> int:
-    """Return the most requests that a dispatcher keeps open to a failing receiver for the sake of first attempts."""
+    """Return the most concurrent requests to a failing receiver, with which new events still get a first attempt."""
     return max(1, min(max_in_flight * 3 // 4, MAX_REDUCED_CONCURRENCY))
 
 
 def slots_after_failure(result: SendResult, limit: int, per_second: float) -> int:
-    """Return the concurrency, up to `limit`, that sustains `per_second` first attempts that fail as slowly as this."""
+    """Return the concurrency slots, up to `limit`, to keep for an endpoint after a failed request.
+
+    They are enough for `per_second` requests that each take as long as this one did.
+    """
     if result.status_code is None and result.error_class in NOT_CONNECTED:
         return 1
     return max(1, min(limit, int(result.phases.total_ms / 1000 * per_second)))

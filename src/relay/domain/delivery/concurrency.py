@@ -44,7 +44,7 @@ OVERLOAD_STATUSES = frozenset({503, 504})
 
 
 def may_be_occasional(reason: OutcomeReason, status_code: int | None) -> bool:
-    """Return whether a healthy receiver can fail in this way. Timeouts, failed connections and overload are trouble."""
+    """Return whether a healthy receiver can fail in this way, unlike with a timeout, no connection or overload."""
     return reason in (OutcomeReason.SERVER_ERROR, OutcomeReason.BROKEN_OFF) and status_code not in OVERLOAD_STATUSES
 
 
@@ -54,7 +54,9 @@ class AdaptiveConcurrency:
 
     is_congested: bool = False
     _baseline: float = math.inf
+    # The response times of the unfinished sample.
     _sample: list[float] = field(default_factory=list)
+    # The mean of each consecutive congested sample at the lowest limit.
     _means_at_min_limit: list[float] = field(default_factory=list)
     _error_budget: int = MAX_ERROR_BUDGET
     _errors_in_a_row: int = 0
@@ -74,6 +76,7 @@ class AdaptiveConcurrency:
         if len(self._sample) == SAMPLE_SIZE:
             self._finish_sample(limit)
             if self.is_congested and limit > MIN_LIMIT:
+                # Half a slot less per response halves the limit in one round, which is `limit` responses.
                 return max(MIN_LIMIT, limit - SAMPLE_SIZE // 2)
         may_grow = limit < MIN_LIMIT or not self.is_congested
         if is_limited and may_grow:

@@ -64,15 +64,17 @@ SIGNATURE_HEADERS: Mapping[SignatureProfile, frozenset[str]] = {
 """The headers that each signature profile sets. They are reserved only on endpoints that use the profile."""
 
 URL_AUTHORIZATION = "Authorization"
-"""The header that holds a Svix URL's `user:password@`, if the endpoint `has_url_credentials`."""
+"""The header to which Relay moves the `user:password@` of a URL that was given to the Svix-compatible API."""
 
 PUBLIC_HEADERS = ("content-type", "user-agent")
 """The custom headers whose purpose is known. Any other can hold a credential."""
 
 CREDENTIAL_NAME = re.compile("auth|cookie|credential|key|pass|secret|session|sign|token", re.IGNORECASE)
 _SCHEME_OR_HEADER = re.compile("basic|bearer|header", re.IGNORECASE)
+# A valid header name.
 _TOKEN = re.compile(r"[A-Za-z0-9!#$%&'*+.^_`|~-]{1,256}")
-# RFC 9110, 5.5. Surrogates have no UTF-8 form.
+# A valid header value (RFC 9110, 5.5): no control character except tab, and no space or tab at either end.
+# Surrogates have no UTF-8 form.
 _VALUE = re.compile(r"(?![ \t])[^\x00-\x08\n-\x1f\x7f\ud800-\udfff]*(?<![ \t])")
 _NOT_IN_A_VALUE = re.compile(r"[^\t -~]+")
 _NOT_IN_AN_ID = re.compile(r"[^!-~]+")
@@ -155,7 +157,8 @@ def unmask_headers(requested: Mapping[str, str], current: Mapping[str, str]) -> 
     if errors:
         raise InvalidHeaders(errors, ())
     stored = {name: values[name.lower()] for name in masked}
-    return {**requested, **{name: value for name, value in stored.items() if is_credential(name, value)}}
+    restored = {name: value for name, value in stored.items() if is_credential(name, value)}
+    return {**requested, **restored}
 
 
 def encode_header_value(text: str) -> str:
@@ -206,6 +209,7 @@ def _size_errors(headers: Mapping[str, str]) -> list[str]:
     errors = []
     if len(headers) > MAX_HEADERS:
         errors.append(f"you can set at most {MAX_HEADERS} headers")
+    # The colon, the space and the line ending take four bytes.
     if sum(len(name) + len(value.encode(errors="replace")) + 4 for name, value in headers.items()) > MAX_BYTES:
         errors.append(f"the headers must not exceed {MAX_BYTES} bytes in total")
     return errors

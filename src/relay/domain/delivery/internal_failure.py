@@ -4,7 +4,8 @@ An internal failure uses none of the endpoint's attempts. The delivery is retrie
 add up to the endpoint's retry window. The delays are counted instead of the elapsed time, so that a pause, a rate limit
 or downtime between two failures does not bring the delivery closer to the dead-letter queue.
 
-A try that was cut short may have reached the endpoint, so the number of those tries is limited too.
+A try is "cut short" if Relay aborts its request. It may have reached the endpoint, so the number of those tries is
+limited too.
 """
 
 from __future__ import annotations
@@ -42,11 +43,13 @@ def delay_after_cut_short(policy: RetryPolicy, earlier_failures: int, earlier_cu
 
 
 def repeats_lost_attempt(policy: RetryPolicy, attempt: int, lost_results: int) -> bool:
-    """Return whether an attempt beyond the limit may be sent, given how many tries just before it had no result.
+    """Return whether an attempt beyond `max_attempts` may be sent, because earlier results were lost.
 
-    The reaper cannot tell a crashed dispatcher from one whose result is waiting for the database.
+    `lost_results` is the number of tries just before this one whose leases expired without a result. They get the
+    benefit of the doubt, because the reaper cannot tell a crashed dispatcher from one that is waiting for the database.
     """
-    return attempt - policy.max_attempts <= lost_results < MAX_LOST_RESULTS
+    attempts_over_limit = attempt - policy.max_attempts
+    return attempts_over_limit <= lost_results < MAX_LOST_RESULTS
 
 
 def describe_exception(error: Exception, action: str) -> str:

@@ -78,7 +78,9 @@ class DeliveryTransition(StrEnum):
     """An action that changes a delivery's status."""
 
     CLAIM = "claim"
+    # A claimed delivery returns to the queue without using an attempt.
     HAND_BACK = "hand_back"
+    # Its lease expired.
     REAP = "reap"
     RECEIVE = "receive"
     """The endpoint returned 2xx but has not yet called the API to acknowledge the event."""
@@ -87,6 +89,7 @@ class DeliveryTransition(StrEnum):
     DEAD_LETTER = "bury"
     REDRIVE = "redrive"
     VOID = "void"
+    # The sender retried a void event with the same idempotency key, so the delivery is pending again.
     REVIVE = "revive"
 
 
@@ -141,17 +144,19 @@ class ClaimedDelivery(NamedTuple):
     content_type: str
     payload: bytes
     payload_sha256: bytes
+    # The event's stored headers.
     forwarded: tuple[tuple[str, str], ...]
+    # The number of Relay installations that the event has already passed through.
     hops: int
     # The number of consecutive earlier tries that failed inside Relay.
     internal_failures: int = 0
     # How many of those tries may have reached the endpoint.
     cut_short_tries: int = 0
-    # True for a probe that a user asked for. It does not count toward the retry policy.
+    # True for a circuit breaker's trial request that a user asked for. It does not count toward the retry policy.
     is_free: bool = False
     is_breaker_open: bool = False
     source: str = ""
-    # The end of the planned wait, if there was one.
+    # The end of the planned wait (the endpoint's delay or the event's `deliver_at`), if there was one.
     scheduled_for: datetime | None = None
     # How many attempts since the last re-drive did not count toward the retry policy.
     free_attempts: int = 0

@@ -70,6 +70,7 @@ class TokenState:
     error: str = ""
 
     def usable_token(self, now: float, rejected: Secret | None) -> Secret | None:
+        """Return the token, or None if a new one is needed. `rejected` is a token that the receiver has rejected."""
         needs_replacement = self.token == rejected and now >= self.keep_until
         return None if needs_replacement or now >= self.use_until else self.token
 
@@ -122,7 +123,10 @@ def describe_error(status: int, fields: dict[str, object]) -> str:
 
 
 def error_specificity(body: bytes) -> int:
-    """Rank an error response. The lower ranks may only mean that the server looked for the credentials elsewhere."""
+    """Rank an error response: 0 without an error code, 1 for `invalid_client`, and 2 for any other code.
+
+    The two lower ranks may only mean that the server expected the other `ClientAuthentication`.
+    """
     vague = (None, "invalid_client")
     code = json_object(body).get("error")
     return vague.index(code) if code in vague else len(vague)

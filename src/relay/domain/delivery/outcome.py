@@ -37,8 +37,9 @@ counts once the headers have arrived, so a 200 followed by a reset is a success.
 the circuit breaker tracks the endpoint and not its proxy. A request that Relay aborted is recorded as an attempt,
 because it may have been sent, but it counts toward a separate limit: see `internal_failure`.
 
-A 429 is flow control. While the endpoint accepts other events, a throttled retry is free: it does not count toward the
-retry policy. Relay does not try to tell why an event is throttled, so a delivery has only `MAX_FREE_ATTEMPTS`.
+A 429 is flow control, and puts the endpoint on hold: nothing is sent to it for a while. As long as the endpoint accepts
+other events, a throttled attempt is free, which means that it does not count toward the retry policy. Relay cannot tell
+why an event is throttled, so a delivery gets at most `MAX_FREE_ATTEMPTS` free attempts.
 
 A failure with `spares_endpoint` is retried as usual, but does not count toward the circuit breaker.
 
@@ -375,7 +376,7 @@ def decide(  # noqa: PLR0913 - grouping the arguments would create an object for
     if classification is _LOCAL:
         return Decision(classification.outcome_class, classification.reason, HandBack(HandBackReason.LOCAL), None)
     if classification is _CUT_SHORT:
-        return _interrupted(internal_failure.delay_after_cut_short(retry, internal_failures, cut_short_tries))
+        return _cut_short_decision(internal_failure.delay_after_cut_short(retry, internal_failures, cut_short_tries))
     if classification in _ALSO_RETRIED[rules.retry_on] or (classification is _REFUSED and rules.retries_blocked):
         classification = replace(classification, outcome_class=OutcomeClass.RETRYABLE)
     if rules.honors_delivery_control and classification is not _GONE and (control := _delivery_control(result)):
@@ -407,7 +408,7 @@ def _retry_or_exhaust(wait: float | None, reason: OutcomeReason) -> Verdict:
     return MoveToDeadLetters(DeadReason.EXHAUSTED, reason) if wait is None else Retry(wait, reason)
 
 
-def _interrupted(delay: float | None) -> Decision:
+def _cut_short_decision(delay: float | None) -> Decision:
     reason = OutcomeReason.CUT_SHORT
     verdict = MoveToDeadLetters(DeadReason.INTERNAL_ERROR, reason) if delay is None else Retry(delay, reason)
     return Decision(OutcomeClass.RETRYABLE, reason, verdict, None)

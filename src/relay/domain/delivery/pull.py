@@ -1,11 +1,12 @@
 """The leases of pull consumers, and the attempts that end them.
 
-Each lease is one attempt. An ack completes the delivery. A nack schedules a retry by the endpoint's retry policy. An
-expired lease makes the delivery available at once, and only the attempt limit applies to it.
+A pull consumer fetches deliveries from Relay's API. Each lease is one attempt. An ack completes the delivery. A nack
+schedules a retry by the endpoint's retry policy. An expired lease makes the delivery available at once, and only the
+attempt limit applies to it.
 
-When a batch expires, any of its deliveries may have killed the consumer. That expiry therefore dead-letters none of
-them, and leaves them all their nacks. They are soon leased one at a time, so that only the cause
-expires again.
+When the lease on a batch expires, any of its deliveries may have crashed the consumer. That expiry therefore
+dead-letters none of them, and does not reduce the number of nacks that they may get. They are soon leased one at a
+time, so that only the one that causes the crash expires again.
 """
 
 from __future__ import annotations
@@ -35,6 +36,7 @@ BATCH_EXPIRED = (
 
 _LEASE = re.compile(LEASE_SYNTAX)
 _RESPONDED = EndpointFeedback(responded=True)
+# The random draw that leaves a delay unchanged.
 _NO_JITTER = 0.5
 
 
@@ -74,6 +76,7 @@ class LeasedDelivery:
     held_seconds: float
     is_expired: bool
     is_from_vendor: bool = False
+    # True for an event from `relay sources test`, which gets no retry.
     is_source_test: bool = False
     is_in_batch: bool = False
     scheduled_for: datetime | None = None
@@ -130,15 +133,19 @@ def nacked_attempt(leased: LeasedDelivery, policy: RetryPolicy, draw: float) -> 
 
 
 def expired_attempt(leased: LeasedDelivery, policy: RetryPolicy) -> AttemptRecord:
+    """Return the attempt for an expired lease. It is retried at once until the attempts run out.
+
+    A vendor's event can have a longer policy. It then gets a few immediate retries, and that policy's delays afterward.
+    """
     delay: float | None
-    patient = policy.for_vendors if leased.is_from_vendor else None
-    immediate = min(policy.max_attempts, DEFAULT.max_attempts) if patient else policy.max_attempts
-    if leased.is_in_batch or leased.generation_attempt < immediate:
+    vendor_policy = policy.for_vendors if leased.is_from_vendor else None
+    immediate_attempts = min(policy.max_attempts, DEFAULT.max_attempts) if vendor_policy else policy.max_attempts
+    if leased.is_in_batch or leased.generation_attempt < immediate_attempts:
         delay = 0.0
-    elif patient and leased.generation_attempt - leased.batch_expiries < patient.max_attempts:
+    elif vendor_policy and leased.generation_attempt - leased.batch_expiries < vendor_policy.max_attempts:
         # Further immediate retries would use up the attempts long before the window ends.
-        failures = leased.generation_attempt - immediate + 1
-        delay = next_retry_delay(patient, failed_attempt=failures, draw=_NO_JITTER)
+        failures = leased.generation_attempt - immediate_attempts + 1
+        delay = next_retry_delay(vendor_policy, failed_attempt=failures, draw=_NO_JITTER)
     else:
         delay = None
     reason = f"{ErrorClass.LEASE_EXPIRED}: the consumer did not acknowledge the delivery before its lease expired"
@@ -147,6 +154,7 @@ def expired_attempt(leased: LeasedDelivery, policy: RetryPolicy) -> AttemptRecor
 
 
 def _failed_attempt(leased: LeasedDelivery, delay: float | None, reason: str) -> AttemptRecord:
+    """Return an attempt that is retried after `delay` seconds, or dead-lettered if that is None."""
     failed = acked_attempt(leased)._replace(outcome_class=OutcomeClass.RETRYABLE, reason=reason)
     if delay is None or leased.is_source_test:
         return failed._replace(move=DeliveryTransition.DEAD_LETTER, dead_reason=DeadReason.EXHAUSTED)

@@ -25,21 +25,25 @@ class RecoveryScope(StrEnum):
 class RecoveryCounts:
     """The work of a recovery, or of one of its steps."""
 
-    # Tenants
+    # The tenants in scope, and those that have been searched for endpoints to recover.
     tenants: int = 0
     searched: int = 0
-    # Endpoints
+    # The endpoints that were stopped or blocked, or had missed events. Each ends as `recovered`, as `left_alone`
+    # because a user or its receiver stopped it, or as `incomplete` because its recovery failed.
     found: int = 0
     recovered: int = 0
     left_alone: int = 0
     incomplete: int = 0
+    # The endpoints that were re-enabled, and those whose open circuit breaker was asked for a trial request.
     enabled: int = 0
     probed: int = 0
-    # Events
+    # The candidate deliveries, and those that have been examined.
     listed: int = 0
     examined: int = 0
+    # Failed deliveries that were resent, and events that were sent after a disabled endpoint had skipped them.
     redriven: int = 0
     replayed: int = 0
+    # Events that were not sent because their payloads are gone, or a `latest_only` endpoint may have a later one.
     expired: int = 0
     maybe_outdated: int = 0
 
@@ -51,8 +55,9 @@ class RecoveryCounts:
     def progress(self) -> float:
         """An estimate of the finished share of the work, from 0 to 1."""
         finished = self.recovered + self.left_alone + self.incomplete + self.examined
-        searched = min(self.searched / max(self.tenants, 1), 1.0)
-        return searched * (finished / (self.found + self.listed) if self.found else 1.0)
+        searched_share = min(self.searched / max(self.tenants, 1), 1.0)
+        finished_share = finished / (self.found + self.listed) if self.found else 1.0
+        return searched_share * finished_share
 
 
 @dataclass(frozen=True, slots=True)

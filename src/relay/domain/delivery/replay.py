@@ -54,7 +54,7 @@ class ReplaySpec:
     types: tuple[str, ...] | None = None
     dry_run: bool = False
     as_listed: bool = False
-    """Resend the deliveries that are listed as failed, whatever the endpoint now subscribes to."""
+    """Whether to resend every failed delivery, even if the endpoint no longer subscribes to its event."""
 
     def includes(self, event_type: str) -> bool:
         # A test event was meant for one endpoint only.
@@ -69,11 +69,11 @@ class ReplaySpec:
 
 @dataclass(frozen=True, slots=True)
 class Replay:
-    """A replay job.
+    """A replay job. It first lists the period's events, and then examines each to decide whether to send it.
 
-    It examines the receipts from `first_receipt` to `last_receipt`, which are None if the period has no events.
-    Every receipt up to `reached` has been examined. Later ones up to `listed` are on its list, which makes `total`
-    events in all. `count` is the number of deliveries that it has queued.
+    The period's receipts run from `first_receipt` to `last_receipt`, which are None if it has no events. `reached` is
+    the last receipt that was examined, and `listed` is the last one on the list. `total` is the number of events,
+    examined or listed. `count` is the number of deliveries that the replay has queued.
     """
 
     id: UUID
@@ -91,6 +91,7 @@ class Replay:
     listed: UUID | None = None
     total: int | None = None
     last_error: str | None = None
+    # Events that were not sent because their payloads are gone, or a `latest_only` endpoint may have a later one.
     expired: int = 0
     maybe_outdated: int = 0
 

@@ -15,6 +15,7 @@ from relay.domain.egress.masking import MASK, mask_url
 MAX_CHARACTERS = 2048
 MAX_VALUE_CHARACTERS = 256
 
+# These names suggest a credential, but their values only ask for one.
 _CHALLENGES = ("www-authenticate", "proxy-authenticate")
 _URL_HEADERS = ("location", "content-location", "link", "refresh")
 _SCHEME = re.compile(r"(?:basic|bearer) ", re.IGNORECASE)
@@ -27,6 +28,7 @@ def to_text(lines: bytes) -> str | None:
         header = _line_to_text(line)
         if header is None:
             continue
+        # Add one for the line break.
         size += len(header) + 1
         if size > MAX_CHARACTERS:
             break
@@ -67,5 +69,6 @@ def _mask(name: str, value: str) -> str:
 
 
 def _mask_link(value: str) -> str:
-    url, mark, _ = re.sub(r"//[^/?#]*@", f"//{MASK}@", value).partition("#")
-    return mask_url(url) + (mark and mark + MASK)
+    """Mask a URL's user and password, its fragment, and the tokens in its path and query."""
+    url, hash_sign, _ = re.sub(r"//[^/?#]*@", f"//{MASK}@", value).partition("#")
+    return mask_url(url) + (hash_sign and hash_sign + MASK)

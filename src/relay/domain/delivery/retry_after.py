@@ -62,9 +62,10 @@ def _to_datetime(match: re.Match[str], now: datetime) -> datetime | None:
         return None
 
 
-def _full_year(two_digits: int, rest: tuple[int, ...], now: datetime) -> int:
+def _full_year(two_digits: int, month_to_second: tuple[int, ...], now: datetime) -> int:
     """Expand a two-digit year. A date more than 50 years in the future belongs to the previous century."""
-    ahead = (two_digits - now.year + 49) % 100 - 49
-    if ahead == 50 and rest > (now.month, now.day, now.hour, now.minute, now.second):
-        ahead -= 100
-    return now.year + ahead
+    # The distance to the nearest year with these last digits, from -49 to 50.
+    years_ahead = (two_digits - now.year + 49) % 100 - 49
+    if years_ahead == 50 and month_to_second > (now.month, now.day, now.hour, now.minute, now.second):
+        years_ahead -= 100
+    return now.year + years_ahead

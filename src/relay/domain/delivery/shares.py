@@ -1,18 +1,21 @@
 """Share a limited resource, such as concurrency slots or payload memory, between tenants.
 
-There is one rule: the more you hold, the more you must leave free. A holder with nothing may take the last unit. One
-that holds more than a few units must leave a quarter of the pool. An installation's only tenant leaves nothing.
+An endpoint's `Standing` says how likely it is to respond soon. A holder is one tenant's endpoints of one standing, so a
+tenant's hanging endpoints do not count against its healthy ones.
 
-The rule applies in three nested pools. All endpoints use the whole resource, those without a recent response use three
-quarters of it, and failing ones use half. A holder is a tenant's endpoints of one standing, so that a tenant's hanging
-endpoints do not count against its healthy ones.
+The main rule is that the more a holder has, the more it must leave free. A holder with nothing may take the last unit.
+One with more than a few units must leave a quarter of the pool, which is the reserve. An installation's only tenant
+need not leave anything.
+
+The rule applies in three nested pools. All endpoints draw on the whole resource. Untested and failing ones also draw on
+a pool of three quarters of it, and failing ones on a third pool of half of it.
 
 Many small holders can empty the reserve if they are slow to return it. Two further rules prevent that:
 
-- All tenants' slow and failing endpoints together count as one holder too. They leave the reserve, except for the few
+- All tenants' slow and failing endpoints together count as one more holder. They leave the reserve, except for the few
   units that keep them from starving.
-- A request is known to be slow only once it has ended. Beyond its first unit, a holder that has not proven to be
-  quick therefore leaves up to half of the pool, depending on the number of other holders.
+- A request is known to be slow only once it has ended. Beyond its first unit, a holder that has not proven to be quick
+  therefore leaves up to half of the pool, depending on the number of other holders.
 """
 
 from __future__ import annotations
@@ -35,6 +38,7 @@ class Standing(IntEnum):
     """Its last response was slow. Only the process that received it knows this."""
 
 
+# How many of the nested pools each standing draws on, starting with the largest.
 _POOL_COUNTS = {Standing.RESPONSIVE: 1, Standing.SLOW: 1, Standing.UNTESTED: 2, Standing.FAILING: 3}
 _SLOW_OR_FAILING = frozenset((Standing.SLOW, Standing.FAILING))
 
@@ -51,7 +55,10 @@ def headroom(free: int, held: int, reserve: int, few: int) -> int:
 
     It may take another while more than `reserve * min(held / few, 1)` are free.
     """
-    return max(0, free - reserve, -((reserve * held - free * few) // (few + reserve)))
+    outside_reserve = free - reserve
+    # This solves the condition for a holder with fewer than `few` units. Negating twice rounds the division up.
+    using_reserve = -((reserve * held - free * few) // (few + reserve))
+    return max(0, outside_reserve, using_reserve)
 
 
 class Shares:
@@ -60,6 +67,7 @@ class Shares:
     def __init__(self, capacity: int, *, few: int) -> None:
         self.has_several_tenants = True
         self._few = few
+        # These three lists have one entry for each pool, largest first.
         self._sizes = [max(1, capacity * quarters // 4) for quarters in (4, 3, 2)]
         self._free = list(self._sizes)
         self._reserves = [size // 4 for size in self._sizes]
@@ -86,8 +94,10 @@ class Shares:
         for pool in range(_POOL_COUNTS[holder.standing]):
             units = min(units, headroom(self._free[pool], held, self._reserves[pool], self._few))
             if is_unknown:
+                # The number of holders other than this one.
                 others = min(len(self._held) - bool(held), CROWD)
-                units = min(units, headroom(self._free[pool], held, self._sizes[pool] * others // (2 * CROWD), 1))
+                left_for_others = self._sizes[pool] * others // (2 * CROWD)
+                units = min(units, headroom(self._free[pool], held, left_for_others, 1))
         return units
 
     def add(self, holder: Holder, units: int) -> None:
@@ -96,5 +106,6 @@ class Shares:
             self._free[pool] -= units
         if holder.standing in _SLOW_OR_FAILING:
             self._held_by_slow_or_failing += units
+        # A holder with no units has no entry.
         if held := self._held.pop(holder, 0) + units:
             self._held[holder] = held

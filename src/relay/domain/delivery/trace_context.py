@@ -14,6 +14,7 @@ from uuid import UUID
 TRACE_ENTROPY_BYTES = 24
 """Random bytes needed per span: 16 for a new trace ID and 8 for the span's own ID."""
 
+# version-traceid-parentid-flags, and any fields that a later version adds.
 _FIELD = re.compile(r"([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})(-.*)?", re.DOTALL)
 _SAMPLED = 0b01
 _SAMPLED_AND_RANDOM = 0b11

@@ -1,8 +1,10 @@
 """The retry rules for a vendor's event at an endpoint that is not a handler. The API shows them as `vendor_rules`.
 
-Such an endpoint's options also serve other events. Relay retries any failure of a vendor's event for three days, and
-treats an open circuit breaker as with `breaker_holds: retries`. The endpoint's own `retry` replaces only the numbers
-that it names, unless it opts out. The SQL function `has_vendor_retries` applies the same rule.
+A vendor stops its own retries once Relay accepts an event. Relay therefore retries any failure of such an event for
+three days, and an open circuit breaker holds only its retries. The endpoint's other events keep their usual rules.
+
+`own` is the endpoint's `retry` option. It replaces only the numbers that it names, unless it is so short that the
+endpoint `opts_out`. The SQL function `has_vendor_retries` applies the same rule.
 """
 
 from __future__ import annotations
@@ -77,13 +79,17 @@ def with_vendor_policy(default: RetryPolicy, own: Mapping[str, Any] | None = Non
 
 @lru_cache(maxsize=256)
 def _shared_policy(default: RetryPolicy, items: tuple[tuple[str, Any], ...]) -> RetryPolicy:
+    """Build a policy that endpoints with equal `retry` options share. A chat's default `retry` counts as unset."""
     own = dict(items)
     for_vendors = None if opts_out(own) else vendor_policy(default, {} if own == CHAT_RETRY_OVERRIDES else own)
     return replace(default.with_overrides(own), for_vendors=for_vendors)
 
 
 def endpoint_policy(default: RetryPolicy, config: EndpointConfig) -> RetryPolicy:
-    """Return an endpoint's policy. One with a source and a complete `retry`, such as a handler, has no other."""
+    """Return an endpoint's policy.
+
+    An endpoint with a source and a complete `retry`, such as a handler, has no separate policy for vendors' events.
+    """
     if config.retry and config.source is not None and is_complete(config.retry):
         return default.with_overrides(config.retry)
     return with_vendor_policy(default, config.retry)
@@ -91,11 +97,15 @@ def endpoint_policy(default: RetryPolicy, config: EndpointConfig) -> RetryPolicy
 
 def event_policy(policy: RetryPolicy, forwarded: Sequence[tuple[str, str]]) -> RetryPolicy:
     """Return the policy for an event, given its endpoint's policy and its stored headers."""
+    # An event from `relay sources test` gets one attempt.
     if TEST_MARK in forwarded:  # The window still bounds the retries of internal failures, which use no attempt.
         return replace(policy, max_attempts=1, window_seconds=min(policy.window_seconds, DEFAULT.window_seconds))
     return policy.for_vendors if policy.for_vendors is not None and VENDOR_MARK in forwarded else policy
 
 
 def vendor_retry_on(retry_on: RetryOn, *, is_webhook: bool) -> RetryOn:
-    """Return the failures to retry. A handler that was written for a vendor does not expect a 410 to disable it."""
+    """Return the failures to retry for a vendor's event. `is_webhook` means an ordinary HTTP endpoint.
+
+    The default becomes `all`, because code that was written for a vendor does not expect a 410 to disable it.
+    """
     return RetryOn.ALL if retry_on is RetryOn.TRANSIENT and is_webhook else retry_on
