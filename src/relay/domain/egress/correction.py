@@ -9,6 +9,7 @@ import re
 from urllib.parse import unquote
 
 _QUOTES = "<>\"'`\u2018\u2019\u201c\u201d "
+# A lenient URL: it also matches "https:/example.com", "https//example.com" and "example.com/hook".
 _PARTS = re.compile(
     r"(?:(?P<scheme>https?)(?::/*|//)|//)?(?:[^/?#]*@)?(?P<host>\[[^\]]*\]|[^/?#:]*)(?::0*(?P<port>[0-9]*))?"
     r"(?P<path>/[^?#]*)?(?P<query>\?[^#]*)?(?:#.*)?",

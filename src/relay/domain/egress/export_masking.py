@@ -1,8 +1,10 @@
-"""Mask a URL for an export, which is meant to be committed.
+"""Mask a URL for a configuration export, which is meant to be committed to version control.
 
-A URL with a path of plain words and no query values stays, so that the file applies elsewhere. Any other may hold a
-token. It is masked from its conventional start to its end, because the token can span several segments. A new export
-therefore needs no variable that an export from 0.4.0 did not need.
+A URL with a path of plain words and no query values stays as it is, so that the file can be applied elsewhere. Any
+other may hold a token, which can span several segments. Its path is therefore masked from the first unconventional
+segment to the end: `https://example.com/hooks/a8Xk2/b` becomes `https://example.com/hooks/***`.
+
+Release 0.4.0 masked every URL in that way, so a new export needs no variable that an old one did not need.
 """
 
 from __future__ import annotations
@@ -58,6 +60,7 @@ _TOKEN_URL = re.compile(
     """,
     re.VERBOSE,
 )
+# A path that announces a secret, such as /token/abc or /api-key/abc.
 _NAMED_TOKEN = re.compile(r"secret|whsec_|token[/_-].|(?:[/_-]|api)(?:key|password)/.", re.IGNORECASE)
 
 _PLAIN_WORD = re.compile(
@@ -69,8 +72,10 @@ _PLAIN_WORD = re.compile(
     """,
     re.VERBOSE,
 )
+# Five consonants in a row, or a q before an unlikely letter.
 _UNPRONOUNCEABLE = re.compile(r"[b-df-gj-np-tv-xz]{5}|q[^ulrs][a-z]")
 
+# The origin and any conventional segments after it, such as "https://example.com/api/v1/hooks".
 _CONVENTIONAL_START = re.compile(
     r"[^/?]*//[^/?]*"
     r"(?:/(?:api|auth|callbacks?|connect|events?|hooks?|in|inbound|incoming|ingest|notifications|notify|oauth2?|relay"

@@ -16,12 +16,14 @@ MASK = "***"
 
 _URL = re.compile(r"(?P<origin>[^/?]*//[^/?]*)?(?P<path>[^?]*)(?P<mark>\??)(?P<query>.*)", re.DOTALL)
 
+# A URL that is not HTTP, such as a queue's.
 _OTHER_SCHEME = re.compile(r"(?!https?:)[a-z][a-z0-9+]*://")
 
 # Telegram, Discord, Slack and Zapier put a token after a fixed prefix. Zapier's is too short to look random.
 _SEGMENT = re.compile(
     r"(?P<prefix>/(?:bot[0-9]+:|webhooks/[0-9]+/|services/T[^/]*/B[^/]*/|hooks/catch/[0-9]+/))?(?P<segment>[^/]+)"
 )
+# A query parameter such as "token=abc" or "api_key=abc".
 _NAMED_CREDENTIAL = re.compile(r"(?P<name>(?:password|secret|token|key|sig)[^&=]{0,32}=)[^&]+", re.IGNORECASE)
 _PATH_IN_TEXT = re.compile(r"/[\w.~%+=:;@/\\-]*[\w~=/-]")
 _UUID = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}", re.IGNORECASE)
@@ -30,8 +32,10 @@ _HEXADECIMAL = re.compile(r"(?=.*[0-9])[0-9a-f]{8,}|[a-f]{12,}", re.IGNORECASE)
 # Four or five letters and digits with both kinds present, as in the groups of a license key.
 _MIXED_GROUP = re.compile(r"\b(?![a-z]+\b|[0-9]+\b)[a-z0-9]{4,5}\b", re.IGNORECASE)
 _VERSION = re.compile(r"v[0-9]+(?:alpha|beta)[0-9]*")
+# Splits "getHTTPStatus2" into "get", "HTTP", "Status" and "2".
 _WORD_OR_NUMBER = re.compile(r"[A-Z]?[a-z]+|[A-Z]+(?![a-z])|[0-9]+")
 _VOWEL = re.compile(r"[aeiouy]", re.IGNORECASE)
+# Six consonants in a row, or two rare letters in one word.
 _UNPRONOUNCEABLE = re.compile(r"[^aeiouy0-9]{6}|[jqxz].*[jqxz]", re.IGNORECASE)
 
 _MIN_GROUPS = 3
@@ -118,6 +122,7 @@ def _has_random_case(text: str) -> bool:
 
 
 def _is_random(text: str) -> bool:
+    """Return whether a run of letters and digits looks generated, as opposed to being made of words."""
     if _VERSION.fullmatch(text):
         return False
     if text.isdigit():
@@ -141,6 +146,8 @@ def _is_random(text: str) -> bool:
 
 
 def _replace_credentials(url: str, replace: Callable[[str], str]) -> str:
+    """Return the URL with `replace` applied to each credential in its path and query."""
+
     def in_segment(match: re.Match[str]) -> str:
         if match["prefix"] or looks_random(match["segment"]):
             return (match["prefix"] or "") + replace(match["segment"])

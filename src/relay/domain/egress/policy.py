@@ -123,13 +123,13 @@ def check_server(
         return EgressRejection(EgressRejectionReason.HOST, "the server must be a valid hostname or address, and a port")
     if policy.allowed_ports is not None:
         policy = replace(policy, allowed_ports=policy.allowed_ports.union(standard_ports))
-    by_url = _check_scheme_and_port(policy, target)
+    url_rejection = _check_scheme_and_port(policy, target)
     if policy.require_https and not tls:
         hint = _https_hint(policy, "unencrypted connections")
-        by_url = EgressRejection(EgressRejectionReason.SCHEME, f"the connection must use TLS{hint}")
+        url_rejection = EgressRejection(EgressRejectionReason.SCHEME, f"the connection must use TLS{hint}")
     if addresses is None:
-        return _check_target(policy, target, _known_address(target), by_url) or target
-    return _check_resolved(policy, target, addresses, by_url) or target
+        return _check_target(policy, target, _known_address(target), url_rejection) or target
+    return _check_resolved(policy, target, addresses, url_rejection) or target
 
 
 def check_address(policy: EgressPolicy, ip: str | bytes, port: int | None = None) -> EgressRejection | None:
@@ -150,42 +150,43 @@ def check_addresses(policy: EgressPolicy, target: ParsedUrl, addresses: Iterable
 
 
 def _check_resolved(
-    policy: EgressPolicy, target: ParsedUrl, addresses: Iterable[str], by_url: EgressRejection | None
+    policy: EgressPolicy, target: ParsedUrl, addresses: Iterable[str], url_rejection: EgressRejection | None
 ) -> EgressRejection | None:
     rejection: EgressRejection | None = EgressRejection(
         EgressRejectionReason.NO_ADDRESS, "the hostname has no address; add an A or AAAA record"
     )
     for address in map(parse_ip_address, addresses):
-        rejection = _UNREADABLE_ADDRESS if address is None else _check_target(policy, target, address, by_url)
+        rejection = _UNREADABLE_ADDRESS if address is None else _check_target(policy, target, address, url_rejection)
         if rejection is not None:
             return rejection
     return rejection
 
 
 def _check_target(
-    policy: EgressPolicy, target: ParsedUrl, address: Address | None, by_url: EgressRejection | None
+    policy: EgressPolicy, target: ParsedUrl, address: Address | None, url_rejection: EgressRejection | None
 ) -> EgressRejection | None:
-    """Apply the general rules, and then `allow_hosts`. `by_url` is the rejection of the scheme or port, if any."""
-    by_address = None if address is None else _check_parsed_address(policy, address, target.port)
-    rejection = by_url or by_address
+    """Apply the general rules, and then `allow_hosts`. `url_rejection` is that of the scheme or port."""
+    address_rejection = None if address is None else _check_parsed_address(policy, address, target.port)
+    rejection = url_rejection or address_rejection
     if rejection is None or policy.for_customer or policy.public_only:
         return rejection
     is_listed = target.host_and_port in policy.allow_hosts
     if address is not None:
         special = classify(address)
         if special is not None and special.reason in NEVER_ALLOWED_BY_HOST:
-            return (by_address or rejection) if is_listed else rejection
+            return (address_rejection or rejection) if is_listed else rejection
         if _is_own_port(policy, address, target.port):
             return _OWN_ADDRESS if is_listed else rejection
     if is_listed:
         return None
+    # Suggest `allow_hosts` first. A rejection's detail has the form "problem; remedy".
     problem, _, other_remedy = rejection.detail.partition("; ")
     remedy = f"for your own server, add {target.host_and_port} to RELAY_EGRESS_ALLOW_HOSTS and restart Relay"
     return EgressRejection(rejection.reason, f"{problem}; {remedy}; otherwise, {other_remedy}", target.host_and_port)
 
 
 def _https_hint(policy: EgressPolicy, allowed: str) -> str:
-    """Name the setting, but not for one customer's sake, because it weakens every tenant's protection."""
+    """Name the setting that allows `allowed`. Omit it for a customer, because it weakens every tenant's protection."""
     is_for_team = not (policy.public_only or policy.for_customer)
     return f"; set RELAY_REQUIRE_HTTPS=false to allow {allowed}" if is_for_team else ""
 
@@ -203,6 +204,7 @@ def _check_scheme_and_port(policy: EgressPolicy, target: ParsedUrl) -> EgressRej
 
 
 def _known_address(target: ParsedUrl) -> Address | None:
+    """Return the address that is known without a DNS lookup, if any."""
     return _LOCALHOST if target.host == "localhost" or target.host.endswith(".localhost") else target.address
 
 

@@ -28,15 +28,18 @@ _URL = re.compile(
     r"(?P<scheme>[A-Za-z][A-Za-z0-9+.-]*)://(?P<authority>[^/?#]*)"
     r"(?P<path>/[^?#]*)?(?P<query>\?[^#]*)?(?P<fragment>#.*)?"
 )
+# "host", "host:port", "[ipv6]" or "[ipv6]:port".
 _AUTHORITY = re.compile(r"(?:\[(?P<ipv6>[^\[\]]*)\]|(?P<name>[^:\[\]]*))(?::(?P<port>[^:\[\]]*))?")
 _PORT = re.compile(r"[1-9][0-9]{0,4}")
 _LABEL = r"[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?"
 _NAME = re.compile(rf"(?=.{{1,253}}\Z){_LABEL}(?:\.{_LABEL})*")
+# A host whose last label is a number, such as "10.0.0.1" or "0x7f". It must then be a valid IPv4 address.
 _ENDS_IN_NUMBER = re.compile(r"(?:.*\.)?(?:[0-9]+|0x[0-9a-f]*)\.?")
 # RFC 3986, 3.3 and 3.4, plus brackets and pipes, which are common in query strings and which parsers leave alone.
 _NEEDS_ENCODING = re.compile(r"[^A-Za-z0-9._~!$&'()*+,;=:@/?\[\]|%-]|%(?![0-9A-Fa-f]{2})")
 # Browsers and Svix also leave these as they are: ^ and a stray % anywhere, and braces, ` and \ in a query.
 _LITERAL_IN_PATH, _LITERAL_IN_QUERY = "%^", "%^{}`\\"
+# A path segment "." or "..", also when it is percent-encoded.
 _DOT_SEGMENT = re.compile(r"/(?:\.|%2[Ee]){1,2}(?:/|\Z)")
 
 
@@ -78,7 +81,10 @@ def parse_url(text: str) -> ParsedUrl | EgressRejection:
 
 
 def keep_literals(normalized: str, text: str) -> str:
-    """Return `normalized`, the URL or the path of a valid `text`, without the escapes that Svix would not add."""
+    """Undo the percent-encoding that Relay adds but Svix would not, such as `%5E` for `^`.
+
+    `text` is a valid URL as it was given. `normalized` is its normalized URL, or only that URL's path and query.
+    """
     parts = _URL.fullmatch(text.strip())
     assert parts is not None, "the URL must be valid"
     path, query = parts["path"] or "/", parts["query"] or ""
@@ -87,6 +93,7 @@ def keep_literals(normalized: str, text: str) -> str:
 
 
 def _suggestion(text: str) -> str:
+    """Return the part of an error message that shows the corrected URL, or "" if there is no valid guess."""
     guess = guess_url(text) if len(text) <= MAX_URL_CHARACTERS else None
     try:
         return "" if guess is None else f"; corrected URL: {mask_tokens(_parse(guess).url)}"
