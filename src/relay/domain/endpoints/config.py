@@ -21,7 +21,7 @@ from relay.domain.transformations.script import Script
 _YEAR_SECONDS = 365 * 86_400
 
 FORMAT_FIELDS = ("hmac", "event_id_header", "event_type_header")
-"""The fields of an endpoint's own request format."""
+"""The fields that give an endpoint a custom signature and custom headers for the event's ID and type."""
 
 DEFAULT_TRANSPORT = "http"
 
@@ -375,7 +375,7 @@ class EndpointConfig:
             maximum=256,
         ),
     ] = None
-    # See `relay.domain.endpoints.own_format` for these three.
+    # A custom signature format. `relay.domain.endpoints.own_format` explains this field and the next two.
     hmac: dict[str, str] | None = None
     event_id_header: Annotated[
         str | None,
@@ -408,13 +408,16 @@ class EndpointConfig:
     metadata: dict[str, str] = field(default_factory=dict)
     tls: TlsOptions | None = None
     oauth2: OAuth2Options | None = None
+    # The transport's credential objects by name, such as `aws` or `login`.
     credentials: dict[str, CredentialValues] = field(default_factory=dict)
-    # See `relay.domain.endpoints.source_link` for these two.
+    # The only source whose events the endpoint gets, and whether requests also have that vendor's signature.
+    # See `relay.domain.endpoints.source_link`.
     source: str | None = None
     sign_as_vendor: bool = False
     filter: dict[str, object] | None = None
     transformation: Transformation | None = None
-    # Relay maintains these two: see `relay.domain.endpoints.portal`.
+    # Whether the endpoint may reach only public addresses, and which of its credentials a customer set.
+    # Relay maintains both: see `relay.domain.endpoints.portal`.
     public_only: bool = False
     portal_fields: tuple[str, ...] = ()
     # If not empty, the endpoint receives only events that have one of these channels.
@@ -452,7 +455,8 @@ class Endpoint:
     updated_at: datetime
     # Set if the current signing secret is an Ed25519 key.
     public_key: str | None = None
-    # False if an earlier release wrote the endpoint last. See `relay.domain.endpoints.implied_links`.
+    # False if an earlier release wrote the endpoint last, so its `source` may still have to be inferred from its other
+    # settings. See `relay.domain.endpoints.implied_links`.
     is_link_checked: bool = True
     # Whether its source is a vendor's or, if it has none, whether any source of its tenant is.
     has_vendor_source: bool = False

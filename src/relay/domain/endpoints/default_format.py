@@ -1,7 +1,10 @@
-"""Decide which of its tenant's defaults a new endpoint inherits, including the parts of a default signature format.
+"""Decide which of its tenant's defaults a new endpoint inherits.
 
-The endpoint's own choice of signature wins over a default that cannot work with it. A default of `signature: none`
-relies on the default `hmac`, so an endpoint without that gets the standard profile instead of no signature.
+The defaults can include a custom request format (`FORMAT_FIELDS`): an `hmac` signature, and headers for the event's ID
+and type. The endpoint does not inherit a part of it that conflicts with its own choice of `signature`.
+
+A default of `signature: none` relies on the default `hmac`. An endpoint that does not inherit that `hmac` therefore
+gets the standard signature, so that its requests are not unsigned.
 """
 
 from __future__ import annotations
@@ -37,14 +40,17 @@ def customer_defaults(*, organization: Mapping[str, Any], customer: Mapping[str,
 
 
 def usable_defaults(defaults: Mapping[str, Any], given: Mapping[str, Any], *, is_webhook: bool) -> dict[str, Any]:
-    """Return the defaults for an endpoint with the `given` fields."""
+    """Return the defaults for an endpoint with the `given` fields.
+
+    Only an ordinary HTTP endpoint (`is_webhook`) that does not sign as a vendor inherits the custom format.
+    """
     usable = {name: value for name, value in defaults.items() if name not in FORMAT_FIELDS}
     if is_webhook and not _is_handler(given):
-        own: dict[str, Any] = {}
+        inherited_format: dict[str, Any] = {}
         for name in reversed(FORMAT_FIELDS):  # `hmac` comes last, because it can sign the other two.
-            if defaults.get(name) and _fits(own | {name: defaults[name]}, given):
-                own[name] = defaults[name]
-        usable |= own
+            if defaults.get(name) and _fits(inherited_format | {name: defaults[name]}, given):
+                inherited_format[name] = defaults[name]
+        usable |= inherited_format
     if (
         defaults.get("hmac")
         and defaults.get("signature") == SignatureProfile.NONE
@@ -55,19 +61,21 @@ def usable_defaults(defaults: Mapping[str, Any], given: Mapping[str, Any], *, is
 
 
 def _is_handler(given: Mapping[str, Any]) -> bool:
+    """Return whether the endpoint signs as a vendor, either explicitly or through the metadata that 0.4.0 used."""
     is_implied = given.get("signature") in VENDOR_PROFILES.values() and SECRET_SOURCE in given.get("metadata", {})
     return bool(given.get("sign_as_vendor")) or is_implied
 
 
-def _fits(own: Mapping[str, Any], given: Mapping[str, Any]) -> bool:
+def _fits(format_fields: Mapping[str, Any], given: Mapping[str, Any]) -> bool:
+    """Return whether these format fields work with the endpoint's own signature profile and secret."""
     profile = next((known for known in SignatureProfile if known == given.get("signature")), SignatureProfile.NONE)
     if profile is SignatureProfile.NONE:
         return True
     try:
-        check_format(EndpointConfig("", "", signature=profile, **own))
+        check_format(EndpointConfig("", "", signature=profile, **format_fields))
         # The Svix API has no field that turns `hmac` off. With another profile, an unfit secret is a mistake.
-        if profile is SignatureProfile.SVIX and "hmac" in own and given.get("secret"):
-            check_imported_secret(profile, own["hmac"], given["secret"])
+        if profile is SignatureProfile.SVIX and "hmac" in format_fields and given.get("secret"):
+            check_imported_secret(profile, format_fields["hmac"], given["secret"])
     except (InvalidOption, InvalidSecret):
         return False
     return True

@@ -49,19 +49,21 @@ class Destination:
     credentials: dict[str, CredentialValues] = field(default_factory=dict)
     # The tenant's organization, if the tenant is a customer.
     organization: str | None = None
+    # Whether requests may reach only public addresses, and which of the endpoint's credentials a customer set.
     public_only: bool = False
     portal_fields: tuple[str, ...] = ()
     svix_id: str | None = None
     # The endpoint's `max_in_flight` if its concurrency is adaptive, and otherwise None.
     adaptive_limit: int | None = None
-    # The concurrency that first attempts can keep while the receiver fails.
+    # The most concurrent requests while the receiver fails, so that new events still get a first attempt.
     failing_limit: int = 1
-    # The same, for a delivery that follows `vendor_retries`.
+    # The same, for a vendor's events.
     vendor_failing_limit: int = 1
     rate_per_second: float = 0.0
     # The identifier in the trust policy of a cloud role. It is loaded only along with `credentials`.
     external_id: str | None = None
-    # Set if the endpoint's source is a vendor's.
+    # If the endpoint's source is a vendor's: the period in which events under that name came from the vendor. This
+    # identifies those that were stored without a vendor's mark.
     unmarked_period: UnmarkedPeriod | None = None
     # Set if the endpoint has `sign_as_vendor`. It can change without a new revision.
     vendor: SigningSource | None = None
@@ -73,6 +75,7 @@ class Destination:
     transformation_revision: int | None = None
     # Whether the endpoint has ever had a script.
     had_script: bool = False
+    # A custom signature format.
     hmac: dict[str, str] | None = None
     event_id_header: str | None = None
     event_type_header: str | None = None

@@ -1,7 +1,10 @@
 """Find the sources that nothing receives, and the endpoints that ask for events their source cannot send.
 
-A vendor's types all start with its source's prefix, and its events have no channels. An application can send anything.
-A warning is always right: an intricate filter counts as matching, and `unchecked` names what is too large to check.
+A `Flow` is a snapshot of one tenant's sources (each a `Producer`) and endpoints (each a `Subscriber`). A vendor's types
+all start with its source's prefix, and its events have no channels. An application can send anything.
+
+A `Solver` decides whether a filter can match, within a work limit. There are no false warnings: a filter that is too
+complex counts as matching, and `Flow.unchecked` reports what was too large to check.
 """
 
 from __future__ import annotations
@@ -27,8 +30,8 @@ HEARTBEAT_PREFIX = "heartbeat"
 
 _MAX_PATTERNS = 5_000
 _MAX_FLOW_STEPS = 10 * MAX_STEPS
-_MAX_GENERAL = 5
-_MAX_NAMED = 5
+_MAX_CATCH_ALL_ENDPOINTS = 5
+_MAX_NAMES_IN_MESSAGE = 5
 
 
 class Producer(NamedTuple):
@@ -37,7 +40,7 @@ class Producer(NamedTuple):
     name: str
     type_prefix: str | None = None
     provider: str | None = None
-    # Whether it has its provider's types, and neither `type_from` nor the `former_types`.
+    # Whether it derives event types by its provider's current rules, and not by `type_from` or those of 0.4.0.
     has_new_types: bool = False
     # Whether it is a vendor without `ordering_key_from`.
     lacks_ordering_key: bool = False
@@ -48,6 +51,7 @@ class Producer(NamedTuple):
         return "" if self.type_prefix is None else f"{self.type_prefix}."
 
     def can_send(self, pattern: str) -> bool:
+        """Return whether a type pattern, such as `stripe.*`, could match one of the source's types."""
         return pattern.startswith(self.start) or (ALL in pattern and self.start.startswith(pattern.partition(ALL)[0]))
 
 
@@ -86,7 +90,7 @@ class Subscriber:
         if self.channels and source.type_prefix:  # A vendor's events have no channels.
             return False
         patterns: Iterable[str] = self.event_types
-        if not self.source:  # This pattern then asks for Relay's own notices.
+        if not self.source:  # Without a source, `NOTICE_TYPE` asks only for Relay's own notices.
             patterns = (pattern for pattern in self.event_types if pattern != NOTICE_TYPE)
         if not any(map(source.can_send, patterns)):
             return False
@@ -156,6 +160,7 @@ def _reads_inside(pattern: object, path: tuple[str, ...]) -> bool:
 
 
 def _wrong_types(source: Producer, patterns: Sequence[str], *, in_filter: bool = False) -> Iterator[str]:
+    """Warn about the patterns that lack the source's prefix, and suggest corrected ones."""
     if wrong := [pattern for pattern in dict.fromkeys(patterns) if not source.can_send(pattern)]:
         suggested = [_with_start(source, pattern) for pattern in wrong]
         if in_filter:  # A filter has $startsWith instead of a wildcard.
@@ -185,8 +190,8 @@ def _with_start(source: Producer, pattern: str) -> str:
 
 
 def _listed(names: Sequence[str]) -> str:
-    more = f" and {len(names) - _MAX_NAMED} more" if len(names) > _MAX_NAMED else ""
-    return ", ".join(names[:_MAX_NAMED]) + more
+    more = f" and {len(names) - _MAX_NAMES_IN_MESSAGE} more" if len(names) > _MAX_NAMES_IN_MESSAGE else ""
+    return ", ".join(names[:_MAX_NAMES_IN_MESSAGE]) + more
 
 
 @dataclass(frozen=True)
@@ -200,6 +205,7 @@ class Flow:
 
     @cached_property
     def is_complete(self) -> bool:
+        """Whether the tenant is small enough to check in full."""
         patterns = sum(len(endpoint.event_types) for endpoint in self.endpoints.values())
         return max(len(self.sources), len(self.endpoints)) <= MAX_CHECKED and patterns <= _MAX_PATTERNS
 
@@ -293,9 +299,9 @@ class Flow:
     def _known_receivers(self) -> dict[str, set[str]]:
         """Each source's receivers that are cheap to find: its own endpoints, and a few that take every type."""
         receivers: dict[str, set[str]] = {name: set() for name in self.sources}
-        general = [endpoint for endpoint in self._endpoints_naming(None) if ALL in endpoint.event_types]
+        catch_all = [endpoint for endpoint in self._endpoints_naming(None) if ALL in endpoint.event_types]
         candidates = [(endpoint, self.sources.get(endpoint.source or "")) for endpoint in self.endpoints.values()]
-        candidates += product(general[:_MAX_GENERAL], self.sources.values())
+        candidates += product(catch_all[:_MAX_CATCH_ALL_ENDPOINTS], self.sources.values())
         for endpoint, source in candidates:
             if source is not None and endpoint.receives(source, self._solver):
                 receivers[source.name].add(endpoint.name)
@@ -309,6 +315,7 @@ class Flow:
         return self.is_organization and source.type_prefix is None
 
     def _is_received(self, source: Producer) -> bool:
+        """Return whether some endpoint may get the source's events. If that cannot be checked, assume so."""
         if self._may_send_to_customers(source) or not self.is_complete:
             return True
         return any(endpoint.receives(source, self._solver) for endpoint in self.endpoints.values())

@@ -1,7 +1,8 @@
-"""Compare a signature format with a request from the sender that Relay is to replace.
+"""Check that an endpoint's custom signature format (`hmac`) reproduces the requests of an existing sender.
 
-The signature must verify, whatever its age. Relay must also spell the headers in the same way, because a receiver can
-be stricter than Relay's verifier.
+A user who moves to Relay captures one request from the old sender. Its signature must verify with the format, whatever
+its age. Relay must also write the headers in the same way, because a receiver can be stricter than Relay's verifier. If
+the signature does not verify, common variants of the format are tried, to suggest a fix.
 """
 
 from __future__ import annotations
@@ -24,6 +25,7 @@ from relay.domain.vendors.schemes import MAX_SIGNATURE_HEADER_BYTES, Hmac
 from relay.domain.vendors.timestamps import FORMATS
 
 _MAX_TIMES = 3
+# Unix milliseconds, Unix seconds, or an ISO 8601 time.
 _TIME = re.compile(r"\b(?:\d{13}|\d{10}|\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-][\d:]+))\b")
 _CONNECTION_HEADERS = ("host", "connection", "content-length", "transfer-encoding", "accept", "accept-encoding")
 
@@ -47,22 +49,22 @@ def compare_format(
         return [Difference("header_missing", message)]
     # Without Content-Length, a final line break can be the sender's or an editor's.
     trimmed = captured.body if "content-length" in captured.headers else captured.body.rstrip(b"\r\n")
-    copies = [captured._replace(body=body) for body in dict.fromkeys((captured.body, trimmed))]
+    candidates = [captured._replace(body=body) for body in dict.fromkeys((captured.body, trimmed))]
     prefixes = (scheme.prefix, "") if scheme.shares_prefix else (scheme.prefix,)
     verifiers = [replace(scheme, prefix=prefix, tolerance_seconds=math.inf) for prefix in prefixes]
     # The verifier accepts hex in either case.
     has_encoding = _signature_pattern(scheme).search(captured.headers[scheme.header][:MAX_SIGNATURE_HEADER_BYTES])
     if has_encoding and any(
-        verifier.verify(_request(copy, url), secret, 0) is None for verifier, copy in product(verifiers, copies)
+        verifier.verify(_request(copy, url), secret, 0) is None for verifier, copy in product(verifiers, candidates)
     ):
-        return list(_spellings(hmac, captured, secret, url))
+        return list(_header_differences(hmac, captured, secret, url))
     for change, variant in _variants(scheme, named):
-        if any(_has_signature(variant, copy, secret, url) for copy in copies):
+        if any(_has_signature(variant, copy, secret, url) for copy in candidates):
             if change:
                 message = f"The signature does not match. It would with these hmac fields: {json.dumps(change)}"
                 return [Difference("signature_mismatch", message, change)]
             message = "The secret and signed_text are right. Check the prefix, and which timestamp is signed."
-            return list(_spellings(hmac, captured, secret, url)) or [Difference("header_differs", message)]
+            return list(_header_differences(hmac, captured, secret, url)) or [Difference("header_differs", message)]
     message = (
         "The signature does not match, and no common variant does. Check that the secret was this customer's at the "
         "time, that the body has its original bytes, and that signed_text is the text that your sender signs."
@@ -85,14 +87,17 @@ def _request(captured: CapturedRequest, url: str) -> VendorRequest:
     return VendorRequest("POST", url, headers, captured.body)
 
 
-def _spellings(hmac: Mapping[str, Any], captured: CapturedRequest, secret: str, url: str) -> Iterator[Difference]:
-    """Compare the headers, apart from the values of signatures and times. A rotation may have been in progress."""
+def _header_differences(
+    hmac: Mapping[str, Any], captured: CapturedRequest, secret: str, url: str
+) -> Iterator[Difference]:
+    """Compare the captured headers with those that Relay would send, ignoring the values of signatures and times."""
     scheme = parse_format(hmac)
     signature = _signature_pattern(scheme)
 
     def shape(value: str) -> str:
         return _TIME.sub(lambda time: re.sub(r"\d", "0", time[0]), signature.sub("<signature>", value))
 
+    # Two captured signatures mean that a secret rotation was in progress, so sign twice as well.
     secrets = [secret] * (2 if len(signature.findall(captured.headers[scheme.header])) > 1 else 1)
     sent = dict(scheme.sign(_request(captured, url), secrets, 1_700_000_000))
     if scheme.timestamp_header and (unit := hmac.get("timestamp_header_format")):
@@ -106,10 +111,12 @@ def _spellings(hmac: Mapping[str, Any], captured: CapturedRequest, secret: str, 
 
 
 def _signature_pattern(scheme: Hmac) -> re.Pattern[str]:
+    """Return a pattern for one signature with the scheme's encoding and length."""
     size = hashlib.new(scheme.algorithm).digest_size
     if scheme.encoding == "hex":
         digit = "[0-9A-F]" if scheme.is_uppercase else "[0-9a-f]"
         return re.compile(rf"{digit}{{{2 * size}}}(?!{digit})")
+    # Base64 has four characters for every three bytes, and then its padding.
     return re.compile(rf"[A-Za-z0-9+/]{{{math.ceil(4 * size / 3)}}}={{{-size % 3}}}")
 
 
@@ -119,6 +126,7 @@ def _variants(scheme: Hmac, named: Sequence[str]) -> Iterator[tuple[dict[str, st
     orders += [("{header:" + name + "}", "{timestamp}", "{body}") for name in named]
     texts = [joiner.join(order) for order in orders for joiner in (".", ",", ":", "\n", "")]
     own_key = next(name for name, decode in KEY_ENCODINGS.items() if decode is scheme.key)
+    # Each field's first choice is the scheme's own value.
     choices = {
         "signed_text": (scheme.signed_text, *texts),
         "algorithm": (scheme.algorithm, *HASHES),

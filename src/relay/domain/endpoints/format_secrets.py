@@ -1,7 +1,7 @@
-"""Validate, generate and rotate the secret of an endpoint that has its own signature format, `hmac`.
+"""Validate, generate and rotate the secret of an endpoint that has a custom signature format, `hmac`.
 
-If its header holds one signature, the old secret signs until a rotation's overlap ends. That gives the receiver time to
-accept the new secret too.
+After a rotation, the old secret stays valid for a period, the overlap. If the format's header holds only one signature,
+the old secret keeps signing until the overlap ends. That gives the receiver time to accept the new secret too.
 """
 
 from __future__ import annotations

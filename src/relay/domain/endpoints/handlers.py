@@ -1,8 +1,11 @@
 """The delivery rules of a handler, which is an HTTP endpoint whose `source` is a vendor's.
 
-Relay's 200 ends the vendor's own retries, so a handler starts with three days of retries after any failure, and 30
-seconds to respond. These are ordinary stored options. Changing one, or one number of `retry`, leaves the others.
-Unless the user set `max_attempts`, it follows the other numbers, so that it never ends the retries early.
+Relay's 200 ends the vendor's own retries. A handler therefore starts with three days of retries after any failure, and
+30 seconds to respond.
+
+These "rules" are the ordinary endpoint options in `FIELDS`. `retry` is either a preset or four "numbers", such as
+`max_attempts` and `window_seconds`. Changing one rule or one number leaves the others as they are. The exception is
+`max_attempts`: unless the user set it, it is recomputed so that it never ends the retries early.
 """
 
 from __future__ import annotations
@@ -31,7 +34,11 @@ def lacks_rules(current: Rules) -> bool:
 
 
 def policy_for_tests(default: RetryPolicy, own: RetryPolicy) -> RetryPolicy:
-    """Return the policy for a handler's own test event, without the numbers that only handlers start with."""
+    """Return the policy for a test event that is sent to a handler directly.
+
+    It has only the numbers that the user changed in the handler's `own` policy, on top of the installation's `default`.
+    If the user chose a window or a preset, it is the `own` policy.
+    """
     initial = vendor_policy(default, {}).numbers()
     chosen = {name: value for name, value in own.numbers().items() if value != initial[name]}
     return own if "window_seconds" in chosen or own.schedule else default.with_overrides(chosen)
@@ -49,11 +56,12 @@ class HandlerDefaults:
     timeout_seconds: float
     max_timeout_seconds: float
     inherited: Rules
+    # True if the caller is a customer who may not exceed its organization's defaults.
     is_restricted: bool = False
 
     @property
     def rules(self) -> dict[str, Any]:
-        """The rules of a new handler. A restricted key's stay within its organization's defaults."""
+        """The rules of a new handler."""
         if self.is_restricted:
             allowed = {**PLAIN_RULES, "retry_on": RetryOn.ALL, "timeout_seconds": self.timeout_seconds}
             return {name: self.inherited.get(name, value) for name, value in allowed.items()}
@@ -74,7 +82,7 @@ class HandlerDefaults:
         return rules
 
     def starting_rules(self, stored: Rules, *, was_handler: bool) -> dict[str, Any]:
-        """Return the rules that a change to an existing endpoint overrides."""
+        """Return an existing endpoint's rules as a handler, before a request's changes are applied to them."""
         if not was_handler:
             return self.from_plain_endpoint(stored)
         return self.from_older_release(stored) if lacks_rules(stored) else dict(stored)
@@ -88,7 +96,10 @@ class HandlerDefaults:
         return self.override(self.rules, chosen)
 
     def from_older_release(self, current: Rules) -> dict[str, Any]:
-        """Return the rules of a handler that an earlier release stored. One that opted out gains only the timeout."""
+        """Return the rules of a handler that an earlier release stored.
+
+        If its `retry` opted out of the long retries by setting a short limit, it gains only the timeout.
+        """
         if opts_out(own := current["retry"] or {}):
             timeout = self.from_plain_endpoint(current)["timeout_seconds"]
             return {**current, "retry": self.retry.with_overrides(own).numbers(), "timeout_seconds": timeout}
@@ -97,16 +108,19 @@ class HandlerDefaults:
         )
 
     def _merged(self, old: RetryPolicy, numbers: Rules) -> RetryPolicy:
+        """Apply new numbers to a policy, and recompute `max_attempts` unless the user chose it."""
         new = old.with_overrides(numbers)
-        is_chosen = self.is_restricted or "max_attempts" in numbers or old != self._with_default_attempts(old)
-        return new if is_chosen else self._with_default_attempts(new)
+        keeps_attempts = self.is_restricted or "max_attempts" in numbers or old != self._with_default_attempts(old)
+        return new if keeps_attempts else self._with_default_attempts(new)
 
     def _with_default_attempts(self, policy: RetryPolicy) -> RetryPolicy:
+        """Return the policy with enough attempts to fill its window."""
         numbers = policy.numbers()
         del numbers["max_attempts"]
         return vendor_policy(self.retry, numbers)
 
     def _as_numbers(self, retry: Rules | None) -> RetryPolicy:
+        """Convert a `retry` option to a policy that can be changed number by number."""
         if self.is_restricted:
             return self.retry.with_overrides(retry or {})
         if retry and "preset" in retry:

@@ -1,7 +1,10 @@
-"""Recognize a source's handler that is written as in 0.4.0, which had no `source` field.
+"""Infer the `source` of a handler that is configured as in 0.4.0, which had no such field.
 
-Its source is the one whose secret and signature profile it has, or else the one that its filter names. It gets
-`sign_as_vendor` if its metadata also asks to follow that source's secret. The metadata alone grants nothing.
+To "link" an endpoint is to set its `source`. That is the vendor source whose secret and signature profile the endpoint
+has, or else the one that its filter names. The endpoint also gets `sign_as_vendor` if its `relay.secret_from` metadata
+names that source. The metadata alone grants nothing.
+
+Throughout, `vendors` holds the tenant's vendor sources by name, and `webhooks` names the ordinary HTTP transports.
 """
 
 from __future__ import annotations
@@ -40,7 +43,10 @@ def named_sources(config: EndpointConfig) -> list[str]:
 
 
 def held_sources(url: str, secret: Secret | None, vendors: Vendors) -> list[str]:
-    """Return the sources that have this secret. An endpoint that posts to a source is only its sender."""
+    """Return the sources whose secret the endpoint has.
+
+    A source is left out if the endpoint posts to its ingest URL, because the endpoint is then only its sender.
+    """
     names = []
     for name, vendor in vendors.items():
         posts_to_source = vendor.url_token and vendor.url_token in url
@@ -50,7 +56,11 @@ def held_sources(url: str, secret: Secret | None, vendors: Vendors) -> list[str]
 
 
 def handled_sources(config: EndpointConfig, secret: Secret, vendors: Vendors) -> list[str]:
-    """Return the sources whose events a stored endpoint signs as their vendor does. It only shares others' secrets."""
+    """Return the sources for which a stored endpoint is a handler.
+
+    Having a source's secret is not enough. The endpoint must also sign in the vendor's format, and either name a vendor
+    source or be able to get this one's events.
+    """
     names_vendor = not vendors.keys().isdisjoint(named_sources(config))
     names = []
     for name in held_sources(config.url, secret, vendors):
@@ -64,13 +74,13 @@ def with_stored_link(
     config: EndpointConfig, secret: Secret, vendors: Vendors, webhooks: Collection[str]
 ) -> EndpointConfig:
     """Link an endpoint that an earlier release stored. If it serves several sources, a filter limits it to them."""
-    held, filtered = handled_sources(config, secret, vendors), filtered_source(config)
-    is_vendors = filtered in vendors or filtered == _followed_source(config, vendors, webhooks)
-    if source := _choose(config, held) or (filtered if is_vendors else None):
+    handled, filtered = handled_sources(config, secret, vendors), filtered_source(config)
+    filters_on_vendor = filtered in vendors or filtered == _followed_source(config, vendors, webhooks)
+    if source := _choose(config, handled) or (filtered if filters_on_vendor else None):
         return _with_link(config, source, secret, vendors, webhooks)
-    if not held or not gets_api_events(config):
+    if not handled or not gets_api_events(config):
         return config
-    condition: dict[str, object] = {"metadata": {"source": {"$in": sorted(held)}}}
+    condition: dict[str, object] = {"metadata": {"source": {"$in": sorted(handled)}}}
     if not config.filter:
         return replace(config, filter=condition)
     existing: dict[str, Any] = config.filter
@@ -85,11 +95,13 @@ def with_requested_link(
     A request can set `source`, so it needs more evidence. A filter counts only with the source's name or metadata,
     as 0.4.0 generated it.
     """
-    held = [name for name in held_sources(config.url, secret, vendors) if has_vendor_profile(config, vendors[name])]
+    with_same_secret = [
+        name for name in held_sources(config.url, secret, vendors) if has_vendor_profile(config, vendors[name])
+    ]
     filtered = filtered_source(config)
     is_named_after_source = filtered == config.name and filtered in vendors
     is_generated = is_named_after_source or filtered == _followed_source(config, vendors, webhooks)
-    source = config.source or _choose(config, held) or (filtered if is_generated else None)
+    source = config.source or _choose(config, with_same_secret) or (filtered if is_generated else None)
     return _with_link(config, source, secret, vendors, webhooks) if source else config
 
 

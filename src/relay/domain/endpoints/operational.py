@@ -1,4 +1,8 @@
-"""Check an endpoint's subscription to operational events and notices."""
+"""Check an endpoint's subscription to operational events and notices.
+
+Operational events are those that Relay itself publishes, such as `relay.endpoint.failing`. An endpoint gets notices by
+subscribing to `relay.notice`.
+"""
 
 from __future__ import annotations
 
@@ -33,7 +37,7 @@ def wants_only_notices(event_types: Sequence[str]) -> bool:
 
 
 def for_own_endpoint(defaults: Mapping[str, Any], event_types: Sequence[str]) -> Mapping[str, Any]:
-    """Return the defaults for an organization's own endpoint. A customer's gets all of them, whatever its types."""
+    """Return the defaults for an organization's own endpoint. One that only gets notices skips `_RECEIVER_DEFAULTS`."""
     if not wants_only_notices(event_types):
         return defaults
     return {name: value for name, value in defaults.items() if name not in _RECEIVER_DEFAULTS}

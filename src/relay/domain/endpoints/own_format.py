@@ -1,9 +1,10 @@
-"""An endpoint's own request format: a signature that `hmac` describes, and headers for the event's ID and type.
+"""An endpoint's custom request format: a signature that `hmac` describes, and headers for the event's ID and type.
 
-Relay sends them beside the signature profile's headers, and keys both signatures with the endpoint's secret. A format
-is checked with the rest of the endpoint whenever either changes, so signing cannot fail.
+Relay sends them in addition to the headers of the endpoint's signature profile, which is the built-in format that its
+`signature` option selects. Both signatures use the endpoint's secret.
 
-`relay.domain.endpoints.format_secrets` has the rules for that secret and its rotation.
+A format is checked with the rest of the endpoint whenever either changes, so signing cannot fail.
+`relay.domain.endpoints.format_secrets` has the rules for the secret and its rotation.
 """
 
 from __future__ import annotations
@@ -137,6 +138,7 @@ def _check_header_conflicts(config: EndpointConfig) -> None:
         key = header_key(check_header_name(field, name))
         if is_reserved(key):
             raise InvalidOption(field, f"{name} is reserved; use another header")
+        # Reserve the header for this field, unless something else already sets it.
         if set_by.setdefault(key, field) != field:
             raise InvalidOption(field, f"both {field} and {set_by[key]} set {name}; change one of them")
 

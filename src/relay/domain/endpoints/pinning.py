@@ -1,4 +1,9 @@
-"""Decide which endpoints get channels from an organization's default, or from an update of every endpoint."""
+"""Decide which endpoints get channels from an organization's default, or from an update of every endpoint.
+
+To "pin" an endpoint is to give it channels, such as a payload version. It then gets no events without a channel, which
+includes all of a vendor's. A `Subscriber` is an endpoint, and a `Producer` is a source. Only a vendor's source has a
+`type_prefix`.
+"""
 
 from __future__ import annotations
 
@@ -17,6 +22,7 @@ def can_pin(endpoint: Subscriber, sources: Iterable[Producer]) -> bool:
     if endpoint.source is not None:
         return any(source.name == endpoint.source and source.type_prefix is None for source in sources)
     vendors = received_vendors(endpoint, sources)
+    # "key:any" stands for an arbitrary API key. A filter that rejects it wants only particular sources.
     if vendors and not can_match_source(endpoint.filter, endpoint.event_types, "key:any", "", None):
         return False
     vendor_prefixes = tuple(vendor.start for vendor in vendors)

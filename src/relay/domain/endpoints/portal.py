@@ -8,8 +8,12 @@ sessions, and also keys if the organization has set `restrict_customer_keys`:
 - A request whose URL their script has changed also reaches only public addresses.
 - They never see the organization's credentials.
 
-`EndpointConfig.portal_fields` lists the credentials that a session set and, with `KEY_PREFIX`, those that a customer's
-key set. All others are the organization's. A key owns both kinds, and a session only the first.
+A "credential" here is any part of an endpoint that can hold a secret: its URL, each header, `tls`, `oauth2`, its
+script, and the objects that its transport declares, such as `aws`.
+
+`EndpointConfig.portal_fields` records who set them. A plain entry means a portal session, and one with `KEY_PREFIX`
+means a customer's key. Unlisted credentials are the organization's. A key owns both kinds of entry, and a session owns
+only the plain ones.
 """
 
 from __future__ import annotations
@@ -107,6 +111,7 @@ class PortalCaps:
 
 
 def _can_block(config: EndpointConfig) -> bool:
+    """Return whether a dead letter would hold up the endpoint's later events."""
     return config.ordering is not Ordering.NONE and config.on_dead_letter is OnDeadLetter.BLOCK
 
 
@@ -148,8 +153,9 @@ def changed_by_customer(
     if has_new_credentials or _has_new_origin(old, new_urls):
         new = _with_only_owned_credentials(new, owned)
     fields = [*(access.entry(name) for name in _credentials(new) if name in owned), *_unchanged_entries(old, new)]
-    # `implied_links` can give the secret of the named source to an endpoint that is not `public_only`.
+    # This metadata names a source. `implied_links` can give its secret to an endpoint that is not `public_only`.
     asks_for_secret = new.metadata.get(SECRET_SOURCE) not in (None, old.metadata.get(SECRET_SOURCE))
+    # Whether the change affects what the vendor's signature covers, or who receives it.
     directs_signature = new.sign_as_vendor and any(
         getattr(new, name) != getattr(old, name) for name in PROTECTED_FIELDS
     )
@@ -179,6 +185,7 @@ def _is_public(header: str, value: str) -> bool:
 
 
 def _unchanged_entries(old: EndpointConfig, new: EndpointConfig) -> tuple[str, ...]:
+    """Return the entries of `old.portal_fields` whose credentials have the same value in `new`."""
     before = _credentials(old)
     unchanged = {name for name, value in _credentials(new).items() if before.get(name) == value}
     return tuple(entry for entry in old.portal_fields if entry.removeprefix(KEY_PREFIX) in unchanged)
@@ -242,7 +249,11 @@ def exposes_url(config: EndpointConfig) -> bool:
 
 
 def shown_to(access: CustomerAccess | None, config: EndpointConfig) -> EndpointConfig:
-    """Blank a script that a customer does not own. If it is restricted, also mask such headers and URL credentials."""
+    """Return the configuration as a caller may see it. `access` is None unless the caller is a customer.
+
+    A script that the customer does not own is blanked. For a restricted customer, the headers and URL credentials that
+    it does not own are masked too.
+    """
     if config.transformation and hides_script(access, config):
         config = replace(config, transformation=replace(config.transformation, script=Script("")))
     if access is None or not access.is_restricted:
@@ -264,6 +275,7 @@ def _with_customer_script(config: EndpointConfig) -> EndpointConfig:
 
 
 def _credentials(config: EndpointConfig) -> dict[str, object]:
+    """Return the endpoint's credentials, by their names in `portal_fields`."""
     values: dict[str, object] = {"url": config.url, "tls": config.tls, "oauth2": config.oauth2}
     values["transformation"] = _script(config)
     values |= config.credentials

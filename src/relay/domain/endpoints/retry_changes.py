@@ -1,8 +1,10 @@
-"""Compare an endpoint's retries before and after a request, and find settings that do what the request meant.
+"""Warn when a change to an endpoint's retries has a surprising effect, and find settings that do what was meant.
 
-A request gets a warning if the retries end sooner than before, or if another limit ends them before a number that it
-set. The advice keeps the previous duration, and is checked by the same rule, so following it gets no warning.
-For a new endpoint, "before" is the same endpoint with its default `retry` and `max_age_seconds`.
+`retry` has four "numbers": `max_attempts`, `base_seconds`, `max_seconds` and `window_seconds`. A request gets a warning
+if the retries end sooner than before, or if a number that it set is unused because another limit ends them first.
+
+The advice keeps the previous duration. It is checked by the same rule, so following it gets no warning. For a new
+endpoint, "before" is the same endpoint with its default `retry` and `max_age_seconds`.
 """
 
 from __future__ import annotations
@@ -26,7 +28,7 @@ _LIMITS = {"max_attempts", "window_seconds"}
 _ADVISED_ATTEMPTS = 100
 
 _ROUNDING = 0.05
-"""Other delays move the last attempt within the same window. A loss below this fraction is not reported."""
+"""Changing only the delays shifts the last attempt a little. A loss below this share of the time is not reported."""
 
 
 class Retries(NamedTuple):
@@ -67,27 +69,31 @@ class RetryWarning:
 def check_retries(
     default: RetryPolicy, before: EndpointConfig, after: EndpointConfig, *, has_vendor_source: bool = False
 ) -> RetryWarning | None:
-    """Return the warning about a change, if it needs one. `has_vendor_source` is as in `Endpoint`, after the change."""
+    """Return the warning about a change, if it needs one.
+
+    `has_vendor_source` says whether, after the change, the endpoint's source is a vendor's. If it has no source, it
+    says whether its tenant has any vendor source.
+    """
     if (before.retry, before.max_age_seconds) == (after.retry, after.max_age_seconds):
         return None
-    rule = _Rule(default, has_vendor_source, only_vendors=has_vendor_source and after.source is not None)
-    warning = rule.compare(before, after)
-    if warning is None or rule.policy(after).max_attempts == 1:  # Turning retries off is deliberate.
+    comparison = _Comparison(default, has_vendor_source, only_vendors=has_vendor_source and after.source is not None)
+    warning = comparison.compare(before, after)
+    if warning is None or comparison.policy(after).max_attempts == 1:  # Turning retries off is deliberate.
         return warning
-    for advised in rule.alternatives(before, after, warning):
+    for advised in comparison.alternatives(before, after, warning):
         # The user may follow the advice instead of the request, or after it.
-        if rule.compare(before, advised) is None and rule.compare(after, advised) is None:
+        if comparison.compare(before, advised) is None and comparison.compare(after, advised) is None:
             options = {name: getattr(advised, name) for name in FIELDS}
             changed = {name: value for name, value in options.items() if value != getattr(after, name)}
             if after.retry != before.retry:
                 changed = {"retry": advised.retry, **changed}
             undoes_request = (advised.retry, advised.max_age_seconds) == (before.retry, before.max_age_seconds)
-            return replace(warning, advice=Advice(changed, rule.outlook(advised), undoes_request))
+            return replace(warning, advice=Advice(changed, comparison.outlook(advised), undoes_request))
     return warning
 
 
 @dataclass(frozen=True, slots=True)
-class _Rule:
+class _Comparison:
     """The comparison for one endpoint, which may get vendors' events among others, or only those."""
 
     default: RetryPolicy
@@ -134,23 +140,25 @@ class _Rule:
     ) -> Iterator[EndpointConfig]:
         """Yield settings that may work, starting with the closest to the request."""
         policy, chosen = self.policy(after), self._chosen_numbers(before, after)
-        longest = max(retries.seconds for retries in (*warning.before, *warning.after))
-        wanted = policy.window_seconds if "window_seconds" in chosen else longest
+        longest_seconds = max(retries.seconds for retries in (*warning.before, *warning.after))
+        wanted_seconds = policy.window_seconds if "window_seconds" in chosen else longest_seconds
         if warning.unused == "retry":
             yield self._with_retry(after, after.retry)
-        if warning.unused and wanted >= longest and not policy.schedule:
+        if warning.unused and wanted_seconds >= longest_seconds and not policy.schedule:
             if "max_attempts" in chosen:
-                seconds = wanted if warning.unused == "window_seconds" else longest
-                yield from self._if_valid(after, _spread_attempts(policy, seconds))
-            yield from self._if_valid(after, _fill_window(policy, wanted, longest))
+                seconds = wanted_seconds if warning.unused == "window_seconds" else longest_seconds
+                yield from self._with_policy_if_valid(after, _spread_attempts(policy, seconds))
+            yield from self._with_policy_if_valid(after, _fill_window(policy, wanted_seconds, longest_seconds))
         if chosen and not chosen & _LIMITS:  # Keep the new delays, and adjust the limits to them.
-            yield from self._if_valid(after, _fill_window(policy, longest, longest))
+            yield from self._with_policy_if_valid(after, _fill_window(policy, longest_seconds, longest_seconds))
         # A handler would merge an incomplete `retry` with the numbers that it has now.
         if not (self.only_vendors and before.retry and not is_complete(before.retry)):
             yield replace(after, retry=before.retry, max_age_seconds=before.max_age_seconds)
-        yield from self._if_valid(after, _fill_window(replace(self.policy(before), schedule=()), longest, longest))
+        yield from self._with_policy_if_valid(
+            after, _fill_window(replace(self.policy(before), schedule=()), longest_seconds, longest_seconds)
+        )
 
-    def _if_valid(self, config: EndpointConfig, policy: RetryPolicy) -> Iterator[EndpointConfig]:
+    def _with_policy_if_valid(self, config: EndpointConfig, policy: RetryPolicy) -> Iterator[EndpointConfig]:
         if policy.base_seconds <= _MAX_BASE_SECONDS and policy.window_seconds <= _MAX_WINDOW_SECONDS:
             yield self._with_retry(config, dict(policy.numbers()))
 
@@ -175,6 +183,7 @@ def _next_attempt_at(policy: RetryPolicy, planned: Retries) -> float:
 
 
 def _ending_limit(policy: RetryPolicy, max_age_seconds: float | None) -> str:
+    """Return the name of the limit that ends the retries first."""
     planned = _retries(policy)
     if _retries(policy, max_age_seconds) != planned:
         return "max_age_seconds"
@@ -182,7 +191,11 @@ def _ending_limit(policy: RetryPolicy, max_age_seconds: float | None) -> str:
 
 
 def _unused_number(old: RetryPolicy, new: RetryPolicy, chosen: set[str], ended_by: str) -> str | None:
-    """Return the chosen number that `ended_by` defeats, or `retry` if the maximum age cuts off a longer policy."""
+    """Return the name of a number that the request set (`chosen`), but that has too little effect.
+
+    `ended_by` is the limit that ends the retries. If that is the maximum age, and it cuts off a policy that the request
+    extended, the result is "retry".
+    """
     planned = _retries(new)
     if new.max_attempts == 1:
         return None
@@ -193,15 +206,15 @@ def _unused_number(old: RetryPolicy, new: RetryPolicy, chosen: set[str], ended_b
     if ended_by == "max_attempts" and _next_attempt_at(new, planned) > new.window_seconds:
         return None  # Both limits end the retries together.
     if ended_by == "max_attempts":
-        other, used = "window_seconds", planned.seconds
+        other_limit, used = "window_seconds", planned.seconds
     else:
-        other, used = "max_attempts", planned.attempts
-    if other in chosen:
+        other_limit, used = "max_attempts", planned.attempts
+    if other_limit in chosen:
         # One of two chosen limits always comes first. That is fine if the other still matters.
-        asked, earlier = getattr(new, other), getattr(old, other)
+        asked, earlier = getattr(new, other_limit), getattr(old, other_limit)
         is_raised_in_vain = not old.schedule and used <= earlier < asked
         if ended_by not in chosen or used < asked / 2 or is_raised_in_vain:
-            return other
+            return other_limit
     is_delay_raised = "max_seconds" in chosen and new.max_seconds > old.max_seconds
     if is_delay_raised and _retries(replace(new, max_seconds=old.max_seconds)) == planned:
         return "max_seconds"
@@ -215,6 +228,7 @@ def _spread_attempts(policy: RetryPolicy, seconds: float) -> RetryPolicy:
     if _retries(policy).seconds < seconds:
         step = _unit_within(even_delay)
         caps = range(int(_round_up(policy.max_seconds, step)), _MAX_DELAY_SECONDS + 1, step)
+        # Find the lowest maximum delay with which the attempts last long enough.
         index = bisect_left(caps, seconds, key=lambda cap: _retries(replace(policy, max_seconds=cap)).seconds)
         if index < len(caps):
             policy = replace(policy, max_seconds=caps[index])
@@ -245,6 +259,7 @@ def _fit_window(policy: RetryPolicy) -> RetryPolicy:
 
 
 def _round_up(seconds: float, max_step: float) -> float:
+    """Round up to whole days, hours, minutes or seconds, using the largest unit that is at most `max_step`."""
     step = _unit_within(max_step)
     return float(ceil(seconds / step) * step)
 

@@ -57,9 +57,11 @@ STANDARD_PROFILES = frozenset(_MAX_KEY_BYTES)
 ED25519_PROFILES = frozenset({SignatureProfile.ED25519, SignatureProfile.SVIX})
 """The profiles whose current secret can be an Ed25519 key."""
 
+# SHA-256's block size, and translation tables that XOR each byte with HMAC's two pads.
 _BLOCK_BYTES = 64
 _INNER_PAD = bytes(byte ^ 0x36 for byte in range(256))
 _OUTER_PAD = bytes(byte ^ 0x5C for byte in range(256))
+# 16 to 256 printable ASCII characters, without a space at either end.
 _TEXT_SECRET = re.compile(r"[!-~][ -~]{14,254}[!-~]")
 
 Headers = tuple[tuple[str, str], ...]
@@ -167,7 +169,8 @@ def create_signer(
 ) -> Signer:
     """Build a signer from one secret, or from two (newest first) while a replaced secret is still valid.
 
-    An Ed25519 key needs the `endpoint_id` from `signed_endpoint_id`.
+    An Ed25519 key needs the `endpoint_id` from `signed_endpoint_id`. `is_imported` allows the free-form secret of an
+    endpoint with a custom `hmac` format.
     Raises `InvalidSecret` if a base64 secret is malformed, and `ValueError` if there are no secrets.
     """
     if profile is SignatureProfile.NONE:

@@ -1,12 +1,15 @@
 """The link from an endpoint to its source.
 
 An endpoint with a `source` gets only that source's events, and the tests that are sent to the endpoint itself. The link
-is the source's name within the tenant, so a source that is deleted and created again keeps its endpoints.
-If it then has another secret, it does not sign the earlier events. A vendor source's endpoints never get the events
-of an application that has or had its name.
+is the source's name within the tenant, so a source that is deleted and created again keeps its endpoints. If the new
+source has another secret, Relay does not sign the earlier events with it. A vendor source's endpoints never get the
+events of an application that has or had the same name.
 
-With `sign_as_vendor`, each request also has the vendor's authentication. Two signature profiles use the same header as
-their vendors. An endpoint that combines the two follows the source's secret: it keeps a copy as its own.
+With `sign_as_vendor`, each request also has the vendor's authentication. The `stripe` and `github` signature profiles
+use the same header as those vendors. An endpoint with both such a profile and `sign_as_vendor` therefore "follows" the
+source's secret: it keeps a copy as its own secret.
+
+A "restricted" customer is a portal session, or a key that its organization limits in the same way.
 """
 
 from __future__ import annotations
@@ -68,7 +71,10 @@ class VendorSecret:
         return not (self._keys(self.secret) | self._keys(self.previous_secret)).isdisjoint(self._keys(other))
 
     def may_sign_at(self, config: EndpointConfig) -> bool:
-        """Keep an organization's secret from an endpoint that a portal session or a restricted key has directed."""
+        """Return whether this secret may sign the endpoint's requests.
+
+        An organization's secret may not if a restricted customer chose where they go, which sets `public_only`.
+        """
         return self.is_customers or not config.public_only
 
     def _keys(self, secret: Secret | None) -> set[str]:
@@ -85,9 +91,10 @@ class SecretOrigin(NamedTuple):
 
 
 class UnmarkedPeriod(NamedTuple):
-    """The period in which only a vendor could use its source's name. It identifies the events that 0.3.0 stored.
+    """The period in which only a vendor could use its source's name.
 
-    Without `since`, the period is empty. See unmarked_period.sql.
+    Release 0.3.0 did not mark an event as a vendor's, so its events are recognized by their time. Without `since`, the
+    period is empty. See unmarked_period.sql.
     """
 
     since: datetime | None
@@ -106,9 +113,9 @@ def describe_link_change(old: EndpointConfig, new: EndpointConfig) -> Iterator[s
     """Describe a change to the link that the caller did not ask for."""
     if new.source != old.source:
         yield f"Relay set `source` to {new.source}, whose secret or filter the endpoint has. It gets no other events."
-    if new.sign_as_vendor > old.sign_as_vendor:
+    if new.sign_as_vendor and not old.sign_as_vendor:
         yield f"Relay turned on `sign_as_vendor`, so the endpoint follows the secret of {new.source}."
-    if new.sign_as_vendor < old.sign_as_vendor:
+    if old.sign_as_vendor and not new.sign_as_vendor:
         yield (
             f"Relay turned off `sign_as_vendor`, so the endpoint no longer follows the secret of {old.source}. "
             "To change the vendor's secret, turn it on again and rotate the source's secret."
@@ -132,7 +139,7 @@ def follows_secret(config: EndpointConfig, vendor: VendorSecret | None) -> bool:
 
 
 def forwarding_fields(source: str, provider: str, url: str) -> dict[str, object]:
-    """Return the endpoint that a source's `forward_to` stands for."""
+    """Return the fields of the handler that Relay creates for a source's `forward_to` URL."""
     profile = {"signature": VENDOR_PROFILES[provider]} if provider in VENDOR_PROFILES else {}
     return {"name": source, "url": url, "source": source, "sign_as_vendor": True, **profile}
 

@@ -1,7 +1,8 @@
-"""Find the settings that do not work beside a vendor's signature.
+"""Find the endpoint settings that conflict with `sign_as_vendor`, which adds the vendor's signature to each request.
 
-`forward_to` turns on `sign_as_vendor`, which a program for 0.4.0 does not know. A change that adds such a setting
-therefore turns the option off, unless it also names the option. Both outcomes have a warning.
+Creating a source with `forward_to` turns that option on for its handler, but a program written for 0.4.0 does not know
+the option. A change that adds a conflicting setting therefore turns it off, unless the change also sets it explicitly.
+Either way, the caller gets a warning.
 """
 
 from __future__ import annotations
@@ -23,6 +24,7 @@ CHANGED_BODY = (
 
 
 def has_public_key(options: VendorOptions, secret: Secret | None) -> bool:
+    """Return whether the source has only the vendor's public key, with which Relay can verify but not sign."""
     if secret is None:
         return any(map(_needs_public_key, options.schemes))
     return bool(options.schemes) and not any(scheme.can_sign(secret.expose()) for scheme in options.schemes)
@@ -32,19 +34,26 @@ def find_conflicts(config: EndpointConfig, options: VendorOptions | None, secret
     """Describe each effect that `sign_as_vendor` has on the endpoint's other settings, or would have."""
     if options is None:
         return []
-    conflicts, is_public = [], has_public_key(options, secret)
-    if is_public and options.signs_url:
+    conflicts, only_vendor_can_sign = [], has_public_key(options, secret)
+    if only_vendor_can_sign and options.signs_url:
         conflicts.append("every event is a dead letter, because only the vendor can sign another URL")
-    if is_public and config.transformation and config.transformation.enabled:
+    if only_vendor_can_sign and config.transformation and config.transformation.enabled:
         conflicts.append("a body that the script changes is a dead letter, because only the vendor can sign it")
-    custom = {name.lower() for name in config.headers}
+    custom_headers = {name.lower() for name in config.headers}
     if config.oauth2:
-        custom.add("authorization")
+        custom_headers.add("authorization")
     has_vendors_profile = config.signature is VENDOR_PROFILES.get(options.provider.name)
     for scheme in options.schemes:
-        # A public key's list has the vendor's old timestamp, so a retry would fail the endpoint's own check too.
-        is_listed = isinstance(scheme, StandardWebhooks) and config.signature in STANDARD_PROFILES and not is_public
-        endpoint_headers = custom if is_listed or has_vendors_profile else custom | SIGNATURE_HEADERS[config.signature]
+        # A Standard Webhooks header can list both the vendor's signature and the endpoint's. That fails with a public
+        # key, because the list then keeps the vendor's old timestamp, which the receiver rejects on a retry.
+        can_share_header = (
+            isinstance(scheme, StandardWebhooks) and config.signature in STANDARD_PROFILES and not only_vendor_can_sign
+        )
+        endpoint_headers = (
+            custom_headers
+            if can_share_header or has_vendors_profile
+            else custom_headers | SIGNATURE_HEADERS[config.signature]
+        )
         if scheme.header in endpoint_headers and not isinstance(scheme, Password):
             conflicts.append(f"the vendor's {scheme.header} header conflicts with the endpoint's own")
     return conflicts
