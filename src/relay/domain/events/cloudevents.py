@@ -31,9 +31,11 @@ _FORBIDDEN_CHARACTERS = re.compile(
     + "]"
 )
 _URI_CHARACTERS = r"[A-Za-z0-9._~:/?@!$&'()*+,;=\[\]%-]*"
+# Every % must be followed by two hexadecimal digits.
 _NO_BAD_ESCAPE = r"(?!.*%(?![0-9A-Fa-f]{2}))"
 _URI_REFERENCE = re.compile(rf"(?=.){_NO_BAD_ESCAPE}{_URI_CHARACTERS}(?:#{_URI_CHARACTERS})?")
 _SCHEME = re.compile(r"[A-Za-z][A-Za-z0-9+.-]*:.")
+# An RFC 3339 time, such as 2026-01-31T12:00:00.5+01:00. The groups are the year, month and day.
 _TIME = re.compile(
     r"(\d{4})-(\d\d)-(\d\d)[Tt](?:[01]\d|2[0-3]):[0-5]\d:(?:[0-5]\d|60)(?:\.\d+)?"
     r"(?:[Zz]|[+-](?:[01]\d|2[0-3]):[0-5]\d)",

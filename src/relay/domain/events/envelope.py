@@ -74,5 +74,5 @@ class Envelope(NamedTuple):
     payload_retention_seconds: int | None = None
     # The time before which no delivery is sent, unless it had passed on arrival.
     deliver_at: datetime | None = None
-    # Whether the producer named `schema`, instead of getting the newest version.
+    # Whether the sender named `schema`, instead of getting the newest version.
     is_schema_pinned: bool = False

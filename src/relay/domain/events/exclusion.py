@@ -27,6 +27,7 @@ class ExclusionReason(OpenEnum):
     CHANNELS = "channels"
     FILTER = "filter"
 
+    # The endpoint's present settings match the event.
     MATCHES_NOW = "matches_now"
     UNKNOWN = "unknown"
 

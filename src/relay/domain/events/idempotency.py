@@ -21,8 +21,10 @@ VENDOR_KEY_SECONDS = 8 * 86_400
 ANY_CONTENT = b""
 """The fingerprint of requests whose content is not compared."""
 
+# The length of a fingerprint's first part.
 _CONTENT_BYTES = 32
 
+# A string in double quotes, in which a backslash escapes a quote or a backslash.
 _QUOTED = re.compile(r'"((?:[ !#-\[\]-~]|\\["\\])*)"')
 _ESCAPED = re.compile(r"\\(.)")
 _KEY = re.compile(rf"[!-~]{{1,{MAX_KEY_CHARACTERS}}}")
@@ -77,10 +79,13 @@ def vendor_key(source_id: UUID, id_from: str, key: str) -> str:
 
 
 def vendor_keys(source_id: UUID, id_from: str, key: str, hook: str) -> list[tuple[str, bytes]]:
-    """Return the stored keys and fingerprints to try in turn, until one does not conflict.
+    """Return the (stored key, fingerprint) pairs to try in turn for a vendor's event, until one does not conflict.
 
-    The first webhook to use an ID gets its key, with a fingerprint that names the webhook. Any other gets a key of its
-    own. The second entry recognizes an event that 0.3.0 stored, which names no webhook.
+    `key` is the vendor's event ID, and `id_from` says where it was read. Some vendors use one ID for different events
+    of several webhooks. `hook` then names the webhook that sent this event, and is otherwise empty.
+
+    The first webhook to use an ID gets the shared key, with a fingerprint that names the webhook. Any other gets a key
+    of its own. The middle pair recognizes an event that 0.3.0 stored, which names no webhook.
     """
     shared = vendor_key(source_id, id_from, key)
     if not hook:

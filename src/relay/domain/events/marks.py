@@ -1,6 +1,6 @@
 """The marks: facts about an event that Relay stores among its forwarded headers, in `journal.forwarded`.
 
-A mark is erased with the payload. Producers cannot set one, and neither endpoints nor listeners get it as a header.
+A mark is erased with the payload. Senders cannot set one, and it is never sent as a header.
 `store/journal/functions/marks.sql` reads the marks that SQL needs.
 """
 
@@ -10,7 +10,7 @@ VENDOR = "relay-vendor"
 """A vendor sent the event. A second entry can hold the parts of its request that only handlers get."""
 
 RETRIED = "relay-retried"
-"""The time at which a retried rejection first arrived, for `latest_only`."""
+"""When a vendor's request first arrived, if Relay rejected it then and accepted it later. `latest_only` uses this."""
 
 SIZE_LIMIT = "relay-size-limit"
 """The size limit of the event's source, if it exceeds RELAY_MAX_PAYLOAD_BYTES."""

@@ -27,7 +27,10 @@ class Restore:
 
 
 def plan_restore(since: datetime, now: datetime, highest_head: int) -> Restore:
-    """Return the record of a restore at `now`, of data that is complete up to `since`. May raise `ClockBehind`."""
+    """Return the record of a restore at `now`, of data that is complete up to `since`. May raise `ClockBehind`.
+
+    `highest_head` is the highest sequence number in any partition of the restored journal.
+    """
     resumed_at = (now - _EPOCH) // timedelta(microseconds=1)
     if now < since or resumed_at <= highest_head:
         raise ClockBehind(

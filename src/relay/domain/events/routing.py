@@ -88,9 +88,11 @@ def check_pattern(text: str) -> str:
 class Rule:
     """A routing rule, which subscribes an endpoint to its tenant's events whose type matches any of `patterns`.
 
-    A rule with `channels` accepts only events that are in at least one of them. A rule with a `source` does not
-    exist for the events of other sources, so it does not keep them from being unrouted. With `filters_source`,
-    its filter also names the source, as in 0.4.0. It then rejects them as any filter does.
+    A rule with `channels` accepts only events that are in at least one of them.
+
+    A rule with a `source` is ignored for other sources' events, which can therefore count as having no route. The
+    exception is `filters_source`, which means that its filter also names the source, as in 0.4.0. Those events then
+    count as filtered out.
     """
 
     endpoint_id: UUID
@@ -119,6 +121,7 @@ class Rule:
         """Return whether the endpoint wants an event of a type that it subscribes to."""
         if not self.admits(event.source):
             return False
+        # Relay itself published the event.
         if event.source == OPERATIONAL_SOURCE:
             # Replays follow the rule by which the database routes operational events. It does not apply filters.
             return subscribes(self.patterns, event.type, event.source)
@@ -217,7 +220,8 @@ class _TenantRules:
 def subscribes(patterns: Iterable[str], event_type: str, source: str) -> bool:
     """Return whether any pattern selects an event.
 
-    Only a pattern with its prefix selects an operational event, and only its exact type selects a notice.
+    `*` does not select the events that Relay itself publishes. An operational event, such as `relay.endpoint.failing`,
+    needs a pattern that starts with its reserved prefix. A notice needs its exact type.
     """
     if is_notice(event_type, source):
         return event_type in patterns
@@ -249,6 +253,7 @@ def matching_patterns(
 
 
 def _apply_changes(rules: Iterable[Rule], changes: Mapping[UUID, Rule | None]) -> Iterator[Rule]:
+    """Yield the rules with each changed endpoint's rule replaced or removed, and then the new endpoints' rules."""
     remaining = dict(changes)
     for rule in rules:
         current = remaining.pop(rule.endpoint_id, None) if rule.endpoint_id in changes else rule

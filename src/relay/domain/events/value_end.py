@@ -19,6 +19,7 @@ STRING_PATTERN = rb'"[^"\\]*+(?:\\.[^"\\]*+)*"'
 
 _TRAILING_CHARACTERS = re.compile(r"trailing characters \(byte (\d+)\)")
 _TOKEN = re.compile(STRING_PATTERN + rb"|(?P<opening>[\[{])|(?P<closing>[\]}])|(?P<separator>[,:])")
+# The non-ASCII character shows whether an error's offset counts bytes.
 _SAMPLE = memoryview('["é",2] ,3]'.encode())
 
 

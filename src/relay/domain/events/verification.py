@@ -181,6 +181,7 @@ class VerificationReport:
 
     tally: VerificationCounts
     partitions: tuple[PartitionSummary, ...]
+    # The violations, by kind.
     faults: tuple[ViolationSummary, ...]
     unaccounted: int
     restores: tuple[Restore, ...] = ()
