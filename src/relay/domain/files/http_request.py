@@ -57,9 +57,10 @@ def _body(headers: dict[str, str], rest: bytes) -> bytes:
 def _join_chunks(data: bytes) -> bytes:
     chunks: list[bytes] = []
     offset = 0
-    while start := _CHUNK_SIZE.match(data, offset):
-        offset = start.end() + int(start[1], 16)
-        if offset == start.end():
+    while size_line := _CHUNK_SIZE.match(data, offset):
+        offset = size_line.end() + int(size_line[1], 16)
+        # An empty chunk ends the body.
+        if offset == size_line.end():
             return b"".join(chunks)
-        chunks.append(data[start.end() : offset])
+        chunks.append(data[size_line.end() : offset])
     raise InvalidFile("the chunked body is incomplete. Capture the request again.")

@@ -19,9 +19,12 @@ _WHITESPACE = re.compile(r"[ \t\r\n]*")
 _BETWEEN_EVENTS = re.compile(r"[ \t\r\n\ufeff]*")
 """Files that were concatenated have a byte order mark at each joint."""
 _BETWEEN_ITEMS = re.compile(r"[ \t\r\n,]*")
+# Finds NaN or Infinity as group 1. Strings match too, so that their content is skipped.
 _STRING_OR_CONSTANT = re.compile(r'"(?:[^"\\]|\\.)*+"|(NaN|-?Infinity)')
 
 _QUOTES = "'\u2018\u2019\u201c\u201d\u201e"
+# Skips whitespace, comments and a Markdown fence, and then matches the start of an array or an object. It tolerates
+# common mistakes, such as single quotes and unquoted names.
 _JSON_START = re.compile(
     rf"""
     (?: \s | //[^\r\n]* | /\*.*?\*/ | ```(?:json)? )*+
@@ -31,6 +34,7 @@ _JSON_START = re.compile(
     re.VERBOSE | re.DOTALL,
 )
 _START_BYTES = 4096
+# A JSON string whose text starts with a bracket or a brace.
 _QUOTED_JSON_START = re.compile(rb'\s*+"(?: |\\[nrt])*+[\[{]')
 
 _MISTAKES = (
@@ -40,6 +44,7 @@ _MISTAKES = (
     (re.compile(r"//|/\*|#"), "JSON does not allow comments. Remove this one."),
     (re.compile(f"[{_QUOTES}]"), 'JSON strings need straight double quotes ("), not {}.'),
 )
+# What the parser expected, by the standard library's error message.
 _EXPECTED = {
     "Expecting value": "a JSON value",
     "Expecting property name enclosed in double quotes": "a property name in double quotes",

@@ -7,6 +7,7 @@ import io
 import re
 from collections.abc import Iterable
 
+# Matches the position before text that could start a formula, such as "=1+1" or "@SUM(A1)".
 # Where the list separator is a semicolon, a spreadsheet can also start a cell after a semicolon or a line break.
 # Some accept the full-width forms of the signs.
 _BEFORE_FORMULA = re.compile(r'^(?=[\t\r\n])|(?:^|(?<=[;\t\r\n]))(?=[ "]*[-=+@\uff0d\uff1d\uff0b\uff20])')

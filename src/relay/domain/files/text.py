@@ -103,6 +103,7 @@ def decode_secret(data: bytes) -> str:
 def decode_pem(data: bytes) -> str:
     """Return the file's PEM blocks in ASCII with line feeds. Text outside the blocks is ignored (RFC 7468)."""
     kept: list[str] = []
+    # Inside a block: the END line that will close it, and the number of its BEGIN line.
     end_line, started_at = None, 0
     for number, line in _pem_lines(data):
         if end_line is None:
