@@ -1,4 +1,7 @@
-"""An event as filters see it. All of an event's filters share one parsed payload and one work limit."""
+"""An event as filters see it. All of an event's filters share one parsed payload and one work limit.
+
+A very large payload is first read lazily, one field at a time. `build` parses all of it instead.
+"""
 
 from __future__ import annotations
 
@@ -63,6 +66,7 @@ FIELDS: Mapping[str, Callable[[FilterInput], object]] = {
     "data": FilterInput.data,
     "id": lambda event: event.event_id,
     "type": lambda event: event.type,
+    # An alias of `type`.
     "topic": lambda event: event.type,
     # Whole seconds let `$lte` 23:59:59 include the whole day.
     "time": lambda event: f"{event.received_at:%Y-%m-%dT%H:%M:%SZ}",

@@ -10,7 +10,10 @@ from relay.domain.filters.payload import MISSING
 
 
 def missing_field(condition: Filter, event: FilterInput) -> tuple[str, ...]:
-    """Return the first such field's path, or (). Arrays, operators and lazily read payloads are not searched."""
+    """Return the path of the first field that the filter requires and the payload lacks, or () if there is none.
+
+    Arrays, operators and payloads that are too large to parse whole are not searched.
+    """
     pattern = json.loads(condition.text).get("data")
     return _find(pattern, event.data(), event) if pattern else ()
 
@@ -21,6 +24,7 @@ def _find(pattern: object, value: object, event: FilterInput) -> tuple[str, ...]
     for name, member in pattern.items():
         if name.startswith("$"):
             continue
+        # A condition such as {"$exist": false} accepts a missing field.
         if name not in value and not compile_value(member)(MISSING, event):
             return (name,)
         if path := _find(member, value.get(name), event):

@@ -1,4 +1,9 @@
-"""The comparison operators of payload filters. A value of a type that an operator cannot compare does not match."""
+"""The comparison operators of payload filters. A value of a type that an operator cannot compare does not match.
+
+`MISSING` stands for an absent field. `LazyObject` and `LazyArray` are parts of a payload that is too large to parse
+whole. Expensive comparisons call `event.spend`, which counts steps against the event's work limit. An `expected` of
+False negates an operator, as for `$neq` and `$nin`.
+"""
 
 from __future__ import annotations
 
@@ -81,6 +86,7 @@ def _ordering(compare: Callable[[Any, Any], bool], operand: object) -> Test:
 
 
 def _one_of(expected: bool, items: list[object]) -> Test:
+    # The flag keeps true and 1 apart, which Python considers equal.
     members = {(type(item) is bool, item) for item in items}
     instants = set(filter(None, map(parse_time, items)))
 
@@ -91,6 +97,7 @@ def _one_of(expected: bool, items: list[object]) -> Test:
 
 
 def _membership(expected: bool, operand: object) -> Test:
+    """Compile `$in` or `$nin`. With a list, look for the value in it. Otherwise, look for the operand in the value."""
     if isinstance(operand, list):
         return _one_of(expected, operand)
 
@@ -121,6 +128,7 @@ def _one_or_many(types: tuple[type, ...], operand: object) -> bool:
     return all(type(item) in types for item in (operand if isinstance(operand, list) else [operand]))
 
 
+# Each pair is an `Operator`'s `operand` and `accepts`.
 _ANY = ("any value", lambda _: True)
 _ORDERED = ("a number or a string", lambda operand: type(operand) in (str, *_NUMBERS))
 _MEMBERS = ("a string, a number, a boolean, null or an array of those", partial(_one_or_many, _SCALARS))

@@ -67,6 +67,7 @@ class Filter:
             return True
         except (ReadLimitExceeded, RecursionError):  # A lazy read starts deeper in the stack than the first check.
             event.steps_left = steps
+        # Reading the large payload field by field has failed, so parse all of it and try again.
         event.build()
         with suppress(WorkLimitExceeded):
             return self._test(event, event)
@@ -98,7 +99,8 @@ class _Compiler:
 
     def __init__(self) -> None:
         self.conditions = 0
-        self._patterns = 0
+        # The number of parts compiled so far. Its increase across a pattern is that pattern's cost per array element.
+        self._parts_compiled = 0
 
     def event(self, pattern: object, path: Path, depth: int) -> Test:
         """Compile a pattern that applies to the whole event."""
@@ -121,15 +123,15 @@ class _Compiler:
         return _all(tests)
 
     def value(self, pattern: object, path: Path, depth: int) -> Test:
-        self._patterns += 1
+        self._parts_compiled += 1
         if isinstance(pattern, dict | list):
             _check_depth(path, depth)
         if isinstance(pattern, dict) and pattern:
             return self._object(pattern, path, depth)
         if isinstance(pattern, list) and pattern:
-            before = self._patterns
+            before = self._parts_compiled
             items = [self.value(item, (*path, index), depth + 1) for index, item in enumerate(pattern)]
-            return _contains_all(items, self._patterns - before)
+            return _contains_all(items, self._parts_compiled - before)
         self._count_condition(path)
         if isinstance(pattern, list):
             return _contains_all([], 1)
@@ -139,7 +141,7 @@ class _Compiler:
         return _or_any_element(equal_to(pattern), 1)
 
     def _object(self, pattern: dict[str, Any], path: Path, depth: int) -> Test:
-        before = self._patterns
+        before = self._parts_compiled
         comparisons, others = [], []
         for key, member in pattern.items():
             here = (*path, key)
@@ -151,7 +153,7 @@ class _Compiler:
             else:
                 others.append(_field(key, self.value(member, here, depth + 1)))
         if names_fields(pattern):
-            others = [_or_any_element(_all(others), self._patterns - before)]
+            others = [_or_any_element(_all(others), self._parts_compiled - before)]
         return _all([*comparisons, *others])
 
     def _logical(
@@ -173,7 +175,7 @@ class _Compiler:
             raise InvalidFilter(path, f"{name} takes {operator.operand}")
         _check_literal(operand, path, depth)
         self._count_condition(path)
-        self._patterns += 1
+        self._parts_compiled += 1
         return operator.compile(operand)
 
     def _count_condition(self, path: Path) -> None:

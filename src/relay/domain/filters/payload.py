@@ -1,7 +1,8 @@
 """Parse a payload for filters.
 
-A payload with too many values is not built. Its objects and arrays decode a child when a filter asks for it. Filters
-that read the same text very often get the whole document after all, if it fits in memory.
+Most payloads are "built": parsed whole into Python objects. One with too many values for that is read lazily instead,
+so its objects and arrays decode a child only when a filter asks for it. Lazy reading has a budget of bytes. If filters
+use it up, the caller builds the payload after all, provided that it fits in memory.
 """
 
 from __future__ import annotations
@@ -25,7 +26,7 @@ MISSING = object()
 """The value of a field that does not exist, and of a payload that is not JSON."""
 
 MAX_PASSES = 64
-"""How many times the size of a payload its filters can read lazily."""
+"""The budget for lazy reading, as a multiple of the payload's size."""
 
 _BYTES_PER_CHILD = 32
 """Decoding a child takes about as long as skipping this much text."""
@@ -59,6 +60,8 @@ class _Reader:
 
 
 class _LazyContainer:
+    """The text of an object or array. `_container` caches its undecoded children, and `_values` the decoded ones."""
+
     __slots__ = ("_container", "_reader", "_text", "_values")
 
     def __init__(self, text: Raw, reader: _Reader) -> None:
@@ -68,10 +71,12 @@ class _LazyContainer:
         self._values: dict[str | int, object] | None = None
 
     def _open(self) -> Container:
+        """Split the text into children, and charge the budget. Cache them unless they form a long dict or list."""
         if self._container is not None:
             return self._container
         self._reader.spend(len(self._text))
         container = lazy_json.open_container(self._text)
+        # A `WideContainer` holds no children in memory. It reads them from the text on each pass.
         children = 0 if isinstance(container, WideContainer) else len(container)
         self._reader.spend(children * _BYTES_PER_CHILD)
         if children <= FEW_CHILDREN:
@@ -142,6 +147,7 @@ ARRAYS = frozenset({list, LazyArray})
 
 def parse_payload(payload: bytes, max_elements: int) -> object:
     """Return the payload's value, or `MISSING` if it is not JSON."""
+    # Each value takes at least two bytes, so a payload this short cannot have too many.
     if len(payload) <= 2 * MAX_VALUES:
         return _parse_whole(payload)
     if not lazy_json.has_too_many_values(payload):

@@ -20,13 +20,13 @@ _Operand = tuple[tuple[str, ...], str, object]
 
 
 def quoted_number_warnings(pattern: Mapping[str, Any] | None) -> list[str]:
-    """Return a warning about a valid filter's first quoted number, unless the field is also compared with it bare."""
+    """Warn about a valid filter's first quoted number, unless it also compares the field with the unquoted number."""
     operands = list(_operands(pattern, (), ""))
-    bare = {(path, value) for path, _, value in operands if type(value) in (int, float)}
+    unquoted = {(path, value) for path, _, value in operands if type(value) in (int, float)}
     for path, operator, value in operands:
         if path[:1] != ("data",) or operator in _TEXT_OPERATORS:
             continue
-        if isinstance(value, str) and _NUMBER.fullmatch(value) and (path, json.loads(value)) not in bare:
+        if isinstance(value, str) and _NUMBER.fullmatch(value) and (path, json.loads(value)) not in unquoted:
             field = ".".join(path)
             order = ' Text is ordered by character, so "9" is greater than "10".' if operator in _ORDERINGS else ""
             cause = f'The filter compares {field} with the text "{value}", because it is in quotes.'

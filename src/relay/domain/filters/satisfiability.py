@@ -1,8 +1,12 @@
 """Decide whether any value can match a pattern. "No" is always right. "Yes" only means that no conflict was found.
 
-The logical operators are multiplied out into alternatives, each a list of simple conditions. An alternative is then
-checked for each type of value. A comparison changes its result only at its operand, so the real matcher needs to try
-only the values at and next to the operands. Fields and array elements are checked recursively.
+The logical operators are multiplied out into alternatives (disjunctive normal form). Each alternative is a list of
+simple conditions, which have one operator or one field. It is then checked for each type of value that the `Shape`
+allows.
+
+A comparison changes its result only at its operand. It is therefore enough to run the real matcher on the values at and
+next to the operands: for `{"$gt": 5, "$lt": 3}`, on 3, 5 and the next number after each. Fields and array elements are
+checked recursively.
 """
 
 from __future__ import annotations
@@ -24,6 +28,7 @@ _UNIQUE = "\0"
 
 _LAST_CHARACTER = "\U0010ffff"
 _CHARACTERS_PER_STEP = 16
+# From here on, floats cannot represent every integer.
 _MAX_FRACTIONAL = 2**53
 
 
@@ -95,6 +100,7 @@ class Solver:
     """Checks conditions. It raises `WorkLimitExceeded` once its calls have used `max_steps` in total."""
 
     def __init__(self, max_steps: int) -> None:
+        # A dummy event, which only counts the steps.
         self._work = FilterInput("", "", "", ids.EPOCH, b"", steps_left=max_steps)
 
     def can_match(self, conditions: Conditions, shape: Shape | None) -> bool:
@@ -205,6 +211,7 @@ class Solver:
         return all(self._can_be_single([condition, *on_every_leaf]) for condition in on_leaves if condition.holds)
 
     def _any_meets(self, values: Iterable[object], conditions: Conditions) -> bool:
+        """Return whether any of these values meets all the conditions, according to the real matcher."""
         self._work.spend(sum(1 + len(repr(condition.pattern)) // _CHARACTERS_PER_STEP for condition in conditions))
         tests = [(compile_value(pattern), holds) for pattern, holds in conditions]
         for value in values:
@@ -228,11 +235,13 @@ class Solver:
 
 
 def _split(condition: Condition, *, for_array: bool) -> list[Conditions]:
-    """Return the ways to meet a condition, or none if it is simple."""
+    """Break a condition into the alternative lists of smaller conditions that meet it. Return [] if it is simple."""
     pattern, holds = condition
     is_conjunction, parts = True, _members(pattern, for_array=for_array)
     if len(parts) < 2:
-        match None if for_array and names_fields(pattern) else pattern:
+        # A pattern with field names applies to a single element of an array, so it cannot be split further.
+        splittable = None if for_array and names_fields(pattern) else pattern
+        match splittable:
             case {"$not": negated}:
                 return [[Condition(negated, not holds)]]
             case {"$and": parts} | {"$or": parts}:

@@ -6,6 +6,7 @@ import re
 from datetime import datetime
 from typing import NamedTuple
 
+# Matches times such as "2026-11-30T09:05:00.5Z", "2026-11-30 09:05" and "20261130T0905+0100".
 _TIME = re.compile(
     r"(?P<date>\d{4}-\d\d-\d\d|\d{8}(?=T))[T ](?P<minute>\d\d:?\d\d)"
     r"(?:(?P<second>:?\d\d)(?:[.,](?P<fraction>\d{1,64}))?)?"
@@ -42,4 +43,6 @@ def just_after(time: str) -> str:
     match = _TIME.fullmatch(time)
     assert match is not None
     date, minute, second, fraction, offset = match.groups("")
-    return f"{date}T{minute}{second or (':00' if ':' in minute else '00')}.{fraction[:63]:0<63}1{offset}"
+    second = second or (":00" if ":" in minute else "00")
+    # Pad the fraction with zeros, and put a 1 in the last of the 64 digits that `_TIME` allows.
+    return f"{date}T{minute}{second}.{fraction[:63]:0<63}1{offset}"

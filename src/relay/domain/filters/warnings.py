@@ -1,4 +1,8 @@
-"""Warn about a valid filter that no event can match, or that compares the time of arrival with other text."""
+"""Warn about a valid filter that no event can match, or that compares the time of arrival with other text.
+
+`_EVENT` describes the shape of every event to the `Solver`. Each `_fits_` function says whether a string field can
+contain `part`, optionally at its start or its end. With both, `part` is the whole string.
+"""
 
 from __future__ import annotations
 
@@ -18,16 +22,19 @@ MAX_STEPS = 3000
 """Work limit per filter. A filter that is too intricate to check gets no warning."""
 
 _TIME_FORM = "0000-00-00T00:00:00Z"
+# Text that looks like a date, such as "20261130" or "30/11/2026".
 _DATE = re.compile(r"\d{8}|\d+[-/.]\d+[-/.]\d+")
 
 
 def _fits_type(part: str, at_start: bool, at_end: bool) -> bool:
+    # A letter stands for the rest of the type on each open side.
     completed = f"{'' if at_start else 'a'}{part}{'' if at_end else 'a'}"
     return len(part) <= MAX_EVENT_TYPE_LENGTH and re.fullmatch(TYPE_SYNTAX, completed) is not None
 
 
 def _fits_time(part: str, at_start: bool, at_end: bool) -> bool:
     form = re.sub("[0-9]", "0", part)
+    # NUL marks the ends of the text, so that a substring test can anchor the part there.
     return "\0" * at_start + form + "\0" * at_end in f"\0{_TIME_FORM}\0"
 
 
@@ -51,6 +58,7 @@ _EVENT = Record(
     aliases={"topic": "type"},
 )
 
+# Every event's time of arrival is in this range.
 _ANY_TIME = Condition({"time": {"$gte": "1970", "$lt": "9999-13"}})
 
 _ONE_STRING = 'is one string. Use {"$in": [...]} for a choice of values, and $startsWith or $endsWith instead of *.'
