@@ -1,11 +1,16 @@
 """Decide which notice a recipient gets next.
 
-Notices are not queued. Each reports a difference between the present problems and the recipient's memory of its earlier
-notices. A delayed notice is therefore never out of date, and only a reported problem is followed by its end.
+Each check produces `Finding`s, which say whether a subject, such as an endpoint, has a `Problem` now. The recipient's
+`Memory` holds a `Report` for each problem that it has been told about. Notices are not queued: `review` derives the
+next one from the difference between the two. A delayed notice is therefore never out of date, and only a reported
+problem gets a notice of its end.
 
-A problem is open while its condition holds. It is reported again each day if it has grown or its notice did not arrive.
-A problem that keeps returning must stay away for longer before it counts as ended, so flapping causes few notices.
-If some of its events expire, it ends with a notice of that loss instead of good news.
+- An open problem gets a reminder each day if it has grown or its notice did not arrive.
+- It is reported again sooner if there is "news": it has a new cause, or has begun to block later events.
+- A problem that keeps returning must stay away for longer before it counts as ended, so flapping causes few notices.
+- If some of its events expire, it ends with a notice of that loss instead of a notice of recovery.
+
+"Kept" requests are a vendor's rejected requests that Relay stores for a retry, until they expire.
 """
 
 from __future__ import annotations
@@ -63,40 +68,37 @@ TEAM_LIMIT = RateLimit(20, timedelta(minutes=10))
 
 @dataclass(frozen=True, slots=True)
 class Problem:
-    """A problem that exists now. It is due once it has lasted for `delay`.
-
-    With `needs_confirmation`, the delay counts only the time for which every check has found it. `latest` is the time
-    of its newest evidence. If it `is_worse` than its last notice said, it is reported again at once.
-
-    It gets a reminder if it `grew_at` a time after its last notice. A problem that holds up events grows all the time.
-    It is news if it starts again with another `cause`, or once a dead letter `is_blocking` later events.
-    While it `is_on_hold`, no notice is sent, because another problem's notice may cover it.
-
-    It has `kept` requests, of which the first `expires_at` a time. It `has_losses` if earlier ones have expired.
-    Dead letters have an `outage_since` if the latest is from an outage that the recipient has heard of.
-    """
+    """A problem that exists now. Its notice is due once it has lasted for `delay`."""
 
     kind: Kind
     since: datetime
     delay: timedelta = timedelta()
+    # If true, the delay counts only the time for which every check has found the problem.
     needs_confirmation: bool = False
+    # The time of its newest evidence.
     latest: datetime | None = None
+    # If it is worse than its last notice said, it is reported again at once.
     is_worse: bool = False
+    # Growth after the last notice causes a reminder. A problem that holds up events grows all the time.
     grew_at: datetime | None = None
     cause: str | None = None
+    # Whether a dead letter blocks later events.
     is_blocking: bool = False
+    # If true, no notice is sent for now, because another problem's notice may cover this one.
     is_on_hold: bool = False
+    # The number of kept requests, when the first request or event expires, and whether earlier ones already have.
     kept: int = 0
     expires_at: datetime | None = None
     has_losses: bool = False
+    # For dead letters: the start of the already reported outage that caused the latest one, if any.
     outage_since: datetime | None = None
 
 
 @dataclass(frozen=True, slots=True)
 class Finding:
-    """The result of checking one subject for one problem, whose end has the kind `end`.
+    """The result of checking one subject for one problem. `end` is the kind of notice that reports its end.
 
-    If there is no `problem` and it is not `is_over`, the evidence is unclear, and nothing changes.
+    If there is no `problem` and `is_over` is false, the evidence is unclear, and nothing changes.
     """
 
     key: str
@@ -108,25 +110,27 @@ class Finding:
 
 @dataclass(frozen=True, slots=True)
 class Report:
-    """The last notice about a problem's start, and its end. `since` is None if release 0.4.0 sent the notice.
-
-    `unconfirmed` is the receipt of a notice to an endpoint, until it arrives. `news` has the times of recent news.
-    `kept` and `expires_at` are the problem's at the last check. At least `lost` requests have expired.
-    """
+    """The record of what a recipient has been told about one problem. `since` is None if 0.4.0 sent the notice."""
 
     kind: Kind
     since: datetime | None
     sent_at: datetime
     latest: datetime | None = None
+    # How often the problem has come back soon after ending.
     returns: int = 0
+    # When a check first found it to be over, and when its end was reported.
     over_since: datetime | None = None
     ended_at: datetime | None = None
     cause: str | None = None
     is_blocking: bool = False
+    # When recent news about it was sent.
     news: tuple[datetime, ...] = ()
+    # The receipt of a notice that was sent to an endpoint, until it arrives.
     unconfirmed: UUID | None = None
+    # These two are the problem's values at the last check.
     kept: int = 0
     expires_at: datetime | None = None
+    # At least this many requests or events have expired.
     lost: int = 0
 
     @property
@@ -138,7 +142,10 @@ class Report:
         return now >= self.sent_at + REMINDER_TIME and (has_grown or self.unconfirmed is not None)
 
     def counting_losses(self, problem: Problem | None, now: datetime) -> Report:
-        """Note the problem's kept requests. If the first has gone when it was due to, it expired."""
+        """Return the report with the problem's current kept requests, adding any that have expired to `lost`.
+
+        Requests count as expired, and not as recovered, if the oldest one disappeared when it was due to expire.
+        """
         kept, expires_at = (problem.kept, problem.expires_at) if problem else (0, None)
         was_due = self.expires_at is not None and self.expires_at <= now + _READ_TIME
         expired = max(self.kept - kept, 1) if was_due and expires_at != self.expires_at else 0
@@ -153,7 +160,7 @@ class Report:
 
 @dataclass(frozen=True, slots=True)
 class Memory:
-    """A recipient's reports, and when each unconfirmed problem was first found. The keys are those of findings."""
+    """A recipient's reports by `Finding.key`. `suspected` has when each problem that `needs_confirmation` was found."""
 
     reports: Mapping[str, Report] = field(default_factory=dict)
     suspected: Mapping[str, datetime] = field(default_factory=dict)
@@ -173,6 +180,7 @@ class Memory:
         return replace(self, reports={**self.reports, **changed})
 
     def confirming(self, arrived: Collection[UUID]) -> Memory:
+        """Record that the notices with these receipts have arrived."""
         return self.awaiting([key for key, report in self.reports.items() if report.unconfirmed in arrived], None)
 
 
@@ -193,7 +201,10 @@ class Review(NamedTuple):
 
 
 def review(findings: Sequence[Finding], memory: Memory, now: datetime, *, may_end: bool = True) -> Review:
-    """Choose the most urgent news. A report without a finding is forgotten, as when its subject is deleted."""
+    """Choose the most urgent notice that is due. Without `may_end`, an open problem's end is not reported yet.
+
+    An open report without a finding is forgotten, as when its subject is deleted.
+    """
     suspected = _suspected_since(findings, memory, now)
     reports = _recently_ended(memory, now)
     due, joining = [], []
@@ -209,10 +220,11 @@ def review(findings: Sequence[Finding], memory: Memory, now: datetime, *, may_en
             if may_end and is_over and over_since and now >= over_since + previous.settle_time:
                 ending = replace(previous, sent_at=now, ended_at=now)
                 due.append(Item(previous.end_kind(finding), finding, ending, previous))
+        # The notice of its end never arrived, so send it again.
         elif finding.is_over and (ended := reports.get(finding.key)) and ended.needs_reminder(now):
             due.append(Item(ended.end_kind(finding), finding, replace(ended, sent_at=now), ended))
         if problem and not problem.is_on_hold and (previous is None or _needs_repeating(problem, previous, now)):
-            item = Item(problem.kind, finding, _start(problem, reports.get(finding.key), now), previous)
+            item = Item(problem.kind, finding, _new_report(problem, reports.get(finding.key), now), previous)
             if is_due:
                 due.append(item)
             elif age >= problem.delay / 2:  # It is halfway to a notice of its own, so it joins one that is due anyway.
@@ -272,7 +284,8 @@ def _is_news(problem: Problem, last: Report) -> bool:
     return has_new_cause or (problem.is_blocking and not last.is_blocking)
 
 
-def _start(problem: Problem, last: Report | None, now: datetime) -> Report:
+def _new_report(problem: Problem, last: Report | None, now: datetime) -> Report:
+    """Return the report for a notice about an open problem, carrying over the history from its `last` report."""
     new = Report(problem.kind, problem.since, now, problem.latest, cause=problem.cause, is_blocking=problem.is_blocking)
     new = replace(new, kept=problem.kept, expires_at=problem.expires_at, lost=int(problem.has_losses))
     if last is None or (last.ended_at and now >= last.ended_at + RETURN_TIME):

@@ -1,7 +1,8 @@
 """Distinguish a vendor's events that lost their handler from those that are deliberately filtered out.
 
 Both reach no endpoint, and leave no dead letter. A type is lost if no endpoint subscribes to it, although one was meant
-to: the source has no working handler left, the type's handler was deleted, or a subscription misspells it.
+to: the source has no working handler left, the type's handler was deleted, or a subscription misspells it. A handler is
+"working" if it exists and its settings let it receive some of the source's events.
 """
 
 from __future__ import annotations
@@ -27,9 +28,10 @@ _OPPOSITE = re.compile(r"(?<![a-z])(?:un|re|de)")
 
 @dataclass(frozen=True, slots=True)
 class SeenType:
-    """The time of a type's latest event. None has reached an endpoint since `missed_since`, if that is set.
+    """An event type that a source has sent. `at` is the time of its latest event.
 
-    It `is_expired` if Relay no longer stores that event.
+    If `missed_since` is set, no event of the type has reached an endpoint since then. `was_routed` means that earlier
+    ones did. `is_expired` means that Relay no longer stores the latest event.
     """
 
     at: datetime
@@ -59,19 +61,23 @@ class Routing:
 
 def lost_types(routing: Routing | None) -> dict[str, SeenType]:
     """Return the types that lost their handler, with the latest first."""
+    # A heartbeat source only shows that a job still runs, so it needs no handler.
     if routing is None or routing.type_prefix == HEARTBEAT_PREFIX:
         return {}
     producer, solver = Producer(routing.source, routing.type_prefix), Solver(MAX_STEPS)
     present = [handler for handler in routing.handlers if handler.removed_at is None]
     working = [handler for handler in present if handler.settings.receives(producer, solver)]
+
+    # Each of these is a set of type patterns, such as `stripe.invoice.*`.
     subscribed = {pattern for handler in working for pattern in handler.settings.event_types}
-    matching = {pattern for name in routing.types for pattern in matching_patterns(name)}
+    matching_seen_types = {pattern for name in routing.types for pattern in matching_patterns(name)}
     former = set(_former_patterns(routing, working))
     for_every_type = {ALL, f"{routing.type_prefix}.{ALL}"}
-    wanted = former - for_every_type  # Such a handler shows no need for a type that it never got.
-    unmatched = {pattern for handler in present for pattern in handler.settings.event_types} - matching
-    prefixed = {f"{routing.type_prefix}.{pattern}" for pattern in unmatched}
-    guesses = set(_intended_patterns(routing, present, matching, has_handler=bool(working)))
+    # A former handler of every type shows no need for a type that it never got.
+    former_specific = former - for_every_type
+    unmatched = {pattern for handler in present for pattern in handler.settings.event_types} - matching_seen_types
+    unmatched_with_prefix = {f"{routing.type_prefix}.{pattern}" for pattern in unmatched}
+    guesses = set(_intended_patterns(routing, present, matching_seen_types, has_handler=bool(working)))
 
     had_handler = bool(former & for_every_type) or any(seen.was_routed for seen in routing.types.values())
     had_handler = had_handler or any(handler.settings.source for handler in routing.handlers)
@@ -80,8 +86,10 @@ def lost_types(routing: Routing | None) -> dict[str, SeenType]:
         patterns = set(matching_patterns(name))
         if seen.missed_since is None or seen.is_expired or patterns & subscribed:
             continue
-        is_cut_off = seen.was_routed and subscribed.isdisjoint(matching) if working else had_handler
-        is_wanted = bool(patterns & (former | prefixed if seen.was_routed else wanted))
+        # The source is cut off if it used to reach a handler, and none of its types does now.
+        is_cut_off = (seen.was_routed and subscribed.isdisjoint(matching_seen_types)) if working else had_handler
+        meant_for_type = (former | unmatched_with_prefix) if seen.was_routed else former_specific
+        is_wanted = bool(patterns & meant_for_type)
         if is_cut_off or is_wanted or any(_misspells(guess, name) for guess in guesses):
             lost[name] = seen
     return lost

@@ -1,7 +1,14 @@
-"""Find the problems that a recipient should hear about.
+"""Find the problems that a recipient of notices should hear about.
 
-One cause gives one notice. The dead letters, retries and backlog of a failing endpoint are therefore part of its
+Each check returns a `Finding` about one subject, such as an endpoint. A finding has a `problem`, or says that the
+problem `is_over`, or has neither, which leaves things as they are. `changes` compares findings with the recipient's
+`Memory` of earlier notices (its reports), and explains the fields of a `Problem`.
+
+One cause gives one notice. The dead letters, retries and backlog of a failing endpoint are therefore "explained" by its
 failure, and a source that rejects its requests is not also silent. The reminders of that one problem cover the rest.
+
+A "widespread failure" affects many of an organization's customers at once, and has a notice of its own. A "producer" is
+an API key or an application source that sends events.
 """
 
 from __future__ import annotations
@@ -88,7 +95,10 @@ def needs_operator(installation: Installation) -> bool:
 
 
 def open_problems(tenant: WatchedTenant, now: datetime) -> list[Finding]:
-    """Return a tenant's problems, even those whose notice is not due yet. Only a failure must have lasted."""
+    """Return a tenant's problems, even those whose notice is not due.
+
+    A failing endpoint is listed only after `FAILING_TIME`.
+    """
     found = []
     for finding in Observer(Memory(), FAILING_TIME, now - MEMORY_TIME, now).check_tenant(tenant):
         problem = finding.problem
@@ -99,9 +109,11 @@ def open_problems(tenant: WatchedTenant, now: datetime) -> list[Finding]:
 
 @dataclass(frozen=True, slots=True)
 class Observer:
-    """A recipient's view at one moment. If the recipient is an endpoint, that is `own_endpoint`.
+    """The checks for one recipient at one moment.
 
-    `held_at` is the last time of a widespread failure in its organization.
+    `delay` is how long a problem must last before its notice. `held_at` is the last time of a widespread failure in the
+    recipient's organization. If the recipient is an endpoint, that is `own_endpoint`. The lifetimes are retention
+    periods.
     """
 
     memory: Memory
@@ -117,7 +129,7 @@ class Observer:
         for finding in self._check_subjects(tenant):
             if (problem := finding.problem) is None or not self.is_customer:
                 yield finding
-            else:  # There is no news, and only further dead letters get a reminder.
+            else:  # A customer is not told of a changed cause, and gets a reminder only for further dead letters.
                 problem = replace(problem, grew_at=problem.latest, cause=None, is_blocking=False, expires_at=None)
                 yield replace(finding, problem=problem)
 
@@ -138,7 +150,8 @@ class Observer:
 
         backups = installation.backups
         finding = Finding(Topic.BACKUP, installation, Kind.BACKUP_RECOVERED, is_over=backups.problem_since is None)
-        if since := backups.failing_since if self.is_customer else backups.problem_since:
+        since = backups.failing_since if self.is_customer else backups.problem_since
+        if since:
             cause = None if self.is_customer else backups.state.value
             problem = Problem(Kind.BACKUP_FAILING, since, grew_at=self.now, cause=cause)
             if backups.state is BackupState.OVERDUE:
@@ -157,19 +170,18 @@ class Observer:
             space = replace(disk.space, free=disk.space.free - int(disk.space.available * (1 - DISK_MARGIN)))
             with_margin = DiskStatus(space, disk.days_left and disk.days_left * DISK_MARGIN)
             return replace(finding, is_over=with_margin.state is DiskState.OK)
-        kind, report = (
-            Kind.DISK_FULL if disk.state is DiskState.FULL else Kind.DISK_LOW,
-            self.memory.open_report(finding.key),
-        )
+        kind = Kind.DISK_FULL if disk.state is DiskState.FULL else Kind.DISK_LOW
+        report = self.memory.open_report(finding.key)
         is_worse = report is not None and (report.kind, kind) == (Kind.DISK_LOW, Kind.DISK_FULL)
         return replace(finding, problem=Problem(kind, self.now, is_worse=is_worse, grew_at=self.now))
 
     def _check_endpoint(self, endpoint: WatchedEndpoint) -> Finding:
+        """Check whether an endpoint is disabled, or is failing as a whole."""
         finding = Finding(Topic.ENDPOINT.key(endpoint.id), endpoint, Kind.ENDPOINT_RECOVERED)
         failing_since, failed_at, disabled_at = endpoint.failing_since, endpoint.last_failed_at, endpoint.disabled_at
         report = self.memory.open_report(finding.key)
         if disabled_at is not None:
-            if self._is_held(endpoint, disabled_at) and self.now < self.held_at + RECOVERY_TIME:
+            if self._is_in_widespread_failure(endpoint, disabled_at) and self.now < self.held_at + RECOVERY_TIME:
                 return finding
             since = min(failing_since or disabled_at, disabled_at)
             is_worse = bool(report and report.latest != disabled_at)
@@ -179,7 +191,7 @@ class Observer:
         elif self._has_only_bad_events(endpoint, failing_since):
             return replace(finding, is_over=bool(report and failing_since > report.sent_at))
         # After a widespread failure, a working endpoint still counts as failing until its next attempt.
-        elif endpoint.can_fix and failed_at is not None and not self._is_held(endpoint, failed_at):
+        elif endpoint.can_fix and failed_at is not None and not self._is_in_widespread_failure(endpoint, failed_at):
             is_blocking = endpoint.blocked_since is not None
             problem = Problem(Kind.ENDPOINT_FAILING, failing_since, self.delay, is_blocking=is_blocking)
         else:
@@ -206,57 +218,65 @@ class Observer:
         has_failed_before = event is not None and event.since + FAILING_EVENT_TIME < failing_since
         return has_failed_before or endpoint.last_error == THROTTLED
 
-    def _is_held(self, endpoint: WatchedEndpoint, failed_at: datetime) -> bool:
+    def _is_in_widespread_failure(self, endpoint: WatchedEndpoint, failed_at: datetime) -> bool:
         """Return whether a widespread failure covers this one. Its notice is only about customers."""
         return endpoint.customer is not None and failed_at <= self.held_at
 
     def _check_deliveries(self, endpoint: WatchedEndpoint) -> Iterator[Finding]:
         """Find the problems of an endpoint that works for most events."""
         is_down, is_blocked = self._is_down(endpoint), endpoint.blocked_since is not None
+        # While the endpoint is down, a time far in the future makes its failure explain everything.
         explained_until = self.now + MEMORY_TIME if is_down else self._explained_until(endpoint)
         backlog = endpoint.backlog
-        waiting = Finding(Topic.BACKLOG.key(endpoint.id), endpoint, Kind.BACKLOG_CLEARED, is_over=backlog is None)
+        backlog_finding = Finding(
+            Topic.BACKLOG.key(endpoint.id), endpoint, Kind.BACKLOG_CLEARED, is_over=backlog is None
+        )
         is_explained = is_blocked or self.now <= explained_until
         if backlog and backlog.has_only_retries and endpoint.last_error != THROTTLED:
             is_explained = True  # These are failing events.
         if backlog and not is_explained and (backlog.is_growing or self.now >= backlog.since + LONG_BACKLOG_TIME):
             delay = max(BACKLOG_TIME if backlog.is_growing else LONG_BACKLOG_TIME, self.delay - BACKLOG_AGE)
             problem = Problem(Kind.BACKLOG_GROWING, backlog.since, delay, needs_confirmation=True, grew_at=self.now)
-            waiting = replace(waiting, problem=problem)
+            backlog_finding = replace(backlog_finding, problem=problem)
         yield from self._check_bad_events(
-            endpoint, explained_until, is_blocking=is_blocked and not is_down, has_backlog=waiting.problem is not None
+            endpoint,
+            explained_until,
+            is_blocking=is_blocked and not is_down,
+            has_backlog=backlog_finding.problem is not None,
         )
-        yield waiting
+        yield backlog_finding
 
     def _check_bad_events(
         self, endpoint: WatchedEndpoint, explained_until: datetime, *, is_blocking: bool, has_backlog: bool
     ) -> Iterator[Finding]:
         """Find the events that keep failing, and the dead letters that they become. They share one notice a day."""
-        letters = Finding(Topic.DEAD_LETTERS.key(endpoint.id), endpoint, Kind.DEAD_LETTERS_CLEARED)
-        retried = Finding(Topic.FAILING_EVENT.key(endpoint.id), endpoint, Kind.EVENT_FAILING_ENDED)
-        dead, event, report = endpoint.dead_letters, endpoint.failing_event, self.memory.open_report(retried.key)
+        dead_finding = Finding(Topic.DEAD_LETTERS.key(endpoint.id), endpoint, Kind.DEAD_LETTERS_CLEARED)
+        retry_finding = Finding(Topic.FAILING_EVENT.key(endpoint.id), endpoint, Kind.EVENT_FAILING_ENDED)
+        dead, event, report = endpoint.dead_letters, endpoint.failing_event, self.memory.open_report(retry_finding.key)
         keeps_failing = event is not None and self.now >= event.since + FAILING_EVENT_TIME
 
         is_on_hold = dead is not None and self._may_be_outage(endpoint, dead.last_at)
         if dead and is_blocking and not self.is_customer:
             problem = self._dead_letter_problem(Kind.DEAD_LETTERS, dead, endpoint)
-            yield replace(letters, problem=replace(problem, grew_at=self.now, is_blocking=True, is_on_hold=is_on_hold))
+            yield replace(
+                dead_finding, problem=replace(problem, grew_at=self.now, is_blocking=True, is_on_hold=is_on_hold)
+            )
         else:
-            is_on_hold = is_on_hold or self._was_reported_today(retried)
+            is_on_hold = is_on_hold or self._was_reported_today(retry_finding)
             yield from self._check_dead_letters(
-                letters, Kind.DEAD_LETTERS, dead, explained_until, is_on_hold=is_on_hold
+                dead_finding, Kind.DEAD_LETTERS, dead, explained_until, is_on_hold=is_on_hold
             )
 
         if event and keeps_failing:
-            is_on_hold = self._may_be_outage(endpoint, event.last_tried_at) or self._was_reported_today(letters)
+            is_on_hold = self._may_be_outage(endpoint, event.last_tried_at) or self._was_reported_today(dead_finding)
             problem = Problem(Kind.EVENT_FAILING, event.since, self.delay, grew_at=event.grew_at, is_on_hold=is_on_hold)
             # A backlog covers the retries that wait in it.
             is_explained = has_backlog or event.last_tried_at <= explained_until
-            yield retried if is_explained else replace(retried, problem=problem)
+            yield retry_finding if is_explained else replace(retry_finding, problem=problem)
         elif not (report and dead and dead.last_at > report.sent_at):  # An event that died is no good news.
-            yield replace(retried, is_over=True)
-        elif self._was_reported_today(retried):
-            yield retried  # Its report is remembered for the day.
+            yield replace(retry_finding, is_over=True)
+        elif self._was_reported_today(retry_finding):
+            yield retry_finding  # Its report is remembered for the day.
 
     def _was_reported_today(self, finding: Finding) -> bool:
         report = self.memory.open_report(finding.key)
@@ -290,6 +310,8 @@ class Observer:
         if endpoint.customer is not None:
             times.append(self.held_at)
         if report := self.memory.reports.get(Topic.ENDPOINT.key(endpoint.id)):
+            # A notice covers the time until its reminder is due. Once that has passed, it covers only the time before
+            # it.
             is_overdue = not self.is_customer and self.now >= report.sent_at + REMINDER_TIME
             times.append(report.ended_at or (report.sent_at if is_overdue else report.sent_at + REMINDER_TIME))
         return max(times)
@@ -303,6 +325,7 @@ class Observer:
         *,
         is_on_hold: bool = False,
     ) -> Iterator[Finding]:
+        """Yield the finding about some dead letters. Those up to `explained_until` are covered by another notice."""
         if letters is None:
             yield replace(finding, is_over=True)
         elif self.is_customer and letters.last_at <= self.now - MEMORY_TIME:
@@ -353,6 +376,7 @@ class Observer:
         return replace(finding, problem=problem)
 
     def _check_source(self, source: WatchedSource) -> Iterator[Finding]:
+        """Check a vendor source for rejected requests, for events that lost their handler, and for silence."""
         key = Topic.REJECTING.key(source.id)
         visible = replace(source, mismatches=None) if self.is_customer else source
         rejecting = find_rejections(visible, self._rejecting_delay, self.now)

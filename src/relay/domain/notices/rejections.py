@@ -1,5 +1,7 @@
 """Lasting problems with incoming requests. Accepted requests do not end them.
 
+A "producer" is an API key or an application source that sends events.
+
 The SQL functions `kept_mismatches` and `failing_producers` return these values only while the problem is open.
 """
 
@@ -14,7 +16,10 @@ from uuid import UUID
 
 @dataclass(frozen=True, slots=True)
 class KeptMismatches:
-    """A vendor source's kept requests that probably met a wrong or missing secret. One `expires_at` first."""
+    """A vendor source's rejected requests that probably met a wrong or missing secret.
+
+    Relay keeps them for a retry. `expires_at` is when the first of them expires.
+    """
 
     count: int
     first_at: datetime

@@ -1,4 +1,8 @@
-"""Find a vendor source's problems: rejected requests, events without a handler, and silence."""
+"""Find a vendor source's problems: rejected requests, events without a handler, and silence.
+
+A "scanner" is a bot that probes URLs, whose rejected requests are no problem. "Kept mismatches" are requests that
+probably met a wrong secret, and that Relay stores for a retry. `changes` explains the fields of a `Problem`.
+"""
 
 from __future__ import annotations
 
@@ -13,7 +17,7 @@ from relay.domain.notices.subjects import WatchedSource
 from relay.domain.vendors.providers import PROVIDERS
 
 MIN_REJECTED = 3
-"""Fewer rejections in a row may be strays."""
+"""Fewer rejections in a row may be stray requests."""
 UNSIGNED_TIME = timedelta(days=1)
 """Requests that a scanner could have sent count only after this long, and only if the source misses events."""
 
@@ -32,6 +36,7 @@ def sends_unsigned(source: WatchedSource) -> bool:
 
 def rejected_in_a_row(source: WatchedSource, now: datetime) -> RequestCount | None:
     """Return the requests that a source has rejected since it last accepted one, if they are a problem."""
+    # `signed` counts the rejected requests that no scanner would send, and `rejected` counts all of them.
     candidates: list[RequestCount | None] = [source.signed]
     misses_events = source.is_overdue or sends_unsigned(source)
     if misses_events and source.rejected and source.rejected.until >= source.rejected.since + UNSIGNED_TIME:
@@ -49,6 +54,7 @@ def find_rejections(source: WatchedSource, delay: timedelta, now: datetime) -> P
     if kept is not None:
         since = min(run.since, kept.first_at) if run else kept.first_at
         problem = Problem(Kind.SOURCE_REJECTING, since, delay, grew_at=kept.last_at)
+        # The rejections began before the oldest kept request, and so long ago that the first ones have expired.
         has_losses = since < min(kept.first_at, now - MEMORY_TIME)
         return replace(problem, kept=kept.count, expires_at=kept.expires_at, has_losses=has_losses)
     if run is not None:

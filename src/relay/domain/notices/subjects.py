@@ -63,16 +63,16 @@ class FailingEvent:
 
 @dataclass(frozen=True, slots=True)
 class Backlog:
-    """Deliveries that wait for their turn. It `is_growing` if more arrive than leave, or if none leave.
-
-    `blocked_by` is the limit that last blocked the endpoint. A large backlog at one of Relay's limits is `measured`.
-    It `has_only_retries` if it is just a few failed events that wait for the circuit breaker.
-    """
+    """An endpoint's deliveries that wait for their turn."""
 
     since: datetime
+    # Whether more arrive than leave, or none leave.
     is_growing: bool
+    # The limit that last blocked the endpoint.
     blocked_by: str | None = None
+    # Set for a large backlog that one of Relay's own limits causes.
     measured: BacklogLimited | None = None
+    # Whether it is just a few failed events that wait for the circuit breaker.
     has_only_retries: bool = False
 
     @property
@@ -82,34 +82,35 @@ class Backlog:
 
 @dataclass(frozen=True, slots=True)
 class WatchedEndpoint:
-    """An endpoint as one tenant sees it. `customer` names its tenant if that is a customer.
-
-    `can_fix` is false if its failure is for another tenant to fix. `disabled_at` is set only if Relay disabled it.
-    `last_failed_at` is set only if it is active, and has failed since it last succeeded or was resumed. With
-    `fails_only_retries`, those failures are all retries of events that had failed before. With
-    `fails_one_new_event`, one other event is among them. It `misses_events` if some wait,
-    or if it skips them. `blocked_since` is the time of a dead letter that blocks later events.
-    `user_disabled_until` is the last time at which it skipped events because a user had disabled it.
-    """
+    """An endpoint's state, as seen by the tenant that gets the notices."""
 
     id: UUID
     name: str
     tenant: str = ""
+    # The name of its tenant, if that is a customer.
     customer: str | None = None
     url: str = ""
     description: str | None = None
     customer_uid: str | None = None
+    # False if its failure is for another tenant to fix.
     can_fix: bool = True
     is_active: bool = True
     is_ok: bool = False
     failing_since: datetime | None = None
+    # Set only if it is active, and has failed since it last succeeded or was resumed.
     last_failed_at: datetime | None = None
     last_error: str | None = None
+    # Whether those failures are all retries of events that had failed before.
     fails_only_retries: bool = False
+    # Whether just one other event is among them.
     fails_one_new_event: bool = False
+    # Whether events are waiting for it, or it skips them.
     misses_events: bool = False
+    # The time of a dead letter that blocks later events.
     blocked_since: datetime | None = None
+    # Set only if Relay disabled it.
     disabled_at: datetime | None = None
+    # The last time at which it skipped events because a user had disabled it.
     user_disabled_until: datetime | None = None
     dead_letters: DeadLetters | None = None
     failing_event: FailingEvent | None = None
@@ -118,12 +119,7 @@ class WatchedEndpoint:
 
 @dataclass(frozen=True, slots=True)
 class WatchedSource:
-    """A vendor source. `accepted_at` is the time of its last event or duplicate.
-
-    `rejection` explains the last of the `rejected` requests, and is None if its cause is known to be fixed. It
-    `is_overdue` if it has never had an event, or none for as long as its last ten took. Since its last event, it has
-    kept `unsigned_events`, which are unsigned requests with an event ID.
-    """
+    """A vendor source's state."""
 
     id: UUID
     name: str
@@ -131,17 +127,26 @@ class WatchedSource:
     tenant: str = ""
     customer: str | None = None
     customer_uid: str | None = None
+    # The time of its last event or duplicate.
     accepted_at: datetime | None = None
     expect_every_seconds: int | None = None
+    # The requests that it has rejected in a row.
     rejected: Rejected | None = None
+    # The explanation of the last one, or None if its cause is known to be fixed.
     rejection: str | None = None
+    # Whether it stores rejected requests for a retry.
     has_kept_requests: bool = False
     rejection_cause: str | None = None
+    # The stored ones that probably met a wrong or missing secret.
     mismatches: KeptMismatches | None = None
+    # The part of `rejected` that no bot would send, such as requests with a wrong signature.
     signed: SignedRejected | None = None
+    # Whether it has never had an event, or none for as long as its last ten took.
     is_overdue: bool = False
     provider: str | None = None
+    # Its latest event types and its handlers.
     routing: Routing | None = None
+    # The unsigned requests with an event ID that it has stored since its last event.
     unsigned_events: int = 0
 
 
@@ -152,7 +157,9 @@ class WatchedTenant:
     id: str
     endpoints: tuple[WatchedEndpoint, ...] = ()
     sources: tuple[WatchedSource, ...] = ()
+    # The events that matched no endpoint.
     unrouted: DeadLetters | None = None
+    # The API keys and application sources whose events keep failing.
     producers: tuple[FailingProducer, ...] = ()
     unrouted_types: tuple[str, ...] = ()
 
@@ -163,6 +170,7 @@ class Installation:
 
     disk: DiskStatus | None
     backups: BackupStatus
+    # A database transaction that has been open for so long that it slows Relay.
     snapshot: OldSnapshot | None = None
 
 

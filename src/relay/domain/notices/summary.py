@@ -21,7 +21,7 @@ GROUPED_KINDS = frozenset({Kind.ENDPOINT_DISABLED, Kind.ENDPOINT_FAILING, Kind.D
 
 @dataclass(frozen=True, slots=True)
 class OpenProblem:
-    """One subject's problem. It `blocks_events` if later events wait behind a dead letter."""
+    """A problem of one endpoint, source or tenant. With `blocks_events`, later events wait behind a dead letter."""
 
     kind: Kind
     since: datetime
@@ -31,7 +31,9 @@ class OpenProblem:
     customer: str | None = None
     customer_uid: str | None = None
     blocks_events: bool = False
+    # Whether a source stores rejected requests that probably met a wrong or missing secret.
     has_mismatches: bool = False
+    # The API key or application source whose events keep failing.
     producer: FailingProducer | None = None
     last_error: str | None = None
     event_type: str | None = None
@@ -64,6 +66,7 @@ def _rank(problem: OpenProblem) -> tuple[bool, int]:
 
 
 def _with_evidence(found: OpenProblem, endpoint: WatchedEndpoint) -> OpenProblem:
+    """Add the endpoint's backlog or latest error, whichever shows the problem."""
     found = replace(found, has_dead_letters=endpoint.dead_letters is not None)
     if found.kind is Kind.BACKLOG_GROWING:
         return replace(found, backlog=endpoint.backlog)

@@ -1,5 +1,7 @@
 """Decide when to tell an organization that a widespread failure has started or ended.
 
+A failure is widespread if many of the organization's customers fail at once. `telemetry.customers` has the exact rule.
+
 Each recipient gets both notices, in that order, even if the mail server was down for the whole failure. A failure that
 returns before its end was reported counts as the same failure. While it lasts, there is a daily reminder.
 """
