@@ -4,8 +4,8 @@ A schema must not have external references, or reference cycles that would valid
 stay small when all references are expanded. The schema compiler, not this module, checks that each keyword is valid.
 
 A schema's size is its number of keywords and values after references are expanded. Its weight adds the cost of its
-patterns, and decides only where it runs. For most schemas, validation costs at most the weight times the data size;
-`SchemaCost` lists the exceptions. See JSON Schema 2020-12 Core, sections 8.2, 10.2 and 10.3.
+patterns, and is never a reason to reject it. For most schemas, validation costs at most the weight times the data
+size; `SchemaCost` lists the exceptions. See JSON Schema 2020-12 Core, sections 8.2, 10.2 and 10.3.
 """
 
 from __future__ import annotations
@@ -80,6 +80,7 @@ class _Cost(NamedTuple):
     is_bounded: bool
 
 
+# The keywords whose value is one subschema, an array of them or an object of them, each with its `_Child.in_place`.
 # These tables cover all dialects. Counting a keyword that a dialect ignores can only overestimate the cost.
 _SINGLE_KEYWORDS: Mapping[str, bool] = {
     "not": True,
@@ -144,8 +145,10 @@ class _Analysis:
         self._pointers: dict[int, str] = {}
         self._resource_of: dict[int, _Resource] = {}
         self._resources: dict[str, _Resource] = {}
+        # False if a reference's target can depend on the path that validation took. See `SchemaCost`.
         self._has_static_references = True
         self._costs: dict[int, _Cost] = {}
+        # The subschemas that are being weighed. Meeting one of them again means recursion.
         self._open: set[int] = set()
 
     def run(self) -> SchemaCost:
@@ -199,23 +202,24 @@ class _Analysis:
             if id(schema) in done:
                 continue
             visiting = {id(schema)}
+            # A depth-first search. Each entry has a schema and an iterator over its unvisited children.
             path = [(schema, self._in_place(start, schema))]
             while path:
-                current, ahead = path[-1]
-                following = next(ahead, None)
-                if following is None:
+                current, unvisited = path[-1]
+                child = next(unvisited, None)
+                if child is None:
                     path.pop()
                     visiting.discard(id(current))
                     done.add(id(current))
-                elif id(following.schema) in visiting:
+                elif id(child.schema) in visiting:
                     raise InvalidSchema(
-                        following.pointer,
+                        child.pointer,
                         "the schema refers to itself in an infinite loop; remove the circular reference",
                     )
-                elif isinstance(following.schema, dict) and id(following.schema) not in done:
-                    visiting.add(id(following.schema))
-                    location = self._pointers[id(following.schema)]
-                    path.append((following.schema, self._in_place(location, following.schema)))
+                elif isinstance(child.schema, dict) and id(child.schema) not in done:
+                    visiting.add(id(child.schema))
+                    location = self._pointers[id(child.schema)]
+                    path.append((child.schema, self._in_place(location, child.schema)))
 
     def _in_place(self, pointer: str, schema: dict[str, object]) -> Iterator[_Child]:
         return (child for child in self._applied(pointer, schema) if child.in_place)
@@ -353,6 +357,7 @@ def walk_schema(pointer: str, schema: dict[str, object]) -> Iterator[tuple[str, 
 
 
 def _step(value: object, part: str) -> object:
+    """Follow one step of a JSON Pointer. Return None if it leads nowhere."""
     if isinstance(value, dict):
         return value.get(part)
     if isinstance(value, list) and re.fullmatch(r"0|[1-9][0-9]{0,5}", part) and int(part) < len(value):

@@ -1,4 +1,4 @@
-"""Names of versioned JSON Schemas, such as `invoice.paid/v3`. A producer can shorten one to `v3`."""
+"""Names of versioned JSON Schemas, such as `invoice.paid/v3`. A sender can pin one, or shorten it to `v3`."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ def parse_schema_name(text: str) -> SchemaName:
 
 
 def parse_schema_pin(text: str) -> SchemaName | int:
-    """Parse a producer's choice: a full name, or only a version such as `v3`. Raise `InvalidSchemaName` otherwise."""
+    """Parse a sender's choice: a full name, or only a version such as `v3`. Raise `InvalidSchemaName` otherwise."""
     if "/" in text:
         return parse_schema_name(text)
     if _NUMBER.fullmatch(text) is None:

@@ -1,6 +1,7 @@
-"""Find out why the schema compiler refused a pattern, because its error gives no reason.
+"""Find out why the schema compiler rejected a regular expression, because its error gives no reason.
 
-Nothing here decides whether a pattern is valid. `compiles` asks the compiler about a smaller pattern.
+Nothing here decides whether a pattern is valid. The `compiles` argument asks the compiler about a smaller pattern. JSON
+Schema's patterns use JavaScript's syntax, ECMA-262.
 """
 
 from __future__ import annotations
@@ -14,8 +15,11 @@ TOO_LARGE = "the pattern is too large when compiled; use maxLength instead of a 
 _ESCAPES = re.compile(r"(?P<unchecked>\\[pPu]\{[^{}]*\}|\\0[0-9]+|\\[aZ])|\\.", re.DOTALL)
 """Any escape. The group `unchecked` has those that `_syntax_error` cannot check."""
 
+# The parts that can compile to something large: Unicode properties such as \p{L}, and counts such as {1,5000}. Other
+# escapes match too, so that they are skipped.
 _LARGE_PARTS = re.compile(r"\\[pPu]\{[^{}]*\}|\\.|\{(?P<minimum>[0-9]{1,20})(?:,(?P<maximum>[0-9]{0,20}))?\}")
 
+# Syntax that Python reads differently or not at all, such as \p{L}, [^] and (?<name>...).
 _UNKNOWN_TO_PYTHON = re.compile(
     r"""
     (?P<atom> \\[pPu]\{[^{}]*\} | \\k<\w+> | \\c[A-Za-z] | \[\^?\] )
@@ -45,6 +49,7 @@ def is_too_large(pattern: str, compiles: Callable[[str], bool]) -> bool:
 
 
 def _shrink(part: re.Match[str]) -> str:
+    """Replace a Unicode property or a count with a small one. A reversed count, such as {5,2}, stays invalid."""
     if part[0].startswith((r"\p{", r"\P{")):
         return r"\d"
     if part["minimum"] is None:
