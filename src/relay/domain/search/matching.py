@@ -1,7 +1,10 @@
 """Decide whether an event contains a search's text.
 
-The text's usual spellings are tried first, on the stored bytes. That is cheap, and needs no well-formed escapes around
-the match. Otherwise the event is decoded, and both sides are folded.
+The text's usual spellings, such as its JSON escapes, are tried first on the stored bytes. That is cheap, and needs no
+well-formed escapes around the match. Otherwise the event is decoded, and both sides are "folded", which normalizes case
+and spacing. The `needles` are the folded forms of the text.
+
+`in_form` means that the payload is a URL-encoded form.
 """
 
 from __future__ import annotations
@@ -19,7 +22,7 @@ CONTEXT_BYTES = 40
 """Length of an excerpt on each side of a match."""
 
 _MAX_OCCURRENCES = 100
-"""Number of occurrences to examine for one that stands alone."""
+"""How many occurrences to examine in search of one that is not part of a longer word."""
 
 _OVERLAP_BYTES = 16 * 1024
 """How far a match can reach into the next part of a large payload. The longest text fits with all its escapes."""
@@ -69,6 +72,7 @@ class SearchText:
     def has_folded_words(self, data: bytes, *, in_form: bool = False) -> bool:
         """Return whether the data has all of the text's words, in any case and with any escapes."""
         wanted = words(tokens(self.needles[-1]))
+        # The last needle and the last decoding are the most fully decoded ones.
         return bool(wanted) and wanted <= words(tokens(fold(decodings(data, in_form=in_form)[-1])))
 
 
@@ -93,6 +97,7 @@ def _spellings(text: str, *, in_form: bool) -> list[bytes]:
 
 
 def _best_occurrence(data: bytes, wanted: Iterable[bytes]) -> _Occurrence | None:
+    """Return the first occurrence that is a whole word, or else the first of any kind."""
     first = None
     for occurrence in islice(_occurrences(data, wanted), _MAX_OCCURRENCES):
         if occurrence.whole:
@@ -106,7 +111,8 @@ def _occurrences(data: bytes, wanted: Iterable[bytes]) -> Iterator[_Occurrence]:
         at = -1
         while (at := data.find(spelling, at + 1)) >= 0:
             end = at + len(spelling)
-            yield _Occurrence(at, end, not (data[max(at - 1, 0) : at].isalnum() or data[end : end + 1].isalnum()))
+            is_inside_word = data[max(at - 1, 0) : at].isalnum() or data[end : end + 1].isalnum()
+            yield _Occurrence(at, end, not is_inside_word)
 
 
 def _excerpt(field: MatchField, before: bytes, text: bytes, after: bytes, *, whole: bool) -> Match:

@@ -1,4 +1,8 @@
-"""Build the patterns with which PostgreSQL rules out events. They may pass too many, but never too few.
+"""Build the patterns with which PostgreSQL rules out events in a search. They may pass too many, but never too few.
+
+The input is the search's "needles": its text with case and spacing normalized ("folded"). An event can spell each
+character in several ways, such as in another case, as a JSON escape, or percent-encoded in a form. The regular
+expressions match every spelling of a few short pieces of the text.
 
 The patterns apply to `lower(encode(bytes, 'escape'))`. That text is ASCII, so the database's locale does not matter. It
 has a backslash wherever the event has a JSON escape or a character beyond ASCII.
@@ -23,6 +27,7 @@ _MAX_PIECES = 6
 _LEAD_LENGTH = 3
 """A letter beyond ASCII has a much longer expression, so a few such letters are tried before the whole piece."""
 
+# The characters that JSON can write as a backslash and one character.
 _SHORT_ESCAPES = '"\\/\b\f\n\r\t'
 
 _CASED_CODE_POINTS = 0x20000
@@ -59,10 +64,11 @@ def prefilter(needles: Sequence[bytes]) -> Prefilter:
 
 
 def _like_pattern(needle: str) -> bytes:
-    """Keep the characters that have only one spelling besides their code point."""
+    """Return a LIKE pattern for the needle, with a wildcard for each character that has several ordinary spellings."""
     parts = []
     for at, letter in enumerate(needle):
         if not letter.isascii():
+            # A run of non-ASCII characters is stored with at least one backslash.
             parts.append(r"%\\%" if needle[max(at - 1, 0) : at].isascii() else "")
         elif letter in f" \0{_SHORT_ESCAPES}" or not _characters_at(needle, at)[0].isascii():
             parts.append("%")
@@ -81,7 +87,7 @@ def _ascii_codes(needles: Sequence[str]) -> list[str]:
 
 
 def _letter_patterns(pieces: Sequence[str]) -> list[bytes]:
-    """Match every spelling of the required letter beyond ASCII that has the fewest."""
+    """Choose the required non-ASCII letter that has the fewest spellings, and return a LIKE pattern for each one."""
     required = []
     for piece in pieces:
         for at, letter in enumerate(piece):
@@ -132,7 +138,10 @@ def _regex(piece: str, *, in_form: bool) -> str:
 
 
 def _characters_at(folded: str, at: int) -> tuple[str, bool]:
-    """Return the characters that can stand at a position, and whether an earlier one can cover it, like `ß` in `ss`."""
+    """Return the characters that can fold to the letter at a position, and whether the position is optional.
+
+    It is optional if one earlier character can produce it too, as `ß` produces both letters of `ss`.
+    """
     characters, is_optional = folded[at], False
     for original, before, after in _originals().get(folded[at], ()):
         left, right = folded[max(at - len(before), 0) : at], folded[at + 1 : at + 1 + len(after)]
@@ -144,7 +153,10 @@ def _characters_at(folded: str, at: int) -> tuple[str, bool]:
 
 @cache
 def _originals() -> Mapping[str, list[tuple[str, str, str]]]:
-    """Map a letter to the other characters whose folded form has it, with that form's text before and after it."""
+    """Map each folded letter to the other characters that produce it, as (character, text before, text after).
+
+    For example, `ß` folds to `ss`, so `s` maps to both ("ß", "", "s") and ("ß", "s", "").
+    """
     cased = [character for character in map(chr, range(_CASED_CODE_POINTS)) if character != character.casefold()]
     by_letter = defaultdict(list)
     for original in (*SAME_LETTERS, *cased):

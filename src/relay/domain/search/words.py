@@ -1,6 +1,7 @@
-"""Split events into the words that the index holds. Stored blocks depend on these rules.
+"""Split events into the words that the search index holds. The stored index depends on these rules.
 
-Words never decide whether an event matches. They decide how soon a search finds it, and whether the match is whole.
+Words never decide whether an event matches. They decide how soon a search finds it, and whether the match counts as a
+whole word.
 """
 
 from __future__ import annotations
@@ -17,7 +18,7 @@ INDEXED_BYTES = 128 * 1024
 MIN_WORD_BYTES = 3
 
 _ASSIGNED_ID = re.compile(r"evt_[0-9a-f]{32}")
-"""Such an ID has no parts to search for, and the index of event IDs finds all of it."""
+"""An event ID that Relay generated. It is left out, because it has no words and another index finds it whole."""
 
 _JOINERS = b"_-.@"
 _TOKEN_BYTES = (string.ascii_letters + string.digits).encode() + _JOINERS + bytes(range(128, 256))
@@ -37,6 +38,7 @@ def readable(event_id: str, content_type: str, payload: bytes) -> bytes:
     if b"\\" in text:
         for escape in (b"\\\\", b"\\n", b"\\r", b"\\t"):
             text = text.replace(escape, b" ")
+        # This codec decodes the \uXXXX escapes and leaves other backslashes alone.
         decoded = text.decode(errors="replace").encode("raw_unicode_escape").decode("raw_unicode_escape", "replace")
         # UTF-16 joins the surrogate pairs.
         text = decoded.encode("utf-16", "surrogatepass").decode("utf-16", "replace").encode()
