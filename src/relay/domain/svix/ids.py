@@ -49,11 +49,11 @@ def encode(prefix: str, value: UUID) -> str:
 def decode(prefix: str, text: str) -> UUID | None:
     """Return the UUID in an id, or None if it has none. The ids that Svix generates are too large to hold one."""
     number = decode_number(prefix, text)
-    return None if number is None or number >> 128 else UUID(int=number)
+    return None if number is None or number >> 128 else UUID(int=number)  # A UUID has 128 bits.
 
 
 def application_id(tenant: str, svix_id: str | None = None) -> str:
-    """Return a customer's application id. A tenant id that an operator chose is returned unchanged."""
+    """Return a customer's id as a Svix application. A tenant id that an operator chose is returned unchanged."""
     generated = _GENERATED_TENANT.fullmatch(tenant)
     return svix_id or (tenant if generated is None else encode_number(APPLICATION, int(generated[1], 16)))
 
