@@ -53,7 +53,7 @@ class CustomerActivity:
     window_seconds: int
     is_outage: bool = False
     shared_symptom: str | None = None
-    """The symptom that most failing customers, and at least three, have in a widespread failure."""
+    """The error, or `NO_RESPONSE`, that most failing customers, and at least three, have in a widespread failure."""
 
     def explains(self, error: str | None) -> bool:
         """Return whether an endpoint's `last_error` is probably part of an outage on Relay's side."""
@@ -84,6 +84,7 @@ class InstallationActivity:
 
 
 def installation_activity(groups: Mapping[str, Sequence[CustomerGroup]]) -> InstallationActivity:
+    """Summarize the customer groups, which are given by organization."""
     return InstallationActivity(
         organizations={organization: customer_activity(own) for organization, own in groups.items()},
         total=customer_activity([group for own in groups.values() for group in own]),
@@ -96,6 +97,7 @@ def customer_activity(groups: Sequence[CustomerGroup]) -> CustomerActivity:
     widespread = [window for window in windows if window.is_widespread]
     if not widespread:
         return windows[0]
+    # `widespread` runs from the longest window to the shortest. The shortest with a shared symptom decides.
     symptoms = (_shared_symptom(groups, window) for window in reversed(widespread))
     return replace(
         widespread[0],

@@ -51,6 +51,7 @@ class QueueMeasured(TelemetryEvent):
     dead_by_consumer: tuple[tuple[str, int], ...]
     # The names of the endpoints whose circuit breaker is not closed.
     open_breakers: tuple[str, ...]
+    # Rows that landed in a table's default partition instead of a daily one.
     default_partition_rows: int
     journal_default_partition_rows: int
     # In-flight deliveries whose lease has expired and that have not been requeued yet.
@@ -59,6 +60,7 @@ class QueueMeasured(TelemetryEvent):
     unaccounted: int | None = None
     # The number of future daily partitions per table.
     days_ahead: tuple[tuple[DayTable, int], ...] = ()
+    # `relay.domain.telemetry.customers` defines these three.
     active_customers: int = 0
     failing_customers: int = 0
     widespread_failures: int = 0

@@ -71,6 +71,7 @@ class Thresholds:
 
 COMMIT_SECONDS = Thresholds(0.030, 0.050)
 OPEN_SECONDS = Thresholds(300.0, 900.0)
+"""The thresholds for the age of the oldest undelivered event."""
 DEAD_LETTERS = Thresholds(5, 20)
 """The warning and critical thresholds for the number of new dead letters per endpoint in 15 minutes."""
 
@@ -139,5 +140,6 @@ def percentile(counts: Sequence[int], fraction: float) -> float | None:
     index = bisect_left(cumulative, rank)
     if index >= len(BOUNDS):
         return MAX_SECONDS
+    # How far into its bucket the rank lies, from 0 to 1.
     offset = (rank - (cumulative[index] - counts[index])) / counts[index] if counts[index] else 1.0
     return BOUNDS[index] * math.pow(BUCKET_RATIO, offset - 1)
