@@ -19,11 +19,13 @@ _TOO_MANY_FIELDS = f"the form has over {MAX_FORM_FIELDS:,} fields; set `payload`
 _FORM = "application/x-www-form-urlencoded"
 # Sequences of JSON values, such as `x-ndjson`, `jsonl` and `json-seq`, are text.
 _JSON = re.compile(r"\bjson\b(?!-seq|-lines)")
+# Media types for which JSON text would be wrong, such as "image/png" and "application/xml".
 _OTHER_FORMAT = re.compile(
     r"^(multipart|image|audio|video)/"
     r"|\b(xml|html|csv|tab-separated-values|calendar|graphql|protobuf|msgpack|cbor|avro|pdf|g?zip)$"
 )
 _CHARSET = re.compile(r';\s*charset\s*=\s*"?([^\s";]+)', re.IGNORECASE)
+# The charset in a declaration such as <?xml version="1.0" encoding="ISO-8859-1"?>.
 _XML_ENCODING = re.compile(r"""<\?xml\s[^>]{0,100}?encoding\s*=\s*["']([\w-]+)""")
 # Python has other codecs, but some of them are not charsets, and take quadratic time.
 _KNOWN_CHARSET = re.compile(
@@ -54,6 +56,7 @@ def encode_body(payload: bytes, content_type: str) -> tuple[bytes, str]:
     text = payload.decode("utf-8-sig")
     is_parsed = kind == _FORM or text.lstrip().startswith('"')
     value = json.loads(text, parse_int=_Number, parse_float=_Number) if is_parsed else None
+    # Not `isinstance`, because a `_Number` is a `str` too.
     if type(value) is str:
         text = value
     elif kind != _FORM and _OTHER_FORMAT.search(kind):

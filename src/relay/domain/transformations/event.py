@@ -1,4 +1,4 @@
-"""Build `webhook.event`, which describes how an event arrived."""
+"""Build `webhook.event`, the object that tells a transformation script how an event arrived."""
 
 from __future__ import annotations
 

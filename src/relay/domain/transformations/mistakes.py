@@ -1,4 +1,7 @@
-"""Name the likely mistakes in a script that runs without an error."""
+"""Name the likely mistakes in a script that runs without an error.
+
+The code is searched with regular expressions, and is never parsed. `webhook` below is the handler's parameter.
+"""
 
 from __future__ import annotations
 
@@ -13,7 +16,7 @@ CANCELS_LATEST = (
 )
 
 _MAX_WARNINGS = 10
-# A script may give its own inputs a default, so changes to the last two are no mistake.
+# The properties that a script may change. The last two are inputs, to which it may give a default.
 _EXPECTED = {"payload", "method", "url", "headers", "cancel", "env", "transformationsParams"}
 _REMEDIES = {
     **dict.fromkeys(
@@ -26,15 +29,18 @@ _REMEDIES = {
 }
 _GENERAL_REMEDY = "A script can change only `payload`, `method`, `url`, `headers` and `cancel`."
 
-# An unclosed comment or string also matches, because failing would take quadratic time.
+# A comment or a string. An unclosed one also matches, because failing would take quadratic time.
 _NOT_CODE = re.compile(r"""//[^\n]*|/\*.*?(?:\*/|\Z)|`[^`]*`?|(["'])(?:\\.|(?!\1)[^\n])*+\1?""", re.DOTALL)
+# Captures `webhook` in `function handler(webhook)` or `handler = (webhook) =>`.
 _PARAMETER = re.compile(r"\b(?:function\s++handler|handler\s*+=(?:\s*+function)?)[\s(]*+([\w$]+)")
+# Matches `webhook.body = ...`, `webhook.body.a[0] += ...` and `delete webhook.body`.
 _CHANGE = re.compile(
     r"(?<![\w$.])(?P<delete>delete\s++)?(?P<owner>[\w$]++)\.(?P<name>[\w$]{1,64}+)"
     r"(?(delete)|(?:\.[\w$]++|\[[^\[\]]*+\])*+\s*+(?:\+|\|\||\?\?)?=(?!=))"
 )
 # An assignment to any object's `cancel`, or such a key in an object literal, unless the value is just `false`.
 _CANCEL = re.compile(r"(?:\.cancel\s*+(?:\|\||\?\?)?=(?!=)|[{,]\s*+cancel\s*+(?::|(?=[,}])))(?!\s*+false *+[;,}\n])")
+# These match `["body"]` and `{"body": ...}`, which are rewritten without quotes before strings are removed.
 _QUOTED_MEMBER = re.compile(r"""\[(["'])(\w++)\1\]""")
 _QUOTED_KEY = re.compile(r"""([{,]\s*+)(["'])(\w++)\2(?=\s*+:)""")
 # These end where the keys start in `return {...webhook, a: 1}` and in `Object.assign(webhook, {a: 1})`.
@@ -54,7 +60,9 @@ def property_warnings(changed: Iterable[str]) -> list[str]:
 
 def code_warnings(code: str, *, latest_only: bool = False) -> list[str]:
     """Find mistakes without running the script."""
-    code = _NOT_CODE.sub(" ", _QUOTED_KEY.sub(r"\1\3", _QUOTED_MEMBER.sub(r".\2", code)))
+    code = _QUOTED_MEMBER.sub(r".\2", code)
+    code = _QUOTED_KEY.sub(r"\1\3", code)
+    code = _NOT_CODE.sub(" ", code)
     warnings = property_warnings(_changed_properties(code))
     return [*warnings, CANCELS_LATEST] if latest_only and _CANCEL.search(code) else warnings
 

@@ -1,4 +1,8 @@
-"""The rules for a script's output. The parent process applies them, because it does not trust the worker."""
+"""Validate the output of a transformation script.
+
+Scripts run in worker processes. The parent process applies these rules, because it does not trust the worker. In
+messages for a customer, "the provider" is its organization.
+"""
 
 from __future__ import annotations
 
@@ -43,7 +47,7 @@ _decoder = msgspec.json.Decoder(_Properties)
 
 
 def check_output(given: ScriptInput, properties: bytes, body: bytes | None, *, max_body_bytes: int) -> ScriptOutcome:
-    """Validate the object that a handler returned.
+    """Validate the object that the script's `handler` function returned.
 
     `body` is its serialized payload: None if that is unchanged, and empty if it is missing. `properties` is the rest,
     as JSON. A missing method or URL keeps the endpoint's.
@@ -72,7 +76,10 @@ def chooses_url(outcome: ScriptOutcome, given: ScriptInput) -> TypeGuard[Transfo
 
 
 def restrict_to_public(output: Transformed, policy: EgressPolicy) -> Transformed | ScriptFailure:
-    """Apply the rule for a restricted customer's choice of URL. The sender checks a hostname's addresses."""
+    """Limit a URL that a restricted customer's script chose to public addresses.
+
+    A hostname's addresses are checked later, when the request is sent.
+    """
     rejection = check_url(replace(policy, public_only=True), output.url)
     if isinstance(rejection, EgressRejection):
         message = f"A customer's script cannot change this `url` ({rejection.reason}). It must be a public address."

@@ -1,7 +1,7 @@
-"""The record of a delivery's script runs, which pins its script and describes its attempts.
+"""The record of a delivery's script runs, which fixes the script's revision and says what each attempt sent.
 
-A dispatcher stores a run before it sends the output. The run also describes the later attempts of its generation,
-unless one of them has another result, as it may after the endpoint's URL or the script's variables change.
+A dispatcher stores a run before it sends the output. Later attempts of the same generation share that run, unless their
+result differs, as it may after the endpoint's URL or the script's variables change.
 """
 
 from __future__ import annotations
@@ -33,6 +33,7 @@ class ScriptRun:
     sha256: str | None = None
 
     def repeats(self, earlier: ScriptRun | None) -> bool:
+        """Return whether this run differs from an earlier one only in its attempt number."""
         return earlier is not None and replace(earlier, attempt=self.attempt) == self
 
 

@@ -1,7 +1,7 @@
 """Recognize the scripts whose output can contain a secret.
 
-A string in the code counts by the rule for a header: its name or its form suggests a credential. A secret that is
-made of words and has an ordinary name is not recognized.
+A string in the code counts as a secret if the name that it is assigned to, or its own form, suggests a credential. The
+same rule applies to headers. A secret that is made of words and has an ordinary name is not recognized.
 """
 
 from __future__ import annotations
@@ -12,11 +12,13 @@ from relay.domain.delivery.headers import is_credential
 from relay.domain.egress.masking import mask_tokens
 from relay.domain.transformations.script import Script
 
+# The left side of an assignment or property: `token =`, `token:` or `["token"] =`.
 _NAME = r"""(?<![\w$-])(?P<mark>["']?)(?P<name>[\w$-]+)(?P=mark)\]?\s*[:=](?!=)\s*"""
-# An unclosed string ends with its line. Failing there instead would take quadratic time.
+# A string literal. An unclosed one ends with its line. Failing there instead would take quadratic time.
 _STRING = r"""(?P<quote>["'`])(?P<text>(?:\\.|[^\\\n])*?)(?:(?P=quote)|\\?(?=\n|\Z))"""
-# A name also matches alone, so that one in quotes is not taken for a value.
+# A name, a string, or both. A name also matches alone, so that one in quotes is not taken for a value.
 _ASSIGNMENT = re.compile(rf"""(?:{_NAME}|(?=["'`]))(?:{_STRING})?""")
+# A `${...}` in a template literal.
 _PLACEHOLDER = re.compile(r"\$\{[^{}]*\}")
 _MIN_LENGTH = 7
 """A shorter string, such as `Bearer`, is usually only the start of a computed value."""
