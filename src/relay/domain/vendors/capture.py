@@ -1,7 +1,11 @@
-"""Describe a verified request, so that `signing` can repeat it for a handler.
+"""Record the parts of a verified vendor request that `signing` needs to repeat it for a handler.
 
-Every header is kept, except cookies, a proxy's headers, possible passwords, and values that contain the source's secret
-or its URL's token. Only the names of those are kept.
+The result is an `Original`, which is stored with the event. Every header is kept, except cookies, a proxy's headers,
+possible passwords, and values that contain the source's secret or its URL's token. Those are "withheld": only their
+names are kept.
+
+A `Scheme` is one way of signing. A signature that Relay can compute again is not stored. Any other is a "proof", which
+is stored with the hash of the body that it covers.
 """
 
 from __future__ import annotations
@@ -37,7 +41,9 @@ _MIN_SEARCHED_LENGTH = 8
 """A shorter secret would occur in other text by accident, so only a whole value is compared with it."""
 
 _JWT = re.compile(r"eyJ[\w-]+\.")
+# A digest in hex or base64 with an optional label, such as "sha256=9f86d0...".
 _BODY_SIGNATURE = re.compile(r"(?P<prefix>[\w-]{1,20}=)?(?P<digest>[A-Za-z0-9+/]{27,128}={0,2})")
+# The algorithm and encoding of a digest, by its number of characters.
 _FORMAT_BY_LENGTH = {
     40: ("sha1", "hex"),
     64: ("sha256", "hex"),
@@ -61,12 +67,12 @@ def capture(
     options: VendorOptions, request: VendorRequest, scheme: Scheme, secret: str, active: Sequence[Secret], now: float
 ) -> Original:
     """Describe a request that `scheme` verified with `secret`. `active` are the source's secrets as they are saved."""
-    verified, signed_again = [], []
+    verified, recomputable_headers = [], []
     for candidate in options.schemes:
         if candidate is scheme or _verifies(candidate, request, secret, now):
             verified.append(candidate)
             if candidate.can_sign(secret):
-                signed_again.append(candidate.header)
+                recomputable_headers.append(candidate.header)
     # A saved secret can be a list, with a part for each of the vendor's accounts.
     all_parts: list[str] = []
     account_secrets: list[str] = []
@@ -75,7 +81,7 @@ def capture(
         all_parts += parts
         if options.provider.split_secret and not account_secrets and secret in parts:
             account_secrets = parts
-    original = _capture_headers(options, request, signed_again, all_parts)
+    original = _capture_headers(options, request, recomputable_headers, all_parts)
     body_signatures = _find_body_signatures(original, request.body, secret)
     proofs = tuple((name, value) for name, value in original.proofs if name not in body_signatures)
     accounts = []
@@ -101,8 +107,10 @@ def _verifies(scheme: Scheme, request: VendorRequest, secret: str, now: float) -
 def _capture_headers(
     options: VendorOptions, request: VendorRequest, skipped: Collection[str], secrets: Sequence[str]
 ) -> Original:
+    """Choose the headers to keep. Leave out those named in `skipped`, and those that reveal any of the `secrets`."""
     url_token = request.url.partition("?")[0].rstrip("/").rpartition("/")[2]
     searched = [secret for secret in (*secrets, url_token) if len(secret) >= _MIN_SEARCHED_LENGTH]
+    # The headers that the source's provider or options name.
     declared = options.declared_headers
     candidates = []
     for name, value in request.text_headers():
@@ -139,6 +147,7 @@ def _capture_headers(
 
 
 def _unusual_spellings(request: VendorRequest, names: Collection[str]) -> tuple[str, ...]:
+    """Return those of the lowercase `names` that arrived with unusual capitals, as they were spelled."""
     if not names:
         return ()
     arrived = by_lowercase(name.decode("latin-1") for name in request.header_names)
@@ -150,7 +159,10 @@ def _unusual_spellings(request: VendorRequest, names: Collection[str]) -> tuple[
 
 
 def _withheld(request: VendorRequest, passed: set[str]) -> tuple[str, ...]:
-    """Return the other names, apart from those that Relay sets itself. The bound drops connection headers first."""
+    """Return the names of the headers that are not `passed` on, apart from those that Relay sets itself.
+
+    If there are too many, connection headers are dropped from the list first.
+    """
     names = [name for name in request.lowercase_names() - passed - _OF_EVERY_REQUEST if not is_reserved(name)]
     names.sort(key=lambda name: (header_kind(name) is HeaderKind.CONNECTION, name))
     return tuple(name[:_MAX_NAME_LENGTH] for name in names[:MAX_WITHHELD])

@@ -1,6 +1,8 @@
-"""The vendors whose set-up needs no instructions of its own.
+"""Declare the vendors that need little more than a signature scheme and the location of each event's type and ID.
 
-An ID is declared only if it is known to differ between events, because a shared one would merge them.
+`Provider` explains the fields. `checked` says what the scheme was checked against, and `retries` describes the vendor's
+own retries. `ids` is set only if the value is known to differ between events, because events with the same ID are
+treated as duplicates.
 """
 
 # ruff: noqa: S106, S107, ANN401 - the strings describe secrets, and the keywords are the fields of a Provider
@@ -70,6 +72,7 @@ def _like(generic: Provider, title: str, **fields: Any) -> Provider:
 
 
 def _timestamped(header: str, prefix: str = "v1=", **fields: Any) -> Hmac:
+    """Return a scheme in Stripe's style, whose header looks like `t=1700000000,v1=<signature>`."""
     return Hmac(header, "{timestamp}.{body}", prefix=prefix, timestamp_prefix="t=", **fields)
 
 

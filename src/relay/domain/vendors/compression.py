@@ -11,6 +11,7 @@ from relay.domain.events.unicode import find_invalid_utf8
 MAX_MEMBERS = 64
 """The limit on concatenated gzip members. Each one copies the rest of the input."""
 
+# Values of zlib's `wbits`: detect a gzip or zlib header, or expect no header.
 _GZIP_OR_ZLIB = 32 + zlib.MAX_WBITS
 _RAW_DEFLATE = -zlib.MAX_WBITS
 # Senders disagree on whether `deflate` has a zlib header.
@@ -47,6 +48,7 @@ def _inflate(rest: bytes, window_bits: int, limit: int) -> bytes | None:
     for _ in range(MAX_MEMBERS):
         stream = zlib.decompressobj(window_bits)
         try:
+            # One extra byte shows whether the output exceeds the limit.
             parts.append(stream.decompress(rest, limit + 1))
         except zlib.error:
             return None

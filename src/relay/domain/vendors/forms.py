@@ -21,6 +21,7 @@ FORM_HEADER = ("relay-form", "1")
 _URL_ENCODED, _MULTIPART = "application/x-www-form-urlencoded", "multipart/form-data"
 _MAX_PART_HEADER_BYTES = 4_096
 _BOUNDARY = re.compile(r';\s*boundary=(?:"([^"]{1,200})"|([^\s;"]{1,200}))', re.IGNORECASE)
+# A parameter of Content-Disposition, such as `; name="file"`.
 _PARAMETER = re.compile(r';[ \t]*(name|filename)=(?:"((?:[^"\\]|\\.)*)"|([^\s;"]+))', re.IGNORECASE)
 
 _OPENING = re.compile(rb"\s*[\[{]")
@@ -64,7 +65,7 @@ def readable_payload(
 
 
 def read_value(request: VendorRequest, place: Place) -> bytes:
-    """Return the value at a place. A form's field has the same text as in a filter."""
+    """Return the value of a header, query parameter or body field. A form's field has the same text as in a filter."""
     if isinstance(place, TypeField) and is_form(request):
         return _read_form_value(request, place) or request.read_bytes(place)
     return request.read_bytes(place)
@@ -84,6 +85,7 @@ def _read_form_value(request: VendorRequest, place: TypeField) -> bytes:
             return b""
         index = int(steps.pop(0))
         values = values[index : index + 1]
+    # The path must end at a text field, or at one property of a file, such as `filename`.
     match values, steps:
         case [bytes(text)], [] if len(text) <= MAX_FIELD_BYTES:
             return _as_utf8(text)
@@ -116,6 +118,7 @@ def _describe_file(file: dict[str, str | bytes | None]) -> dict[str, str | None]
 
 
 def _file_text(part: str | bytes) -> str:
+    """Return a file's property as text. Its content is the only one in bytes, and becomes base64."""
     return b64encode(part).decode() if isinstance(part, bytes) else part
 
 

@@ -1,6 +1,7 @@
-"""Respond to the requests with which vendors test a URL. Each function returns None for any other request.
+"""Respond to the handshakes with which vendors test a URL. Each function returns None for any other request.
 
-No response can serve as the signature of an event.
+A handshake usually has a challenge, which is a value that Relay must echo or sign. An attacker may choose that value,
+so no response can serve as the signature of an event.
 """
 
 from __future__ import annotations
@@ -20,6 +21,7 @@ from relay.domain.vendors.outcomes import Rejection, Reply
 from relay.domain.vendors.request import Place, VendorRequest, parse_form
 from relay.domain.vendors.special_schemes import X_CHALLENGE
 
+# The second argument is the source's secret, or its verify token for Meta.
 Handshake = Callable[[VendorRequest, str], Reply | Rejection | None]
 
 MAX_CHALLENGE_BYTES = 1_024
@@ -97,7 +99,7 @@ def twitch_callback_verification(request: VendorRequest, _secret: str) -> Reply 
 
 
 def x_challenge(request: VendorRequest, secret: str) -> Reply | Rejection | None:
-    """Sign a token, if `XHmac` would reject it as a body."""
+    """Sign the token of X's challenge. It must match `X_CHALLENGE`, because Relay accepts no event with such a body."""
     if request.method != "GET":
         return None
     token = request.query().get(b"crc_token")

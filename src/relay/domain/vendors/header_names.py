@@ -1,4 +1,4 @@
-"""Classify the headers of a vendor's request by their lowercase names."""
+"""Classify the headers of a vendor's request by their lowercase names, to decide which ones a handler gets."""
 
 from __future__ import annotations
 
@@ -9,10 +9,12 @@ from functools import lru_cache
 from relay.domain.delivery.headers import is_reserved
 
 _NAME = re.compile(r"[a-z0-9_.-]{1,64}")
+# Headers about the connection to Relay, such as `x-forwarded-for` and `cookie`.
 _NEVER_PASSED = re.compile(
     r"cookie|forwarded|original-|(client|connecting|real)-?ip|proxy|method-override|rewrite-url"
     r"|^(accept-encoding|content-type|if-.*|range|referer|via|x-http-method)$"
 )
+# The prefixes that CDNs, load balancers and hosting platforms use, as in `cf-ray` and `x-amzn-trace-id`.
 _FROM_A_PROXY = re.compile(
     r"(akamai|b3|baggage|cdn|cf|cloudfront|disguised|do|fastly|fly|front-end|l5d|max-forwards|ngrok|remote|render|rndr"
     r"|sentry-trace|ssl|tailscale-(app|funnel|headers|user)|uber-trace|was"
@@ -22,7 +24,8 @@ _FROM_A_PROXY = re.compile(
     r"|request-(id|start|uri)|scheme|script-name|sendfile|ssl|tls|url-scheme|varnish|vercel-(id|ip|oidc)|waws|webauth)"
     r")(-|$)"
 )
-# Vendors sign few of their headers, so an attacker who replays a request could add these.
+# Headers that frameworks act on, such as `x-user-id`. Vendors sign few of their headers, so an attacker who replays a
+# request could add these.
 _TRUSTED_BY_RECEIVERS = re.compile(
     r"(client-cert|gap|grpc|impersonate|iv|mellon|next|oidc|sec|shib|sm"
     r"|x-(amz-(client-context|invocation|log|target)|aws-sqsd|cloudscheduler|cloudtasks|hasura|inertia|invoke"
@@ -31,6 +34,7 @@ _TRUSTED_BY_RECEIVERS = re.compile(
     r"|x-(preferred-)?user(-?(email|groups|id|name|roles?))?)$"
 )
 _SECRET = re.compile(r"auth(?!or\b)|credential|jwt|key|pass|secret|session|token")
+# Harmless names that `_SECRET` or `_PROOF` could match, such as `idempotency-key` and `x-signature-timestamp`.
 _DESCRIPTION = re.compile(
     r"(idempotency-(key|token)|event-key|key-?(id|identifier)|authorization-digest"
     r"|-(algo|algorithm|method|settings|timestamp|type|version))$"

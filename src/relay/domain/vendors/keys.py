@@ -13,6 +13,7 @@ ED25519_PREFIX = "whpk_"
 MAX_STRIPE_SECRETS = 4
 
 _PEM_ARMOR = re.compile(r"-----(?:BEGIN|END) PUBLIC KEY-----|\s")
+# The separator in a list such as "whsec_a, whsec_b".
 _BEFORE_STRIPE_SECRET = re.compile(r"(?<![ ,])[ ,]+(?=whsec_)")
 
 
@@ -95,6 +96,7 @@ def load_public_key(text: str) -> Callable[[bytes, bytes], bool] | None:
 
 
 def _as_predicate(verify: Callable[[bytes, bytes], None]) -> Callable[[bytes, bytes], bool]:
+    """Wrap a function that raises for a wrong signature, so that it returns a boolean."""
     from cryptography.exceptions import InvalidSignature  # noqa: PLC0415 - as above
 
     def verifies(signature: bytes, message: bytes) -> bool:

@@ -1,4 +1,7 @@
-"""The options of a vendor source that have one value. Their flags and form fields derive from this list."""
+"""The options of a vendor source that have one value. Their flags and form fields derive from these lists.
+
+An endpoint's custom signature format, `hmac`, has nearly the same fields as a source's, so they are here too.
+"""
 
 from __future__ import annotations
 
@@ -24,9 +27,10 @@ class OptionField:
 
     @property
     def menu(self) -> list[tuple[str, str]]:
-        """The values and labels of a form's menu. The default is empty, because storing it can need an upgrade."""
+        """The values and labels of a form's menu. The default has an empty value, which leaves the option unset."""
         if self.kind is bool:
             return [("", "Default"), ("true", "Yes"), ("false", "No")]
+        # Storing the default explicitly can require that all of Relay's processes are upgraded.
         return [("" if index == 0 else choice, choice) for index, choice in enumerate(self.choices)]
 
     @property

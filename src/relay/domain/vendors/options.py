@@ -1,6 +1,10 @@
 """Validate the provider, options and secret of a vendor source.
 
 Only overrides are stored, so a source follows later corrections to its provider's defaults.
+
+A "scheme" is one way to authenticate a request, such as an HMAC in a header. A "place" says where a request carries a
+value: `header:NAME`, `body:FIELD` or `query:NAME`. A "challenge" is a value that Relay echoes when a vendor tests the
+URL.
 """
 
 from __future__ import annotations
@@ -77,11 +81,14 @@ class VendorOptions:
     provider: Provider
     schemes: tuple[Scheme, ...]
     type_prefix: str
+    # The ways to build the event type, tried in order. Each joins its parts, which are places or literal words.
     types: tuple[tuple[TypeFrom | str, ...], ...]
+    # The places that can hold the event's ID, tried in order.
     ids: tuple[TypeFrom, ...]
     forward_headers: tuple[str, ...]
     # Those of `forward_headers` that hold a credential. They are encrypted, and only handlers get them.
     token_headers: frozenset[str]
+    # The capitalization of header names, by lowercase name.
     spellings: Mapping[str, str] = field(compare=False)
     # The headers that the source knows to be the vendor's, whatever their names suggest.
     declared_headers: Mapping[str, HeaderKind] = field(hash=False)
@@ -202,6 +209,7 @@ def check_key(options: VendorOptions, secret: Secret | None) -> None:
 
 
 def _given(options: Mapping[str, Any], allowed: Sequence[str], parent: str) -> dict[str, Any]:
+    """Return the options that are not null, and reject unknown ones. `parent` starts each name in an error."""
     for name in options:
         if name not in allowed:
             raise InvalidOption(parent + name, f"unknown option; use one of {', '.join(allowed)}")
@@ -283,6 +291,7 @@ def _check_prefix(value: object) -> str:
 def _declare_headers(
     schemes: Sequence[Scheme], places: Sequence[TypeFrom | str], forwarded: Sequence[str]
 ) -> dict[str, HeaderKind]:
+    """Classify the headers that a source reads, verifies or forwards. Later assignments override earlier ones."""
     read = [place.name for place in places if isinstance(place, TypeHeader)]
     signed = [name for scheme in schemes for name in scheme.signed_headers]
     kinds = {
@@ -303,6 +312,7 @@ def _is_signature(name: str) -> bool:
 
 
 def _parse_forwarded(value: object, schemes: Sequence[Scheme]) -> tuple[str, ...]:
+    """Validate `forward_headers`. Signatures and tokens are allowed, although only handlers get them."""
     option = "forward_headers"
     if not isinstance(value, list | tuple) or len(value) > MAX_FORWARD_HEADERS:
         raise InvalidOption(option, f"use a list of at most {MAX_FORWARD_HEADERS} header names")
@@ -359,7 +369,10 @@ def parse_hmac(value: object) -> Hmac:
 
 
 def _expects_list(scheme: Hmac) -> bool:
-    """Recognize Stripe's convention of `t=…,v1=…`, and a separator that has only signatures to separate."""
+    """Guess whether the header can hold several signatures.
+
+    It can if it follows Stripe's convention of `t=…,v1=…`, or if it has a separator but no timestamp to separate.
+    """
     return bool(re.match(r"v\d", scheme.prefix) if scheme.timestamp_prefix else scheme.separator)
 
 
@@ -370,7 +383,8 @@ def _check_signed_text(scheme: Hmac) -> None:
             others.append(placeholder)
         elif check_header_name(option, placeholder[len(HEADER_PLACEHOLDER) : -1]) == scheme.header:
             raise InvalidOption(option, f"remove {placeholder}: a signature cannot sign its own header")
-    if sorted(others) != ["{body}", *(optional for optional in ("{timestamp}", "{url}") if optional in others)]:
+    expected = ["{body}", *(optional for optional in ("{timestamp}", "{url}") if optional in others)]
+    if sorted(others) != expected:
         raise InvalidOption(
             option, "use {body} once, {timestamp} and {url} at most once, any {header:NAME}, and no other placeholder"
         )

@@ -1,5 +1,7 @@
 """The parts of a vendor's request that only its handlers get.
 
+Relay uses them to sign a request as the vendor would have. A "scheme" is one of the vendor's ways of signing.
+
 They are stored among the event's forwarded headers, so they are erased with the payload. They hold neither the source's
 secret nor a signature that Relay can compute again.
 """
@@ -43,21 +45,24 @@ class Original(Struct, frozen=True, omit_defaults=True):
 
     provider: str
     headers: Headers = ()
+    # Whether some headers were dropped because of the size limits.
     has_omitted_headers: bool = False
-    # The headers of the schemes that verified. If there are none, a handler gets every scheme of the provider.
+    # The layout of each scheme that verified, by its header. If there are none, a handler gets every scheme.
     layouts: dict[str, Layout] = {}
     body_signatures: tuple[BodySignature, ...] = ()
     # The signatures and digests that Relay cannot compute, and the SHA-256 of the body that they cover.
     proofs: Headers = ()
     body_sha256: bytes = b""
+    # Whether the secret that signed the request started with `whsec_`.
     has_standard_secret: bool = False
-    # For a list of secrets: each one's fingerprint, and whether it signed.
+    # If the source has a secret for each of several vendor accounts: each one's fingerprint, and whether it signed.
     accounts: tuple[tuple[str, bool], ...] = ()
     is_test: bool = False
     # The names that arrived in a spelling that Relay would not choose.
     spellings: tuple[str, ...] = ()
     # The lowercase names of the headers that were not kept.
     withheld: tuple[str, ...] = ()
+    # The forwarded headers that hold a credential.
     encrypted_tokens: bytes = b""
 
 

@@ -1,4 +1,7 @@
-"""The outcomes of a vendor's request: a rejection, the response to a handshake, or an event."""
+"""The outcomes of a vendor's request: a rejection, the response to a handshake, or an event.
+
+A handshake is a request with which a vendor tests the URL. It usually has a challenge, which Relay must echo or sign.
+"""
 
 from __future__ import annotations
 
@@ -102,8 +105,9 @@ class VendorEvent(Struct, frozen=True):
     # These pass `check_subject` and `check_ordering_key`. The key is not among the forwarded headers yet.
     subject: str | None = None
     ordering_key: str | None = None
+    # The parts of the request that Relay needs to sign it again for a handler.
     original: Original | None = None
-    # The token headers, which are encrypted before they join `original`.
+    # The forwarded headers that hold a credential. They are encrypted before they are stored in `original`.
     tokens: dict[str, Secret] = {}
 
     @property

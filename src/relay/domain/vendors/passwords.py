@@ -1,4 +1,8 @@
-"""The schemes that send the secret itself. Comparisons take constant time."""
+"""The authentication schemes in which a vendor sends the secret itself instead of a signature.
+
+`verify` checks a vendor's request in constant time, and returns None if it is authentic. `sign` returns the same
+authentication for a request to a handler.
+"""
 
 # ruff: noqa: ARG002 - all schemes share the same method signatures
 
@@ -40,6 +44,7 @@ class ApiKey(Password):
         return None if matches else Rejection.SIGNATURE_MISMATCH
 
     def layout(self, request: VendorRequest) -> Layout:
+        """Record how the vendor wrote the header, such as `Bearer {secret}`, so that `sign` can repeat it."""
         value = request.header(self.header).strip()
         return Layout(value.removesuffix(_credentials(value, b"bearer")).decode() + "{secret}")
 

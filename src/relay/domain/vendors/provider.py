@@ -35,9 +35,11 @@ class Provider:
     schemes: tuple[Scheme, ...] = ()
     # Older signatures that the vendor always adds. Handlers get them, but Relay does not accept them.
     also_signs: tuple[Scheme, ...] = ()
-    # The first entry whose parts are all present is the type. A part is a `type_from` setting or a literal word.
+    # The ways to build the event type, such as "header:x-github-event body:action". The first entry whose parts are all
+    # present is used. A part is a header, a body field or a literal word.
     types: tuple[str, ...] = ()
-    # The types in 0.4.0, if they differ. Its sources keep them, because their endpoints may subscribe to `unknown`.
+    # The value of `types` in 0.4.0, if it differs. Sources from that release keep it, because their endpoints may
+    # subscribe to the `unknown` type that it gives.
     former_types: tuple[str, ...] | None = None
     # The first of these that is present identifies the event.
     ids: tuple[str, ...] = ()
@@ -50,16 +52,18 @@ class Provider:
     spellings: tuple[str, ...] = ()
     # If the vendor acts on a handler's response: sentences that say what is lost, and what to use instead.
     reply_help: str = ""
-    # The defaults of the options with these names.
+    # The defaults for where a vendor's test of the URL has a value to echo, and how to echo it.
     challenge: str | None = None
     challenge_response: str = "text"
-    # Runs before verification. It gets the verify token if the provider uses one, and otherwise the newest secret.
+    # Responds to the vendor's test of the URL, before verification. It gets the source's verify token if the provider
+    # uses one, and otherwise the newest secret.
     unsigned_handshake: handshakes.Handshake | None = None
     uses_verify_token: bool = False
-    # Runs after verification, and gets the secret that signed the request.
+    # The same, but it runs after verification, and gets the secret that signed the request.
     signed_handshake: handshakes.Handshake | None = None
     # Whether the vendor also sends that handshake with a wrong signature, and expects a 401.
     tests_verification: bool = False
+    # The response to an accepted event.
     success: Reply = _EMPTY
 
     @property

@@ -1,4 +1,8 @@
-"""The providers that a source can have. To support another vendor, add one declaration to `catalog`."""
+"""The providers that a source can have. To support another vendor, add one declaration to `catalog`.
+
+`Provider` explains the fields. `checked` says what the signature scheme was checked against, and `retries` describes
+the vendor's own retries. `types` and `ids` say where a request carries the event's type and ID.
+"""
 
 # ruff: noqa: S106 - these strings describe secrets
 

@@ -1,7 +1,9 @@
 """Turn a request to an ingest URL into a rejection, a handshake response or an event.
 
+A handshake is a request with which a vendor tests the URL, often with a challenge value that Relay must echo.
+
 An authentic event is never rejected for its content. Its type is made valid, or is `unknown`. If nothing identifies
-the event, it gets no key, because a duplicate does less harm than a lost event.
+the event, it gets no idempotency key, because a duplicate does less harm than a lost event.
 """
 
 from __future__ import annotations
@@ -38,6 +40,7 @@ MAX_FORWARDED_VALUE_LENGTH = 512
 
 # Dots after a slash could form a relative path.
 _NOT_IN_A_TYPE = re.compile(r"[^A-Za-z0-9_/:.-]+|(?<=/)\.+")
+# An ID that can be an idempotency key as it is. The prefix "sha256:" is reserved for hashes.
 _USABLE_AS_KEY = re.compile(rf"(?!sha256:)[!-~]{{1,{MAX_KEY_CHARACTERS}}}")
 
 
@@ -65,12 +68,12 @@ def receive(
         return probe(request) or Rejection.METHOD_NOT_ALLOWED
     if provider.needs_secret:
         parts = [Secret(text) for secret in secrets for text in provider.secret_parts(secret.expose())]
-        signer = _authenticate_either_body(options.schemes, parts, request, now)
-        if isinstance(signer, Rejection):
-            return signer
-        if provider.signed_handshake and (outcome := provider.signed_handshake(request, signer.secret)):
+        verified = _authenticate_either_body(options.schemes, parts, request, now)
+        if isinstance(verified, Rejection):
+            return verified
+        if provider.signed_handshake and (outcome := provider.signed_handshake(request, verified.secret)):
             return outcome
-        original = capture(options, signer.request, signer.scheme, signer.secret, secrets, now)
+        original = capture(options, verified.request, verified.scheme, verified.secret, secrets, now)
     else:
         original = capture_unsigned(options, request)
     event = replace(read_event(options, request), original=original)
@@ -88,6 +91,7 @@ def read_subject(options: VendorOptions, request: VendorRequest) -> str | None:
 def _authenticate(
     schemes: Sequence[Scheme], secrets: Sequence[Secret], request: VendorRequest, now: float
 ) -> _Verified | Rejection:
+    """Try each scheme with each secret. A stale timestamp ends the search, because its signature was right."""
     if not secrets:
         return Rejection.SECRET_MISSING
     cause = Rejection.SIGNATURE_MISSING
@@ -111,12 +115,12 @@ def _authenticate_either_body(
     schemes: Sequence[Scheme], secrets: Sequence[Secret], request: VendorRequest, now: float
 ) -> _Verified | Rejection:
     """Accept a signature of the body before or after its compression. Vendors differ in which they sign."""
-    signer = _authenticate(schemes, secrets, request, now)
-    if isinstance(signer, Rejection) and (compressed := request.compressed()):
-        other = _authenticate(schemes, secrets, compressed, now)
-        if not isinstance(other, Rejection) or other is Rejection.TIMESTAMP_STALE:
-            return other
-    return signer
+    result = _authenticate(schemes, secrets, request, now)
+    if isinstance(result, Rejection) and (compressed := request.compressed()):
+        compressed_result = _authenticate(schemes, secrets, compressed, now)
+        if not isinstance(compressed_result, Rejection) or compressed_result is Rejection.TIMESTAMP_STALE:
+            return compressed_result
+    return result
 
 
 def read_event(options: VendorOptions, request: VendorRequest) -> VendorEvent:
@@ -172,6 +176,7 @@ def read_key(options: VendorOptions, request: VendorRequest) -> str | None:
 
 
 def _read_hook(options: VendorOptions, request: VendorRequest) -> str:
+    """Return the ID of the vendor's webhook that sent the request, or "" if event IDs do not depend on it."""
     header = options.provider.hook_header
     # An ID from the body identifies the event itself, whichever webhook sent it.
     is_per_hook = header and any(isinstance(place, TypeHeader) for place in options.ids)

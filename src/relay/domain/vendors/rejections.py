@@ -1,5 +1,8 @@
 """Decide which rejected requests to keep for a retry, and which parts of them.
 
+A vendor's request can be rejected only because the source has the wrong secret. Relay can keep it as a "rejection", and
+verify it again after the secret is fixed. A "repeat" is another copy of a request that is already kept.
+
 Relay cannot tell a forged request from an authentic one that met a wrong secret. It therefore never evicts a kept
 request: a source that is full keeps no more.
 """
@@ -40,7 +43,7 @@ _NEVER_AN_EVENT = frozenset(
     }
 )
 SCANNER_CAUSES = (Rejection.METHOD_NOT_ALLOWED, Rejection.SIGNATURE_MISSING, Rejection.SIGNATURE_MALFORMED)
-"""The causes for which a scanner's requests are rejected."""
+"""The causes for which the requests of a bot that probes URLs are rejected."""
 _UNLIKELY_TO_PASS = frozenset({Rejection.SIGNATURE_MISSING, Rejection.SIGNATURE_MALFORMED, Rejection.TIMESTAMP_STALE})
 
 _UNNEEDED_HEADERS = (
@@ -67,6 +70,7 @@ class KeptRequest(Struct, frozen=True):
     target: str
     headers: list[tuple[bytes, bytes]]
     body: bytes
+    # The names with their original capitals.
     header_names: tuple[bytes, ...] = ()
 
     @property
@@ -85,8 +89,10 @@ class NewRejection(Struct, frozen=True):
     cause: Rejection
     subject_digest: bytes | None
     request: KeptRequest
+    # A hash that the copies of one request share.
     fingerprint: bytes
     max_repeats: int
+    # The idempotency key that the request's event would get.
     event_key: str | None = None
 
 
@@ -103,7 +109,11 @@ class Usage:
         return Usage(count, self.size + size, self.fingerprints)
 
     def admits(self, cause: Rejection, size: int, *, is_repeat: bool = False) -> bool:
-        """Return whether one more fits. Unsigned and stale requests leave half for those that met a wrong secret."""
+        """Return whether one more fits.
+
+        Unsigned and stale requests may use only half of the limits, which leaves room for those that met a wrong
+        secret.
+        """
         share = 0.5 if cause in _UNLIKELY_TO_PASS else 1
         return (is_repeat or self.count < MAX_COUNT * share) and self.size + size <= MAX_BYTES * share
 

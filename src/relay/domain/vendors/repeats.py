@@ -1,7 +1,8 @@
-"""Recognize the copies of one rejected request.
+"""Recognize the copies of one rejected vendor request, which Relay keeps so that it can verify them again later.
 
-A vendor signs each copy again, and any copy may be forged. A rejection therefore holds the body once, with every copy's
-headers, and a retry verifies the copies until one passes. A copy that does not fit starts another rejection.
+A vendor signs each copy again, and any copy may be forged. One stored "rejection" therefore holds the body once, with
+the headers of every later copy (its "repeats"). A retry verifies the copies until one passes. A copy that does not fit
+starts another rejection.
 """
 
 from __future__ import annotations
@@ -70,6 +71,7 @@ def stored_fingerprint(options: VendorOptions, request: KeptRequest, cause: Reje
 
 
 def max_repeats(request: KeptRequest, size_limit: int) -> int:
+    """Return how many repeats a retry can afford to verify. A compressed body may expand to `size_limit`."""
     is_compressed = any(name == b"content-encoding" for name, _ in request.headers)
     return min(MAX_REPEATS, MAX_VERIFIED_BYTES // max(1, size_limit if is_compressed else len(request.body)))
 

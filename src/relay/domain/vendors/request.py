@@ -27,6 +27,7 @@ MAX_FIELD_BYTES = 1024 * 1024
 _MAX_NAME_BYTES = 4 * MAX_TYPE_FROM_LENGTH
 _UNQUOTE_BYTES = 64 * 1024
 
+# One "name=value" of a form. The value is optional.
 _FORM_FIELD = re.compile(rb"(?=[^&])([^&=]*)=?([^&]*)")
 _NOT_HEADER_TEXT = re.compile(r"[\x00-\x08\n-\x1f\x7f\ud800-\udfff]")
 _BROKEN_ESCAPE = re.compile(rb"%(?![0-9A-Fa-f]{2})")
@@ -75,6 +76,7 @@ class VendorRequest:
         self.header_names = header_names
         self.method = method
         self.url = url
+        # `body` is what a signature covers, and fields are read from `_content`. They differ only after `compressed`.
         self.body = self._content = body
         self._compressed: bytes | None = None
         # Whether the body has a `Content-Encoding` that Relay could not undo.
@@ -82,7 +84,9 @@ class VendorRequest:
         self._headers = dict(headers)
         if len(self._headers) < len(headers):
             self._headers = _combine_repeated(headers)
+        # The JSON objects and arrays that have been opened, by their paths.
         self._containers: dict[tuple[str, ...], Container] = {}
+        # The fields of a body that is a form. `_parse_body` fills this.
         self._form: dict[str, bytes] = {}
 
     def decompressed(self, limit: int) -> VendorRequest:

@@ -1,7 +1,8 @@
-"""Build the unsigned request of a source's test event.
+"""Build the unsigned request of a vendor source's test event.
 
-The type and the ID go where the source reads them. A given payload keeps its bytes, unless it needs another type or
-lacks the time that its vendor signs.
+The body is the user's payload, or else the vendor's `Sample`. The event's type and ID are written to the "places"
+(headers or body fields) from which the source reads them. A user's payload keeps its bytes, unless it needs another
+type or lacks the time that its vendor signs.
 """
 
 from __future__ import annotations
@@ -41,6 +42,8 @@ class SampleParts:
 
 @dataclass(frozen=True, slots=True)
 class _Draft:
+    """A request that is being built."""
+
     headers: Mapping[str, str]
     body: bytes
 
@@ -49,6 +52,7 @@ class _Draft:
         return VendorRequest("POST", f"?{query}", headers, self.body)
 
     def type(self, options: VendorOptions) -> str:
+        """Return the type that a source with these options would read, without its prefix."""
         return read_event(options, self.request()).type.removeprefix(f"{options.type_prefix}.")
 
     def with_value(self, place: TypeFrom, value: str | int) -> _Draft:
@@ -62,19 +66,21 @@ class _Draft:
 def sample_request(options: VendorOptions, given: SampleParts, unique: UUID, now: datetime) -> VendorRequest:
     """Return the request, or raise `InvalidOption` for `type` or `payload`. `now` is in UTC."""
     sample = SAMPLES.get(options.provider.name, GENERIC)
-    wanted = None if given.type is None else _vendors_type(options, sample, given.type)
+    wanted_type = None if given.type is None else _vendors_type(options, sample, given.type)
     default_type = sample.type or "test"
     if given.payload is None:
-        draft = _Draft({"content-type": _JSON, **given.headers}, _fill(sample, wanted or default_type, unique, now))
+        draft = _Draft(
+            {"content-type": _JSON, **given.headers}, _fill(sample, wanted_type or default_type, unique, now)
+        )
     else:
         draft = _from_payload(given.payload, given.headers)
-    if wanted:
-        draft = _with_type(draft, options, wanted, is_sample=given.payload is None)
+    if wanted_type:
+        draft = _with_type(draft, options, wanted_type, is_sample=given.payload is None)
     # The handler reads the vendor's own places, even if the source reads others.
-    vendors = parse_options(options.provider.name, options.to_json() | {"type_from": None, "id_from": None})
-    defaults = dict.fromkeys((*vendors.ids, *options.ids), str(unique))
-    for reader in (options, vendors):
-        if draft.type(reader) == UNKNOWN_TYPE or (given.payload is None and not wanted):
+    provider_options = parse_options(options.provider.name, options.to_json() | {"type_from": None, "id_from": None})
+    defaults = dict.fromkeys((*provider_options.ids, *options.ids), str(unique))
+    for reader in (options, provider_options):
+        if draft.type(reader) == UNKNOWN_TYPE or (given.payload is None and not wanted_type):
             defaults |= next(iter(_placements(reader, default_type)), {})
     for scheme in [scheme for scheme in options.schemes if isinstance(scheme, Hmac)]:
         signed = [TypeHeader(name) for name in scheme.signed_headers if name != scheme.timestamp_header]
@@ -86,7 +92,9 @@ def sample_request(options: VendorOptions, given: SampleParts, unique: UUID, now
             draft = draft.with_value(place, value)
     if sample.is_form and given.payload is None:
         draft = _Draft({**draft.headers, "content-type": _FORM}, urlencode(msgspec.json.decode(draft.body)).encode())
-    return replace(draft, headers={**sample.headers(draft.type(vendors)), **draft.headers}).request(given.query)
+    return replace(draft, headers={**sample.headers(draft.type(provider_options)), **draft.headers}).request(
+        given.query
+    )
 
 
 def guesses_type(options: VendorOptions, given: SampleParts) -> bool:
@@ -98,6 +106,7 @@ def guesses_type(options: VendorOptions, given: SampleParts) -> bool:
 
 
 def _vendors_type(options: VendorOptions, sample: Sample, text: str) -> str:
+    """Convert a type that the user gave to the vendor's own spelling, without the source's prefix."""
     name = sample.spell_type(text.removeprefix(f"{options.type_prefix}."))
     try:
         # A vendor's type can have brackets, as in Stripe's `v2.core.account[identity].updated`.
@@ -135,6 +144,7 @@ def _from_payload(payload: bytes, headers: Mapping[str, str]) -> _Draft:
 
 
 def _with_type(draft: _Draft, options: VendorOptions, wanted: str, *, is_sample: bool) -> _Draft:
+    """Write the wanted type into the draft, or raise `InvalidOption` if the source could not read it back."""
     stored = normalize_type(wanted) if "[" in wanted else wanted
     if draft.type(options) == stored:
         return draft
@@ -152,7 +162,10 @@ def _with_type(draft: _Draft, options: VendorOptions, wanted: str, *, is_sample:
 
 
 def _placements(options: VendorOptions, event_type: str) -> list[dict[TypeFrom, str]]:
-    """Return the ways to divide a type among the source's places, best first."""
+    """Return the ways to divide a type among the source's places, best first.
+
+    For GitHub, `issues.opened` puts `issues` in a header and `opened` in the body's `action`.
+    """
     placements = []
     for entry in options.types:
         pieces = event_type.split(".", len(entry) - 1)

@@ -1,4 +1,4 @@
-"""The smallest event that each vendor's handlers can parse. It has the vendor's envelope, but no realistic data.
+"""The smallest event that each vendor's handlers can parse. It has the vendor's structure, but no realistic data.
 
 `sample_request` adds the type and the ID where the provider reads them, and fills in the `$` placeholders.
 """
@@ -20,7 +20,7 @@ class Sample:
     is_form: bool = False
     # The words that a type can start with, if there are only a few. The first is the default.
     kinds: tuple[str, ...] = ()
-    # Returns the body of a type that has another envelope, or None.
+    # Returns the body of a type that has another structure, or None.
     other_body: Callable[[str], str | None] = lambda _: None
     # Restores the vendor's spelling of a type that Relay shows with underscores.
     spell_type: Callable[[str], str] = lambda name: name
@@ -131,6 +131,7 @@ SAMPLES: Mapping[str, Sample] = {
         '"pending_webhooks":1,"request":{"id":null,"idempotency_key":null},'
         '"data":{"object":{"id":"test_$hex","object":"$resource","metadata":{}}}}',
         other_body=_stripe_thin_body,
+        # For example, "v2.core.account_identity_.updated" becomes "v2.core.account[identity].updated".
         spell_type=lambda name: re.sub(r"^(v2\.[a-z_.]*?[a-z])_([a-z_.]+)_\.", r"\1[\2].", name),
     ),
     "tailscale": Sample(

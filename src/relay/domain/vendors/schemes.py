@@ -1,5 +1,8 @@
 """The ways in which vendors sign requests. One declaration both verifies and signs.
 
+A scheme verifies a vendor's request, and later signs Relay's request to a handler in the same way. A `Layout` records
+how the vendor wrote its header, such as `t={timestamp}, {signature}`, so that signing can imitate it.
+
 Comparisons take constant time. The work for a request is bounded, however many signatures it lists.
 A timestamp's age is checked last, so only an authentic request can be reported as stale.
 """
@@ -49,6 +52,7 @@ MAX_BODY_AGE_SECONDS = 30
 
 _MAX_TIME_FIELDS = 8
 _MAX_TEMPLATE_LENGTH = 256
+# The shortest signature is SHA-1 in base64, without its padding.
 _MIN_SIGNATURE_LENGTH = 27
 
 
@@ -121,11 +125,13 @@ class Hmac(Scheme):
     timestamp_field: str | None = None
     tolerance_seconds: float = TOLERANCES["5m"]
     key: Callable[[str], bytes | None] = str.encode
-    # These affect only signing. Several secrets sign if receivers expect a list.
+    # These affect only signing. With `lists_signatures`, every active secret signs: `v1=NEW,v1=OLD`, or `v1=NEW,OLD`
+    # with `shares_prefix`. `joiner` stands between the items if there is no `separator`.
     lists_signatures: bool = False
     shares_prefix: bool = False
     is_uppercase: bool = False
     joiner: str = ","
+    # A time in the format to write.
     timestamp_example: str = SECONDS
     # A header that shows which scheme an event needs, if the vendor's libraries reject a request that mixes them.
     comes_with: str | None = None
@@ -164,6 +170,10 @@ class Hmac(Scheme):
         return self.algorithm != ED25519 and bool(self.key(secret))
 
     def layout(self, request: VendorRequest) -> Layout:
+        """Turn an authentic request's header into a template, with placeholders for its signature and timestamp.
+
+        Any further signatures are removed. The template is omitted if it is the usual one or cannot be reused safely.
+        """
         timestamp = self._timestamp(request).decode() if "{timestamp}" in self.signed_text else ""
         example = timestamp if len(timestamp) <= _MAX_TEMPLATE_LENGTH else ""
         candidates = (item.decode("latin-1") for item in self._items(request, self.prefix))
@@ -206,6 +216,7 @@ class Hmac(Scheme):
 
     @property
     def _syntax(self) -> str:
+        """The settings that a template depends on. A stored template is ignored once they change."""
         return f"{self.timestamp_prefix or ''} {self.separator} {self.prefix}"
 
     @cached_property
@@ -232,6 +243,7 @@ class Hmac(Scheme):
         return self._items(request, self.prefix)
 
     def _items(self, request: VendorRequest, prefix: str) -> list[bytes]:
+        """Return the header's items that start with `prefix`, without it. For "t=1,v1=ab" and "v1=", that is ["ab"]."""
         value, start = request.header(self.header), prefix.encode()
         if not self.separator:
             return re.findall(rb"(?<![^\s,;])" + re.escape(start) + rb"([^\s,;]*)", value)

@@ -15,6 +15,7 @@ from relay.domain.filters.warnings import MAX_STEPS
 from relay.domain.vendors.outcomes import Rejection
 from relay.domain.vendors.providers import PROVIDERS, Provider
 
+# A JSON object from the API.
 Document = Mapping[str, Any]
 
 ENDPOINTS_CHECKED = 100
@@ -46,6 +47,7 @@ class Setup:
 def review_setup(source: Document, endpoints: Document, now: datetime | None = None) -> Setup:
     """Review a vendor source, given the first page of its tenant's endpoints."""
     provider = PROVIDERS[source["provider"]]
+    # `Producer` and `Subscriber` are the source and an endpoint. The solver checks whether a filter can match.
     producer = Producer(source["name"], source["type_prefix"] or provider.name, provider.name)
     solver = Solver(MAX_STEPS)
     subscribers = [endpoint for endpoint in endpoints["data"] if read_subscriber(endpoint).receives(producer, solver)]
@@ -62,6 +64,7 @@ def source_status(source: Document, now: datetime | None = None, *, is_unreceive
         return Status.REJECTING
     if now is not None and _is_silent(source, now):
         return Status.SILENT
+    # A heartbeat source only shows that a job still runs, so it needs no endpoint.
     if is_unreceived and source.get("type_prefix") != HEARTBEAT_PREFIX:
         return Status.UNSUBSCRIBED
     return Status.RECEIVING if source["last_event"] else Status.WAITING

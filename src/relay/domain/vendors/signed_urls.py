@@ -28,28 +28,30 @@ def spellings(url: str) -> Iterator[bytes]:
 
 
 def _other_queries(query: str) -> Iterator[str]:
+    """Yield the query with other escaping, then in other orders, and then with the escaping mixed between fields."""
     if not 0 < len(query) <= MAX_RESPELLED_QUERY_BYTES:
         return
     sent = tuple(query.split("&"))
     escaped = [tuple(_escape(field, safe) for field in sent) for safe in _UNESCAPED]
     with_plus = [tuple(field.replace("%20", "+") for field in fields) for fields in escaped]
-    forms = dict.fromkeys([sent, *escaped, *with_plus, tuple(map(_unescape, escaped[0]))])
+    escapings = dict.fromkeys([sent, *escaped, *with_plus, tuple(map(_unescape, escaped[0]))])
     # The order of a repeated parameter's values has a meaning, so they move together.
     positions: dict[str, list[int]] = {}
     for index, field in enumerate(escaped[-1]):
         positions.setdefault(field.partition("=")[0], []).append(index)
     orders = chain([sorted(positions), reversed(positions)], permutations(positions))
-    yield from map("&".join, forms)
+    yield from map("&".join, escapings)
     for names in orders:
         indexes = [index for name in names for index in positions[name]]
-        for fields in forms:
+        for fields in escapings:
             yield "&".join([fields[index] for index in indexes])
     # An application may have escaped only some of the values.
-    spellings_by_field = [dict.fromkeys(variants) for variants in zip(*forms, strict=True)]
+    spellings_by_field = [dict.fromkeys(variants) for variants in zip(*escapings, strict=True)]
     yield from map("&".join, product(*spellings_by_field))
 
 
 def _escape(field: str, safe: str) -> str:
+    """Escape a "name=value" field again, leaving the characters in `safe` as they are."""
     name, equals, value = field.replace("+", " ").partition("=")
     return quote(unquote_to_bytes(name), safe.replace("=", "")) + equals + quote(unquote_to_bytes(value), safe)
 

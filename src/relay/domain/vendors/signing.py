@@ -1,7 +1,8 @@
 """Build the request that a vendor would have sent to a handler.
 
-A shared secret signs again, with the time, URL and body of this attempt. A public-key signature is passed on as it
-came, so it needs the same body.
+The event's stored `Original` describes the vendor's request, and each `Scheme` is one of the vendor's ways of signing.
+With a shared secret, Relay signs again, with the time, URL and body of this attempt. A signature that only the vendor
+can compute (a "proof") is passed on as it came, so it needs the same body.
 """
 
 from __future__ import annotations
@@ -29,6 +30,7 @@ from relay.domain.vendors.tokens import decrypt_tokens
 
 HEADERS_OMITTED = ("relay-headers-omitted", "true")
 
+# Some frameworks let this query parameter replace the HTTP method, so it is never passed on.
 _METHOD_OVERRIDE = "_method"
 _NOT_IN_A_QUERY = re.compile(r"[^A-Za-z0-9._~!$&'()*+,;=:@/?\[\]|%-]|%(?![0-9A-Fa-f]{2})")
 
@@ -38,7 +40,7 @@ class CannotSign(Exception):
 
     def __init__(self, message: str, *, is_temporary: bool = False) -> None:
         super().__init__(message)
-        # Whether the fault is the source's, so that all of its events wait for the same fix.
+        # Whether the problem is the source's, so that all of its events wait for the same fix.
         self.is_temporary = is_temporary
 
 
@@ -59,6 +61,7 @@ class SigningSource:
     replaced_at: datetime | None = None
     # Whether the handler's own secret is an earlier source's, and this source has none that can replace it.
     has_orphaned_copy: bool = False
+    # Decrypts the stored headers that hold a credential.
     token_key: Secret | None = None
 
     @property
@@ -158,6 +161,7 @@ def _tokens(original: Original, key: Secret | None) -> dict[str, str]:
 
 
 def _select_secrets(options: VendorOptions, original: Original, secrets: Sequence[Secret]) -> list[str]:
+    """Return the secrets to sign with. A saved secret can be a list, with one for each of the vendor's accounts."""
     if not options.provider.needs_secret:
         return []
     if not secrets:

@@ -1,4 +1,7 @@
-"""The signatures of vendors that the options of `Hmac` cannot describe. The rules in `schemes` apply to them too."""
+"""The signatures of vendors that the options of `Hmac` cannot describe. The rules in `schemes` apply to them too.
+
+Each scheme verifies a vendor's request, where None means authentic, and signs Relay's request to a handler.
+"""
 
 # ruff: noqa: ARG002 - all schemes share the same method signatures
 
@@ -24,9 +27,10 @@ from relay.domain.vendors.schemes import USUAL_LAYOUT, Hmac, Scheme
 from relay.domain.vendors.signed_urls import spellings
 
 MAX_SIGNED_FORM_BYTES = 131_072
-# Each spelling costs another hash of the request.
+# Twilio may have signed another spelling of the URL, such as with a port. Each costs another hash of the request.
 MAX_URL_SPELLINGS = 512
 MAX_BYTES_FOR_SPELLINGS = 1_048_576
+# The tokens that Relay signs when X tests the URL.
 X_CHALLENGE = re.compile(rb"[A-Za-z0-9+/=_-]{8,1024}")
 _TWILIO_SETTINGS = "x-twilio-webhooks-signature-settings"
 _DECODED_BY_HUBSPOT = re.compile(r"%(?:2[14789ACF]|3[ABF]|40)", re.IGNORECASE)
@@ -90,6 +94,7 @@ class TwilioHmac(Scheme):
         return (_TWILIO_SETTINGS,)
 
     def refresh(self, request: VendorRequest, now: float) -> tuple[str, bytes]:
+        """Return the URL and body to sign. Unless the body is a signable form, put its current hash in the URL."""
         is_form = not request.body or b"x-www-form-urlencoded" in request.header("content-type").lower()
         if is_form and b"bodySHA256" not in request.query() and isinstance(self._signed_fields(request), bytes):
             return request.url, request.body
@@ -110,6 +115,7 @@ class TwilioHmac(Scheme):
         return "sha256" if b"algorithm=hmac_sha256" in request.header(_TWILIO_SETTINGS).lower() else "sha1"
 
     def _signed_fields(self, request: VendorRequest) -> bytes | Rejection:
+        """Return the signed text after the URL: the sorted form fields, or nothing if the URL has the body's hash."""
         if body_hash := request.query().get(b"bodySHA256"):
             matches = hmac.compare_digest(hashlib.sha256(request.body).hexdigest().encode(), body_hash)
             return b"" if matches else Rejection.SIGNATURE_MISMATCH

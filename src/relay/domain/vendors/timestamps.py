@@ -16,6 +16,7 @@ FORMATS = {
     "iso8601_milliseconds": "2023-11-14T22:13:20.000Z",
 }
 
+# The groups capture a time's style: its dash, the separator before the hour, its colon, fraction and offset.
 _ISO_8601 = re.compile(r"\d{4}(-?)\d\d-?\d\d([Tt ])\d\d(:?)\d\d:?\d\d([.,]\d+)?(.+)")
 
 

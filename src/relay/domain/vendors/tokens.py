@@ -1,6 +1,7 @@
-"""Read and encrypt the token headers that a source's `forward_headers` names.
+"""Read and encrypt a vendor request's token headers: those in a source's `forward_headers` that hold a credential.
 
-Each source has its own key, which is stored like any other secret. Re-encryption therefore never rewrites an event.
+Each source has its own key for them, which is stored encrypted like any other secret. Changing the installation's
+encryption key therefore never rewrites an event.
 """
 
 from __future__ import annotations
