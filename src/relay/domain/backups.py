@@ -1,11 +1,12 @@
 """Name, schedule and rotate backups, and classify their status.
 
-Each installation writes its own series of files. Their numbers give their order, so a wrong clock cannot make rotation
-delete the wrong file.
+Each installation writes its own series of numbered files. The numbers give their order, so a wrong clock cannot make
+rotation delete the wrong file.
 
-A copy of a volume has its original's series, and nothing in its data tells it so. An installation therefore renews a
-claim on the series every minute, in its database and in the directory. If the directory has a later claim than the
-database, two copies exist. The one that started later leaves the files to the other, and begins a new series.
+An installation on a copied volume has the same series as the original, and its data does not show that it is a copy.
+Each installation therefore writes a timestamped claim on the series every minute, both in its database and in the
+backup directory. If the directory has a later claim than the database, two copies are running. The one that started
+later leaves the files to the other, and begins a new series.
 """
 
 from __future__ import annotations
@@ -51,7 +52,10 @@ class Claim:
 
 
 def renew_claim(series: Series, found: Claim | None, mine: Claim) -> Claim | None:
-    """Return the claim that replaces the one in the directory, or None if the series belongs to another copy."""
+    """Return the claim to write to the directory, or None if the series belongs to another copy.
+
+    `found` is the claim that is in the directory now, and `mine` is this process's new claim.
+    """
     latest = series.claimed_at
     if found is not None and (latest is None or found.at > latest):
         if found.started < mine.started:
@@ -67,7 +71,7 @@ def next_file(series: str, newest: BackupFile | None, now: datetime) -> BackupFi
 
 
 def parse_file(series: str, name: str) -> BackupFile | None:
-    """Return the backup with this name, or None if it is not in the series."""
+    """Parse a name such as `relay-<series>-00042-20261130T090000Z.dump`. Return None if it is not in the series."""
     if (match := re.fullmatch(rf"relay-{re.escape(series)}-([0-9]{{5,}})-(\d{{8}}T\d{{6}}Z)\.dump", name)) is None:
         return None
     try:
@@ -95,9 +99,10 @@ class Inventory:
 
 
 def update_inventory(known: Inventory, found: Inventory, now: datetime) -> Inventory:
-    """Mark the known backups as missing if all are gone, until one returns or a full set replaces them.
+    """Return the inventory to store, given the last one (`known`) and the directory's present content (`found`).
 
-    Files on the database's disk do not replace those on another disk, which is probably still unmounted.
+    If all known backups are gone, they are marked as missing until one returns or a full set replaces them. Files on
+    the database's disk do not replace those on another disk, which is probably still unmounted.
     """
     if found.directory != known.directory or not known.files or set(known.files) & set(found.files):
         return found

@@ -1,7 +1,7 @@
 """Divide the embedded database's volume among events, WAL and a reserve. All sizes are in bytes.
 
-Only deliveries, crash recovery and pruning may use the reserve. It follows the database's size, so a small database on
-a large shared disk that is nearly full keeps accepting events.
+Only deliveries, crash recovery and pruning may use the reserve. It grows with the database, so a small database on a
+large shared disk that is nearly full keeps accepting events.
 """
 
 from __future__ import annotations
@@ -26,6 +26,7 @@ DELIVERY_BYTES = 600
 OPERATIONAL_EVENT_WEIGHT = 5
 """An operational event, with one delivery and its attempt, gets the space of this many pending deliveries.
 
+Relay itself publishes such events, for example when an endpoint starts to fail.
 With short names it takes 2,340 bytes, measured in `tests/store/queue/test_full_disk.py`. The rest is for longer ones.
 """
 
@@ -33,7 +34,10 @@ CHANGE_SHARE = 0.5
 """Re-drives, recoveries and changes that add data need this share of the reserve to be free."""
 
 MAX_REPAIRS = 1000
-"""Without that share, each credential can still make this many repairs. Each adds an audit entry."""
+"""With less free space, each credential can still make this many repairs.
+
+A repair is a change that may be needed on a full disk. Each adds an audit entry, so their number is limited.
+"""
 
 LOW_BYTES, LOW_DAYS = 5120 * MIB, 7
 """The alert RelayDiskLow has the same thresholds."""
@@ -90,6 +94,7 @@ class DiskSpace:
     @property
     def shortfall(self) -> int:
         """The space to add so that a full volume accepts events again. A larger volume has a larger reserve."""
+        # The reserve can take a sixth of the added space, so ask for 6/5 of the need.
         return (max(self.reserve - self.free, 0) + MIN_WAL * self.servers) * 6 // 5
 
     @property
@@ -106,12 +111,19 @@ class DiskSpace:
         return size == 0 or self.free - size * self.servers >= min(self.reserve // 4, self.free // 2)
 
     def wal_limit(self, wal_bytes: int) -> int:
-        """Return each server's `max_wal_size`, given the size of all WAL. It moves in steps, so it rarely changes."""
-        share = max(min(self.total // 16, (self.free + wal_bytes) // 4) // self.servers, MIN_WAL)
+        """Return each server's `max_wal_size`, given the size of all WAL.
+
+        Below `MAX_WAL`, it is rounded down to a power of two, so that it rarely changes.
+        """
+        for_all_servers = min(self.total // 16, (self.free + wal_bytes) // 4)
+        share = max(for_all_servers // self.servers, MIN_WAL)
         return MAX_WAL if share >= MAX_WAL else 1 << (share.bit_length() - 1)
 
     def days_left(self, daily_growth: float, remaining_growth: int) -> float | None:
-        """Return the days until new events are rejected, or None if retention stops the growth before that."""
+        """Return the days until new events are rejected, or None if retention stops the growth before that.
+
+        `remaining_growth` is how much one server's data will still grow before retention keeps it level.
+        """
         if not self.available:
             return 0.0
         if daily_growth <= 0 or remaining_growth * self.servers < self.available:

@@ -17,6 +17,7 @@ _UNITS = {
     )
     for name in names.split()
 }
+# One number with its unit, such as "1.5h" or "30 min".
 _AMOUNT = re.compile(r"(\d{1,15}(?:\.\d{1,20})?) ?([a-z]{1,7}) ?", re.ASCII)
 _MAYBE_MONTHS = re.compile(r"\d+ ?M ?")
 

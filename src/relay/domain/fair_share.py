@@ -13,7 +13,7 @@ from collections import Counter
 from collections.abc import Mapping
 
 Owner = tuple[str, ...]
-"""A user of a buffer, after the groups that it belongs to. An example is an organization, its customer and a source."""
+"""A user of a buffer, as a path from its widest group to itself, such as (organization, customer, source)."""
 
 RESERVE = 1 / 2
 """The size of the reserve, as a fraction of the limit."""
@@ -28,7 +28,7 @@ def fits(size: int, *, held: int, total: int, limit: int) -> bool:
 
 
 def heaviest(held: Mapping[Owner, int]) -> Owner:
-    """Return the owner that holds the most within the group that holds the most, at each level.
+    """Return the heaviest user: choose the group that holds the most, then its member that holds the most, and so on.
 
     A group therefore gains nothing by having many members. `held` must not be empty.
     """

@@ -61,7 +61,7 @@ def delivery_id(receipt: UUID, entropy: bytes) -> UUID:
 
 
 def delivery_ids(receipt: UUID, count: int, entropy: Callable[[int], bytes]) -> Sequence[UUID]:
-    """Return `count` distinct delivery IDs for a receipt."""
+    """Return `count` distinct delivery IDs for a receipt. `entropy(n)` returns n random bytes."""
     if count == 1:
         return (delivery_id(receipt, entropy(SIBLING_BYTES)),)
     unique: dict[UUID, None] = {}
@@ -88,11 +88,13 @@ def first_at(timestamp: datetime) -> UUID:
 
     The time in an ID has millisecond precision and cannot be earlier than 1970.
     """
+    # Negating twice makes the division round up.
     ms = -((EPOCH - timestamp) // timedelta(milliseconds=1))
     return UUID(int=max(ms, 0) << 80)
 
 
 def unix_ms(uuid: UUID) -> int:
+    # The time is in the first 48 of the 128 bits.
     return uuid.int >> 80
 
 

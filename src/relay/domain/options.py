@@ -48,6 +48,7 @@ def declared_options(config: type[Any], kind: type[D]) -> tuple[D, ...]:
     hints = get_type_hints(config, include_extras=True)
     options = []
     for field in fields(config):
+        # `Annotated[int | None, Option(...)]` splits into the type and its declaration.
         hint, *metadata = get_args(hints[field.name]) or (None,)
         option = metadata[0] if metadata else None
         if isinstance(option, kind):

@@ -1,4 +1,7 @@
-"""The rules of a preview: which events it samples, and which differences it reports."""
+"""The rules of a preview: which events it samples, and which differences it reports.
+
+A preview tries a proposed configuration on stored events, and compares the results with those of the current one.
+"""
 
 from __future__ import annotations
 
@@ -20,6 +23,7 @@ TRIED_FIELDS = ("event_types", "filter", "channels", "source", "transformation")
 LABELS = ("name", "description", "metadata")
 """The fields that only describe something, so there is nothing to try."""
 
+# Fields that Relay maintains itself.
 _BOOKKEEPING = ("public_only", "portal_fields", "svix_id", "max_in_flight_is_explicit", "has_url_credentials")
 
 
@@ -37,7 +41,10 @@ class Treatment(Enum):
 
 
 def effects(before: Treatment, after: Treatment) -> list[EffectKind]:
-    """Return what is new. A script that cancels an event on which it used to fail removes nothing."""
+    """Return how a change affects one event at an endpoint: it is `added`, `removed` or newly `failed`.
+
+    If a script used to fail on an event and now cancels it, the event does not count as removed.
+    """
     found: list[EffectKind] = []
     if before.is_wanted != after.is_wanted and (before, after) != (Treatment.FAILED, Treatment.CANCELED):
         found.append("added" if after.is_wanted else "removed")
@@ -60,4 +67,5 @@ def _settings(config: EndpointConfig) -> dict[str, object]:
 
 def interleave(groups: Iterable[Iterable[T]]) -> list[T]:
     """Take one item from each group in turn, without repeats, so that a large group cannot crowd out a small one."""
-    return [item for item in dict.fromkeys(chain.from_iterable(zip_longest(*groups))) if item is not None]
+    in_turns = chain.from_iterable(zip_longest(*groups))  # Shorter groups are padded with None.
+    return [item for item in dict.fromkeys(in_turns) if item is not None]

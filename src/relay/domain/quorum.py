@@ -14,9 +14,11 @@ DURABLE_COMMIT_LEVELS = frozenset({"on", "remote_apply"})
 ANY_CLIENT = "*"
 """The wildcard standby name. It matches any replication client, including one that only archives WAL."""
 
+# Matches "ANY 2 (a, b)", "FIRST 1 (a)", "2 (a, b)", or a bare list such as "a, b".
 _SYNTAX = re.compile(
     r"\s*(?:(?:(?:FIRST|ANY)\s+)?(?P<count>[0-9]+)\s*\((?P<listed>.*)\)|(?P<bare>.*?))\s*", re.IGNORECASE | re.DOTALL
 )
+# One name in the list, plain or in double quotes, with the comma after it.
 _NAME = re.compile(r'\s*(?:"(?P<quoted>(?:[^"]|"")*)"|(?P<plain>[^\s,"()]+))\s*(?:,|$)')
 
 

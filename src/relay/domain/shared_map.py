@@ -19,6 +19,7 @@ class SharedMap(Mapping[_Key, _Value]):
 
     def __init__(self, table: Mapping[_Key, _Value] | None = None) -> None:
         self._table = dict(table or {})
+        # None marks a removed key.
         self._recent: dict[_Key, _Value | None] = {}
         self._size = len(self._table)
 
