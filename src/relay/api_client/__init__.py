@@ -71,7 +71,7 @@ class Unreachable(NoResponse):
 
 
 class ApiError(CommandFailed):
-    """An error response. `problem` is None if the response is not Relay's, whatever its status."""
+    """An error response. `problem` is Relay's JSON error body, or None if the response is not Relay's."""
 
     def __init__(self, text: str, status: int, problem: Problem | None = None, retry_after_seconds: int = 0) -> None:
         super().__init__(text)
@@ -89,7 +89,10 @@ class ApiError(CommandFailed):
 
 
 class ApiClient:
-    """A client for one Relay server."""
+    """A client for one Relay server.
+
+    `spans_tenants` is true while the command covers every tenant that its key can see, as with `--tenant '*'`.
+    """
 
     def __init__(self, http: httpx.Client, decode: Callable[[bytes], Any] = json.loads) -> None:
         self._decode = decode
@@ -102,6 +105,7 @@ class ApiClient:
         return {"tenant": ALL_TENANTS} if self.spans_tenants else {}
 
     def scoped(self, path: str) -> str:
+        """Add the `scope` to a path that has no query."""
         return f"{path}?tenant={ALL_TENANTS}" if self.spans_tenants else path
 
     def act_in(self, tenant: str) -> None:
@@ -193,7 +197,7 @@ class ApiClient:
             return response
         problem = parse_problem(response) if response.is_error else None
         retry_after = response.headers.get("retry-after", "")
-        retry_after_seconds = int(retry_after[:9]) if retry_after.isdecimal() else 0
+        retry_after_seconds = int(retry_after[:9]) if retry_after.isdecimal() else 0  # Nine digits bound the value.
         message = _error_message(response, problem, self._server)
         raise ApiError(message, response.status_code, problem, retry_after_seconds)
 
@@ -324,6 +328,7 @@ def _error_message(response: httpx.Response, problem: Problem | None, server: st
     text = f"{problem.get('detail') or problem.get('title')} ({code})"
     errors = problem.get("errors")
     if isinstance(errors, list) and len(errors) > 1:
+        # The message may already quote the first field error.
         remaining = errors[1:] if str(errors[0].get("detail")) in text else errors
         text += ": " + "; ".join(map(_format_field_error, remaining))
     if response.status_code in (403, 404) and response.request.url.path.startswith("/v1/v1/"):

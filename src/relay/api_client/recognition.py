@@ -49,6 +49,7 @@ def is_relays_success(response: httpx.Response) -> bool:
 
 
 def parse_problem(response: httpx.Response) -> Problem | None:
+    """Return Relay's JSON error body, which has a lowercase `code`, or None for any other body."""
     document = json_object(response) or {}
     code = document.get("code")
     return cast("Problem", document) if isinstance(code, str) and code.islower() else None

@@ -40,20 +40,26 @@ _TOLERATED = ("RELAY_SERVICE_", "RELAY_PORT")
 """Unknown names with these prefixes only cause a warning, because releases up to 0.2.0 promised to ignore them."""
 
 _BY_NAME = {row.name: row for row in setting_definitions()}
+# The secret settings, by the variable that names their file, such as `RELAY_API_KEY_FILE`.
 _BY_FILE = {f"{row.name}_FILE": row for row in setting_definitions() if row.kind.secret}
 
 _ALLOW_PRIVATE = "RELAY_ALLOW_PRIVATE_ENDPOINTS"
 _BOOLEAN_SUFFIX = re.compile(r"_(?:ENABLED?|DISABLED?|ON|OFF|ACTIVE)$")
 _MAX_SUGGESTIONS = 4
 
+# A value in straight or curly quotes.
 _QUOTED = re.compile("[\"'\u2018\u201c].*[\"'\u2019\u201d]", re.DOTALL)
 _IN_QUOTES = "is in quotes, which count as part of its value: remove them (`docker run --env-file` keeps quotes)"
 
+# Kubernetes and Docker inject "service link" variables, such as `RELAY_SERVICE_HOST` and `RELAY_PORT_8080_TCP`.
 _LINK_BY_NAME = re.compile(
     r"RELAY_(SERVICE_.*|PORT(_.*)?)|.+_SERVICE_(HOST|PORT(_.+)?)|.+_PORT_\d+_(TCP|UDP|SCTP)(_.+)?"
 )
 _LINK_BY_VALUE = re.compile(r"[^=]+_(PORT=(tcp|udp|sctp)://.+|NAME=/.+/.+)")
-"""These names could also be a user's guess at a setting, such as `RELAY_GATEWAY_PORT=8080`."""
+"""A service link that only its value identifies, such as `RELAY_GATEWAY_PORT=tcp://10.0.0.1:8080`.
+
+With the value `8080`, the same name is a user's guess at a setting, and must be reported.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -201,6 +207,7 @@ class _Layers:
     command_defaults: Mapping[str, str]
 
     def find(self, row: SettingDefinition) -> tuple[str | None, Origin]:
+        """Return a setting's raw value from the first source that has one, and that source."""
         for layer, origin in (
             (self.command_line, Origin.COMMAND_LINE),
             (self.environ, Origin.ENVIRONMENT),
@@ -357,7 +364,7 @@ def _unknown_names(environ: Mapping[str, str]) -> list[str]:
 def _unknown(name: str) -> SettingProblem:
     """Return the error for an unknown variable, with suggestions of similar settings."""
     # Compare names without the shared prefix, which would make them all look alike.
-    known = {known.removeprefix(_PREFIX): known for known in _BY_NAME}
+    known = {full.removeprefix(_PREFIX): full for full in _BY_NAME}
     nearest = _nearest(name.removeprefix(_PREFIX), known)
     if not nearest:
         return SettingProblem(name, "is not a setting: unset it, or run `relay admin config` to list the settings")
@@ -427,7 +434,8 @@ def _is_service_link(name: str, environ: Mapping[str, str]) -> bool:
     """Recognize the variables that Kubernetes and Docker inject for a service named `relay` or `relay-…`."""
     # Docker also copies each variable of a linked container, as ALIAS_ENV_NAME.
     aliases = [name[: match.start()] for match in re.finditer("_ENV_", name)]
-    evidence = [name, *(f"{alias}_{suffix}" for alias in aliases for suffix in ("NAME", "PORT"))]
-    return bool(_LINK_BY_NAME.fullmatch(name)) or any(
-        _LINK_BY_VALUE.fullmatch(f"{key}={environ.get(key)}") for key in evidence
-    )
+    candidates = [name]
+    for alias in aliases:
+        candidates += [f"{alias}_NAME", f"{alias}_PORT"]
+    has_link_value = any(_LINK_BY_VALUE.fullmatch(f"{key}={environ.get(key)}") for key in candidates)
+    return bool(_LINK_BY_NAME.fullmatch(name)) or has_link_value

@@ -37,9 +37,11 @@ MASK = "***"
 
 _INTEGER = re.compile(r"[0-9]{1,15}")
 _DECIMAL = re.compile(r"[0-9]{1,15}(\.[0-9]{1,9})?")
+# Labels of letters, digits and inner hyphens, separated by dots.
 _HOST = re.compile(r"[A-Za-z0-9]([A-Za-z0-9-]*[A-Za-z0-9])?(\.[A-Za-z0-9]([A-Za-z0-9-]*[A-Za-z0-9])?)*")
 _DATABASE_HOST = re.compile(r"[A-Za-z0-9_.-]+")
 _FERNET_KEY = re.compile(r"[A-Za-z0-9_-]{43}=")
+# In these two patterns, the group is the text before the secret: `?sslpassword=` or `postgresql://user:`.
 _SECRET_PARAMETER = re.compile(r"(?i)([?&][^=&]*(?:password|secret|token|key)[^=&]*=)[^&]*")
 _PASSWORD = re.compile(r"(?s)^([^:/?#]+://[^:/?#]*:).*(?=@)")
 
@@ -158,7 +160,7 @@ def _host(text: str) -> str:
     if len(text) > 253 or not _HOST.fullmatch(text):
         raise ValueError
     if text.rsplit(".", 1)[-1].isdigit():
-        IPv4Address(text)
+        IPv4Address(text)  # A numeric last label requires a valid IPv4 address.
     return text
 
 
@@ -284,7 +286,7 @@ def _split_url(text: str, schemes: tuple[str, ...]) -> SplitResult:
 
 def _url(text: str, schemes: tuple[str, ...]) -> str:
     parts = _split_url(text, schemes)
-    _ = parts.port
+    _ = parts.port  # Reading it raises `ValueError` if it is invalid.
     if not parts.hostname:
         raise ValueError
     return text
@@ -303,9 +305,10 @@ BASE_URL: SettingType[str] = SettingType(
 
 ORIGIN: SettingType[str] = SettingType("an http:// or https:// URL without a path", check_origin, quotable=False)
 
+# Empty, or a path such as `/webhooks/eu`. No segment starts with a dot.
 _PATH_PREFIX = re.compile(r"(/[\w~-][\w.~-]*)*", re.ASCII)
 _OWN_PATH = re.compile(r"/(v1|console|portal|docs|openapi\.json|metrics|healthz|readyz|in|ingest|api/v1)(/.*)?|/api")
-"""With one of these prefixes, the gateway could not tell whether the proxy has stripped it."""
+"""The gateway's own paths. With one as the prefix, it could not tell whether the proxy has stripped the prefix."""
 
 
 def _public_url(text: str) -> str:
@@ -363,6 +366,7 @@ SMTP_URL: SettingType[Secret] = SettingType(
 
 
 def _email_sender(text: str) -> str:
+    # `Name <address>` or `"Name" <address>`. The group is the address.
     named = re.fullmatch(r'(?:"[^"\\]*" *|[^][<>()@,:;"\\]*)<(.*)>', text)
     if not text.isprintable():
         raise ValueError
@@ -385,7 +389,7 @@ def _show_database_url(value: Secret) -> str:
     return conninfo.join({name: MASK if "password" in name else value for name, value in conninfo.split(text).items()})
 
 
-def _database_host(text: str) -> None:
+def _check_server_address(text: str) -> None:
     """Validate a Unix socket directory, or a host with an optional port."""
     if text.startswith("/"):
         return
@@ -417,9 +421,10 @@ def _broker_url(text: str) -> Secret:
     if "," not in authority.hosts:
         _url(text, _SERVERS + _SENTINELS)
     else:
+        # Only Sentinel URLs may list several hosts. Check the rest of the URL with a placeholder for them.
         _split_url(authority.with_hosts("host"), _SENTINELS)
         for host in authority.host_list:
-            _database_host(host)
+            _check_server_address(host)
     return Secret(text)
 
 

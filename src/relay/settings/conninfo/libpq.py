@@ -14,16 +14,20 @@ from relay.settings.conninfo.syntax import InvalidConninfo, split
 
 def startup_options(options: str, settings: Mapping[str, str]) -> str:
     """Append server settings to the value of an `options` parameter. They override the settings that it has."""
-    escaped = [re.sub(r"[\s\\]", r"\\\g<0>", f"{name}={value}") for name, value in settings.items()]
-    return " ".join(filter(None, [options, *(f"-c {setting}" for setting in escaped)]))
+    arguments = [options] if options else []
+    for name, value in settings.items():
+        escaped = re.sub(r"[\s\\]", r"\\\g<0>", f"{name}={value}")  # Put a backslash before spaces and backslashes.
+        arguments.append(f"-c {escaped}")
+    return " ".join(arguments)
 
 
 def with_defaults(text: str, environ: Mapping[str, str]) -> str:
-    """Add the parameters that the string omits from its service file entry, and then from the `PG*` variables.
+    """Fill in the parameters that a connection string omits.
 
-    Raise `InvalidConninfo` if the result is unusable.
+    They come from its entry in the service file (`pg_service.conf`), or else from the `PG*` variables. Raise
+    `InvalidConninfo` if the result is unusable.
     """
-    parse_conninfo(text)
+    parse_conninfo(text)  # Report errors in the string itself before adding to it.
     given = split(text)
     variables = {name: rule.variable for name, rule in LIBPQ_PARAMETERS.items() if rule.variable}
     defaults = {name: environ[variable] for name, variable in variables.items() if environ.get(variable)}

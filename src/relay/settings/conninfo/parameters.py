@@ -21,7 +21,8 @@ SYSTEM_CAS = "system"
 class _Parameter:
     """A libpq parameter and its environment variable.
 
-    `honored` and `ignored` are regular expressions for its values. Any other value is rejected with `remedy`.
+    `honored` and `ignored` are regular expressions for its values. An empty one matches no value, because empty
+    parameters are dropped first. Any other value is rejected with `remedy`.
     """
 
     variable: str | None = None
@@ -108,7 +109,10 @@ _OTHER_DRIVERS: Mapping[str, _Parameter] = {
 """Parameters that providers add for Prisma, SQLAlchemy and node-postgres."""
 
 _SERVER_SETTING = re.compile(r"(?!ssl|tls|gss|channel|require|.*passw)[a-z_][a-z0-9_.]{0,127}", re.IGNORECASE)
-"""The other names in a URL's query that are sent to the server. A misspelled security parameter is not."""
+"""An unknown name in a URL's query that is sent to the server as a setting, such as `search_path`.
+
+Names that look like a misspelled security parameter, such as `sslmod`, do not match.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -143,7 +147,9 @@ def parse_conninfo(text: str) -> ConnectionInfo:
         else:
             raise InvalidConninfo(f"sets {name} to a value that Relay does not support: {rule.remedy}")
     addresses = _addresses(parameters)
-    warnings += _settle_tls(parameters, has_socket=any(host and host.startswith("/") for host, _ in addresses))
+    warnings += _apply_implied_sslmode(
+        parameters, has_socket=any(host and host.startswith("/") for host, _ in addresses)
+    )
     if "hostaddr" in parameters and "host" in parameters and parameters.get("sslmode") == "verify-full":
         raise InvalidConninfo("sets both host and hostaddr, so Relay cannot verify the hostname: remove hostaddr")
     return ConnectionInfo(addresses, parameters, settings, tuple(warnings))
@@ -174,7 +180,7 @@ def _addresses(parameters: Mapping[str, str]) -> tuple[tuple[str | None, int | N
         raise InvalidConninfo(MALFORMED) from None
 
 
-def _settle_tls(parameters: dict[str, str], *, has_socket: bool) -> list[str]:
+def _apply_implied_sslmode(parameters: dict[str, str], *, has_socket: bool) -> list[str]:
     """Raise `sslmode` to the level that the other parameters imply, and return any warnings."""
     warnings = []
     if parameters.get("sslrootcert") == SYSTEM_CAS and parameters.setdefault("sslmode", "verify-full") != "verify-full":

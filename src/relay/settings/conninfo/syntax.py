@@ -9,8 +9,11 @@ from urllib.parse import parse_qsl, unquote
 
 from relay.domain.url_authority import UrlAuthority, parse_authority
 
+# For example, `postgres`, `postgresql` or `postgresql+asyncpg`.
 _SCHEME = re.compile(r"postgres(?:ql)?(?:\+\w+)?", re.IGNORECASE)
+# `name='quoted value'` or `name=value`. The groups are the name, the quoted value and the unquoted value.
 _PAIR = re.compile(r"\s*(\w+)\s*=\s*(?:'((?:[^'\\]|\\.)*)'|(?!['\s])((?:[^\s\\]|\\.)*))\s*", re.DOTALL | re.ASCII)
+# `db.example.com` or `[::1]`, with an optional `:5432`.
 _HOST = re.compile(r"(?:\[(?P<ipv6>[^\]]+)\]|(?P<name>[A-Za-z0-9_.-]*))(?::(?P<port>[^:]*))?")
 _SOCKET_FILE = re.compile(r"(?P<directory>/.*)/\.s\.PGSQL\.(?P<port>[0-9]+)")
 # Surrogates stand for bytes of the environment that are not UTF-8.
@@ -18,6 +21,7 @@ _NOT_TEXT = re.compile(r"[\x00\ud800-\udfff]")
 _NOT_IN_URL = re.compile(r"[\s\x00-\x1f\x7f\\#]")
 
 _ALIASES = {"database": "dbname", "unix_sock": "host"}
+# The `sslmode` for each value of the on/off parameters `ssl` and `requiressl`.
 _SSL_SWITCH = {"true": "require", "1": "require", "false": "disable", "0": "disable"}
 SSL_MODES = ("disable", "allow", "prefer", "require", "verify-ca", "verify-full")
 """The values of `sslmode`, from weakest to strongest."""
@@ -54,7 +58,7 @@ def split(text: str) -> dict[str, str]:
             if not set(modes).issubset(SSL_MODES):
                 raise InvalidConninfo(f"has an invalid {switch} or sslmode: use sslmode={'|'.join(SSL_MODES)}")
             if (switch, value) != ("requiressl", "0"):  # This value means the default.
-                parameters["sslmode"] = max(modes, key=SSL_MODES.index)
+                parameters["sslmode"] = max(modes, key=SSL_MODES.index)  # The stronger mode wins.
     return parameters
 
 
@@ -89,7 +93,9 @@ def _keyword_pairs(text: str) -> list[tuple[str, str]]:
         pair = _PAIR.match(text, at)
         if pair is None:
             raise ValueError
-        pairs.append((pair[1], re.sub(r"(?s)\\(.)", r"\1", pair[2] or pair[3] or "")))
+        name, quoted, unquoted = pair.groups()
+        value = re.sub(r"(?s)\\(.)", r"\1", quoted or unquoted or "")  # Remove backslash escapes.
+        pairs.append((name, value))
         at = pair.end()
     return pairs
 
@@ -115,5 +121,6 @@ def _host_and_port(text: str) -> tuple[str, str]:
         return (text, "") if socket is None else (socket["directory"], socket["port"])
     host = _HOST.fullmatch(text)
     if host is None:
-        return str(IPv6Address(text)), ""
-    return str(IPv6Address(host["ipv6"])) if host["ipv6"] else host["name"], host["port"] or ""
+        return str(IPv6Address(text)), ""  # Only an IPv6 address without brackets is still valid.
+    name = str(IPv6Address(host["ipv6"])) if host["ipv6"] else host["name"]
+    return name, host["port"] or ""
