@@ -94,7 +94,10 @@ async def _register_keys(installation: Installation, database: Database, *, give
 
 
 class Reencryptor:
-    """Re-encrypts a database's secrets in as many passes as needed."""
+    """Re-encrypts a database's secrets in as many passes as needed.
+
+    `lost` has the keys that the database has recorded but the configuration lacks.
+    """
 
     def __init__(
         self, store: Reencryption, lost: list[KeyMarker], on_progress: OnProgress, batch: int = BATCH_SIZE
@@ -114,6 +117,7 @@ class Reencryptor:
         for _ in range(MAX_PASSES):
             unreadable = await self._run_pass(total)
             users = await self._store.users(unreadable) if unreadable else ()
+            # A lost key is retired on request, or if no endpoint or source uses an unreadable secret.
             given_up = self._lost if give_up or not users else []
             if await self._store.retire(unreadable, given_up):
                 return ReencryptionResult(
@@ -132,7 +136,7 @@ class Reencryptor:
     async def _run_pass(self, total: int) -> list[UUID]:
         """Make one pass over all secrets, and return the IDs of the secrets that no key can decrypt."""
         unreadable: list[UUID] = []
-        last: UUID | None = FIRST
+        last: UUID | None = FIRST  # The ID at which to continue, or None at the end.
         done = 0
         self._on_progress(done, total)
         while last is not None:

@@ -7,6 +7,8 @@ The scan has three steps:
 3. Check the idempotency keys.
 
 The scan is safe to interrupt and to run on a live system. It ignores events added after it began.
+
+The store calls the violations that it finds `faults`.
 """
 
 from __future__ import annotations
@@ -49,7 +51,11 @@ ScanResult = TypeVar("ScanResult", StrayScan, PositionScan, RecordScan, KeyScan)
 
 @dataclass(slots=True)
 class AdaptiveWindow:
-    """The number of rows per query, adjusted to keep queries short regardless of row size."""
+    """The number of rows per query.
+
+    `window` is for step 2, and is adjusted to keep queries short regardless of row size. `positions` and `keys` are the
+    fixed sizes for steps 1 and 3.
+    """
 
     window: int = 256
     minimum: int = 16
@@ -104,19 +110,20 @@ class Verifier:
         # Each query reads one batch of rows from a consistent snapshot, and only that batch is held in memory.
         extent = await self._store.extent()
         progress = _Progress(2 * extent.positions, self._on_progress)
-        self._builder.add((await _confirmed(self._store.strays)).faults)
-        partitions = [
-            await self._verify_partition(partition, below, progress)
-            for partition, below in sorted(extent.next_numbers.items())
-            if below > 1
-        ]
+        strays = await _confirmed(self._store.strays)  # Events at positions that were never assigned.
+        self._builder.add(strays.faults)
+        partitions = []
+        for partition, next_number in sorted(extent.next_numbers.items()):
+            if next_number > 1:  # Positions start at 1.
+                partitions.append(await self._verify_partition(partition, next_number, progress))
         await self._verify_records(extent, progress)
         await self._verify_keys()
-        # A restore also moves the heads of partitions that never had an event.
+        # Leave out empty summaries. A restore also advances the positions of partitions that never had an event.
         used = [summary for summary in partitions if summary != PartitionSummary(summary.partition)]
         return replace(self._builder.build(used), restores=await self._store.restores())
 
     async def _verify_partition(self, partition: int, below: int, progress: _Progress) -> PartitionSummary:
+        """Check a journal partition's positions from 1 up to, but not including, `below`."""
         summary = PartitionSummary(partition)
         start = 1
         while start < below:
@@ -162,6 +169,7 @@ class Verifier:
             self._window_size.adjust(self._clock() - started)
             self._builder.add(result.faults)
             self._builder.tally += result.tally
+            # A void event was stored but not replicated, so Relay never accepted it.
             progress.advance(result.tally.events + result.tally.void)
             if end == last:
                 return

@@ -33,8 +33,11 @@ _OPTIONS = (
     "--no-subscriptions",
     "--file=-",
 )
+# An SQL identifier, with or without double quotes.
 _NAME = r'"(?:[^"]|"")+"|[^,. ]+'
+# For example, `COPY public.events (id, type) FROM stdin;`.
 _COPY = re.compile(rf"COPY (?:{_NAME})\.(?P<table>{_NAME}) \((?P<columns>.*)\) FROM stdin;")
+# The comment before each object in a script. The text before the first one holds the session's settings.
 _FIRST_OBJECT = "\n-- Name: "
 _NEEDS_OTHER_PROGRAM = re.compile(
     "unsupported version|does not support compression|compression not supported|not built with"
@@ -45,7 +48,10 @@ _NULL = "\\N"
 
 @dataclass(frozen=True, slots=True)
 class BackupContents:
-    """Relay's objects, each applied migration's hash, and the markers of the active keys."""
+    """A backup's objects, each applied migration's hash by its number, and its key markers.
+
+    A key marker is a known text encrypted with one of the active encryption keys. It shows whether you have that key.
+    """
 
     selection: Selection
     migrations: dict[int, bytes]
@@ -55,7 +61,7 @@ class BackupContents:
 class Archive:
     """A backup file. `bytes_read` counts the uncompressed table data that was read.
 
-    `pg_restore` replaces the bundled program.
+    The argument `pg_restore` names a program to use instead of the bundled one.
     """
 
     def __init__(self, path: Path, pg_restore: Path | None = None) -> None:
@@ -77,7 +83,10 @@ class Archive:
         """Read all of Relay's data. Raise `CannotRun` if it is damaged or incomplete."""
         selection = await self.select()
         async with aclosing(self.steps(selection.entries, selection.schema, selection.schema)) as steps:
-            tables = {step.table: await _read_metadata(step) async for step in steps if isinstance(step, TableData)}
+            tables = {}
+            async for step in steps:
+                if isinstance(step, TableData):
+                    tables[step.table] = await _read_metadata(step)
         if not tables.get("schema_migrations"):
             raise CannotRun(f"{self._path} lacks some of Relay's tables. Use a file from `relay admin backup`.")
         migrations = {int(row["number"]): _bytea(row["sha256"]) for row in tables["schema_migrations"]}
@@ -85,7 +94,10 @@ class Archive:
         return BackupContents(selection, migrations, key_markers=[_bytea(row["sealed"]) for row in active_keys])
 
     async def steps(self, entries: list[Entry], source: str, target: str) -> AsyncGenerator[str | TableData]:
-        """Yield the steps that recreate entries of the schema `source` in `target`. May raise `CannotRun`."""
+        """Yield the SQL scripts and table data that recreate `entries`. May raise `CannotRun`.
+
+        The objects move from the schema `source` to the schema `target`.
+        """
         rest = ""
         with tempfile.NamedTemporaryFile("w") as numbers:
             numbers.writelines(f"{entry.number};\n" for entry in entries)

@@ -1,4 +1,8 @@
-"""Read and change the files of one series in the backup directory."""
+"""Read and change the files of one series in the backup directory.
+
+A series is the numbered backups of one installation. A copy of that installation has the same series ID, so the series'
+owner keeps renewing a claim file in the directory. A partial file is one that is still being written.
+"""
 
 from __future__ import annotations
 
@@ -42,7 +46,10 @@ class SeriesDirectory:
         return self.path / f".relay-{self.series.id}.claim"
 
     def backups(self) -> list[BackupFile]:
-        """List the recorded files. Each is as old as its name or its modification time says, whichever is earlier."""
+        """List the backups that the database has recorded and that are on disk.
+
+        A file's time is the one in its name or its modification time, whichever is earlier.
+        """
         files = []
         for path in self.path.iterdir():
             if path.name not in self.series.files:
@@ -65,10 +72,12 @@ class SeriesDirectory:
 
     def read_claim(self) -> Claim | None:
         try:
-            at, started = (datetime.strptime(word, _CLAIM_FORMAT) for word in self._claim_file.read_text().split())  # noqa: DTZ007 - The format has a zone.
+            words = self._claim_file.read_text().split()
+            at, started = (datetime.strptime(word, _CLAIM_FORMAT) for word in words)  # noqa: DTZ007 - The format has a zone.
         except FileNotFoundError:
             return None
-        except ValueError:  # A damaged claim may be anyone's, so it takes precedence.
+        except ValueError:  # A damaged claim may be another copy's, so it must win.
+            # The latest claim from the earliest started process wins over every other.
             return Claim(datetime.max.replace(tzinfo=UTC), datetime.min.replace(tzinfo=UTC))
         return Claim(at, started)
 

@@ -1,4 +1,8 @@
-"""Write a backup to a file or a stream."""
+"""Write a backup to a file or a stream.
+
+A backup's "obstacles" are the dependencies of Relay's tables on other objects that would prevent a restore into an
+empty database.
+"""
 
 from __future__ import annotations
 
@@ -226,10 +230,13 @@ class Dump:
         self,
         database: Database,
         scope: DumpScope,
-        attend: Callable[[asyncio.subprocess.Process], Awaitable[object]],
+        follow: Callable[[asyncio.subprocess.Process], Awaitable[object]],
         *extra: str,
     ) -> None:
-        """Run `pg_dump` until it gets its locks. It writes nothing before that, so a stream can start again too."""
+        """Run `pg_dump`, and start it again whenever it times out waiting for its locks.
+
+        It writes nothing until it has them, so a stream can start again too. `follow` waits for the process to finish.
+        """
         options = ["--format=custom", "--compress=1", "--encoding=UTF8", f"--schema={scope.schema}", *extra]
         options.append(f"--lock-wait-timeout={self.lock_seconds}s")
         options += [f"--exclude-table={name}" for name in scope.unreadable]
@@ -240,7 +247,7 @@ class Dump:
                     dump_session(database) as session,
                     run_program(self.pg_dump or "pg_dump", *options, session) as process,
                 ):
-                    await attend(process)
+                    await follow(process)
             except ProgramFailed as error:
                 # The server may report the timeout in any language.
                 is_lock_timeout = "LOCK TABLE" in str(error) and time.monotonic() - started >= self.lock_seconds
@@ -282,6 +289,7 @@ def _write_all(descriptor: int, data: bytes) -> None:
 
 
 async def _has_later_schema(database: Database) -> bool:
+    """Return whether a later version of Relay has migrated the database."""
     try:
         return await find_later_schema(database) is not None
     except NotMigrated:  # A database whose migrations differ can still be backed up.

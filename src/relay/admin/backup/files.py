@@ -25,7 +25,10 @@ T = TypeVar("T")
 PARTIAL_SUFFIX = ".partial"
 
 STALL_SECONDS = 600.0
-"""How long a destination may block, and a daily backup may write nothing. A backup's locks stop retention."""
+"""The limit for one file operation, and for the time in which a daily backup writes nothing.
+
+A stalled backup must end, because its locks prevent the deletion of expired events.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,7 +40,8 @@ class Headroom:
 
     def check(self, directory: Path) -> None:
         """Raise `CannotRun` if writing to the directory would use this space. May raise `OSError`."""
-        # Device numbers would miss subvolumes and overlays that share their free space.
+        # If either path has enough space, the database is safe: on a shared disk, both report the same amount.
+        # Comparing device numbers would miss subvolumes and overlays that share their free space.
         if max(Volume(path).measure().free for path in (directory, self.data_dir)) < self.size:
             raise CannotRun(
                 f"A backup in {directory} would leave the database less than {format_size(self.size)} of free space. "

@@ -1,6 +1,8 @@
 """Restore a backup, or prepare a database that another tool restored.
 
 The file, its schema version and the encryption keys are checked before the database or data directory is touched.
+
+A restore moves the journal's positions forward, so that no position from after the backup is issued again.
 """
 
 from __future__ import annotations
@@ -86,7 +88,7 @@ async def restore_backup(settings: Settings, path: Path, log: LogMessage, pg_res
 
 
 async def _forecast_disk(settings: Settings, installation: Installation, log: LogMessage) -> DiskForecast | None:
-    """Return a forecast that has counted the restored backlog, and so needs no further query."""
+    """Measure the restored backlog while the server runs. The forecast can then be read after the server stops."""
     try:
         async with installation.database("relay restore", 1) as database:
             forecast = DiskForecast(database, retention_windows(settings), system_runtime())
@@ -108,7 +110,7 @@ def _warn_of_little_space(status: DiskStatus | None, log: LogMessage) -> None:
 
 
 async def _restore_others(loaded: LoadedDump, archive: Archive, selection: Selection, log: LogMessage) -> None:
-    """Restore the schema's other objects one by one, so that none of them can prevent the rest."""
+    """Restore the objects that are not Relay's one by one, so that a failure skips only that object."""
     if selection.others:
         log(f"Also restoring {len(selection.others):,} objects that are not Relay's, beyond the total above")
     for entry in selection.others:
@@ -120,7 +122,10 @@ async def _restore_others(loaded: LoadedDump, archive: Archive, selection: Selec
 
 
 async def mark_restored(settings: Settings, since: datetime | None, log: LogMessage) -> Restore:
-    """Do to a restored database what `restore_backup` does after loading. May raise `CannotRun` or `SettingsError`."""
+    """Prepare a database that another tool restored: record the restore, move the positions and migrate.
+
+    May raise `CannotRun` or `SettingsError`.
+    """
     async with existing_database(settings, log):
         installation = find_installation(settings)
         async with installation.database("relay restore", 1, commits=_COMMITS, timeout=TIMEOUT_SECONDS) as database:

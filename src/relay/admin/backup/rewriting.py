@@ -8,14 +8,17 @@ from __future__ import annotations
 
 import re
 
+# An SQL identifier, with or without double quotes.
 _NAME = r'(?:"(?:[^"]|"")+"|[\w$]+)'
 _STRING = r"'(?:[^']|'')*+'"
+# Text that must not change: a comment, a dollar-quoted function body or a string.
 _TEXT = rf"--[^\n]*|(?P<tag>\$\w*\$)(?s:.*?)(?P=tag)|{_STRING}"
 _ALTER_COLUMN = rf"ALTER (?:FOREIGN )?TABLE ONLY {_NAME}\.{_NAME} ALTER COLUMN {_NAME} SET"
 
 _SERVER_SPECIFIC = re.compile(
     # Commands for psql, and a setting that PostgreSQL 15 and 16 lack.
     r"^(?P<unsupported>\\(?:un)?restrict \w+|SET transaction_timeout = 0;)$"
+    # Column options, as in `... ALTER COLUMN id SET (n_distinct=-1);`.
     rf"|^(?P<column>{_ALTER_COLUMN}) \((?P<options>.*)\);$"
     rf"|^(?P<compression>{_ALTER_COLUMN} COMPRESSION \w+;)$"
     rf"|{_TEXT}|{_NAME}",
@@ -25,8 +28,11 @@ _PORTABLE_OPTIONS = ("n_distinct=", "n_distinct_inherited=")
 """The column options that every server has. Others, such as `pg_attver`, are one server's own bookkeeping."""
 
 _SCHEMA_USES = re.compile(
+    # A name in a string, as in `setval('public.ids', 1)` or `'public.events'::regclass`.
     rf"(?P<reference>(?<=pg_catalog\.setval\(){_STRING}|{_STRING}(?=::\"?reg[a-z]+))"
+    # A function's search path.
     r'|^(?P<setting>    SET "?search_path"? TO )(?P<path>.*)'
+    # The `qualifier` is the first part of a name such as `public.events`.
     rf"|{_TEXT}|(?<!\.)(?P<qualifier>{_NAME})(?=\.)|{_NAME}",
     re.MULTILINE,
 )

@@ -1,8 +1,12 @@
 """Write daily backups for `relay up`, and rotate them.
 
-The files decide when a backup is due, so a restart or a lost file needs no special care. Only files that the database
-has recorded count. Old ones are deleted only after a new one is on disk. A failure or a stall is logged, stored and
-retried, and never stops Relay.
+A backup is due when the newest file is a day old, so a restart or a lost file needs no special care. Only files that
+the database has recorded count. Old ones are deleted only after a new one is on disk. A failure or a stall is logged,
+stored and retried, and never stops Relay.
+
+An installation's numbered backups are its series. A copy of the installation has the same series ID, so each check
+renews a claim on the series, in the database and in the directory. If the directory has a later claim than the
+database, there are two copies, and the one that started later begins a new series.
 """
 
 from __future__ import annotations
@@ -48,7 +52,7 @@ STOP_SECONDS = 5.0
 
 @dataclass(frozen=True, slots=True)
 class Schedule:
-    """The backups in one directory."""
+    """The daily backups in one directory. `started` is when this process began to make them."""
 
     settings: Settings
     directory: Path
@@ -93,7 +97,8 @@ class Schedule:
                         raise
                     await store.record_error(None)
         # A file server with a wrong clock makes every file look old. That must not cause a backup every minute.
-        return backups.INTERVAL.total_seconds() if backups.is_due(newest, now) else CHECK_SECONDS
+        is_still_due = backups.is_due(newest, now)
+        return backups.INTERVAL.total_seconds() if is_still_due else CHECK_SECONDS
 
     async def _update(self, installation: Installation, store: BackupStore, now: datetime) -> BackupFile | None:
         """Write and delete files as needed, and return the newest."""
@@ -161,7 +166,7 @@ class Schedule:
         if self.settings.database_url is not None:
             return None
         data_dir = self.settings.data_dir.expanduser()
-        # Stay well above the reserve, at which Relay rejects events.
+        # Relay rejects events when free space falls to the reserve, so leave one and a half times as much.
         return Headroom(data_dir, Volume(data_dir).measure().reserve * 3 // 2)
 
 

@@ -10,8 +10,10 @@ from dataclasses import dataclass
 
 from relay.store.db.migrate.names import is_relay_object
 
-_EMPTY_SCHEMA = re.compile(r"^\d+; \d+ \d+ TABLE (.+) journal_heads ", re.MULTILINE)
-_SCHEMA = re.compile(r"^\d+; \d+ \d+ TABLE DATA (.+) journal_heads ", re.MULTILINE)
+# An entry is a line such as `12; 1259 16400 TABLE public journal_heads relay`: its number, two OIDs, kind, schema, name
+# and owner. These patterns find Relay's schema by one of its tables, in a dump without rows and in one with rows.
+_SCHEMA_WITHOUT_ROWS = re.compile(r"^\d+; \d+ \d+ TABLE (.+) journal_heads ", re.MULTILINE)
+_SCHEMA_WITH_ROWS = re.compile(r"^\d+; \d+ \d+ TABLE DATA (.+) journal_heads ", re.MULTILINE)
 _PARTS = (
     "table data",
     "table attach",
@@ -34,7 +36,10 @@ _MAX_NAMES = 10
 
 @dataclass(frozen=True, slots=True)
 class Entry:
-    """An entry in a table of contents. `label` has the object's name and then its owner."""
+    """An entry in a table of contents.
+
+    `label` has the object's name and then its owner. `needs` has the numbers of the entries that it depends on.
+    """
 
     number: int
     oid: int
@@ -47,6 +52,7 @@ class Entry:
 
     @property
     def name(self) -> str:
+        # For these kinds, the label starts with the table's name.
         follows_table = self.kind.endswith(("trigger", "constraint", "policy", "rule"))
         return re.split(r"[ (]", self.label)[1 if follows_table else 0]
 
@@ -62,7 +68,7 @@ class Selection:
 
 def select_entries(listing: str, *, has_rows: bool = True) -> Selection | None:
     """Return Relay's part of a dump, or None unless exactly one schema has Relay's tables."""
-    schemas = (_SCHEMA if has_rows else _EMPTY_SCHEMA).findall(listing)
+    schemas = (_SCHEMA_WITH_ROWS if has_rows else _SCHEMA_WITHOUT_ROWS).findall(listing)
     if len(schemas) != 1:
         return None
     entries = _parse(listing, schemas[0])
@@ -126,7 +132,11 @@ def _partitions_of(parents: set[int], entries: list[Entry]) -> set[int]:
 
 
 def _is_known(entry: Entry) -> bool:
-    """Return whether the name is Relay's. So must a function's argument types be, because extensions overload names."""
+    """Return whether the entry is one of Relay's objects.
+
+    A function's argument types must be Relay's too, because an extension can overload its name.
+    """
+    # Take the name after each dot, as in `claim(public.deliveries)`. Built-in types have no schema here.
     argument_types = re.findall(r'\."?(\w+)', entry.label.rpartition(")")[0])
     return is_relay_object(entry.kind, entry.name) and all(map(_is_relay_type, argument_types))
 

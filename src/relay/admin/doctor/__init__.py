@@ -2,6 +2,9 @@
 
 The checks run concurrently, each with a timeout, and change nothing. A shell without database access gets its
 findings from the API.
+
+"The shell's settings" are those in the environment of this command. The running gateways and dispatchers publish their
+own in the database, and those take precedence as the "effective" settings.
 """
 
 from __future__ import annotations
@@ -129,7 +132,10 @@ async def _check_without_database(
     *,
     is_local: bool,
 ) -> Findings:
-    """Ask the API instead. A local check can find a problem, but its success says nothing about the service."""
+    """Check through the API, and check this machine.
+
+    This shell may lack the service's settings, so a local check that passes is reported as skipped.
+    """
     local: list[Awaitable[Findings]] = [
         _in_thread("settings", lambda: machine.diagnose_settings(settings)),
         _diagnose_tls(settings),
@@ -219,6 +225,7 @@ class _InstallationChecks:
         return await diagnose_database(self._shell, self._effective_settings, self._contents)
 
     async def _contents(self, database: Database) -> Findings:
+        """Check the stored endpoints, deliveries and backups, or only the selected endpoint."""
         vault = await asyncio.to_thread(_find_vault, self._shell)
         effective, endpoint = await self._effective_settings(), self._endpoint
         receivers = await diagnose_receivers(database, effective, endpoint, self._has_unknown_settings, vault=vault)
@@ -244,6 +251,7 @@ class _InstallationChecks:
         return (await self._running).settings
 
     async def _has_unknown_settings(self) -> bool:
+        """Return whether Relay is running but has not published its settings."""
         return (await self._gateway).is_relay and not (await self._running).is_known
 
 

@@ -68,7 +68,10 @@ class Listing(Generic[Item]):
 
 
 class ApiReader:
-    """Reads what a key can see. All methods can raise `ApiFailed`."""
+    """Reads what a key can see. All methods can raise `ApiFailed`.
+
+    `tenant` is the one that RELAY_TENANT selects, if any. `within` is the time limit of each request, in seconds.
+    """
 
     def __init__(self, http: httpx.AsyncClient, tenant: str | None, within: float) -> None:
         self._http = http
@@ -81,7 +84,7 @@ class ApiReader:
             return Listing([CheckedTenant(self._tenant)], is_complete=True)
         tenants = []
         for kind in (TenantKind.ORGANIZATION, TenantKind.STANDARD):
-            query: Query = {"kind": kind, "limit": MAX_TENANTS + 1}
+            query: Query = {"kind": kind, "limit": MAX_TENANTS + 1}  # One more shows whether there are others.
             page: TenantPage | None = await self._get_if_allowed("/v1/tenants", query)
             if page:
                 tenants += [CheckedTenant(tenant["id"], tenant.get("kind")) for tenant in page["data"]]
@@ -90,6 +93,7 @@ class ApiReader:
         return Listing(tenants[:MAX_TENANTS], is_complete=len(tenants) <= MAX_TENANTS)
 
     async def signals(self, tenant: str | None) -> SignalsShown:
+        """Return a tenant's health measurements, such as its backlog and open problems, including its customers."""
         signals: SignalsShown = await self._get("/v1/signals", {"include_customers": "true"}, tenant)
         return signals
 

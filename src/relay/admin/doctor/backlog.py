@@ -26,6 +26,7 @@ DEAD_LETTERS = "dead letters"
 
 
 async def diagnose_standing(database: Database) -> Findings:
+    """Report disabled endpoints, open circuit breakers and dead letters."""
     inspector = DatabaseInspector(database)
     try:
         disabled = await inspector.disabled(MAX_LISTED + 1)
@@ -38,6 +39,7 @@ async def diagnose_standing(database: Database) -> Findings:
 
 
 async def diagnose_backlog(database: Database, windows: RetentionPeriods) -> Findings:
+    """Report expired data that has not been deleted, and background jobs that keep failing."""
     try:
         overdue = await Retention(database).overdue(windows)
         jobs = await failing_jobs(database, MAX_LISTED)
@@ -47,7 +49,7 @@ async def diagnose_backlog(database: Database, windows: RetentionPeriods) -> Fin
     if overdue.attempts or overdue.events or overdue.unswept:
         findings.append(_retention_finding(overdue))
     if overdue.payloads:
-        behind = f"Payload expiry is {overdue.payloads * 24:.1f} hours behind."
+        behind = f"Payload expiry is {overdue.payloads * 24:.1f} hours behind."  # `payloads` is in days.
         findings.append(warning("payloads", f"{behind} Check that a dispatcher is running and is not blocked."))
     findings += [warning(f"{job.kind} in {job.tenant}", f"{job.last_error} Relay keeps trying.") for job in jobs]
     return tuple(findings)

@@ -1,4 +1,8 @@
-"""Report failing customers. Only a widespread failure is a fault, because its cause may be on Relay's side."""
+"""Report the customers whose endpoints are failing.
+
+A few failing customers are a warning. If a large share of them fails (a widespread failure), the check fails, because
+the cause may be on Relay's side.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,9 @@
-"""Arrange the findings for the text output, with one entry for one cause."""
+"""Arrange the findings for the text output, with one entry for one cause.
+
+An entry is a list of findings about the same endpoints or sources (their `subjects`). A finding with a `note` is only a
+measurement, such as the number of dead letters. It joins the entry for its subjects if there is one, and otherwise goes
+on a separate line of notes.
+"""
 
 from __future__ import annotations
 

@@ -34,8 +34,8 @@ class Subject(NamedTuple):
 class Finding:
     """The result of one check. `text` is a single line that includes the remedy if there is a problem.
 
-    Findings about the same `subjects` are printed as one entry. A finding with a `note` is a measurement that is no
-    problem of its own, such as the number of dead letters. It is printed in that short form.
+    Findings about the same `subjects` are printed as one entry. A finding with a `note` is only a measurement, such as
+    the number of dead letters. The `note` is its short form, for the output's line of notes.
     """
 
     check: str

@@ -1,4 +1,8 @@
-"""Present the open problems, which the overview and notices also show."""
+"""Turn the open problems into findings.
+
+An open problem is a lasting failure that Relay has detected, such as a failing endpoint or a silent source. The
+console's overview and notices show the same list.
+"""
 
 from __future__ import annotations
 
@@ -21,6 +25,7 @@ if TYPE_CHECKING:
 
 CHECK = "problems"
 
+# The name of the check under which each kind of problem is reported.
 _CHECKS: dict[str, str] = {
     Kind.SOURCE_REJECTING: "sources",
     Kind.SOURCE_SILENT: "sources",
@@ -40,10 +45,10 @@ class ProblemList:
     is_widespread: bool
 
     def select_failing(self, endpoints: Sequence[FailingEndpoint]) -> list[FailingEndpoint]:
-        """Of the endpoints whose last request failed, return those that are a problem.
+        """Of the endpoints whose last request failed, return those to report.
 
-        An endpoint is a problem if the list names it. But the list omits customers' endpoints, and may be incomplete.
-        An endpoint that it cannot vouch for is a problem if it has failed for long, or if the failure is widespread.
+        An endpoint is reported if the list names it. But the list omits customers' endpoints, and may be incomplete. An
+        endpoint that it may have omitted is reported if it has failed for long, or if the failure is widespread.
         """
         listed = {_subject(problem) for problem in self.problems if problem["kind"] == Kind.ENDPOINT_FAILING}
         selected = []
@@ -56,14 +61,14 @@ class ProblemList:
 
 
 def problem_findings(listed: ProblemList, others: Findings) -> Findings:
-    """Report each problem, without repeating the failures and limits that the `others` describe."""
-    named = {(other.check, subject) for other in others for subject in other.subjects}
+    """Report each problem, without repeating what the findings in `others` already say about it."""
+    already_reported = {(other.check, subject) for other in others for subject in other.subjects}
     findings = []
     for problem in listed.problems:
-        check, subject = _check(problem), _subject(problem)
-        if problem["kind"] in (Kind.ENDPOINT_FAILING, Kind.ENDPOINT_DISABLED) and (check, subject) in named:
+        check, subject = _check_name(problem), _subject(problem)
+        if problem["kind"] in (Kind.ENDPOINT_FAILING, Kind.ENDPOINT_DISABLED) and (check, subject) in already_reported:
             continue
-        is_explained = problem["kind"] == Kind.BACKLOG_GROWING and (limits.CHECK, subject) in named
+        is_explained = problem["kind"] == Kind.BACKLOG_GROWING and (limits.CHECK, subject) in already_reported
         advice = "" if is_explained else f" {problem['advice']}"
         text = f"{problem['title']}.{advice} See `{problem['command']}`."
         findings.append(warning(check, text) if subject is None else warning(check, text, subject))
@@ -72,7 +77,7 @@ def problem_findings(listed: ProblemList, others: Findings) -> Findings:
     return tuple(findings)
 
 
-def _check(problem: OpenProblemShown) -> str:
+def _check_name(problem: OpenProblemShown) -> str:
     if problem["blocks_events"]:
         return CHECK
     if problem["kind"] == Kind.ENDPOINT_DISABLED:

@@ -1,4 +1,7 @@
-"""Check that each active endpoint is reachable from this machine, without sending it a request."""
+"""Check that each active endpoint is reachable from this machine, without sending it a request.
+
+A probe only opens a connection. The egress settings decide which addresses Relay may connect to.
+"""
 
 from __future__ import annotations
 

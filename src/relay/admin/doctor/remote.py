@@ -1,7 +1,8 @@
 """Check deliveries through the API, for a shell without database access.
 
-Where the API has the same data as the database, the findings are the same. In this module, `signals` holds the response
-to `GET /v1/signals` of each checked tenant.
+Where the API has the same data as the database, the findings are the same. In this module, `signals` holds each checked
+tenant's response to `GET /v1/signals`: its health measurements. In that response, `closed_lanes` has the blocked
+endpoints by cause, and the verdicts `warn` and `page` mean warning and critical.
 """
 
 from __future__ import annotations
@@ -228,7 +229,7 @@ async def _with_tenant_names(api: ApiReader, endpoints: Sequence[FailingEndpoint
 
 
 async def _read_blocked(api: ApiReader, signals: Sequence[SignalsShown], known_ids: set[str]) -> list[EndpointShown]:
-    """Read some of the other endpoints that the signals name, because an old endpoint can fail too."""
+    """Read some of the blocked endpoints that the signals name but the incomplete listing lacks."""
     tenant_by_endpoint = {}
     for response in signals:
         queues = list(response["open_breakers"])
@@ -246,7 +247,10 @@ async def _read_blocked(api: ApiReader, signals: Sequence[SignalsShown], known_i
 
 
 def _as_failing(endpoint: EndpointShown, *, is_outside_list: bool = True) -> FailingEndpoint | None:
-    """Return the endpoint in the form that the database checks use, or None if it is not failing."""
+    """Return the endpoint in the form that the database checks use, or None if it is not failing.
+
+    `is_outside_list` means that its tenant's open problems were not read, as for a customer.
+    """
     if endpoint["health"] != "failing" or endpoint["failing_since"] is None:
         return None
     return FailingEndpoint(

@@ -18,6 +18,7 @@ from relay.wording.snapshots import describe_snapshot
 MIN_LOCK_WAIT_SECONDS = 1.0
 """The shortest lock wait to report. Waits during normal operation are much shorter."""
 
+# The `application_name` of each worker's dedicated connections. `BARRIER` is the one that waits for standbys.
 _GATEWAY_SESSION_NAMES = ("relay gateway wake-ups", "relay gateway checks", BARRIER)
 _DISPATCHER_SESSION_NAMES = ("relay dispatcher wake-ups", "relay dispatcher claims")
 
@@ -34,9 +35,9 @@ async def diagnose_connections(database: Database, settings: Settings) -> Findin
     gateways = max(sessions_by_name.get(name, 0) for name in _GATEWAY_SESSION_NAMES)
     dispatchers = max(sessions_by_name.get(name, 0) for name in _DISPATCHER_SESSION_NAMES)
     allowed = await HealthStore(database).connections_allowed()
-    possible = (
-        gateways * gateway_connections(settings) + dispatchers * dispatcher_connections(settings)
-    ) // settings.workers
+    # These functions count the connections of all of a service's workers, so divide to get one worker's share.
+    weighted = gateways * gateway_connections(settings) + dispatchers * dispatcher_connections(settings)
+    possible = weighted // settings.workers
     connected = (
         f"{gateways} gateway and {dispatchers} dispatcher workers are connected and may open up to {possible} "
         "connections (based on RELAY_DATABASE_POOL)"
@@ -58,6 +59,7 @@ async def diagnose_locks(database: Database, *, held_seconds: float = MIN_LOCK_W
 
 
 async def diagnose_snapshots(database: Database) -> Findings:
+    """Warn about an old database snapshot that slows Relay down."""
     try:
         snapshot = await SnapshotStore(database).slowing()
     except StoreUnavailable as error:

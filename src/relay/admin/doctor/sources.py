@@ -1,4 +1,8 @@
-"""Warn about subscriptions that get nothing, and about endpoints that copy a vendor's secret."""
+"""Warn about subscriptions that get nothing, and about endpoints that copy a vendor's secret.
+
+A tenant's "flow" is its sources and endpoints, which are checked against each other. Operational events are those that
+Relay itself sends, and a tenant can have them turned off.
+"""
 
 from __future__ import annotations
 
@@ -45,7 +49,10 @@ async def diagnose_flows(database: Database) -> Findings:
 
 
 async def diagnose_secret_copies(database: Database, vault: Vault | None) -> Findings:
-    """Name the endpoints that sign any API key's events with a vendor's secret. Another check reports missing keys."""
+    """Name the endpoints that use a vendor's secret, but also receive events that are posted with an API key.
+
+    Such events would look like the vendor's. Without a `vault`, nothing is checked: the `keys` check reports that.
+    """
     if vault is None:
         return ()
     findings: list[Finding] = []
@@ -76,7 +83,7 @@ async def diagnose_flows_through_api(api: ApiReader, tenants: Sequence[CheckedTe
 
 
 def subscription_findings(endpoints: Sequence[EndpointShown]) -> Findings:
-    """Report the warnings of the API's endpoints that no source's warnings cover, such as a deleted source."""
+    """Report the endpoints' warnings that no source repeats, such as the one about a deleted source."""
     findings = []
     for endpoint in endpoints:
         texts = [text for text in _possible_warnings(read_subscriber(endpoint)) if text in endpoint["warnings"]]
@@ -85,8 +92,12 @@ def subscription_findings(endpoints: Sequence[EndpointShown]) -> Findings:
 
 
 def _possible_warnings(endpoint: Subscriber) -> list[str]:
-    in_any_tenant = (text for events in OperationalEvents for text in subscription_warnings(endpoint, events))
-    return [*link_warnings(endpoint, None), *dict.fromkeys(in_any_tenant)]
+    """Return each such warning that the endpoint could have, whatever its tenant's settings are."""
+    about_deleted_source = link_warnings(endpoint, None)
+    about_subscription = []
+    for setting in OperationalEvents:
+        about_subscription += subscription_warnings(endpoint, setting)
+    return [*about_deleted_source, *dict.fromkeys(about_subscription)]
 
 
 def _flow_findings(tenant: str, flow: Flow, events: OperationalEvents) -> Iterator[Finding]:

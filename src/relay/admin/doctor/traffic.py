@@ -1,4 +1,7 @@
-"""Read the open problems from the database, with the customers' failures and the totals that accompany them."""
+"""Check deliveries through the database: failing customers and endpoints, backlogs, and open problems.
+
+An open problem is a lasting failure that Relay has detected, such as a silent source.
+"""
 
 from __future__ import annotations
 
@@ -27,13 +30,14 @@ _MAX_FAILING = 1_000
 
 async def diagnose_traffic(database: Database) -> Findings:
     customers = await diagnose_customers(database)
-    standing = (*await diagnose_limits(database, None), *await diagnose_standing(database))
+    # Limited backlogs, disabled endpoints, open circuit breakers and dead letters.
+    about_queues = (*await diagnose_limits(database, None), *await diagnose_standing(database))
     inspector = DatabaseInspector(database)
     try:
         now = (await inspector.server()).clock
-        unhealthy = await inspector.failing(_MAX_FAILING + 1)
+        unhealthy = await inspector.failing(_MAX_FAILING + 1)  # One more shows whether there are others.
     except StoreUnavailable as error:
-        return (*customers, failure(CHECK, one_line(error)), *standing)
+        return (*customers, failure(CHECK, one_line(error)), *about_queues)
 
     read_errors: Findings = ()
     try:
@@ -46,8 +50,8 @@ async def diagnose_traffic(database: Database) -> Findings:
 
     selected = listed.select_failing(unhealthy[:_MAX_FAILING])
     failing = failing_findings(selected, is_complete=len(unhealthy) <= _MAX_FAILING)
-    others = read_errors or problems.problem_findings(listed, (*failing, *standing))
-    return (*customers, *failing, *others, *standing)
+    others = read_errors or problems.problem_findings(listed, (*failing, *about_queues))
+    return (*customers, *failing, *others, *about_queues)
 
 
 def _as_json(problem: OpenProblem) -> api_responses.OpenProblemShown:

@@ -48,16 +48,24 @@ def _find(root: Path, pattern: str) -> list[Path]:
 def _read_runbooks() -> bytes:
     """Return the runbooks without the manual's comments, and with its links to other pages as plain text."""
     page = (PACKAGED if PACKAGED.is_dir() else _CHECKOUT.parent) / _RUNBOOKS
-    text = re.sub(rb"(?m)^<!--.*-->\n", b"", _find(page.parent, page.name)[0].read_bytes())
+    source = _find(page.parent, page.name)[0]
+    text = re.sub(rb"(?m)^<!--.*-->\n", b"", source.read_bytes())
+    # `[backups](guides/backups.md#restore)` becomes `backups`.
     return re.sub(rb"\[([^][]+)\]\([\w/.-]+\.md(?:#[\w-]+)?\)", rb"\1", text)
 
 
 def _read_ops_files() -> dict[Path, bytes]:
     root = PACKAGED if PACKAGED.is_dir() else _CHECKOUT
-    files = {source.relative_to(root): source.read_bytes() for pattern in _PATTERNS for source in _find(root, pattern)}
+    files = {}
+    for pattern in _PATTERNS:
+        for source in _find(root, pattern):
+            files[source.relative_to(root)] = source.read_bytes()
     files[_RUNBOOKS] = _read_runbooks()
     # In a checkout, the chart has a symbolic link to the rules. Not every archive keeps it.
-    return files | {_CHART / "rules" / name.name: content for name, content in files.items() if name.parent == _RULES}
+    rule_files = [path for path in files if path.parent == _RULES]
+    for path in rule_files:
+        files[_CHART / "rules" / path.name] = files[path]
+    return files
 
 
 def write_ops_files(directory: Path, *, overwrite: bool) -> list[Path]:
