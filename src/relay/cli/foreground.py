@@ -33,6 +33,7 @@ def run(
     """Fork the workers of `roles`, then run `body` until a signal stops it. Raise `CommandFailed` if it cannot run."""
     # A launcher may have ignored this signal. The kernel would then discard every child's exit status.
     signal.signal(signal.SIGCHLD, signal.SIG_DFL)
+    # As a container's first process, leave a parent behind to reap orphans and forward signals.
     fork_if_pid1()
     workers = [role for role in roles for _ in range(worker_count(role, settings))]
     with startup_errors(), forked_workers(workers) as forked, asyncio.Runner(loop_factory=loop_factory) as runner:

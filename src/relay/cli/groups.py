@@ -1,4 +1,8 @@
-"""Groups of commands. A group imports a command only to run it, accepts old spellings, and corrects unknown words."""
+"""Groups of commands. A group imports a command only to run it, accepts old spellings, and corrects unknown words.
+
+An old spelling is a command's name in an earlier release. It still works, but the help does not list it. The tables of
+names are in `relay.cli.spellings`.
+"""
 
 from __future__ import annotations
 
@@ -16,9 +20,10 @@ from relay.cli.spellings import ADMIN_SECTIONS, GUESSED_COMMANDS, GUESSED_VERBS,
 
 ROOT = "relay"
 
-_PATHS = {name: f"admin {name}" for section in ADMIN_SECTIONS.values() for name in section} | {
-    name: name for section in SECTIONS.values() for name in section
-}
+_ADMIN_PATHS = {name: f"admin {name}" for section in ADMIN_SECTIONS.values() for name in section}
+_ROOT_PATHS = {name: name for section in SECTIONS.values() for name in section}
+_PATHS = _ADMIN_PATHS | _ROOT_PATHS
+"""The words after `relay` that run each command, such as `admin backup` for `backup`."""
 _SIMILARITY = 0.7
 
 _WARN_THEMSELVES = ("up", "gateway", "dispatcher", "testkit", "doctor", "admin")
@@ -34,10 +39,11 @@ class Group(click.Group):
         super().__init__(*args, **kwargs)
         self._sections = sections or {}
         self._entries = {name: entry for section in self._sections.values() for name, entry in section.items()}
-        self._own_names = list(self.commands)
+        self._own_names = list(self.commands)  # The commands that are not in `sections`.
+        # Where to import each command that is loaded on demand, as `MODULE` or `MODULE:NAME`.
         self._locations = {name: entry.module for name, entry in self._entries.items()}
         prefix = "" if self.name == ROOT else self.name
-        self._old = {}
+        self._old = {}  # The old spellings in this group.
         for spelling, replacement in OLD_SPELLINGS.items():
             group, _, name = spelling.rpartition(" ")
             if group == prefix and not spelling.startswith("-"):
@@ -76,13 +82,13 @@ class Group(click.Group):
             guesses = " or ".join(f"`{guess}`" for guess in self._guesses(ctx, args))
             advice = f" Did you mean {guesses}?" if guesses else ""
             raise click.UsageError(f"No such command {args[0]!r}.{advice}", ctx) from None
-        # `deliveries` is both a group and a released command, which keeps every command line that it accepts.
+        # `deliveries` is both a group and an old command. The old command gets every command line that it accepts.
         if command and name in self._old and name in self.current_names and not _accepts(command, ctx, rest):
             group = self.current_command(name)
-            if isinstance(group, Group) and (
-                not rest or rest[0] in (*group.current_names, *GUESSED_VERBS, *ctx.help_option_names)
-            ):
-                return name, group, rest
+            if isinstance(group, Group):
+                group_words = (*group.current_names, *GUESSED_VERBS, *ctx.help_option_names)
+                if not rest or rest[0] in group_words:
+                    return name, group, rest
         return name, command, rest
 
     def _guesses(self, ctx: click.Context, args: list[str]) -> list[str]:
@@ -95,6 +101,7 @@ class Group(click.Group):
         if verb in self.current_names:
             return [f"{ctx.command_path} {verb}"]
         similar = get_close_matches(word, self.current_names, cutoff=_SIMILARITY)
+        # A word that means `resend` leads to `relay events resend` below, even if a name here looks similar.
         if similar and verb != "resend":
             return [f"{ctx.command_path} {name}" for name in similar]
         elsewhere = _PATHS.get(word) or GUESSED_COMMANDS.get(f"{self.name} {verb}") or GUESSED_COMMANDS.get(word)

@@ -87,6 +87,7 @@ def _run(arguments: list[str], streams: Streams) -> int:
 
 def _is_undecodable(argument: str) -> bool:
     """Return whether an argument has bytes that the locale cannot decode. Names of existing files are exempt."""
+    # Python represents such bytes as surrogates.
     return any("\ud800" <= character <= "\udfff" for character in argument) and not Path(argument).exists()
 
 
@@ -95,6 +96,7 @@ def _hide_passwords(message: str, arguments: list[str]) -> str:
     for argument in sorted(arguments, key=len, reverse=True):
         if re.search(r"://.*:.*@|password=", argument, re.DOTALL | re.IGNORECASE):
             value = re.sub(r"^--[\w-]+=", "", argument)
+            # A message may quote the argument as it is, or escaped by `repr` or `ascii`.
             for form in (value, repr(value)[1:-1], ascii(value)[1:-1]):
                 message = message.replace(form, "***")
     return message

@@ -1,4 +1,4 @@
-"""The names of the commands: current ones, released ones that still work, and words that users may guess."""
+"""The names of the commands: current ones, old spellings that still work, and words that users may guess."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ class Entry(NamedTuple):
 
 
 class OldSpelling(NamedTuple):
-    """The replacement of a released spelling. `module` has the released command if its arguments or output differ."""
+    """The replacement for an old spelling. `module` has the old command if its arguments or output differ."""
 
     new: str
     module: str | None = None
@@ -116,6 +116,7 @@ OLD_SPELLINGS: Mapping[str, OldSpelling] = {
 }
 """Every released spelling that the help no longer lists. Each works as it did, and the reference lists them."""
 
+# Each real verb, and below each real command, with the words that a user may type instead. Errors suggest them.
 _VERBS = {
     "list": "ls search find",
     "show": "get describe view info inspect read cat payload",

@@ -1,4 +1,9 @@
-"""Preview a bulk update on a sample of its endpoints, and add up the results."""
+"""Preview a bulk update on a sample of its endpoints, and add up the results.
+
+The API previews one endpoint at a time, by trying the change on its recent events. The result is an `Impact`: the
+numbers of events that it would gain, lose or fail on, with examples. Its `coverage` describes the events that were
+tried, and its `gaps` are sentences about what was not.
+"""
 
 from __future__ import annotations
 
@@ -28,12 +33,16 @@ if TYPE_CHECKING:
 MAX_ENDPOINTS = 50
 MAX_SECONDS = 15
 _MAX_PASSES = 10
-"""How many neighboring endpoints to try for each place in the sample, because an endpoint may have had no events."""
+"""How many neighboring endpoints to try for each one that is sampled, because an endpoint may have had no events."""
 
 
 @dataclass(slots=True)
 class BulkPreview:
-    """The results for a sample of `total` endpoints. `error` says why the preview stopped early."""
+    """The results for a sample of `total` endpoints.
+
+    `invalid` has the error for each endpoint for which Relay would reject the change. `error` says why the preview
+    stopped early.
+    """
 
     total: int
     impacts: dict[Target, Impact] = field(default_factory=dict)
@@ -45,9 +54,9 @@ class BulkPreview:
         return f"The preview covered {len(self.impacts):,} of {self.total:,} endpoints."
 
     def impact(self, name_customer: Callable[[str], str] = str) -> Impact:
-        """Return one `impact`, with the most harmed endpoints first. Their names include their customers.
+        """Add up the impacts, with the most harmed endpoints first. Their names include their customers.
 
-        `name_customer` turns a customer's ID into its name in text. JSON has the ID.
+        `name_customer` returns the name to show for a customer's ID. The default keeps the ID, as JSON output does.
         """
         total: Impact = {
             "checked": 0,
@@ -57,8 +66,8 @@ class BulkPreview:
             "failed": 0,
             "examples": [],
             "breakdown": [],
-            "unlabeled": [],
-            "unreached": [],
+            "unlabeled": [],  # Events that would be lost because they have no channels.
+            "unreached": [],  # Event types of which no event would arrive on the new channels.
             "coverage": self._total_coverage(name_customer),
             "assumptions": self._assumptions(),
         }
@@ -120,7 +129,10 @@ class BulkPreview:
 
 @dataclass(slots=True)
 class RetryGroups:
-    """The endpoints of a bulk update, grouped by their present retries, so that a rare policy is previewed too."""
+    """The endpoints of a bulk update, grouped by their current retry settings.
+
+    One endpoint of each group is previewed, so that a rare retry policy is not missed.
+    """
 
     groups: dict[str, list[Target]] = field(default_factory=dict)
 

@@ -76,7 +76,7 @@ def find_organization(relay: ApiClient) -> str:
 
 @dataclass(frozen=True, slots=True)
 class BulkUpdate:
-    """One change to many endpoints. `note` reports a wait for the server."""
+    """One change to many endpoints. `conditions` come from `--where`, and `note` prints a message for the user."""
 
     relay: ApiClient
     organization: str
@@ -96,11 +96,12 @@ class BulkUpdate:
             query["cursor"] = page["next_cursor"]
 
     def can_pin(self, endpoint: EndpointShown) -> bool:
-        """Return whether the endpoint wants events that can have channels."""
+        """Return whether the endpoint can be limited to channels. Vendors' and Relay's own events have none."""
         subscriber = Subscriber(
             endpoint["name"], endpoint.get("source"), endpoint["event_types"], endpoint.get("filter")
         )
-        if subscriber == Subscriber(subscriber.name, event_types=[ALL]):
+        wants_everything = subscriber == Subscriber(subscriber.name, event_types=[ALL])
+        if wants_everything:
             return True  # This saves a request for most customers.
         self.relay.act_in(endpoint["tenant"])
         try:

@@ -65,7 +65,8 @@ def include_customers(relay: ApiClient) -> None:
     if relay.spans_tenants:
         return
     try:
-        # An operator sees every tenant unless it selected an organization. That is so even if it selected a customer.
+        # The caller acts as an organization if it sees exactly one, and no standard tenant. An operator that has not
+        # selected an organization sees every tenant, even if it selected a customer.
         organizations = first_two_tenants(relay, "organization")
         if len(organizations) == 1 and read_settings().tenant in (None, organizations[0]["id"]):
             relay.spans_tenants = not first_two_tenants(relay, "standard")
@@ -98,6 +99,7 @@ def note_omitted_customers(
     try:
         if tenant is None:
             signals: SignalsShown = relay.call("GET", "/v1/signals")
+            # Only an organization's health signals have one of these fields.
             is_organization = signals.get("customers") is not None or bool(signals.get("customers_unmeasured"))
         else:
             selected: TenantShown = relay.call("GET", f"/v1/tenants/{quote(tenant, safe='')}")

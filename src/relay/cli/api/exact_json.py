@@ -1,7 +1,8 @@
 """Read and write JSON without rounding its numbers.
 
-`json` cannot write a number from its text, so a parsed float is a marked string, which `dumps` unquotes. msgspec can,
-but it rejects lone surrogates.
+`loads` keeps each float as a string: a random marker followed by the original digits. `dumps` removes the marker and
+the quotes again. The `json` module has no other way to write a number from its text. msgspec has one, but it rejects
+lone surrogates.
 """
 
 from __future__ import annotations

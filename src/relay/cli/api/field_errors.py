@@ -31,6 +31,7 @@ CREDENTIAL_FIELD_OPTIONS: Mapping[str, str] = MappingProxyType(
 @contextmanager
 def errors_as_options(options: Mapping[str, str]) -> Iterator[None]:
     """Rewrite API errors raised in the block so that they name options instead of request fields."""
+    # Matches `/FIELD` or `/FIELD/PART` outside a longer path. For example, `/scopes/0` becomes `--scope 0`.
     pointer = re.compile(rf"(?<![\w/])/({'|'.join(options)})\b(?:/([\w-]+))?")
 
     def option(match: re.Match[str]) -> str:

@@ -1,4 +1,8 @@
-"""Fetch copies of events and post them to a local receiver, with the headers of a real delivery."""
+"""Fetch copies of events and post them to a local receiver, with the headers of a real delivery.
+
+This is the sending half of `relay listen`. A signature profile is a signing scheme, such as Relay's or Stripe's. An
+endpoint can also have its own format: a custom `hmac` signature and custom names for the event's headers.
+"""
 
 from __future__ import annotations
 
@@ -43,6 +47,7 @@ TIMEOUT_SECONDS = 30.0
 MAX_BODY_BYTES = 4096
 MAX_STORED_EVENTS = 10_000
 
+# A copy has no endpoint and no lease, so this stands in for their IDs.
 _NO_ID = UUID(int=0)
 
 T = TypeVar("T")
@@ -58,7 +63,7 @@ class Response(NamedTuple):
 
 
 class VendorParts(NamedTuple):
-    """The parts of a request that its vendor decides."""
+    """The URL, body and headers of a request as the event's vendor would have sent it."""
 
     url: str
     body: bytes
@@ -169,6 +174,7 @@ class Forwarder:
         return None
 
     def _with_format(self, event: ListenedEvent) -> Destination:
+        """Return the destination for an event, with the format of the endpoint that normally receives it."""
         destination = self._destinations[self.profile_for(event)]
         if event.get("hmac"):
             # The format needs the secret as it was given, and can sign the extra headers.
@@ -192,7 +198,8 @@ class Forwarder:
         merged = httpx.Headers(headers, encoding="utf-8")
         for overrides in (vendor.headers if vendor else {}, self._headers):
             merged.update(httpx.Headers(overrides, encoding="utf-8"))
-        url = httpx.URL((vendor or request).url, userinfo=httpx.URL(request.url).userinfo)
+        target = vendor.url if vendor else request.url
+        url = httpx.URL(target, userinfo=httpx.URL(request.url).userinfo)  # Keep the URL's user and password.
         extensions = {}
         if url.host.endswith(".localhost"):  # These names are loopback (RFC 6761), but not every resolver knows that.
             merged.setdefault("Host", url.netloc.decode())
@@ -213,7 +220,7 @@ def _read_failure(response: httpx.Response) -> Response:
     body, is_truncated, deadline = b"", False, time.monotonic() + TIMEOUT_SECONDS
     try:
         for piece in response.iter_bytes():
-            body += piece[: MAX_BODY_BYTES + 1]
+            body += piece[: MAX_BODY_BYTES + 1]  # One more byte shows that the body is longer.
             if len(body) > MAX_BODY_BYTES or time.monotonic() > deadline:
                 is_truncated = True
                 break
@@ -242,6 +249,7 @@ def _destination(url: str, signature: SignatureProfile, secret: Secret) -> Desti
 
 
 def _as_delivery(event: ListenedEvent, payload: bytes) -> ClaimedDelivery:
+    """Present an event as a first attempt, so that the dispatcher's code can build its request."""
     receipt_id = ids.parse(ids.RECEIPT, event["receipt_id"])
     received_at = datetime.fromisoformat(event["received_at"])
     return ClaimedDelivery(

@@ -1,6 +1,9 @@
 """Find an API resource by its ID or name.
 
 An ID takes precedence over a name. A name that several resources share is an error.
+
+A command "spans tenants" while it covers an organization's customers or all tenants. Once it has found its resource, it
+continues in that resource's tenant: later requests go only there.
 """
 
 from __future__ import annotations

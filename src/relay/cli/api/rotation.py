@@ -1,4 +1,7 @@
-"""Ask for confirmation before a secret rotation that could make a receiver reject requests."""
+"""Ask for confirmation before a secret rotation that could make a receiver reject requests.
+
+After a rotation, the previous secret stays in use for a period called the overlap.
+"""
 
 from __future__ import annotations
 
@@ -31,7 +34,11 @@ def check_overlap(resource: EndpointShown | SourceShown, verb: str) -> None:
 
 
 def check_single_signature(endpoint: EndpointShown, overlap: float | None, streams: Streams, *, force: bool) -> None:
-    """Say what a rotation does to a format with one signature. Raise `CommandFailed` unless the user accepts that."""
+    """Warn if the endpoint's signature header cannot hold both the old and the new signature.
+
+    Raise `CommandFailed` unless the user confirms or passed `--force`. `overlap` is in seconds, or None for the
+    default.
+    """
     warning = endpoint.get("rotation_warning")
     if warning and overlap is not None:
         warning = rotation_warning(

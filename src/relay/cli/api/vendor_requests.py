@@ -1,4 +1,4 @@
-"""Give a listener's copy of an event the request that its vendor would have sent."""
+"""Sign the events that `relay listen` forwards as their vendor, such as Stripe, would sign them."""
 
 from __future__ import annotations
 
@@ -24,9 +24,11 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True)
 class VendorSigner:
-    """Signs with the listener's `secret`, or asks Relay to sign with the source's if `prefers_source` is set.
+    """Signs requests to `url` in their vendor's format.
 
-    Only Relay has the signature of a vendor with a public key. `note` reports why a request stays unsigned.
+    It signs locally with `secret`, or asks Relay to sign with the source's real secret if `prefers_source` is set. It
+    also asks Relay if the vendor uses a public key, because only Relay has that signature. `note` reports why a request
+    stays unsigned.
     """
 
     relay: ApiClient
@@ -42,7 +44,10 @@ class VendorSigner:
         return str(url.copy_with(raw_path=url.raw_path, userinfo=b""))
 
     def sign(self, event: ListenedEvent) -> VendorParts | None:
-        """Return None if the event's handler gets no vendor's request, or if this run cannot sign one."""
+        """Return the vendor's request, or None if real deliveries of the event are not signed that way.
+
+        Also return None, with a note, if this command cannot produce the signature.
+        """
         vendor = event.get("vendor")
         if vendor is None:
             return None
@@ -64,6 +69,7 @@ class VendorSigner:
             if error.problem is None or error.problem["code"] != "invalid":
                 raise
             raise CannotSign(error.problem["detail"]) from error
+        # Restore the vendor's capitalization of the header names.
         spellings = by_lowercase(signed.get("header_names", ()))  # Relay 0.5.0 has no such field.
         headers = {spellings.get(name) or usual_spelling(name): value for name, value in signed["headers"].items()}
         return VendorParts(signed["url"], b64decode(signed["payload_base64"]), headers)

@@ -47,6 +47,7 @@ def send_batch(relay: ApiClient, batch: Sequence[bytes], streams: Streams) -> No
                 message = f"Stopped after {len(results)} of {total} events ({accepted} accepted): {error}"
                 raise CommandFailed(message) from error
             progress.update(len(results))
+    # Check the first event that reached no endpoint and named no tenant. It may have been meant for a customer.
     for number, (event, result) in enumerate(zip(batch, results, strict=True), start=1):
         if "error" in result or result.get("deliveries") != []:
             continue
@@ -73,7 +74,7 @@ def _requests(events: Sequence[bytes], *, max_bytes: int = MAX_BYTES) -> Iterato
             yield request
             request, size = [], 0
         request.append(event)
-        size += len(event) + 1
+        size += len(event) + 1  # A comma follows each event.
     if request:
         yield request
 

@@ -18,13 +18,15 @@ from relay.transports.registry import CREDENTIALS
 if TYPE_CHECKING:
     from relay.api_responses import EndpointShown
 
+# The fields that `--all` cannot set.
 _OF_ONE_ENDPOINT = ("url", "name", "source", "sign_as_vendor", "tls", "oauth2", *CREDENTIALS)
+# The fields that change only how events are delivered, so a preview on recent events would show nothing.
 _DELIVERY_OPTIONS = {"retry", "success_statuses", *(option.name for option in OPTIONS)} - {"method", "when_disabled"}
 
 
 @dataclass(frozen=True, slots=True)
 class EndpointEdit:
-    """A requested change. `reset` names the `fields` that do not build on their current values."""
+    """A requested change. `reset` names the `fields` that replace their current values instead of merging."""
 
     fields: dict[str, Any]
     removed_headers: tuple[str, ...]

@@ -2,6 +2,9 @@
 
 The body contains only the flags that were given, so the API's defaults or the current values apply to the rest. Every
 credential can be read from a file instead of the command line.
+
+Many flags are generated. `OPTIONS` declares an endpoint's simple options, such as its rate limit. `CREDENTIALS`
+declares the credentials of the transports, such as AWS keys. `given` holds the flags' values by parameter name.
 """
 
 from __future__ import annotations
@@ -40,7 +43,7 @@ def _flag_for(credential: str, field: CredentialField) -> str:
     return f"{flag}-file" if field.is_secret else flag
 
 
-_DECLARED = {
+_CREDENTIAL_FLAGS = {
     _flag_for(name, field): (name, field) for name, credential in CREDENTIALS.items() for field in credential.fields
 }
 """The credential and field that each flag such as `--login-username` sets."""
@@ -71,7 +74,7 @@ FIELD_FLAGS = {
     "oauth2/client_secret": "--oauth2-client-secret-file",
     "oauth2/scopes": "--oauth2-scope",
     "oauth2/params": "--oauth2-param",
-    **{f"{name}/{field.name}": flag for flag, (name, field) in _DECLARED.items()},
+    **{f"{name}/{field.name}": flag for flag, (name, field) in _CREDENTIAL_FLAGS.items()},
     **{name: f"--{name}-*" for name in CREDENTIALS},
     **{option.name: option.flag for option in OPTIONS},
 }
@@ -245,7 +248,7 @@ def _credential_flags() -> list[Callable[[F], F]]:
             metavar="NAME=VALUE",
             help="An extra parameter of the token request, such as audience. Can be repeated.",
         ),
-        *(_declared_flag(flag, field) for flag, (_, field) in _DECLARED.items()),
+        *(_declared_flag(flag, field) for flag, (_, field) in _CREDENTIAL_FLAGS.items()),
     ]
 
 
@@ -301,6 +304,7 @@ def changed_headers(current: Mapping[str, str], given: Mapping[str, str], remove
 
 
 def _headers(given: Mapping[str, Any], streams: Streams) -> dict[str, str]:
+    """Return the custom headers. First check that at most one of all the file flags reads stdin."""
     files = parse_pairs(given["header_files"], "=", "NAME=FILE")
     all_files = list(files.values())
     for name, value in given.items():
@@ -314,9 +318,10 @@ def _headers(given: Mapping[str, Any], streams: Streams) -> dict[str, str]:
 
 def _declared_credentials(given: Mapping[str, Any], streams: Streams) -> dict[str, dict[str, object]]:
     credentials: dict[str, dict[str, object]] = {}
-    for flag, (name, field) in _DECLARED.items():
+    for flag, (name, field) in _CREDENTIAL_FLAGS.items():
         if value := given[flag.removeprefix("--").replace("-", "_")]:
             if field.is_secret:
+                # A field with `normalize_file` takes a whole file, such as a key file.
                 value = read_key_file(value, streams) if field.normalize_file else read_secret(value, streams)
             credentials.setdefault(name, {})[field.name] = value
     return credentials

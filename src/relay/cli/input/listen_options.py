@@ -16,8 +16,10 @@ from relay.domain.endpoints.config import SignatureProfile
 from relay.domain.endpoints.signing import SECRET_PREFIX, STANDARD_PROFILES, check_secret
 from relay.domain.vendors.keys import standard_key
 
+# A port, a path or both, such as `3000`, `:3000/hooks` or `/hooks`.
 _WITHOUT_HOST = re.compile(r"(?::?([0-9]+))?([/?].*)?")
 _SCHEME = re.compile(r"[A-Za-z][A-Za-z0-9+.-]*://")
+# A comma before the next `Name:`. One before `https://` is part of a value.
 _NEXT_HEADER = re.compile(r",\s*(?=[\w-]+:(?!//))")
 _HMAC_BLOCK_BYTES = 64
 
@@ -50,7 +52,10 @@ def split_lists(texts: Iterable[str], option: str) -> list[str]:
 
 
 def with_prefixes(names: Sequence[str], prefixes: Iterable[str]) -> list[str]:
-    """Add the patterns that select a vendor's own names for its events. GitHub's `issues` covers all its actions."""
+    """Return the names, and the patterns that match them under each vendor's prefix.
+
+    For example, `issues` with the prefix `github` adds `github.issues` and `github.issues.*`.
+    """
     patterns = list(names)
     for prefix in prefixes:
         for name in names:
@@ -66,20 +71,23 @@ def with_prefixes(names: Sequence[str], prefixes: Iterable[str]) -> list[str]:
 def parse_headers(texts: Iterable[str]) -> dict[str, str]:
     """Parse lists such as `Host: app.test, X-Team: a`. Unlike an endpoint, a listener can set `Host`."""
     headers = parse_pairs([header for text in texts for header in _NEXT_HEADER.split(text)], ":", "NAME:VALUE")
+    # The check forbids `Host`, so validate its value under another name.
+    renamed = {f"x-{name}" if name.lower() == "host" else name: value for name, value in headers.items()}
     try:
-        check_custom_headers(
-            {f"x-{name}" if name.lower() == "host" else name: value for name, value in headers.items()}
-        )
+        check_custom_headers(renamed)
     except InvalidHeaders as error:
         raise click.UsageError(f"--header: {error}") from None
     return headers
 
 
 def local_secret(profile: SignatureProfile, text: str) -> Secret:
-    """Accept a secret that the profile's libraries accept, however short, or raise `InvalidSecret`."""
+    """Return the secret for a signature profile, or raise `InvalidSecret`.
+
+    Unlike an endpoint, a listener accepts any secret that the profile's libraries accept, however short.
+    """
     if profile not in STANDARD_PROFILES:
         return Secret(text)
     if key := standard_key(text.removeprefix("v1,")):
-        # HMAC pads its key with zeros, so this changes no signature.
+        # Pad a short key to pass the length check. HMAC pads its key with zeros too, so no signature changes.
         text = SECRET_PREFIX + b64encode(key.ljust(_HMAC_BLOCK_BYTES, b"\0")).decode()
     return check_secret(profile, text)

@@ -79,24 +79,26 @@ def fetch_batches(
     `keep` applies a filter that the server does not have.
     """
     items: list[Item] = []
-    yielded, status = 0, StatusLine(streams)
+    yielded = 0  # The size of the early batch, if there was one.
+    status = StatusLine(streams)
     page_size = PAGE_SIZE if limit is None or keep else limit + 1  # One more shows whether the limit cuts the list.
     pages: Iterator[Page[Item]] = relay.whole_pages(path, query, size=page_size)
     try:
         for number, page in enumerate(pages, 1):
             items += filter(keep, page["data"]) if keep else page["data"]
             status.show("")
-            if limit is not None and (len(items) > limit or (len(items) == limit and page.get("incomplete"))):
+            is_searching = page.get("incomplete")  # The search has older events left to scan.
+            if limit is not None and (len(items) > limit or (len(items) == limit and is_searching)):
                 noun = inflect(limit, "result")
                 more = "see more" if len(items) > limit else "search further"
                 streams.note(f"Showing the first {limit} {noun}. Use --limit or --all to {more}.")
                 break
-            if items and page.get("incomplete") and not yielded:
+            if items and is_searching and not yielded:
                 yielded = len(items)
                 yield items[:]
             if page["next_cursor"]:
                 searched_to = page.get("searched_to")
-                reached = f"back to {searched_to[:16]}Z" if searched_to else f"page {number:,}"
+                reached = f"back to {searched_to[:16]}Z" if searched_to else f"page {number:,}"  # Omit seconds.
                 status.show(printable(f"Searching: {len(items):,} found, {reached}"))
     finally:
         status.show("")

@@ -1,4 +1,8 @@
-"""The options that set a tenant's fields, shared by the commands that create and update tenants and customers."""
+"""The options that set a tenant's fields, shared by the commands that create and update tenants and customers.
+
+`SETTINGS` declares most of those fields, and their options are generated from it. The `--hmac-*` and `--event-*-header`
+flags set a custom signature format in `endpoint_defaults`.
+"""
 
 from __future__ import annotations
 
@@ -34,6 +38,7 @@ _OTHER_FLAGS = {
 FIELD_OPTIONS = _OTHER_FLAGS | {
     f"limits/{name}" if name in LIMITS else name: setting.flag for name, setting in SETTINGS.items()
 }
+"""The flag that an error names instead of each request field."""
 
 
 def _flags_in(section: str) -> list[str]:
@@ -105,7 +110,10 @@ def settings_options(*, for_customer: bool = False) -> Callable[[F], F]:
 
 
 def settings_body(given: Mapping[str, Any], current_hmac: Callable[[], dict[str, str]] = dict) -> dict[str, Any]:
-    """Return the request body for the options that were given. Raise `click.BadParameter` if one is malformed."""
+    """Return the request body for the options that were given. Raise `click.BadParameter` if one is malformed.
+
+    `current_hmac` fetches the default signature format, into which the `--hmac-*` flags are merged.
+    """
     body = {}
     for name, value in given.items():
         was_given = value not in (None, ())
@@ -137,8 +145,9 @@ def _parse(setting: Setting, text: str) -> object:
         return WholeSeconds(1)(text)
     if setting.value_type is str:
         return text
-    number: Callable[..., Callable[[str], object]] = FiniteFloat if setting.value_type is float else click.IntRange
-    return number(setting.minimum, min_open=setting.excludes_minimum)(text)
+    range_type: Callable[..., Callable[[str], object]] = FiniteFloat if setting.value_type is float else click.IntRange
+    parse_number = range_type(setting.minimum, min_open=setting.excludes_minimum)
+    return parse_number(text)
 
 
 def _add_format(body: dict[str, Any], hmac: dict[str, Any], current_hmac: Callable[[], dict[str, str]]) -> None:

@@ -1,4 +1,8 @@
-"""The options of `relay sources` that apply to a source with a provider."""
+"""The options of `relay sources` that apply to a source with a provider.
+
+A provider is a vendor's rules for signatures and event types. The `--hmac-*` flags describe a custom signature, and
+endpoints share them. The `*_FIELD_OPTIONS` tables give the flag that an error names instead of each request field.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""Parse `--where OPTION=VALUE`. A condition that no endpoint could meet, such as a misspelled one, is an error."""
+"""Parse the `--where OPTION=VALUE` conditions of `relay endpoints update --all`.
+
+OPTION is a field such as `retry`, or a part of one such as `retry.preset`. An empty value means unset, and becomes
+None. A condition that no endpoint could meet, such as a misspelled one, is an error.
+"""
 
 from __future__ import annotations
 
@@ -27,6 +31,7 @@ def _json(text: str) -> object:
 
 
 def _list(element: Callable[[str], object], text: str) -> list[object]:
+    """Parse a JSON array or a comma-separated list."""
     items: Any = _json(text) if text.startswith("[") else text.split(",")
     return [element(str(item).strip()) for item in items]
 
@@ -37,13 +42,18 @@ def _object(name: str, text: str) -> dict[str, object]:
         raise click.BadParameter("Give a JSON object, or test one part, as in retry.preset=patient.")
     if name == "filter":
         return value
-    return {part: _read_value(f"{name}.{part}", str(part_value)) or part_value for part, part_value in value.items()}
+    parts = {}
+    for part, given in value.items():
+        parsed = _read_value(f"{name}.{part}", str(given))
+        parts[part] = parsed or given
+    return parts
 
 
 def _only_unset(_: str) -> None:
     raise click.BadParameter("You can test only that this option is unset. Leave the value empty.")
 
 
+# The parser for the value of each OPTION.
 _PARSERS: Mapping[str, Callable[[str], object]] = {
     **{option.name: click.types.convert_type(value_type(option)) for option in OPTIONS},
     **dict.fromkeys(("name", "url", "uid", "source"), click.STRING),

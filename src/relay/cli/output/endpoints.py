@@ -1,4 +1,8 @@
-"""Display the API's JSON for endpoints."""
+"""Display the API's JSON for endpoints.
+
+In that JSON, `closed_by` names the cause that blocks an endpoint, such as its circuit breaker. `opens_at` is when
+sending resumes.
+"""
 
 from __future__ import annotations
 

@@ -1,7 +1,10 @@
 """Show how a change would treat recent events.
 
-A dry run prints the whole preview. A real change prints only harmful effects, as warnings, and what Relay assumed about
-pins. It goes ahead even if its preview fails.
+Relay previews a change by trying it on a sample of them. The result is its `impact`: the events that would be gained,
+lost or rejected. The impact's `coverage` describes the sample, and its `gaps` say what could not be checked.
+
+A dry run prints the whole preview. A real change prints only the harmful effects, as warnings, and what Relay assumed
+about pins (senders naming a schema version). It goes ahead even if its preview fails.
 """
 
 from __future__ import annotations

@@ -2,6 +2,9 @@
 
 Each signal is shown with its status, normal range and thresholds, using the same labels as the console. If the signals
 are unavailable, the reason is shown and the command continues.
+
+The API calls a signal's status its `verdict`, and its thresholds `marks`. `page` means critical. A limited backlog is
+one that an endpoint's own rate or concurrency limit causes.
 """
 
 from __future__ import annotations
@@ -75,7 +78,7 @@ class SignalsView:
     totals: SignalsShown | None = None
 
     def document(self) -> dict[str, object]:
-        # Scripts iterate over `signals`, so the problems stand beside it.
+        # Scripts iterate over `signals`, so the problems go in separate top-level fields.
         signals = dict(self.values or {})
         problems = {name: signals.pop(name) for name in _PROBLEM_NAMES if name in signals}
         return {"signals": signals or None, "signals_missing": self.missing, **problems}
@@ -185,7 +188,8 @@ def _table(signals: _Signals) -> Iterator[RenderableType]:
     rows += [_inflow_row(endpoint, inflow["marks"]) for endpoint in endpoints[:MAX_CONSUMERS]]
     yield table(_COLUMNS, rows)
     unlisted = [endpoint for endpoint in endpoints[MAX_CONSUMERS:] if endpoint["letters"] > 0]
-    if more := inflow["more"] + len(unlisted):
+    more = inflow["more"] + len(unlisted)  # The API leaves some endpoints out too.
+    if more:
         yield escaped_text(f"  and {more} more: relay dlq list")
     if oldest["verdict"] == "warn" and oldest["seconds"] >= oldest["marks"]["page"]:
         yield escaped_text("The oldest open receipt is a customer's, so it is at most a warning.")

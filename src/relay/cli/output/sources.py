@@ -1,4 +1,8 @@
-"""Print sources, and the remaining steps of a vendor source's set-up."""
+"""Print sources, and the remaining steps of a vendor source's set-up.
+
+A `Setup` is a vendor source's progress: its status and the endpoints that subscribe to it. A rejection is a request
+that failed verification. A source can keep those for a retry.
+"""
 
 from __future__ import annotations
 

@@ -55,7 +55,10 @@ def escaped_text(text: object, style: str = "") -> Text:
 
 @dataclass(frozen=True)
 class ResponsiveTable:
-    """A table that is printed as one list of names and values per row if the terminal is too narrow for its columns."""
+    """A table that is printed as one list of names and values per row if the terminal is too narrow for its columns.
+
+    The function `table` describes the layout fields.
+    """
 
     columns: Sequence[str]
     rows: Sequence[Sequence[Text]]
@@ -89,7 +92,7 @@ class ResponsiveTable:
     def _fitted_widths(self, available: int) -> dict[str, int]:
         """Return the width of each column that is kept. Each step applies only as far as the table is too wide."""
         widths = self._full_widths()
-        minor = [name for name in self.omit if name in self.shorten]
+        minor = [name for name in self.omit if name in self.shorten]  # These may be both shortened and omitted.
 
         # Drop ID columns, unless shortening the minor columns would be enough.
         spare = sum(_spare_width(name, widths[name]) for name in minor if name in widths)
@@ -102,7 +105,7 @@ class ResponsiveTable:
             if _total_width(self._capped(widths, _MIN_SHORTENED)) > available:
                 widths.pop(name, None)
 
-        # A table with IDs counted on shortening its minor columns, so they go before names, URLs and states.
+        # The first step assumed that the minor columns shrink, so shorten them before names, URLs and states.
         if self.ids:
             for name in minor:
                 excess = _total_width(widths) - available
@@ -183,7 +186,7 @@ class ShellCommand:
     command: str
 
     def __rich_console__(self, _: Console, options: ConsoleOptions) -> RenderResult:
-        width = max(options.max_width - 4, 1)
+        width = max(options.max_width - 4, 1)  # Leave space for the indent and the backslash.
         lines = textwrap.wrap(printable(self.command), width, break_long_words=False, break_on_hyphens=False)
         yield _no_wrap(Text(" \\\n".join(f"  {line}" for line in lines)))
 
@@ -205,7 +208,7 @@ def table(
     `fallback` replaces the default layout for narrow terminals.
 
     To keep each row on one line, name the columns whose values may be cut in `shorten`, and the columns that may be
-    left out in `omit`, least important first. The columns in `ids` are left out before any other column suffers.
+    left out in `omit`, least important first. The columns in `ids` are left out before a name or URL is cut.
     """
     cells = [_row_cells(row) for row in rows]
     kept = []

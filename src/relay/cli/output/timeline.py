@@ -2,6 +2,10 @@
 
 The output is readable without color and is ASCII except for names. Untrusted text is escaped. The length is bounded
 regardless of the number of endpoints and attempts. Values that users copy, such as IDs, are never split across lines.
+
+A timeline is a list of steps, drawn as a strip of characters. A step's `line` is the delivery's state during it, its
+`mark` is what happened at its end, and `then` is the state that follows. Times are milliseconds since the event
+arrived.
 """
 
 from __future__ import annotations
@@ -80,7 +84,10 @@ _Cell = Interval | Milestone
 
 @dataclass(frozen=True)
 class ReceiptView:
-    """A printable view of a receipt. `attempts` is keyed by delivery ID. An older server gives no `excluded`."""
+    """A printable view of a receipt. `attempts` is keyed by delivery ID.
+
+    `excluded` lists the endpoints that did not get the event. An older server does not provide it.
+    """
 
     receipt: ReceiptDetail
     now: datetime
@@ -116,7 +123,8 @@ def render_receipt(view: ReceiptView, width: int) -> Iterator[Text]:
     yield from _wrap(headline(view.receipt).split("  "), width, gap="  ")
     if query := view.receipt.get("query"):
         text = f"query  {query}"
-        yield from (escaped_text(text[start : start + width]) for start in range(0, len(text), width))
+        for start in range(0, len(text), width):
+            yield escaped_text(text[start : start + width])
     yield from _render_stages(view.receipt, width)
     deliveries = timeline_deliveries(view.receipt)
     if deliveries:
@@ -166,6 +174,7 @@ class _Scale:
     times_ms: Sequence[float]
 
     def column(self, milliseconds: float) -> int:
+        # The axis runs from 1 ms to the latest time, and covers at least 10 ms.
         last = max([10.0, *self.times_ms])
         return round((self.width - 1) * log10(max(milliseconds, 1.0)) / log10(last))
 

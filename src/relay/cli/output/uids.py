@@ -1,4 +1,7 @@
-"""Look up the uids by which a command's text names customers. A failed lookup leaves the ID, and fails no command."""
+"""Look up customers' uids, so that a command's text can show them instead of IDs.
+
+A uid is an organization's own ID for a customer. If a lookup fails, the text keeps the ID and the command continues.
+"""
 
 from __future__ import annotations
 
@@ -23,7 +26,10 @@ _TIMEOUT_SECONDS = 3.0
 
 
 class _Tenants:
-    """The tenants that one command has looked up. It has its own client, because the command's switches tenants."""
+    """The tenants that one command has looked up.
+
+    It has its own API client, because each lookup changes the tenant that a client acts in.
+    """
 
     def __init__(self, ctx: click.Context) -> None:
         self._ctx = ctx
@@ -51,7 +57,7 @@ class _Tenants:
 
 
 def customer_label(tenant: str) -> str:
-    """Return a customer's uid, or else the ID, for text that is about one organization."""
+    """Return a customer's uid, or else the ID. Uids are unique only within one organization."""
     if tenant == DEFAULT_TENANT or not tenant.startswith(ID_PREFIX):
         return tenant
     customer = _look_up(tenant)
@@ -59,7 +65,7 @@ def customer_label(tenant: str) -> str:
 
 
 def customer_reference(tenant: str) -> str:
-    """Return a customer's uid if the shell's key selects that same customer by it, or else the ID."""
+    """Return the value for `--tenant`: the uid if it selects this same customer, or else the ID."""
     label = customer_label(tenant)
     if label == tenant:
         return tenant

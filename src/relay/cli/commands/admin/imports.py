@@ -1,4 +1,7 @@
-"""`relay admin import`: copy the configuration of another webhook service."""
+"""`relay admin import`: copy the configuration of another webhook service.
+
+A "leftover" is an item that an earlier run imported and that has since been deleted in Svix.
+"""
 
 from __future__ import annotations
 

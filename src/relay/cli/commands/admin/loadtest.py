@@ -307,8 +307,9 @@ def sweep_command(
 
     def save(measured: sweep.SweepResult) -> None:
         if output is not None:
+            is_own_file = len(measured.measured) > 1  # The results are saved again after each configuration.
             with _file_errors("Cannot write the results"):
-                write_atomically(output, sweep.encode(measured), replace=force or len(measured.measured) > 1)
+                write_atomically(output, sweep.encode(measured), replace=force or is_own_file)
 
     with measurement_errors():
         measured = sweep.run(plan, progress_printer(streams), save)

@@ -124,6 +124,7 @@ def _secret_name(user: SecretUser) -> str:
 
 
 def _state(key: StoredKey) -> str:
+    """Return a key's state for the JSON output. `in_force` is the newest key, and `sealed` an older one in use."""
     if key.is_retired:
         return "retired"
     if key.position == 1:
@@ -147,6 +148,7 @@ def _unreadable_message(result: ReencryptionResult) -> str:
 
 
 def _describe_user(user: SecretUser) -> str:
+    """Name the endpoint or source that uses a secret, and say which of its secrets it is."""
     owner = f"{user.kind} {user.name} of {user.tenant}"
     if user.is_config:
         return f"{owner}, receiver's credentials"

@@ -26,6 +26,7 @@ from relay.domain.delivery.replay import ReplayMode
 if TYPE_CHECKING:
     from relay.api_responses import ReplayShown
 
+# The option that an error names instead of each request field.
 _FLAGS = {"since": "--since", "until": "--until", "types": "--type", "mode": "--mode"}
 _COLUMNS: Columns[ReplayShown] = {
     "id": lambda replay: replay["id"],
@@ -43,6 +44,7 @@ def command() -> None:
     """Follow or cancel the jobs that `relay events resend` starts for a period."""
 
 
+# The old spelling `relay replays start`. It still works, but its help points to `relay events resend`.
 @api_command(
     None,
     "start",

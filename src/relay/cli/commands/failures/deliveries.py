@@ -41,7 +41,7 @@ _MISSING_ARGUMENT = {
     "cancel": "Add the delivery's ID: relay deliveries cancel ID",
     "send-now": "Add the delivery's ID: relay deliveries send-now ID",
 }
-"""The released command reads a verb without its argument as an endpoint's name."""
+"""Errors for a subcommand without its argument. The older `relay deliveries ENDPOINT` takes it for a name."""
 
 _COLUMNS: Columns[EndpointDelivery] = {
     "delivery": lambda delivery: delivery["id"],
@@ -129,6 +129,7 @@ def _path(delivery_id: str) -> str:
     return f"/v1/deliveries/{delivery_id}"
 
 
+# The older form without a subcommand: `relay deliveries ENDPOINT|DELIVERY_ID`.
 @api_command(None, "deliveries", "relay deliveries list --endpoint ledger", all_tenants=True)
 @click.argument("of", metavar="ENDPOINT|DELIVERY_ID")
 @_status_option

@@ -2,6 +2,8 @@
 
 A bulk change affects only the dead letters that existed when the command started, so a delivery that fails again in the
 meantime is not re-driven in a loop.
+
+To re-drive is to resend. The actions `redrive` and `resend` call the same route, and differ only in their wording.
 """
 
 from __future__ import annotations
@@ -82,7 +84,10 @@ Filters = dict[str, str | None]
 
 
 class CappedCount(NamedTuple):
-    """An exact count, or a lower bound if `more` is true."""
+    """A number of dead letters. It is exact, or a lower bound if `more` is true.
+
+    `maybe_outdated` counts the dead letters that are held back because a `latest_only` endpoint may have a later event.
+    """
 
     known: int
     more: bool
@@ -150,6 +155,7 @@ def list_all(relay: ApiClient, streams: Streams, /, limit: int | None, **filters
         streams.note(f"{len(without_customer)} of these events named no customer. {no_customer.ADVICE}")
 
 
+# The old spelling `relay dlq redrive`.
 @api_command(None, "redrive", "relay events resend --state dead --endpoint ledger --reason exhausted")
 @filter_options
 @change_options
@@ -248,7 +254,10 @@ def _count_by_tenant(
 
 
 def _owners(relay: ApiClient, body: dict[str, str]) -> list[str]:
-    """Return the tenants that may have matching dead letters. A long queue is not read: every tenant may have some."""
+    """Return the tenants that may have matching dead letters.
+
+    At most `BATCH_SIZE` dead letters are read. If there may be more, every tenant is returned.
+    """
     letters: Iterator[DeadLetterShown] = relay.pages(PATH, body | relay.scope)
     newest = list(islice(letters, BATCH_SIZE))
     owners = [letter["tenant"] for letter in reversed(newest)]
@@ -280,13 +289,15 @@ def _change_in_batches(
     relay: ApiClient, action: str, body: dict[str, str], counted: CappedCount, limit: int | None, streams: Streams
 ) -> int:
     """Re-drive or discard dead letters in batches, each with its own idempotency key. Return the number processed."""
-    changed, idle, more = 0, 0, counted.known > 0
+    changed = 0
+    idle = 0  # Consecutive calls that made no progress.
+    more = counted.known > 0
     cursor: dict[str, str] = {}
     with ProgressBar(
         streams, _PAST_TENSE[action], None if counted.more else counted.known, threshold=BATCH_SIZE
     ) as progress:
-        for allowed in _rounds(relay, action, body, counted, limit, streams):
-            end = changed + allowed
+        for round_size in _rounds(relay, action, body, counted, limit, streams):
+            end = changed + round_size
             while more and changed < end and idle < MAX_IDLE_CALLS:
                 request = {**body, **cursor, "limit": min(BATCH_SIZE, end - changed)}
                 try:
@@ -327,12 +338,13 @@ def _rounds(
         yield counted.known
         return
     # The API truncates timestamps to milliseconds.
-    since = {**body, "since": (datetime.fromisoformat(newest["dead_at"]) + timedelta(milliseconds=1)).isoformat()}
+    after_newest = datetime.fromisoformat(newest["dead_at"]) + timedelta(milliseconds=1)
+    only_new = {**body, "since": after_newest.isoformat()}
     remaining, changed = counted.known, 0
     while remaining > 0:
         yield remaining
         changed += remaining
-        dead, new = _count(relay, action, body), _count(relay, action, since)
+        dead, new = _count(relay, action, body), _count(relay, action, only_new)
         # The API processes the oldest first, so leaving the new dead letters out of the count keeps them in the queue.
         remaining = dead.known - new.known
         if limit is not None:

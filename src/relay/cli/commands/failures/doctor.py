@@ -56,7 +56,10 @@ def _with_uids(finding: Finding) -> Finding:
 
 
 def _show(streams: Streams, report: Report) -> None:
-    """Print a summary, the problems, a line of notes, and the rest. Checks skipped for one reason share a line."""
+    """Print a summary, the problems, a line of notes, and the rest. Checks skipped for one reason share a line.
+
+    An entry is a list of findings about the same endpoint or source, with the worst one first.
+    """
     by_level = defaultdict(list)
     for entry in report.entries:
         by_level[entry[0].level].append(entry)

@@ -1,4 +1,9 @@
-"""`relay listen`: forward events to a receiver that has no public URL, and show its responses."""
+"""`relay listen`: forward events to a receiver that has no public URL, and show its responses.
+
+`given` holds the command's remaining options by name. A signature profile is a signing scheme, such as Relay's or
+Stripe's. By default, each event is signed as its real deliveries are: as its vendor does, or with its endpoint's
+profile and custom format.
+"""
 
 from __future__ import annotations
 
@@ -65,6 +70,7 @@ class _Selection(NamedTuple):
 
 
 def _use_as_forward_to(context: click.Context, _: click.Parameter, address: str | None) -> str | None:
+    """Make the argument ADDRESS the default of the required option `--forward-to`."""
     if address is not None:
         context.default_map = {"url": address}
     return address
@@ -137,10 +143,12 @@ def command(
         with errors_as_options({"event_types": "--type", "receipt_id": "--receipt", "sources": "--source"}):
             start: ListenedEvents = relay.call("POST", PATH, body={"event_types": types, **from_sources(sources)})
             chosen = [stored_event(relay, receipt_id, sources) for receipt_id in receipts]
-        after, earlier = start["next_after"], []
+        after = start["next_after"]  # New events come after this journal position.
+        earlier = []  # The receipt IDs for --since.
         if since:
             earlier = despite_outages(partial(receipts_since, relay, types, since, after, sources), streams.note)
         secrets = {profile: secret} if signature else _secrets_for_all(secret, start.get("signatures", ()))
+        # Without a secret from the user, Relay signs vendors' events with their source's real secret.
         prefers_source = bool(sources) and not (given_secret or signature)
         signer = None if signature else VendorSigner(relay, url, secret, prefers_source, streams.note)
         session = _Session(relay, Forwarder(http, url, secrets, headers), streams, selection, signer)
@@ -159,7 +167,8 @@ def command(
                 session.send_stored(earlier)
                 session.run(follow(relay, types, sources, after, streams.note), keys)
                 return
-            failures = [session.send(event) for event in chosen].count(False)
+            accepted = [session.send(event) for event in chosen]
+            failures = accepted.count(False)
             if keys.is_active:
                 session.run((), keys)
             elif failures:
@@ -196,6 +205,7 @@ def _read_secret(given: Mapping[str, Any], streams: Streams) -> str | None:
 
 
 def _select(relay: ApiClient, given: Mapping[str, Any], *, has_receipts: bool) -> _Selection:
+    """Resolve the options that choose sources and event types."""
     names = split_lists([text for text in (given["source"], *given["sources"]) if text is not None], "--source")
     events = split_lists(given["events"], "--events")
     has_types = click.get_current_context().get_parameter_source("types") is not ParameterSource.DEFAULT
@@ -246,7 +256,10 @@ def _secrets_for_all(secret: Secret, in_use: Sequence[str]) -> Secrets:
 def _announce(
     streams: Streams, subject: str, url: str, secrets: Secrets, by_relay: Sequence[str], *, shows_secret: bool
 ) -> None:
-    """Print the first line, with the secret or public key that the receiver needs."""
+    """Print the first line, with the secret or public key that the receiver needs.
+
+    `by_relay` names the sources whose events Relay signs with their real secret.
+    """
     status = {"status": "listening", "forward_to": mask_url(url), "secret": None, "signed_sources": by_relay}
     text = f"Forwarding {subject} to {mask_url(url)}."
     if by_relay:
@@ -290,7 +303,7 @@ class _Session:
         """Send events as they arrive, and the last one again whenever r is pressed. This never returns."""
         for event in _with_pauses(events):
             if event is not None:
-                with self._unless_gone():
+                with self._skipping_deleted_events():
                     self.send(event)
             if b"r" in keys.pressed().lower():
                 self._repeat()
@@ -298,7 +311,7 @@ class _Session:
     def send_stored(self, receipts: Iterable[str]) -> None:
         """Send stored events, and report those that have been erased or pruned."""
         for receipt_id in receipts:
-            with self._unless_gone():
+            with self._skipping_deleted_events():
                 fetch = partial(stored_event, self._relay, receipt_id, self._selection.sources)
                 self.send(despite_outages(fetch, self._streams.note))
 
@@ -352,7 +365,7 @@ class _Session:
         return status is not None and httpx.codes.is_success(status)
 
     @contextmanager
-    def _unless_gone(self) -> Iterator[None]:
+    def _skipping_deleted_events(self) -> Iterator[None]:
         """Report an event that has been erased or pruned, and go on."""
         try:
             yield

@@ -33,7 +33,7 @@ else:
 DEFAULTS = {"RELAY_METRICS_BIND": "127.0.0.1:9091"}
 
 SINGLE_PROCESS_DEFAULTS = {"RELAY_CLAIM_BATCH": "25"}
-"""A claim's requests are signed and started in one step of the event loop, during which ingest waits."""
+"""Small claims keep a single process responsive: it accepts no events while it signs and starts a claim's requests."""
 
 QUORUM_OF_THREE = "2"
 """The default quorum for three database servers. Relay keeps accepting events if any one server fails."""

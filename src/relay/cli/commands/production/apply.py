@@ -34,6 +34,7 @@ if TYPE_CHECKING:
 
 _TIMEOUT = httpx.Timeout(600.0, connect=TIMEOUT.connect)
 _SIGNS = {"create": "+", "change": "~", "remove": "-"}
+# The objects whose changes are shown member by member.
 _ITEMIZED_FIELDS = ("endpoint_defaults", "endpoint_defaults.hmac", "hmac")
 
 
@@ -91,6 +92,7 @@ def _show_result(streams: Streams, result: ConfigApplied) -> None:
 
 
 def _omitted_lines(omitted: list[ConfigOmission]) -> Iterator[str]:
+    """Warn about the fields that the file omits and whose current values are not the defaults."""
     for entry in omitted:
         yield f"{' '.join(entry['path'])}: not in the file, and not at the default: {', '.join(entry['fields'])}."
     if omitted:
@@ -102,14 +104,16 @@ def _file_errors(error: ApiError, document: yaml_text.Document, variables: Varia
         return
     for field_error in error.problem.get("errors", []):
         if field_error["pointer"].startswith("/config/"):
-            path = yaml_text.parse_pointer(field_error["pointer"])[1:]
+            path = yaml_text.parse_pointer(field_error["pointer"])[1:]  # Drop the leading `config`.
             detail = variables.redact(field_error["detail"])
+            # An unset variable may be why a secret is missing. The first two parts of the path name the entry.
             if MASK in field_error["detail"] and (unset := variables.unset_in(path[:2])):
                 detail += f" (Unset variables: {', '.join(unset)}.)"
             yield InvalidFile(f"{'.'.join(path)}: {detail}", document.line(path))
 
 
 def _hide_variables(result: ConfigApplied, variables: Variables) -> None:
+    """Mask the values that came from `${NAME}` variables, because they may be secrets."""
     result["warnings"] = [variables.redact(warning) for warning in result["warnings"]]
     if impact := result.get("impact"):
         for sample in impact["examples"]:
@@ -124,7 +128,8 @@ def _hide_variables(result: ConfigApplied, variables: Variables) -> None:
 
 def _field_lines(name: str, old: str | None, new: str | None) -> Iterator[str]:
     """Describe a change between two JSON texts. For endpoint defaults and formats, show only the changed members."""
-    if name in _ITEMIZED_FIELDS and old != new and old and new and old[0] == new[0] == "{":
+    is_itemized = name in _ITEMIZED_FIELDS and old != new
+    if is_itemized and old and new and old.startswith("{") and new.startswith("{"):
         before, after = json.loads(old), json.loads(new)
         for key in before | after:
             if before.get(key) != after.get(key):

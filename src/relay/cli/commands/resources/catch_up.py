@@ -37,6 +37,7 @@ from relay.wording.impact import count_events
 if TYPE_CHECKING:
     from relay.api_responses import EndpointShown, SourceShown
 
+# The name of a GitHub owner, repository or App. It cannot consist of dots alone, as `..` does.
 _NAME = r"\.*[A-Za-z0-9_-][A-Za-z0-9_.-]*"
 _MAX_ROWS = 50
 _START_ALLOWANCE = timedelta(minutes=1)
@@ -124,7 +125,9 @@ def command(  # noqa: PLR0913 - one argument per option
             streams.warn("GitHub lists only the last three days, or seven on Enterprise Server.")
         if total := len(having(missed, Result.NOT_REQUESTED)):
             streams.warn(*retries.read_relay(lambda: list(_warnings(relay, source, selection))))
-        status, numbers, errors = StatusLine(streams), count(1), []
+        status = StatusLine(streams)
+        numbers = count(1)
+        errors = []
         try:
             if not dry_run:
                 run.redeliver(missed, timeout, lambda: status.show(f"Requested {next(numbers):,} of {total:,}"))
@@ -156,6 +159,7 @@ def _hooks_path(repo: str | None, org: str | None, app_id: str | None) -> str:
 
 
 def _start(since: str | None, after_restore: bool) -> datetime:
+    """Return the start of the period. It cannot be earlier than Relay can recognize duplicate events."""
     settings = read_settings(("retain_delivered_days", "idempotency_retention_secs"))  # They are validated together.
     now, window = datetime.now(UTC), deduplication_window(settings.retain_delivered_days)
     if since is None:
@@ -180,7 +184,9 @@ def _type_names(types: Sequence[str]) -> list[str]:
 def _check_api_url(text: str) -> None:
     try:
         url = httpx.URL(text)
-        is_safe = url.scheme in (("http", "https") if is_loopback_url(text) else ("https",))
+        safe_schemes = ("http", "https") if is_loopback_url(text) else ("https",)
+        is_safe = url.scheme in safe_schemes
+        # Encoding the host raises `ValueError` if it is malformed.
         is_valid = url.host.encode("idna") and not (url.userinfo or url.query) and 0 <= (url.port or 0) < 2**16
     except (httpx.InvalidURL, ValueError) as error:
         raise click.UsageError(f"--api-url is not a URL ({error}).") from error
@@ -189,6 +195,7 @@ def _check_api_url(text: str) -> None:
 
 
 def _read_credential(file: str, app_id: str | None, streams: Streams) -> Callable[[], str]:
+    """Return a function that gives the token for GitHub's API."""
     if app_id:
         return app_tokens(app_id, read_pem(file, streams))
     token = read_file(file, decode_secret, streams)
@@ -213,8 +220,9 @@ def _find_hooks(github: GitHub, path: str, source: SourceShown, streams: Streams
 
 def _warnings(relay: ApiClient, source: SourceShown, selection: Selection) -> Iterator[str]:
     endpoints: Iterator[EndpointShown] = relay.pages("/v1/endpoints")
-    debounced = [endpoint for endpoint in endpoints if endpoint.get("latest_only")]
-    setup = review_setup(source, {"data": debounced, "next_cursor": None})
+    latest_only_endpoints = [endpoint for endpoint in endpoints if endpoint.get("latest_only")]
+    # Find those that subscribe to this source, by passing them as one complete page of the API's list.
+    setup = review_setup(source, {"data": latest_only_endpoints, "next_cursor": None})
     for endpoint in cast("list[EndpointShown]", setup.subscribers):
         yield f"{endpoint['name']} uses `latest_only`, so a recovered event can replace a newer one."
     if selection.after_restore:

@@ -96,7 +96,8 @@ def create(
     streams.mark_done(
         f"endpoint {created['id']} was created (to get a new secret, run `relay endpoints rotate-secret`)"
     )
-    prints_every_field = streams.json or click.get_current_context().info_name == "add"  # As that spelling always did.
+    # The old spelling `relay endpoints add` keeps its longer output.
+    prints_every_field = streams.json or click.get_current_context().info_name == "add"
     _mask_given_secret(created, body.get("secret"), streams)
     if prints_every_field:
         show_endpoint(created, streams)
@@ -155,7 +156,8 @@ def update(
 
     To change the secret, use `relay endpoints rotate-secret`.
     """
-    if every == (endpoint is not None):
+    names_one = endpoint is not None
+    if every == names_one:
         raise click.UsageError("Give either one endpoint's ID or name, or --all.")
     if given["where"] and not every:
         raise click.UsageError("--where needs --all.")
@@ -329,5 +331,6 @@ def rotate_secret(
         )
     _mask_given_secret(rotated, token, streams)
     show_fields(streams, rotated, {name: value for name, value in rotated.items() if name != "warnings"})
-    if current["signature"] in ("stripe", "github"):  # The others' only warning was printed before the rotation.
+    # For other signature profiles, `check_single_signature` has already printed the only warning.
+    if current["signature"] in ("stripe", "github"):
         streams.warn(*rotated.get("warnings", ()))

@@ -1,6 +1,8 @@
 """`relay endpoints`: manage the destinations of events.
 
 The commands in `endpoint_settings` load every transport, so they are imported only when they are needed.
+
+In the API's responses, `closed_by` names the cause that blocks an endpoint, such as its circuit breaker.
 """
 
 from __future__ import annotations
@@ -135,6 +137,8 @@ def blocked_keys(relay: ApiClient, streams: Streams, endpoint: str) -> None:
 
 
 def _state_command(action: str, state: str, help_text: str) -> None:
+    """Add the command `action`, which puts an endpoint in `state`."""
+
     @api_command(command, action, f"relay endpoints {action} ledger", help_text=help_text)
     @endpoint_argument
     def change_state(relay: ApiClient, streams: Streams, endpoint: str) -> None:

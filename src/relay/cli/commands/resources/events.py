@@ -39,7 +39,7 @@ if TYPE_CHECKING:
 _STATUSES = ("pending", "delivered", "failed", "open", "closed", "not_sent")
 
 _WIDER_STATES = {"pending": "open", "delivered": "closed"}
-"""The state to ask for instead of one that gateways before 0.5.0 reject."""
+"""Gateways before 0.5.0 reject these two filters. The command then requests the wider one, and filters the result."""
 
 _COLUMNS: Columns[ReceiptShown] = {
     "received": lambda event: event["received_at"],
@@ -118,6 +118,7 @@ def list_all(
     include_customers(relay)
     filters |= {"consumer": endpoint_name(relay, filters["consumer"]), "state": status}
     batches = _fetch_events(relay, streams, {**filters, **relay.scope}, limit)
+    # A terminal shows the first results while a long search continues.
     first = next(batches, []) if streams.is_live_terminal else list(chain.from_iterable(batches))
     if not first:
         _require_endpoint(relay, filters["consumer"])
@@ -137,7 +138,10 @@ def list_all(
 
 
 def _split_matches(batches: Iterable[list[ReceiptShown]]) -> Iterator[tuple[bool, list[ReceiptShown]]]:
-    """Split each batch into its whole matches and then its partial ones. An event without a match counts as whole."""
+    """Split each batch into its whole-word search matches and then its partial ones. Yield `(is_whole, events)`.
+
+    Without a search, every event counts as a whole match.
+    """
     for batch in batches:
         whole, partial = [], []
         for event in batch:
@@ -156,7 +160,8 @@ def _fetch_events(
     relay: ApiClient, streams: Streams, query: Mapping[str, str | None], limit: int | None
 ) -> Iterator[list[ReceiptShown]]:
     """Yield batches of events. Filter by status here if the gateway is too old to do it."""
-    state, seen = query["state"] or "", set[str]()
+    state = query["state"] or ""
+    seen: set[str] = set()
 
     def is_wanted(event: ReceiptShown) -> bool:
         if event["receipt_id"] in seen:  # During an upgrade, a newer gateway may have served the first pages.
@@ -232,7 +237,10 @@ def _require_endpoint(relay: ApiClient, name: str | None) -> None:
 
 
 def _note_unknown_source(relay: ApiClient, streams: Streams, name: str | None) -> None:
-    """Point out a likely typo. A deleted source, a customer's source and an API key are known by their events."""
+    """Point out a likely typo in `--source`.
+
+    Stored events are checked first, because their source may be deleted, a customer's, or an API key.
+    """
     if not name:
         return
     query = {"source": name, "deliveries": "0", **relay.scope}
@@ -434,6 +442,7 @@ def _resend_period(
 
 
 def _reject(chosen: Mapping[str, object], names: tuple[str, ...], context: str) -> None:
+    """Raise a usage error if one of the options in `names` was given. `context` names what it conflicts with."""
     for option in click.get_current_context().command.params:
         if option.name in names and option.name in chosen:
             raise click.UsageError(f"{option.opts[0]} cannot be used with {context}.")

@@ -1,4 +1,8 @@
-"""`relay endpoints test-format`: compare a signature format with a captured request."""
+"""`relay endpoints test-format`: compare a signature format with a captured request.
+
+The format describes a custom HMAC signature for an endpoint. The comparison shows whether Relay would sign as your
+existing sender does.
+"""
 
 from __future__ import annotations
 
@@ -47,6 +51,7 @@ def command(streams: Streams, /, format_file: str, request_file: str, secret_fil
     if [format_file, request_file, secret_file].count("-") > 1:
         raise click.UsageError("Only one value can be read from stdin. Pass the other values in files.")
     fields, scheme = read_file(format_file, _decode_format, streams)
+    # The headers that carry the event's ID and type.
     named = [name.lower() for name in (fields.event_id_header, fields.event_type_header) if name]
     if scheme.signs_url and not url:
         raise click.UsageError("This format signs the URL. Pass it with --url.")

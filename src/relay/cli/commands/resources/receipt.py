@@ -1,4 +1,4 @@
-"""Find, print and watch receipts, for `relay events` and the released `relay receipt`.
+"""Find, print and watch receipts, for `relay events` and the older `relay receipt`.
 
 Watching stops when the receipt closes, when it cannot progress without an operator, or at the timeout.
 """
@@ -186,10 +186,13 @@ def watch_receipt(relay: ApiClient, receipt: ReceiptDetail, streams: Streams, ti
         if not streams.json:
             show(streams, *new_entries)
         remaining = deadline - time.monotonic()
+        # A settled receipt is closed, or cannot progress until someone acts.
         if is_settled(receipt) or remaining <= 0:
             break
-        before, blockers = blockers, _blockers(receipt)
-        if blockers - before and not streams.json:
+        current_blockers = _blockers(receipt)
+        has_new_blocker = bool(current_blockers - blockers)
+        blockers = current_blockers
+        if has_new_blocker and not streams.json:
             show(streams, escaped_text(diagnosis_text(receipt, datetime.now(UTC))))
         wait = FIRST_WAIT_SECONDS if new_entries else min(2 * wait, MAX_WAIT_SECONDS)
         receipt = _wait_for_close(relay, path, min(wait, remaining))

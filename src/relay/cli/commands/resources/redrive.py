@@ -1,6 +1,7 @@
-"""Resend an event or a single delivery, for `relay events resend` and the released `relay redrive`.
+"""Resend an event or a single delivery, for `relay events resend` and the older `relay redrive`.
 
-Requests carry an idempotency key, so a lost response does not cause a second re-drive.
+Requests carry an idempotency key, so a lost response does not cause a second resend. The API calls a resend a re-drive,
+and the name of an endpoint `consumer`.
 """
 
 from __future__ import annotations

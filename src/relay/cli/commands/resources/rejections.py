@@ -1,4 +1,8 @@
-"""`relay sources rejections`: list, retry or discard the requests that a vendor source rejected and kept."""
+"""`relay sources rejections`: list, retry or discard the requests that a vendor source rejected and kept.
+
+A source can keep the requests that fail verification, so that you can retry them after fixing its secret. `not_kept`
+counts those that it could not store.
+"""
 
 from __future__ import annotations
 

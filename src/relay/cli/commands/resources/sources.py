@@ -134,7 +134,7 @@ def _with_backlog(relay: ApiClient, endpoint: EndpointShown) -> EndpointRow:
 
 
 def _has_rejections(relay: ApiClient, source: SourceShown) -> bool:
-    """Return whether the source has kept rejections. Its `last_rejection` outlasts them, and may not have been kept."""
+    """Return whether the source has stored rejected requests. `last_rejection` is set even if it has none."""
     if not source.get("last_rejection"):
         return False
     # Earlier releases lack the route.
@@ -243,6 +243,7 @@ def create(
 
 
 def _print_verification(streams: Streams, endpoint: SourceEndpoint) -> None:
+    """Tell the user how the new handler should verify Relay's requests."""
     conflicts = endpoint.get("conflicts")
     if conflicts and not endpoint["sign_as_vendor"]:
         streams.line("\nThe requests lack the vendor's signature, so verify Relay's.")
@@ -324,6 +325,7 @@ def update(  # noqa: PLR0913 - one argument per option
     if no_certificate and not auth:
         raise click.UsageError("--no-certificate requires --auth with the remaining authentication methods.")
     source = find_resource(relay, "source", id_or_name)
+    # A takeover sets your own secret on a source whose options a customer chose. Do not carry over its `hmac`.
     is_takeover = "secret" in body and source.get("takeover_requires")
     if "hmac" in body and not is_takeover:
         body["hmac"] = (source.get("hmac") or {}) | body["hmac"]

@@ -1,4 +1,4 @@
-"""`relay admin tenants`: manage tenants, and `relay customers`: an organization's own."""
+"""`relay admin tenants` manages all tenants, and `relay customers` manages an organization's customers."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ PATH = "/v1/tenants"
 
 _STRICT_LABEL = "types without a schema"
 
-# The default of `unrouted` depends on the kind of tenant, so it is always shown.
+# Values that the summary omits. The setting `unrouted` is always shown, because its default depends on the kind.
 _DEFAULTS = {name: setting.default for name, setting in SETTINGS.items() if name != "unrouted"}
 
 _UPDATE_OPTIONS = {**FIELD_OPTIONS, "name": "--name"}
@@ -68,7 +68,7 @@ def list_all(relay: ApiClient, streams: Streams, kind: str | None) -> None:
         "name": lambda tenant: tenant["name"],
         "kind": lambda tenant: tenant.get("kind"),
         "uid": lambda tenant: tenant.get("uid"),
-        _STRICT_LABEL: _mode,
+        _STRICT_LABEL: _strict_schemas_text,
         "created at": lambda tenant: tenant["created_at"],
     }
     tenants: list[TenantShown] = list(relay.pages(PATH, {"kind": kind}))
@@ -257,7 +257,10 @@ def _update(relay: ApiClient, streams: Streams, tenant: str, options: Mapping[st
 
 @contextmanager
 def _previewing_strict_schemas(relay: ApiClient, streams: Streams, path: str) -> Iterator[None]:
-    """Preview the change first, but warn only once it is made, because a key that can preview it may not make it."""
+    """Preview the change before the block, but warn only after the block has made it.
+
+    A key may be allowed to preview the change but not to make it.
+    """
     try:
         tenant: TenantShown = relay.call("GET", path)
         with relay.acting_in(tenant["id"]):
@@ -271,7 +274,7 @@ def _previewing_strict_schemas(relay: ApiClient, streams: Streams, path: str) ->
 
 
 def _default_hmac(relay: ApiClient, id_or_uid: str) -> dict[str, str]:
-    """Return the `hmac` that a tenant's new endpoints get."""
+    """Return the custom signature format (`hmac`) that a tenant's new endpoints get."""
     with _explain_unknown(id_or_uid):
         tenant = _fetch(relay, id_or_uid)
     if tenant["endpoint_defaults"] is None and tenant["parent"]:
@@ -328,7 +331,11 @@ def _explain_unknown(tenant: str) -> Iterator[None]:
 
 @contextmanager
 def _explain_missing_organization() -> Iterator[None]:
-    """Repeat the user's command for each organization that Relay suggests, and do not blame an implied `--kind`."""
+    """Reword the errors of creating a customer.
+
+    If Relay lists organizations to choose from, show the user's command for each. Otherwise, name the field `kind` only
+    if the user passed `--kind`.
+    """
     try:
         yield
     except ApiError as error:
@@ -341,7 +348,7 @@ def _explain_missing_organization() -> Iterator[None]:
         raise
 
 
-def _mode(tenant: TenantShown) -> str:
+def _strict_schemas_text(tenant: TenantShown) -> str:
     return "rejected" if tenant["strict_schemas"] else "accepted"
 
 
@@ -350,7 +357,12 @@ def _print_tenant(streams: Streams, tenant: TenantShown, inherited: Mapping[str,
     if streams.json:
         streams.document(tenant)
     else:
-        fields: dict[str, object] = {**tenant, **(inherited or {}), **tenant["limits"], _STRICT_LABEL: _mode(tenant)}
+        fields: dict[str, object] = {
+            **tenant,
+            **(inherited or {}),
+            **tenant["limits"],
+            _STRICT_LABEL: _strict_schemas_text(tenant),
+        }
         del fields["limits"], fields["strict_schemas"]
         fields.pop("warnings", None)
         fields.pop("portal", None)  # `relay portal settings` shows it.

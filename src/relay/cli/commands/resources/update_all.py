@@ -6,6 +6,9 @@ The command takes these steps. A dry run stops after the second.
 2. Warn of side effects, and try the change on the recent events of a sample of those endpoints.
 3. Ask for confirmation.
 4. Update the endpoints one at a time. If Relay rejects the change to one, continue with the others.
+
+A preview's `impact` counts the recent events that the change would affect. It "predates channels" if the only lost
+events are old ones without channels, and newer events of their types have channels.
 """
 
 from __future__ import annotations
