@@ -29,13 +29,14 @@ _POST_INTERVAL_SECONDS = 1.0
 _DEFAULT_WAIT_SECONDS = 60.0
 _MAX_RATE_LIMIT_WAITS = 3
 _MAX_PAGES = 5_000
-_ABOUT_ONE_EVENT = (400, 404, 422, 500)
-_ACCESS = "The token needs write access to webhooks, or admin:org_hook. A workflow's GITHUB_TOKEN is not enough."
+# Errors that concern only the requested event. The run continues with the other events.
+_SINGLE_EVENT_STATUSES = (400, 404, 422, 500)
+_ACCESS_ADVICE = "The token needs write access to webhooks, or admin:org_hook. A workflow's GITHUB_TOKEN is not enough."
 _ADVICE = {
     301: "If the repository has moved, use its new name.",
     401: "Check that the token has not expired. For an App, check its ID, its key and this machine's clock.",
-    403: _ACCESS,
-    404: f"Check the name and --api-url. {_ACCESS}",
+    403: _ACCESS_ADVICE,
+    404: f"Check the name and --api-url. {_ACCESS_ADVICE}",
 }
 
 
@@ -81,7 +82,7 @@ def app_tokens(app_id: str, pem: str) -> Callable[[], str]:
 
 
 class GitHub:
-    """A client whose methods raise `CommandFailed`. Close it after use."""
+    """A client whose methods raise `CommandFailed`. `note` reports each wait to the user. Close it after use."""
 
     def __init__(
         self,
@@ -127,7 +128,7 @@ class GitHub:
     def original_url(self, event: MissedEvent) -> str:
         """Return the URL of an event's first attempt. It is empty if GitHub does not provide it."""
         response = self._request("GET", f"{event.hook}/deliveries/{event.original.id}")
-        return "" if response.status_code in _ABOUT_ONE_EVENT else _decode(response, _Delivery).url or ""
+        return "" if response.status_code in _SINGLE_EVENT_STATUSES else _decode(response, _Delivery).url or ""
 
     def redeliver(self, event: MissedEvent) -> str | None:
         """Request a redelivery. Return GitHub's reason if it rejects this one, as it does an expired event."""
@@ -135,9 +136,10 @@ class GitHub:
             self._sleep(_POST_INTERVAL_SECONDS)
         self._has_posted = True
         response = self._request("POST", f"{event.hook}/deliveries/{event.original.id}/attempts")
-        if response.status_code in _ABOUT_ONE_EVENT:
+        if response.status_code in _SINGLE_EVENT_STATUSES:
             # GitHub also returns 404 to a classic token that may only read.
-            return _describe(response) + (f". {_ACCESS}" if response.status_code == httpx.codes.NOT_FOUND else "")
+            advice = f". {_ACCESS_ADVICE}" if response.status_code == httpx.codes.NOT_FOUND else ""
+            return _describe(response) + advice
         _require_success(response)
         return None
 

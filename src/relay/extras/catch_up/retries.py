@@ -17,7 +17,7 @@ T = TypeVar("T")
 
 DELAYS_SECONDS = (1, 2, 4, 8, 16)
 MAX_WAIT_SECONDS = 300.0
-"""The longest wait that a server can request. The next run continues after a longer one."""
+"""The longest wait that a server can request. If it asks for more, the run ends, and a later run continues."""
 
 
 def is_transient(status: int) -> bool:
@@ -54,14 +54,15 @@ class Retries:
                 failures += 1
                 requested = error.retry_after_seconds if isinstance(error, ApiError) else 0
                 cause = str(error).partition(". ")[0]  # The advice applies only if the last try fails.
-                if not (self._may_pass(error) and self.wait(failures, cause, requested)):
+                if not (self._is_worth_retrying(error) and self.wait(failures, cause, requested)):
                     raise
             else:
                 self._has_reached_relay = True
                 return result
 
-    def _may_pass(self, error: CommandFailed) -> bool:
+    def _is_worth_retrying(self, error: CommandFailed) -> bool:
         if isinstance(error, ApiError):
+            # An error with status 200 is an unreadable body. Once Relay has responded, that is probably transient.
             is_damaged_page = self._has_reached_relay and error.status == httpx.codes.OK
             return is_transient(error.status) or error.status == httpx.codes.TOO_MANY_REQUESTS or is_damaged_page
         if isinstance(error, Unreachable):

@@ -1,7 +1,8 @@
 """Select the events that GitHub should redeliver.
 
 GitHub lists one row per attempt, and an event's attempts share a GUID. An event is missed if no attempt got a 2xx.
-A missing receipt is not enough, because the webhook may have pointed straight at the handler until recently.
+A missing receipt is not enough, because the webhook may have pointed straight at the user's handler until recently.
+The change of the webhook's URL from the handler to Relay is called the move.
 """
 
 from __future__ import annotations
@@ -59,7 +60,10 @@ class MissedEvent(Struct, frozen=True):
 
 
 class Selection(Struct, frozen=True):
-    """The events to consider. Without `patterns`, every type counts. After a restore, a 2xx proves nothing."""
+    """The events to consider. Without `patterns`, every type counts.
+
+    `after_restore` means that Relay's database was restored from a backup, so even an event that got a 2xx may be lost.
+    """
 
     since: datetime
     type_prefix: str
@@ -98,8 +102,9 @@ def select_missed(hook: str, attempts: Iterable[Attempt], selection: Selection) 
 def timed_out_before_move(missed: Sequence[MissedEvent], url_of: Callable[[MissedEvent], str]) -> list[MissedEvent]:
     """Return the events that timed out at the handler itself, which usually finishes after GitHub stops waiting.
 
-    `missed` are one webhook's, oldest first. Each URL costs a request, so this searches for the time of the move.
-    An unknown URL counts as Relay's, because a duplicate is better than a loss.
+    `missed` has one webhook's events, oldest first. `url_of` asks GitHub where an event was sent, which costs a
+    request, so a binary search finds the first event after the move. An unknown URL counts as Relay's, because a
+    duplicate is better than a loss.
     """
 
     def went_to_relay(event: MissedEvent) -> bool:
@@ -114,10 +119,14 @@ def timed_out_before_move(missed: Sequence[MissedEvent], url_of: Callable[[Misse
 
 
 def deduplication_window(retain_delivered_days: int) -> timedelta:
+    """Return how long Relay recognizes a redelivered event as a duplicate."""
     return min(timedelta(seconds=VENDOR_KEY_SECONDS), timedelta(days=retain_delivered_days))
 
 
 def points_to(hook_url: str, ingest_url: str) -> bool:
-    """Compare only the ingest paths, because the host and prefix depend on how a client reaches Relay."""
+    """Return whether a webhook's URL is a source's ingest URL.
+
+    Only the ingest paths are compared, because the host and prefix depend on how a client reaches Relay.
+    """
     path = INGEST_PATH + ingest_url.rpartition(INGEST_PATH)[2]
     return hook_url.partition("#")[0].partition("?")[0].removesuffix("/").endswith(path)

@@ -66,13 +66,18 @@ class CatchUp:
         self._relay, self._github, self._hooks = relay, github, hooks
         self._retries, self._clock, self._sleep = retries, clock, sleep
         self._tried: list[Redelivery] = []
-        self._of_source = {"source": source["name"], "deliveries": "0"}
+        self._receipt_query = {"source": source["name"], "deliveries": "0"}
+        # By webhook, the time of its newest attempt before this run. This run's attempts cannot be older.
         self._newest_listed: dict[str, datetime] = {}
         has_own_ids = (source["id_from"] or "").lower() not in ("", "header:x-github-delivery")
+        # A receipt identifies an event only if its ID is GitHub's GUID, and only one webhook sends that GUID.
         self._uses_receipts = not (ignore_receipts or has_own_ids or len(hooks) > 1 or self._has_repeated_ids())
 
     def find(self, selection: Selection) -> tuple[list[Redelivery], list[MissedEvent]]:
-        """Return the missed events, oldest first, and those that the handler probably got before the webhook moved."""
+        """Return the missed events, oldest first, and the events to skip.
+
+        A skipped event timed out while the webhook still pointed straight at the handler, which probably processed it.
+        """
         missed: set[MissedEvent] = set()
         skipped: list[MissedEvent] = []
         for hook in self._hooks:
@@ -90,7 +95,10 @@ class CatchUp:
         return redeliveries, skipped
 
     def redeliver(self, missed: Sequence[Redelivery], timeout: float, on_request: Callable[[], None]) -> None:
-        """Update each event's result. Raise `CommandFailed` if the run stops early."""
+        """Request the redeliveries and update each event's result. Raise `CommandFailed` if the run stops early.
+
+        `timeout` is the wait for one batch, in seconds. `on_request` is called after each request.
+        """
         grace = min(timeout * _GRACE_TIMEOUTS, _MAX_GRACE_SECONDS)
         errors = []
         is_arriving = True
@@ -128,9 +136,10 @@ class CatchUp:
         return True
 
     def _probe(self, missed: Sequence[Redelivery], timeout: float, on_request: Callable[[], None]) -> bool:
-        """Request the oldest and the newest of the least tried events. Return whether the run should continue.
+        """Request up to two single events after a batch did not arrive. Return whether the run should continue.
 
-        The oldest events may never arrive, as when a firewall blocks them. They must not stop every run.
+        These are the oldest and the newest of the events with the fewest attempts. The oldest events may never arrive,
+        as when a firewall blocks them, and they must not stop every run.
         """
         for events in (missed, missed[::-1]):
             rest = having(events, Result.NOT_REQUESTED)
@@ -170,6 +179,7 @@ class CatchUp:
             pause = min(pause * 2, _MAX_POLL_SECONDS)
 
     def _confirm(self, waiting: Sequence[Redelivery]) -> None:
+        """Mark the events that have arrived as recovered."""
         if self._uses_receipts:
             for redelivery in waiting:
                 if self._has_receipt(redelivery.event):
@@ -192,7 +202,7 @@ class CatchUp:
                 return
 
     def _has_receipt(self, event: MissedEvent) -> bool:
-        query = {**self._of_source, "event_id": event.original.guid}
+        query = {**self._receipt_query, "event_id": event.original.guid}
 
         def read() -> bool:
             receipts: Iterator[ReceiptShown] = self._relay.pages("/v1/receipts", query, size=1)
@@ -207,7 +217,7 @@ class CatchUp:
         return len(set(ids)) < len(ids)
 
     def _latest_receipts(self) -> list[ReceiptShown]:
-        pages: Iterator[ReceiptPage] = self._relay.whole_pages("/v1/receipts", self._of_source, size=PAGE_SIZE)
+        pages: Iterator[ReceiptPage] = self._relay.whole_pages("/v1/receipts", self._receipt_query, size=PAGE_SIZE)
         return next(pages)["data"]
 
 
