@@ -18,7 +18,10 @@ _ENTRIES: dict[str, type[BaseModel]] = {"endpoints": EndpointNew, "sources": Sou
 
 
 def accepted_types(path: Path) -> set[str]:
-    """Return types such as `string` and `number`. The set is empty in free-form JSON, and for an unknown field."""
+    """Return the JSON types of the field at a path such as `("endpoints", "ledger", "url")`.
+
+    The types have names such as `string` and `number`. The set is empty in free-form JSON, and for an unknown field.
+    """
     match path:
         case (_,) | ("schemas", _):
             return {"object"}
@@ -38,6 +41,7 @@ def _schema(model: type[BaseModel]) -> dict[str, Any]:
 
 
 def _types(root: dict[str, Any], schema: dict[str, Any], fields: list[str]) -> Iterator[str]:
+    """Yield the types at the path `fields` below a JSON Schema. `root` has the definitions that `$ref` names."""
     if "$ref" in schema:
         schema = root["$defs"][schema["$ref"].rpartition("/")[2]]
     for alternative in schema.get("anyOf", ()):

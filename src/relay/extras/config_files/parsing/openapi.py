@@ -29,7 +29,8 @@ def read_webhooks(document: Document) -> Document:
     entries = {}
     lines: dict[Path, int] = {}
     for name, section in webhooks.items():
-        line = lines["event_types", name] = document.line((section, name)) or 1
+        line = document.line((section, name)) or 1
+        lines["event_types", name] = line
         try:
             entries[name] = _entry(document, _resolve(document, document.value[section][name]))
         except InvalidFile as error:
@@ -38,6 +39,7 @@ def read_webhooks(document: Document) -> Document:
 
 
 def _entry(document: Document, item: dict[str, Any]) -> dict[str, Any]:
+    """Convert a webhook's OpenAPI path item to an event type's description and example."""
     method = next((method for method in _METHODS if method in item), None)
     if method is None:
         raise InvalidFile("This webhook has no operation. Add `post`.")

@@ -14,7 +14,9 @@ _MAX_BYTES = 8 * MAX_CODE_LENGTH
 def insert_scripts(document: Document, directory: Path) -> None:
     """Replace each `file` with its `code`. Expand variables first, because JavaScript also uses `${name}`."""
     endpoints = document.value.get("endpoints")
-    for name, endpoint in endpoints.items() if isinstance(endpoints, dict) else ():
+    if not isinstance(endpoints, dict):
+        return
+    for name, endpoint in endpoints.items():
         match endpoint:
             case {"transformation": {"file": file} as transformation}:
                 line = document.line(("endpoints", name, "transformation", "file"))

@@ -1,7 +1,10 @@
 """Replace `${NAME}` in a file's text values with environment variables. `$${` stands for a literal `${`.
 
-`${NAME:-***}` is optional. Without the variable it becomes the mask, which keeps the stored value.
+`${NAME:-***}` is optional. Without the variable it becomes the mask `***`, which keeps the stored value.
 In a field that cannot hold text, the result is parsed as a number, boolean, list, object or null.
+
+A `Path` is the sequence of keys that leads to a value: the section, the entry's name and then its fields, as in
+`("endpoints", "ledger", "url")`.
 """
 
 from __future__ import annotations
@@ -17,7 +20,9 @@ from relay.domain.files.text import InvalidFile
 from relay.extras.config_files.parsing.yaml_text import Document, Path, load_value
 from relay.transports.registry import CREDENTIALS
 
+# The escape `$${`, `${NAME}` or `${NAME:-***}`. A malformed reference matches as a bare `${`, without a name.
 _REFERENCE = re.compile(r"\$\$\{|\$\{(?:(?P<name>[A-Za-z_][A-Za-z0-9_]*)(?P<optional>:-\*\*\*)?\})?")
+# `$NAME`, which is probably a mistake.
 _WITHOUT_BRACES = re.compile(r"(?<![\w$])\$([A-Za-z_][A-Za-z0-9_]*)")
 _MASK = re.compile(r"(?<!\$)\*\*\*")  # After a `$`, a reference would read as an escape.
 _URL_FIELDS = (("url",), ("forward_to",), ("oauth2", "token_url"))
@@ -25,6 +30,7 @@ _CREDENTIAL_FIELDS = ("url", "forward_to", "secret", "headers", "oauth2", "tls",
 
 
 def escape(value: object) -> object:
+    """Escape each `${` in a value's text, so that it is not read as a variable."""
     return _map_text(value, (), lambda text, _: text.replace("${", "$${"))
 
 
@@ -42,16 +48,21 @@ def name_credentials(config: object) -> object:
             name += "_" + sha256("\n".join(path).encode()).hexdigest()[:8].upper()
         return f"${{{name}:-{MASK}}}"
 
+    # The first pass only counts the names, so that the second knows which ones collide.
     _map_masks(config, count_use)
     return _map_masks(config, reference)
 
 
 def _variable_name(path: Path) -> str:
+    """Return a name such as `ENDPOINT_LEDGER_SECRET`."""
     return re.sub("[^A-Z0-9]", "_", "_".join((path[0].removesuffix("s"), *path[1:])).upper())
 
 
 def _map_masks(config: object, convert: Callable[[Path], str]) -> object:
-    """Replace the masks in the credentials of endpoints and sources. A URL's later masks get numbered paths."""
+    """Replace each mask in the credentials of endpoints and sources with the result of `convert` for its path.
+
+    If one value has several masks, the second one's path ends in `2`, and so on.
+    """
 
     def in_text(text: str, path: Path) -> str:
         is_variable = path[2:4] == ("transformation", "variables")
@@ -97,7 +108,9 @@ class Variables:
         return Document(expanded, document.lines)
 
     def are_used_in(self, path: Path) -> bool:
+        """Return whether the value at `path` contains a variable's value, or is part of one."""
         is_endpoint_url = path[::2] == ("endpoints", "url")  # The entry's name is between the two.
+        # A source's `forward_to` becomes the URL of an endpoint with the same name.
         if is_endpoint_url and self.are_used_in(("sources", path[1], "forward_to")):
             return True
         return path in self._paths or any(path[:end] in self._parsed for end in range(len(path)))
@@ -139,6 +152,7 @@ class Variables:
         return value
 
     def _resolve(self, match: re.Match[str], path: Path, line: int | None) -> str:
+        """Return the text that replaces one match of `_REFERENCE`, and record the variable's use."""
         if match[0] == "$${":
             return "${"
         name = match["name"]
@@ -159,6 +173,7 @@ class Variables:
 
 
 def _map_text(value: object, path: Path, convert: Callable[[str, Path], object]) -> object:
+    """Copy a JSON value, and replace each string with the result of `convert` for it and its path."""
     if isinstance(value, dict):
         return {key: _map_text(field, (*path, key), convert) for key, field in value.items()}
     if isinstance(value, list):

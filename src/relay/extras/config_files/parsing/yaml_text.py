@@ -31,9 +31,13 @@ _CONSTANTS = {
     for spelling in (word, word.title(), word.upper())
 }
 _STRING_TAG, _FLOAT_TAG = "tag:yaml.org,2002:str", "tag:yaml.org,2002:float"
+# An escaped surrogate pair, such as `\ud83d\ude00`. The first alternative skips an escaped backslash.
 _JSON_ESCAPE = re.compile(r"\\\\|(\\ud[89ab][0-9a-f]{2}\\ud[c-f][0-9a-f]{2})", re.IGNORECASE)
+# A non-breaking or other special space at the start of a scalar, after its leading `-`, or after a `:`.
 _MISPLACED_SPACE = re.compile(r"(?:^-?|:)[\xa0\u2000-\u200b\u202f\u3000]")
+# The rest of a line such as `channel: #alerts`.
 _COMMENT_AS_VALUE = re.compile(r"[ \t]+#\S")
+# Advice for a syntax error, by the text that starts one of the file's lines.
 _HINTS = {"```": "Remove any Markdown fence.", "//": "Start comments with #.", "\t": "Indent with spaces, not tabs."}
 _DEFAULT_HINT = "Check the indentation, and quote values such as '*', '${NAME}' and 'a: b'."
 
@@ -147,6 +151,7 @@ class _Reader:
                 raise InvalidFile(f"This key is also on line {self._lines[child]}. Remove one of them.", line)
             self._lines[child] = line
             value = self._value(next(self._events), child)
+            # An unquoted `<<` is YAML's merge key. It adds the fields of one or more other mappings.
             if key.value != "<<" or key.style:
                 own[key.value] = value
                 continue
@@ -163,6 +168,7 @@ class _Reader:
             yield event
 
     def _count(self, value: object, depth: int) -> None:
+        """Count a value and its contents toward the limits on size and depth. Raise `InvalidFile` beyond them."""
         self._values += 1
         self._characters += len(value) if isinstance(value, str | msgspec.Raw) else 0
         if depth > MAX_DEPTH:
@@ -190,7 +196,12 @@ def dump(value: object) -> str:
 class _Dumper(yaml.SafeDumper):  # type: ignore[misc]  # PyYAML has no type annotations
     def represent_text(self, text: str) -> yaml.Node:
         needs_escapes = not text.replace("\n", "").isprintable()
-        return self.represent_scalar(_STRING_TAG, text, '"' if needs_escapes else "|" if "\n" in text else None)
+        style = None
+        if needs_escapes:
+            style = '"'
+        elif "\n" in text:
+            style = "|"
+        return self.represent_scalar(_STRING_TAG, text, style)
 
     def represent_number(self, number: msgspec.Raw) -> yaml.Node:
         return self.represent_scalar(_FLOAT_TAG, bytes(number).decode())

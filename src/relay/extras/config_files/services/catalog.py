@@ -1,4 +1,8 @@
-"""The `event_types` and `schemas` sections."""
+"""Load the `event_types` and `schemas` sections of a configuration, and plan the changes that a file makes to them.
+
+`given` is the file's section. With `prune`, the plan also removes whatever that section does not list. A schema is
+removed by withdrawing it: it stays stored, but Relay no longer validates events against it.
+"""
 
 from __future__ import annotations
 
@@ -32,7 +36,7 @@ class Catalog:
     schemas: dict[SchemaName, bytes]
 
     def newest(self) -> dict[str, SchemaName]:
-        """Return each event type's default version."""
+        """Return each event type's highest schema version, which is its default."""
         return {name.type: name for name in sorted(self.schemas, key=lambda name: (name.type, name.number))}
 
 
@@ -61,6 +65,7 @@ async def load_type_names(ctx: Context) -> set[str]:
 
 
 def _bounded(size: int) -> int:
+    """Return `size`, or reject the request if too many bytes have been loaded."""
     if size > _MAX_LOADED_BYTES:
         detail = "The catalog and schemas are too large for a configuration file. Manage them individually."
         raise reject(ErrorCode.LIMIT_REACHED, detail, limit=_MAX_LOADED_BYTES)
@@ -129,9 +134,10 @@ def _plan_withdrawals(plan: Plan, catalog: Catalog, given: Fields) -> None:
 
 
 def warn_of_unlisted_schemas(plan: Plan, catalog: Catalog, config: Config) -> None:
-    """Name the default versions that the file does not list. An older one applies only if a producer selects it.
+    """Warn about each default schema version that stays active although the file does not list it.
 
-    A file without `schemas` covers only the event types that it describes.
+    Older versions get no warning, because they apply only if a sender selects them. A file without `schemas` gets
+    warnings only for the event types that it describes.
     """
     has_section = "schemas" in config.model_fields_set
     names = []
@@ -150,6 +156,7 @@ def warn_of_unlisted_schemas(plan: Plan, catalog: Catalog, config: Config) -> No
 
 
 async def check_examples(ctx: Context, plan: Plan, catalog: Catalog) -> None:
+    """Warn about the examples that do not match their event type's newest schema."""
     newest = catalog.newest()
     for event_type, entry in catalog.entries.items():
         name = newest.get(event_type)

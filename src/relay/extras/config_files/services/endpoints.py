@@ -1,4 +1,13 @@
-"""The `endpoints` section. Endpoints are matched by name. Their state, such as paused, is not configuration."""
+"""Export the `endpoints` section of a configuration, and plan the changes that a file makes to it.
+
+Endpoints are matched by name. Their state, such as paused, is not configuration. Planning writes nothing: it adds
+steps, warnings and errors to a `Plan`. An entry is one endpoint's fields in the file. An export shows each credential
+as the mask `***`, and a mask in a file keeps the stored value.
+
+An endpoint with a `source` is linked to that source (see `links`). If the source is a vendor's, an HTTP endpoint is a
+handler, which has its own defaults for the delivery rules: retries, circuit breaker and timeout (see `handlers`). A
+rotation replaces a signing secret, and its overlap is the time during which the old secret stays in use.
+"""
 
 from __future__ import annotations
 
@@ -71,7 +80,11 @@ _NULL_IF_OMITTED = ("url", *(option.name for option in OPTIONS if option.default
 
 
 async def load_endpoints(ctx: Context, sources: AbstractSet[str] | None = None) -> dict[str, Endpoint]:
-    """Return the endpoints by name. With `sources`, skip the unrelated ones that the warnings would not check."""
+    """Return the endpoints by name.
+
+    The warnings about routing check only `MAX_CHECKED` endpoints. With `sources`, an endpoint beyond that number is
+    loaded only if it is linked to one of these sources or has the same name.
+    """
     loaded: list[Endpoint] = []
     async for endpoint in service.all_endpoints(ctx, ctx.tenant):
         if sources is None or len(loaded) <= MAX_CHECKED or {endpoint.config.name, endpoint.config.source} & sources:
@@ -84,6 +97,7 @@ async def load_endpoints(ctx: Context, sources: AbstractSet[str] | None = None) 
 
 
 async def export_endpoints(ctx: Context, tenant: TenantConfig, *, brief: bool) -> Fields:
+    """Return the entries by name. With `brief`, omit the fields that have their default values."""
     exported = {}
     for name, endpoint in (await load_endpoints(ctx)).items():
         exported[name] = export_endpoint(endpoint.config)
@@ -132,15 +146,22 @@ async def plan_endpoints(
     *,
     prune: bool,
 ) -> None:
-    """Plan removals last, so that no event is unrouted while one endpoint replaces another."""
+    """Plan the `given` entries. With `prune`, also remove the endpoints that they do not list.
+
+    `types` has the catalog's event types. Removals come last, so that no event is unrouted while one endpoint replaces
+    another.
+    """
     plan.endpoint_ids = {name: endpoint.id for name, endpoint in existing.items()}
     unlisted = sorted(existing.keys() - given.keys())
     pruned = unlisted if prune else []
-    # A very large plan can fail between transactions. A tenant over its limit must not keep growing that way.
+    # New endpoints may exceed `max_endpoints` by the number that are then removed. A tenant that is already over its
+    # limit gets no such allowance, because a very large plan can fail between transactions, before its removals.
     replacing = len(pruned) if len(existing) <= (tenant.max_endpoints or 0) else 0
     patterns = {pattern for event_type in types for pattern in matching_patterns(event_type)}
+    # Operational events are the ones that Relay itself sends, such as when it disables an endpoint.
     has_events = tenant.operational_events or tenant.kind is TenantKind.ORGANIZATION
     events = OperationalEvents.ON if has_events else OperationalEvents.OFF
+    # The name of the endpoint that has each uid. An entry adds its own uid when it is planned.
     uids = {endpoint.config.uid: name for name, endpoint in existing.items()}
     for name, entry in given.items():
         async with plan.checking("endpoints", name):
@@ -148,7 +169,8 @@ async def plan_endpoints(
             fields = _resolve_key_type(ctx, with_floats(entry), current)
             if fields.setdefault("name", name) != name:
                 raise invalid_field("name", "The entry's key is the endpoint's name. Remove this field.")
-            overlap = parse_body(SecretGiven, {"overlap_seconds": fields.pop("overlap_seconds", None)}).overlap_seconds
+            given_overlap = fields.pop("overlap_seconds", None)
+            overlap = parse_body(SecretGiven, {"overlap_seconds": given_overlap}).overlap_seconds
             if overlap is not None and fields.get("secret") in (None, MASK):
                 plan.warnings.append(f"{name}: `overlap_seconds` has no effect without `secret`. Add the secret.")
             if current:
@@ -198,7 +220,7 @@ def _warn_of_retries(
 
 
 def _plan_unlisted(plan: Plan, endpoint: Endpoint) -> None:
-    """Keep an endpoint that the file does not list. Its types follow its source's prefix."""
+    """Keep an endpoint that the file does not list. If its source's `type_prefix` changes, rename its event types."""
     config = endpoint.config
     fields = links.following_fields(plan, config, config.source)
     old = export_endpoint(config) if fields else {}  # Most endpoints have nothing to compare.
@@ -229,12 +251,14 @@ def _resolve_key_type(ctx: Context, entry: Fields, current: Endpoint | None) -> 
 async def _plan_creation(
     ctx: Context, plan: Plan, tenant: TenantConfig, fields: Fields, replacing: int
 ) -> EndpointConfig:
+    """Plan a new endpoint, and return its configuration. `replacing` is the allowance above `max_endpoints`."""
     if fields.get("secret") == MASK:
         raise invalid_field("secret", f"A new endpoint has no stored value for {MASK}. Set the real secret.")
     new, config = _read_new(ctx, tenant, fields)
     await transformation_rules.check_given(ctx, None, new.transformation)
     access.check_operator_fields(ctx, config)
     secret = validation.read_secret(new)
+    # Add the fields that the entry implies: its link, a handler's rules and the tenant's default channels.
     implied = links.implied_link(plan, config, secret) if links.LINK_FIELDS.isdisjoint(fields) else {}
     if DRIVERS[config.transport].is_webhook and implied.get("source", config.source) in plan.vendors:
         implied |= handlers.new_rules(_handler_defaults(ctx, tenant), fields)
@@ -263,6 +287,7 @@ async def _plan_creation(
 
 
 def _default_channels(plan: Plan, tenant: TenantConfig, config: EndpointConfig) -> Fields:
+    """Return the tenant's default channels as a field, unless the endpoint gets only events without channels."""
     channels, endpoint = (tenant.endpoint_defaults or {}).get("channels"), Subscriber.of(config)
     if not channels or not can_pin(endpoint, plan.sources.values()):
         return {}
@@ -287,6 +312,7 @@ def _handler_defaults(ctx: Context, tenant: TenantConfig) -> HandlerDefaults:
 async def _plan_change(
     ctx: Context, plan: Plan, tenant: TenantConfig, endpoint: Endpoint, fields: Fields, *, overlap: float | None
 ) -> EndpointConfig:
+    """Plan the changes to an existing endpoint's fields and secret, and return its new configuration."""
     old, secret = endpoint.config, fields.pop("secret", None)
     if fields.pop("transport", old.transport) != old.transport:
         raise invalid_field("transport", "An endpoint's transport cannot change. Add an endpoint with another name.")
@@ -298,15 +324,16 @@ async def _plan_change(
         fields["headers"] = _with_plain_values(requested.headers, old)
         requested = parse_body(EndpointChange, fields)
     validation.check_change(ctx.deps, requested)
-    new = (await portal.read_change(ctx, endpoint, requested))(old)
+    apply_requested = await portal.read_change(ctx, endpoint, requested)
+    new = apply_requested(old)
     new = replace(new, hmac=old.hmac) if is_same_format(old.hmac, new.hmac) else new
-    stopped = links.check_conflicts(plan, fields, old, new)
-    fields, new = fields | stopped, replace(new, **stopped)
+    conflict_fixes = links.check_conflicts(plan, fields, old, new)
+    fields, new = fields | conflict_fixes, replace(new, **conflict_fixes)
     plan.warnings += (f"{old.name}: {warning}" for warning in unsigned_warnings(old, new))
     has_default = bool((tenant.endpoint_defaults or {}).get("channels"))
     warnings = recovery_warnings(Subscriber.of(old, endpoint.state), new.channels, has_default=has_default)
     plan.warnings += (f"{old.name}: {warning}" for warning in warnings)
-    visible = differing(export_endpoint(old), export_endpoint(new))
+    changed_in_export = differing(export_endpoint(old), export_endpoint(new))
     given = None if secret in (None, MASK) else parse_body(SecretGiven, {"secret": secret, "overlap_seconds": overlap})
     supplied = None if given is None else validation.read_rotation(new, given)
     links.check_link(plan, fields, old, new)
@@ -314,14 +341,14 @@ async def _plan_change(
     links.check_signing(plan, old, new, supplied)
     rotation = None
     # An export masks credentials, so compare the real values too.
-    names = [name for name in fields if name in visible or _value(old, name) != _value(new, name)]
+    names = [name for name in fields if name in changed_in_export or _value(old, name) != _value(new, name)]
     if names:
         if {"signature", "hmac"}.intersection(names) and DRIVERS[old.transport].signs:
             rotation = await _rotation_for_format(ctx, plan, endpoint, new, supplied, overlap)
         change = _change_request(fields, names)
         _warn_of_fixed_limit(ctx, plan, old, new)
         for side_effect in ("max_in_flight", "sign_as_vendor"):
-            if side_effect in visible and side_effect not in names:
+            if side_effect in changed_in_export and side_effect not in names:
                 names.append(side_effect)
         write = partial(service.change_endpoint, endpoint_id=endpoint.id, change=change, secret=supplied)
         diffs = _diff_endpoint(old, new, names)
@@ -380,7 +407,11 @@ async def _plan_rotation(ctx: Context, plan: Plan, endpoint: Endpoint, new: Endp
 
 
 def _resolve_omitted(ctx: Context, plan: Plan, tenant: TenantConfig, endpoint: Endpoint, entry: Fields) -> Fields:
-    """Report or reset the omitted fields in which the endpoint differs from a new one, and add those that follow."""
+    """Return the fields to apply to an existing endpoint.
+
+    An omitted field that differs from its default is reported, or with `reset_omitted` it is reset. The result also has
+    the fields that change along with the endpoint's source, and a handler's rules.
+    """
     old, source = endpoint.config, entry.get("source", endpoint.config.source)
     is_vendors = isinstance(source, str) and source in plan.vendors
     following = links.following_fields(plan, old, source)
@@ -400,13 +431,17 @@ def _resolve_omitted(ctx: Context, plan: Plan, tenant: TenantConfig, endpoint: E
         rules = handlers.changed_rules(starting, entry, old, was_handler=was_handler, resets=plan.resets_omitted)
         if "source" in entry and entry.get("retry") and "preset" not in entry["retry"]:
             parts["retry"] = handlers.new_rules(starting, entry)["retry"]
-    return following | plan.resolve_omitted(("endpoints", old.name), rules | entry, current, defaults, parts) | rules
+    resolved = plan.resolve_omitted(("endpoints", old.name), rules | entry, current, defaults, parts)
+    return following | resolved | rules
 
 
 def _default_fields(
     ctx: Context, tenant: TenantConfig, old: EndpointConfig, fields: Fields, has_vendor: bool
 ) -> Fields:
-    """Return the optional fields of a new endpoint of the same kind."""
+    """Return the default of each optional field, as an export of a new endpoint of the same kind would show it.
+
+    Some defaults depend on other fields, such as the URL. These come from the entry's `fields`, or else from `old`.
+    """
     driver = DRIVERS[old.transport]
     given: Fields = {"transport": Transport(old.transport)}
     chosen = {"sign_as_vendor": old.sign_as_vendor, **fields, "metadata": old.metadata}
@@ -424,7 +459,8 @@ def _default_fields(
     required = {"url", "secret", "transport", *(credential.name for credential in driver.required_credentials)}
     if defaults.get("channels") and not has_vendor:
         required.add("channels")  # A reset would send the receiver another version of its payloads.
-    return {name: value for name, value in export_endpoint(EndpointConfig(**initial)).items() if name not in required}
+    exported = export_endpoint(EndpointConfig(**initial))
+    return {name: value for name, value in exported.items() if name not in required}
 
 
 def _value(config: EndpointConfig, field: str) -> object:
@@ -459,12 +495,16 @@ def _parts(prefix: str, fields: Fields) -> Fields:
 
 
 def _with_plain_values(headers: dict[str, str], stored: EndpointConfig) -> dict[str, str]:
-    """Restore the values that only an export masks. An update would store their masks literally."""
+    """Replace the masks in a file's headers with the values that the API shows.
+
+    An export masks more headers than the API does. An update would store those extra masks literally.
+    """
     shown = {name.lower(): value for name, value in mask_headers(stored.headers).items()}
     return {name: shown.get(name.lower(), MASK) if value == MASK else value for name, value in headers.items()}
 
 
 async def _read_destination(ctx: Context, endpoint: Endpoint) -> Destination:
+    """Return the endpoint's stored secrets, decrypted."""
     destination = (await ctx.deps.destinations.read([endpoint.id])).get(endpoint.id)
     if not isinstance(destination, Destination):
         raise invalid_field(None, "The endpoint's stored secrets cannot be read. Run `relay doctor`.")

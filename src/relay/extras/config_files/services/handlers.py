@@ -1,4 +1,11 @@
-"""Spell out a handler's delivery rules in its entry, so that the plan shows what will be stored."""
+"""Spell out a handler's delivery rules in its entry, so that the plan shows what will be stored.
+
+A handler's rules are the `FIELDS`: `retry`, `retry_on`, `breaker_holds` and `timeout_seconds`. A handler has other
+defaults for them than an ordinary endpoint. An entry is an endpoint's fields in the file.
+
+Release 0.4.0 had no `source` field, and gave vendors' events their own retries without storing them in the endpoint. An
+entry from that time must keep its effect, so its rules are converted instead of being taken literally.
+"""
 
 from __future__ import annotations
 
@@ -22,7 +29,10 @@ def new_rules(defaults: HandlerDefaults, entry: Fields) -> Fields:
 def changed_rules(
     defaults: HandlerDefaults, entry: Fields, old: EndpointConfig, *, was_handler: bool, resets: bool
 ) -> Fields:
-    """Return the rules that the entry sets, and those that the endpoint gains by becoming a handler."""
+    """Return the rules that the entry sets, and those that the endpoint gains by becoming a handler.
+
+    With `resets`, the entry's rules apply on top of a new handler's defaults, instead of the endpoint's current rules.
+    """
     given, stored = _given(entry), rules_of(old)
     if was_handler and given == stored:
         return _as_json(given)  # An unchanged export is no change, even before a dispatcher has stored the rules.
@@ -30,7 +40,7 @@ def changed_rules(
     if _is_ordinary_export(entry):
         return _as_json(_from_older_entry(defaults, given))
     if "source" not in entry and _from_older_entry(defaults, given) == current:
-        # The handler still has the rules that this entry gave it in 0.4.0, so the omitted ones have not drifted.
+        # The handler still has the rules that this entry gave it in 0.4.0, so keep all of them.
         given = current | {name: value for name, value in given.items() if name != "retry"}
     rules = defaults.override(defaults.rules if resets else current, given)
     changed = {}
@@ -50,6 +60,7 @@ def _is_ordinary_export(entry: Fields) -> bool:
 
 
 def _from_older_entry(defaults: HandlerDefaults, given: Rules) -> Fields:
+    """Convert a 0.4.0 entry's rules to a handler's. An omitted rule counts as an ordinary endpoint's default."""
     return defaults.from_older_release(
         {name: given.get(name, defaults.inherited.get(name, PLAIN_RULES[name])) for name in FIELDS}
     )

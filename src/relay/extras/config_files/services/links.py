@@ -2,6 +2,10 @@
 
 A source's `forward_to` becomes an ordinary entry of `endpoints`. An entry that omits `source` keeps it, even with
 `reset_omitted`, because the endpoint would otherwise get every source's events.
+
+An entry is an endpoint's fields in the file. Its link consists of `source`, which limits it to one source's events, and
+`sign_as_vendor`, which makes Relay send those with the vendor's signature. The endpoint follows the source's secret if
+it signs as the vendor and its `signature` profile has the vendor's format. It then holds a copy of that secret.
 """
 
 from __future__ import annotations
@@ -33,7 +37,10 @@ LINK_FIELDS = frozenset({"source", "sign_as_vendor"})
 async def expand_forwarding(
     plan: Plan, sources: Mapping[str, Fields], given: dict[str, Fields], existing: Mapping[str, Endpoint]
 ) -> dict[str, Fields]:
-    """Return the file's endpoints with those of `forward_to`. An entry of the same name adds options to one."""
+    """Return the file's endpoints, plus one for each source's `forward_to`.
+
+    If the file also lists an endpoint of that name, its entry adds options to the generated one.
+    """
     entries = dict(given)
     for source, fields in sources.items():
         if (url := fields.get("forward_to")) is None or source in plan.invalid_sources:
@@ -52,7 +59,7 @@ async def expand_forwarding(
 
 
 def _handler_name(source: str, url: str, existing: Mapping[str, Endpoint]) -> str:
-    """Return the source's name, unless its handler at this URL has another one."""
+    """Return the name for a `forward_to` endpoint: that of the source's handler at this URL, or else the source's."""
     names = []
     for name, endpoint in existing.items():
         if endpoint.config.source == source and endpoint.config.url == url:
@@ -61,6 +68,7 @@ def _handler_name(source: str, url: str, existing: Mapping[str, Endpoint]) -> st
 
 
 def _merged(implied: Fields, entry: Fields, current: Endpoint | None) -> Fields:
+    """Combine the fields that `forward_to` implies with the file's entry of the same name. Reject contradictions."""
     name = implied["name"]
     for field in ("url", "source", "sign_as_vendor"):
         if entry.get(field, implied[field]) != implied[field]:
@@ -70,16 +78,17 @@ def _merged(implied: Fields, entry: Fields, current: Endpoint | None) -> Fields:
     if current.config.source != implied["source"] and "source" not in entry:
         detail = f"The endpoint {name} does not have this source. Rename it, or set its `source` under `endpoints`."
         raise invalid_field("forward_to", detail)
-    # A handler may already verify the profile that it has.
+    # Keep an existing handler's signature profile, which its receiver may already verify.
     if implied.get("signature") != current.config.signature:
         implied = {field: value for field, value in implied.items() if field != "signature"}
     return implied | entry
 
 
 def implied_link(plan: Plan, config: EndpointConfig, secret: Secret | None) -> Fields:
-    """Return the link of a new entry that is written as in 0.4.0, which had neither of the `LINK_FIELDS`.
+    """Infer the link of a new entry that is written as in 0.4.0, which had neither of the `LINK_FIELDS`.
 
-    The metadata counts only if this file also decides the source's secret, which 0.4.0 then gave to the endpoint.
+    Such an entry can ask for a source's secret in its metadata, under `SECRET_SOURCE`. That request is enough to link
+    it only if this file also decides the source's secret, which 0.4.0 then gave to the endpoint.
     """
     linked = with_requested_link(config, secret, plan.vendors, WEBHOOKS)
     asked = config.metadata.get(SECRET_SOURCE)
@@ -94,7 +103,10 @@ def implied_link(plan: Plan, config: EndpointConfig, secret: Secret | None) -> F
 
 
 def following_fields(plan: Plan, old: EndpointConfig, source: object) -> Fields:
-    """Return the fields that change along with an endpoint's source or its prefix, unless the file sets them."""
+    """Return the fields that change when an endpoint gets another `source`, or its source another `type_prefix`.
+
+    `source` is the endpoint's source after the apply. The file's own fields override the result.
+    """
     if old.source is None or source is None:
         return {}
     if source != old.source:
@@ -123,7 +135,11 @@ def check_link(plan: Plan, fields: Fields, old: EndpointConfig | None, new: Endp
 
 
 def check_conflicts(plan: Plan, fields: Fields, old: EndpointConfig | None, new: EndpointConfig) -> Fields:
-    """Warn about settings that conflict with the vendor's signature, and return any field that resolves them."""
+    """Warn about settings that conflict with the vendor's signature.
+
+    If an entry without `LINK_FIELDS` adds a conflict to an existing endpoint, return the field that turns off
+    `sign_as_vendor`. Otherwise, return no fields.
+    """
     vendor = plan.vendors.get(new.source or "")
     if vendor is None or not new.sign_as_vendor:
         return {}
@@ -143,7 +159,10 @@ def check_signing(plan: Plan, old: EndpointConfig, new: EndpointConfig, supplied
 
 
 def check_secret(plan: Plan, fields: Fields, config: EndpointConfig, secret: Secret | None) -> None:
-    """Reject another secret for an endpoint that signs with its source's. A file for 0.4.0 only gets a warning."""
+    """Reject a `secret` that differs from the source's if the endpoint signs with the source's secret.
+
+    An entry without `LINK_FIELDS`, as in 0.4.0, only gets a warning.
+    """
     vendor = plan.vendors.get(config.source or "")
     if vendor is None or vendor.secret is None or secret in (None, vendor.secret) or not follows_secret(config, vendor):
         return
@@ -156,7 +175,10 @@ def check_secret(plan: Plan, fields: Fields, config: EndpointConfig, secret: Sec
 async def warn_of_adoptions(
     ctx: Context, plan: Plan, old_sources: Container[str], existing: dict[str, Endpoint]
 ) -> None:
-    """Name the handlers whose deleted source the file creates again. Only the write compares the two sources."""
+    """Warn about the handlers whose deleted source the file creates again.
+
+    The warning lists the possible effects, because Relay compares the old and the new source only when it writes.
+    """
     for name, endpoint in existing.items():
         source = endpoint.config.source or ""
         if source not in plan.sources or source in old_sources:

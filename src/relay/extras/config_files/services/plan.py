@@ -32,27 +32,32 @@ _MAX_FLOATS = 2_500
 
 @dataclass(slots=True)
 class Plan:
-    """The steps of one apply. Each writes through an ordinary use case, which authorizes and audits it."""
+    """The steps of one apply, and its errors and warnings.
+
+    A step is a description of a change, and the function that writes it. That function calls an ordinary service, which
+    authorizes and audits the change.
+    """
 
     runtime: Runtime
-    resets_omitted: bool
+    resets_omitted: bool  # Whether the fields that the file omits return to their defaults.
     omitted: list[ConfigOmission] = field(default_factory=list)
-    endpoint_ids: dict[str, UUID] = field(default_factory=dict)
+    endpoint_ids: dict[str, UUID] = field(default_factory=dict)  # The existing endpoints, by name.
     final_checks: list[Write] = field(default_factory=list)  # They run after the commit, and add warnings.
     steps: list[tuple[ConfigDiff, Write]] = field(default_factory=list)
     warnings: list[str] = field(default_factory=list)
     errors: list[FieldError] = field(default_factory=list)
-    proposal: Proposal = field(default_factory=Proposal)  # It also lists the unchanged endpoints.
-    # The tenant's sources and endpoints after the apply.
+    proposal: Proposal = field(default_factory=Proposal)  # The input of the preview, with unchanged endpoints too.
+    # The tenant's sources and endpoints (`subscribers`) after the apply, by name.
     sources: dict[str, Producer] = field(default_factory=dict)
     vendors: dict[str, VendorSecret] = field(default_factory=dict)
     vendor_options: dict[str, VendorOptions | None] = field(default_factory=dict)
     subscribers: dict[str, Subscriber] = field(default_factory=dict)
     changed_prefixes: dict[str, tuple[str, str]] = field(default_factory=dict)  # The old and new one, by source.
     supplied_secrets: set[str] = field(default_factory=set)  # The sources whose secrets this file sets or leaves unset.
-    invalid_sources: set[str] = field(default_factory=set)
-    outside_secret_changes: dict[str, datetime] | None = None  # Read from the audit log when a secret first differs.
-    # Where the file has the shorthand that an entry or a field comes from. Errors point there.
+    invalid_sources: set[str] = field(default_factory=set)  # The sources whose entries have errors.
+    # When each secret was changed outside an apply, by source or endpoint ID. It is read from the audit log on demand.
+    outside_secret_changes: dict[str, datetime] | None = None
+    # For a generated entry or field, the path of the `forward_to` that it comes from. Errors point there.
     origins: dict[Path, Path] = field(default_factory=dict)
 
     @property
@@ -69,9 +74,10 @@ class Plan:
     def resolve_omitted(
         self, path: Path, given: Fields, current: Fields, defaults: Fields, parts: dict[str, Fields] | None = None
     ) -> Fields:
-        """Report or reset the omitted fields that differ from `defaults`, and return the fields to apply.
+        """Return the fields to apply. Report or reset the omitted fields whose `current` values differ from `defaults`.
 
-        `parts` has the defaults inside the objects that a change merges instead of replacing.
+        A change merges some objects, such as `transformation`, instead of replacing them. `parts` has the defaults
+        inside those objects, by field name.
         """
         resets = _resets(given, current, defaults)
         names = list(resets)
@@ -104,6 +110,7 @@ class Plan:
             self.errors += (FieldError(self._locate(path, item["pointer"]), item["detail"]) for item in listed)
 
     def _locate(self, path: Path, inner: str) -> str:
+        """Return an error's JSON Pointer in the request. `inner` is its pointer within the entry at `path`."""
         origin = self.origins.get(path) or self.origins.get((*path, inner.removeprefix("/")))
         return pointer("config", *origin) if origin else pointer("config", *path) + inner
 

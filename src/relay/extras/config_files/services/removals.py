@@ -36,6 +36,7 @@ _OPEN_STATUSES = (DeliveryStatus.PENDING, DeliveryStatus.IN_FLIGHT, DeliveryStat
 
 async def plan_removals(client: Client, plan: Plan, endpoints: Sequence[Endpoint]) -> None:
     runtime = client.deps.runtime
+    # IDs sort by time, so every delivery from before the apply has a lower ID than `before`.
     before, deadline = ids.first_at(runtime.now()), runtime.monotonic() + _DRAIN_SECONDS
     for endpoint in endpoints:
         path = ("endpoints", endpoint.config.name)
@@ -79,9 +80,13 @@ async def _has_open_deliveries(client: Client, endpoint: Endpoint, before: UUID)
 
 
 async def _oldest_undelivered(client: Client, endpoint: Endpoint) -> UUID | None:
-    """Return the ID of the oldest late delivery. Dead letters from before the apply have all been discarded."""
+    """Return the ID of the oldest delivery that the removed endpoint did not get, if any.
+
+    Discarded deliveries are ignored. That excludes all dead letters from before the apply, because any other one would
+    have prevented the removal.
+    """
     read = partial(client.deps.store(History).deliveries, endpoint.tenant, endpoint.id, limit=_PAGE_SIZE)
-    oldest = NEWEST
+    oldest = NEWEST  # The highest possible ID.
     for status in (*_OPEN_STATUSES, DeliveryStatus.DEAD):
         while True:
             page = await read(status=status, before=oldest)

@@ -1,6 +1,8 @@
 """Say what a file's new secret does to the secrets that a source or an endpoint already has.
 
 These are warnings, because only the user knows whether the file or Relay has the right secret.
+
+A rotation replaces a secret. During its overlap, which is given in seconds, the previous secret stays valid too.
 """
 
 from __future__ import annotations
@@ -20,7 +22,7 @@ from relay.store.sources.source_rows import SourceRow
 from relay.transports.registry import DRIVERS
 from relay.web import timestamps
 
-_RETURNS = "The file returns to the secret that the last rotation replaced."
+_RETURNS_TO_PREVIOUS = "The file returns to the secret that the last rotation replaced."
 
 
 async def warn_of_source_secret(ctx: Context, plan: Plan, source: SourceRow, secret: Secret, overlap: float) -> None:
@@ -30,7 +32,7 @@ async def warn_of_source_secret(ctx: Context, plan: Plan, source: SourceRow, sec
     warnings = await _describe_overwrite(ctx, plan, ids.write(ids.SOURCE, source.id), remedy)
     stored, until = plan.vendors.get(source.name), source.previous_secret_expires_at
     if stored and secret == stored.previous_secret:
-        warnings.append(_RETURNS)
+        warnings.append(_RETURNS_TO_PREVIOUS)
     elif until is not None and until > ctx.deps.runtime.now():
         warnings.append(
             f"This change ends the overlap that was to last until {timestamps.write(until)}. "
@@ -55,13 +57,16 @@ async def warn_of_endpoint_secret(
     secret: Secret,
     overlap: float,
 ) -> None:
-    """Describe the replacement of an endpoint's secret. `rotation_warning` describes an `hmac` with one signature."""
+    """Describe the replacement of an endpoint's secret. `current` has its stored secrets.
+
+    A custom `hmac` format with room for only one signature gets its warning about the overlap from `rotation_warning`.
+    """
     if secret == current.secret:
         return
     remedy = "If the file's secret is outdated or has leaked, correct the file and apply it."
     warnings = await _describe_overwrite(ctx, plan, ids.write(ids.ENDPOINT, endpoint.id), remedy)
     if secret == current.previous_secret:
-        warnings.append(_RETURNS)
+        warnings.append(_RETURNS_TO_PREVIOUS)
     if DRIVERS[new.transport].signs and not has_one_signature(new.hmac):
         if overlap and new.signature is SignatureProfile.GITHUB:
             warnings.append("The `github` profile has one signature, so the new secret signs it at once.")
@@ -88,6 +93,7 @@ def _describe_signing(
 
 
 async def _describe_overwrite(ctx: Context, plan: Plan, subject: str, remedy: str) -> list[str]:
+    """Return a warning if the secret was last changed outside an apply. `subject` is a source's or endpoint's ID."""
     if plan.outside_secret_changes is None:
         plan.outside_secret_changes = await ctx.deps.store(AuditLog).outside_secret_changes(ctx.tenant)
     if (at := plan.outside_secret_changes.get(subject)) is None:

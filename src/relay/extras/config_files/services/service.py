@@ -1,4 +1,9 @@
-"""Export and apply the configuration of an organization or a standard tenant."""
+"""Export and apply the configuration of an organization or a standard tenant.
+
+An apply first builds a plan, which lists every change and error without writing anything. It then previews the plan on
+recent events if asked, and writes it unless this is a dry run. With `prune`, it removes whatever the file's sections do
+not list.
+"""
 
 from __future__ import annotations
 
@@ -66,7 +71,8 @@ async def apply_config(ctx: Context, request: ConfigToApply, base_url: str, *, p
 
 async def _plan(ctx: Context, request: ConfigToApply, base_url: str) -> Plan:
     """Plan schemas before `strict_schemas` can require them, and settings before the endpoints that they govern."""
-    plan, config, tenant = Plan(ctx.deps.runtime, request.reset_omitted), request.config, await _load_tenant(ctx)
+    plan, config = Plan(ctx.deps.runtime, request.reset_omitted), request.config
+    tenant = await _load_tenant(ctx)
     sections, settings = config.model_fields_set, tenant.config
     if sections & {"event_types", "schemas"}:
         catalog = await load_catalog(ctx)
@@ -83,18 +89,19 @@ async def _plan(ctx: Context, request: ConfigToApply, base_url: str) -> Plan:
     if settings.strict_schemas != tenant.config.strict_schemas:
         plan.proposal.strict_schemas = settings.strict_schemas
     if sections & {"endpoints", "sources"}:
-        await _plan_flow(ctx, plan, request, settings, types, base_url)
+        await _plan_sources_and_endpoints(ctx, plan, request, settings, types, base_url)
     return plan
 
 
-async def _plan_flow(
+async def _plan_sources_and_endpoints(
     ctx: Context, plan: Plan, request: ConfigToApply, tenant: TenantConfig, types: set[str], base_url: str
 ) -> None:
     """Plan the sources and then the endpoints, and warn about those that will not reach each other."""
-    config, before = request.config, await load_flow(ctx, ctx.tenant)
+    config = request.config
+    before = await load_flow(ctx, ctx.tenant)  # The current sources and endpoints, for the warnings about routing.
     sections = config.model_fields_set
     pruned = sections if request.prune else set()
-    # A section that the file omits may have more entries than a file can.
+    # If the file omits a section, the tenant may have too many of its entries to load. Ask only for the relevant ones.
     named = {str(entry["source"]) for entry in config.endpoints.values() if "source" in entry}
     sources = await load_sources(ctx, None if "sources" in sections else named)
     affected = {*config.sources, *(sources if "sources" in pruned else ())}

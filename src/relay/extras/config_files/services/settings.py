@@ -18,24 +18,27 @@ from relay.store.auth.tenants import TenantRow
 from relay.web.auth.caller import require_scope
 
 _IDENTITY = ("name", "kind", "uid")
+# The objects that a change merges field by field, instead of replacing them.
 _MERGED = ("endpoint_defaults", "portal")
 
 
 def export_settings(tenant: TenantRow) -> Fields:
-    """Omit `limits`, which each installation's operator sets. An admin key could not apply them elsewhere."""
+    """Return the settings without `limits`. Only an operator can set those, so an admin key could not apply them."""
     return {name: value for name, value in _settings(tenant).items() if name != "limits"}
 
 
 def brief_settings(ctx: Context, tenant: TenantRow) -> Fields:
-    starting = _starting_settings(ctx, tenant)
-    changed = without_defaults(export_settings(tenant), starting)
+    """Return only the settings that differ from their defaults."""
+    defaults = _default_settings(ctx, tenant)
+    changed = without_defaults(export_settings(tenant), defaults)
     for name in _MERGED:
         if changed.get(name):
-            changed[name] = without_defaults(changed[name], starting[name] or {})
+            changed[name] = without_defaults(changed[name], defaults[name] or {})
     return changed
 
 
-def _starting_settings(ctx: Context, tenant: TenantRow) -> Fields:
+def _default_settings(ctx: Context, tenant: TenantRow) -> Fields:
+    """Return the settings that a new tenant of the same kind would have."""
     config = with_fields(ctx, TenantConfig(tenant.config.name, tenant.config.kind), TenantChange())
     return export_settings(replace(tenant, config=config))
 
@@ -53,9 +56,9 @@ async def plan_settings(ctx: Context, plan: Plan, tenant: TenantRow, given: Fiel
     for name in _IDENTITY:
         if name in given:
             raise invalid_field(name, "This field identifies the tenant. Set it with `relay admin tenants update`.")
-    starting = _starting_settings(ctx, tenant)
-    parts = {name: starting[name] or {} for name in _MERGED}
-    given = plan.resolve_omitted(("settings",), with_floats(given), export_settings(tenant), starting, parts)
+    defaults = _default_settings(ctx, tenant)
+    parts = {name: defaults[name] or {} for name in _MERGED}
+    given = plan.resolve_omitted(("settings",), with_floats(given), export_settings(tenant), defaults, parts)
     config = with_fields(ctx, tenant.config, parse_body(TenantChange, given))
     old, new = _settings(tenant), _settings(replace(tenant, config=config))
     if names := [name for name in differing(old, new) if name in given]:

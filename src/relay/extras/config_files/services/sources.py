@@ -1,4 +1,10 @@
-"""The `sources` section. Sources are matched by name, so each keeps its ingest URL. The URL is not configuration."""
+"""Export the `sources` section of a configuration, and plan the changes that a file makes to it.
+
+Sources are matched by name, so each keeps its ingest URL. The URL is not configuration. Planning writes nothing: it
+adds steps, warnings and errors to a `Plan`. An export shows a secret as the mask `***`, and a mask in a file keeps the
+stored value. A vendor source's `overrides` are the options that it sets itself, instead of leaving them to its
+provider.
+"""
 
 from __future__ import annotations
 
@@ -44,7 +50,11 @@ _VENDOR_DEFAULTS: Fields = {name: None for name in SETTING_NAMES if name != "hma
 
 
 async def load_sources(ctx: Context, needed: AbstractSet[str] | None = None) -> dict[str, SourceRow]:
-    """Return the sources by name. With `needed`, skip the others that the warnings would not check."""
+    """Return the sources by name.
+
+    The warnings about routing check only `MAX_CHECKED` sources. With `needed`, the later pages contribute only the
+    sources with these names.
+    """
     loaded: list[SourceRow] = []
     before = NEWEST
     while page := await ctx.sources.sources(ctx.tenant, before=before, limit=_PAGE_SIZE):
@@ -73,6 +83,7 @@ def _export_briefly(source: SourceRow) -> Fields:
 
 
 def _keep_equivalent(vendor: VendorRow, old: Mapping[str, object], new: Mapping[str, object]) -> Fields:
+    """Return every option from `new`, but with its value from `old` wherever both mean the same."""
     kept = keep_equivalent(vendor.provider, old, new, has_former_types=not vendor.created_since_0_5)
     return {name: kept.get(name) for name in OPTION_NAMES}
 
@@ -98,7 +109,7 @@ async def plan_sources(
     for name, source in existing.items():
         if source.vendor:
             plan.vendor_options[name] = stored_options(source.vendor.provider, source.vendor.overrides)
-    plan.invalid_sources = set(given)
+    plan.invalid_sources = set(given)  # Each name is removed once its entry has been planned without an error.
     for name, entry in given.items():
         async with plan.checking("sources", name):
             fields = with_floats(entry)
@@ -140,7 +151,11 @@ async def _plan_creation(ctx: Context, plan: Plan, name: str, fields: Fields, ba
         if options.provider.needs_secret and secret is None:
             plan.warnings.append(f"{name} has no `secret`, so it accepts no events until you set one.")
         plan.sources[name] = Producer(
-            name, options.type_prefix, options.provider.name, new.type_from is None, options.ordering_key_from is None
+            name,
+            options.type_prefix,
+            options.provider.name,
+            has_new_types=new.type_from is None,
+            lacks_ordering_key=options.ordering_key_from is None,
         )
         plan.vendors[name] = VendorSecret(name, options.provider.name, secret)
         plan.supplied_secrets.add(name)
@@ -155,7 +170,7 @@ async def _plan_creation(ctx: Context, plan: Plan, name: str, fields: Fields, ba
         created = await sources.create_source(client, new, base_url)
         plan.add_warnings(created.warnings)
         if created.ingest_url is not None:
-            # A repeated transaction generates another URL.
+            # Add the URL to the reported change. A repeated transaction generates another, which replaces it.
             change.fields[len(shown) :] = diff(None, {"ingest_url": created.ingest_url}, ["ingest_url"])
 
     plan.steps.append((change, create))
@@ -185,7 +200,8 @@ async def _plan_change(ctx: Context, plan: Plan, source: SourceRow, fields: Fiel
             options = parse_options(vendor.provider, overrides)
             check_key(options, secret or vendor.secret)
             if not _fits(options, vendor.secret):
-                new["secret"] = MASK  # The old secret cannot overlap, so the change itself replaces it.
+                # The old secret cannot stay valid under the new options. The change replaces it, without a rotation.
+                new["secret"] = MASK
         if secret is not None and vendor.secret not in (None, secret):
             overlap = 0.0 if "secret" in new else ctx.deps.secret_overlap_seconds
             await warn_of_source_secret(ctx, plan, source, secret, overlap)
@@ -211,6 +227,7 @@ async def _write_and_warn(
 
 
 def _record_vendor(plan: Plan, name: str, vendor: VendorRow, overrides: Fields, secret: Secret | None) -> None:
+    """Store a vendor source's state after the apply in the plan, where the planning of endpoints reads it."""
     old_prefix = vendor.overrides.get("type_prefix") or vendor.provider
     new_prefix = overrides.get("type_prefix") or vendor.provider
     has_new_types = vendor.created_since_0_5 and "type_from" not in overrides
@@ -225,6 +242,7 @@ def _record_vendor(plan: Plan, name: str, vendor: VendorRow, overrides: Fields, 
 
 
 def _fits(options: VendorOptions, secret: Secret | None) -> bool:
+    """Return whether the secret is valid with these options."""
     try:
         check_key(options, secret)
     except InvalidOption:

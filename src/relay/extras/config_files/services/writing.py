@@ -23,7 +23,7 @@ MAX_ATOMIC_CHANGES = 250
 class _Phase(IntEnum):
     """The order of writes. An endpoint needs its source, and nothing can bring back a removed source's ingest URL."""
 
-    UNLOCKED = auto()
+    UNLOCKED = auto()  # Settings, event types, schemas, and new endpoints without a source. No endpoint is locked yet.
     SOURCES = auto()
     ENDPOINTS = auto()
     SOURCE_REMOVALS = auto()
@@ -65,6 +65,7 @@ async def _write_together(ctx: Context, plan: Plan, steps: Sequence[tuple[Config
             await _write_each(client, [step for step in steps if _phase(plan, step[0]) is not _Phase.UNLOCKED])
 
     if any(change.section in ("settings", "sources") for change in changes):
+        # These changes can affect credentials. `apply_change` repeats the write if those change concurrently.
         await apply_change(ctx, write_all, takes_turn=False)
     else:
         await write_all(None)
@@ -92,12 +93,15 @@ def _phase(plan: Plan, change: ConfigDiff) -> _Phase:
 
 
 def _watched_tenants(ctx: Context) -> list[str] | None:
-    """Return the tenants in which a credential change repeats the apply. Any first key ends anonymous access."""
+    """Return the tenants in which a concurrent change of credentials makes Relay repeat the write.
+
+    None stands for all tenants. An anonymous caller needs that, because the first key in any tenant ends its access.
+    """
     return None if ctx.caller.actor == ANONYMOUS.actor else [ctx.tenant, ctx.caller.actors_tenant]
 
 
 async def _affected_endpoints(ctx: Context, plan: Plan, changes: Sequence[ConfigDiff]) -> set[UUID]:
-    """Return the existing endpoints that the changes name, and those that follow a named source."""
+    """Return the existing endpoints that the changes name, and those that refer to a changed source."""
     names = {change.entry_name for change in changes if change.section == "endpoints"}
     sources = {change.entry_name for change in changes if change.section == "sources"}
     affected = {endpoint_id for name, endpoint_id in plan.endpoint_ids.items() if name in names}
