@@ -17,6 +17,7 @@ CLOSE_SECONDS = 5.0
 
 REASON_HEADER = "Relay-Rejection"
 
+# A function that prints a message for the user.
 Note = Callable[[str], None]
 
 
@@ -38,9 +39,10 @@ class Unsupported(BrokerError):
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Message:
-    """A received message. A Kafka tombstone has no `body`.
+    """A received message. `key` is its ordering key. A Kafka tombstone has no `body`.
 
-    A reader recognizes its message by `handle`, because it gets back a pickled copy.
+    `handle` is whatever the broker's reader needs to acknowledge the message. The reader cannot rely on the object's
+    identity, because the forwarder pickles messages and gives it back a copy.
     """
 
     id: str | None

@@ -4,9 +4,12 @@
   event ID, so it creates no second event.
 - A request has at most one message of each ordering key. Relay handles a batch's items independently, so a second
   message could overtake a first one that failed.
-- A rate-limited tenant's messages wait in a bounded window, mostly on disk, while the others continue.
+- Received messages stay in the window, a bounded buffer that is mostly on disk, until they are acknowledged. A
+  rate-limited tenant's messages wait there while the others continue.
 - During any other failure, the forwarder neither receives nor reconnects. An outage of Relay therefore uses up neither
   memory nor the broker's limit on redeliveries.
+
+Here, the source and the dead-letter queue are the user's own queues. `Deferred` is a failure to retry after a pause.
 """
 
 from __future__ import annotations
@@ -63,7 +66,7 @@ class Forwarder:
         self._progress = progress
         self._capacity = capacity
         self._retry_seconds = MIN_RETRY_SECONDS
-        self._posting = asyncio.Lock()
+        self._posting = asyncio.Lock()  # Held while a batch is posted and acknowledged, so that a stop can wait for it.
         self._has_connected = False
 
     async def run(self, stop: asyncio.Event) -> None:
@@ -106,6 +109,7 @@ class Forwarder:
         return None if failure is None else Deferred(str(failure))
 
     def _defer_or_fail(self, context: str, error: BrokerError) -> Deferred:
+        """Return a failure to retry. End the command if retrying is useless, or a setting is wrong from the start."""
         if isinstance(error, Unsupported) or (isinstance(error, Misconfigured) and not self._has_connected):
             raise CommandFailed(f"{context}: {error}") from error
         return Deferred(f"{context}: {error}")
@@ -137,6 +141,7 @@ class Forwarder:
         )
 
     async def _advance(self, reader: Reader, window: Window) -> None:
+        """Receive messages if the window needs more, then post one batch and act on its outcomes."""
         messages = []
         if window.wants_more:
             async with broker_call():
@@ -213,7 +218,11 @@ class Forwarder:
 
 
 def _stop_at(message: Message, explanation: str) -> Deferred:
-    """End the command, unless a supervisor's restarts would make the broker discard the held messages."""
+    """End the command at a rejected message that cannot be set aside, or else return a failure to retry.
+
+    The command keeps running if the queue limits redeliveries. A supervisor's restarts would use up that limit, and the
+    broker would discard the unacknowledged messages.
+    """
     if not message.is_at_risk:
         raise CommandFailed(explanation)
     return Deferred(f"{explanation}\nThe forwarder stays up, because restarts count toward the queue's delivery limit.")

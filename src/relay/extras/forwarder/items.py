@@ -60,7 +60,11 @@ _decode_value = allow_lone_surrogates(msgspec.json.Decoder(msgspec.Raw).decode)
 
 @dataclass(frozen=True, slots=True)
 class MessageFormat:
-    """The meaning of a queue's messages. With a `type`, each is a payload. Without one, each is a whole item."""
+    """How to read a queue's messages.
+
+    With `type`, a message's body is the payload, and `type` is its event type or says where to find that. Without it,
+    the body is a whole item: an object with `type`, `payload` and other fields.
+    """
 
     type: str | TypeFrom | None = None
     id_prefix: str = ""
@@ -76,7 +80,7 @@ class MessageFormat:
             defaults["channels"] = channels.split_channels(b",".join(lists))
         try:
             if self.type is None:
-                return _complete(message.body, defaults, key)
+                return _with_defaults(message.body, defaults, key)
             decode_json(_decode_value, message.body)
             headers = [(name.lower().encode(), value) for name, value in message.headers]
             event_type = self.type if isinstance(self.type, str) else read_source_type(self.type, headers, message.body)
@@ -121,7 +125,7 @@ def _quote_fields(item: bytes, *names: str) -> list[str]:
     return quoted
 
 
-def _complete(body: bytes, defaults: dict[str, object], key: str | None) -> Item | Rejected:
+def _with_defaults(body: bytes, defaults: dict[str, object], key: str | None) -> Item | Rejected:
     """Append the fields that an item omits or sets to null. Of two fields with one name, Relay reads the last."""
     try:
         fields = decode_json(_decode_fields, body)
@@ -131,5 +135,6 @@ def _complete(body: bytes, defaults: dict[str, object], key: str | None) -> Item
             'The message is not an object with "type" and "payload". For plain payloads, use --type or --type-from.',
         )
     if missing := {name: value for name, value in defaults.items() if getattr(fields, name) == _NULL}:
+        # Join the two JSON objects as text, which leaves the body's own bytes unchanged.
         body = body.rstrip().removesuffix(b"}") + b"," + msgspec.json.encode(missing).removeprefix(b"{")
     return Item(body, decode_string(fields.ordering_key) or key, decode_string(fields.tenant))

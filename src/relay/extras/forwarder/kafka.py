@@ -159,7 +159,10 @@ def _pace_refreshes(consumer: AIOKafkaConsumer) -> None:
 
 
 def _live_partition(key: bytes | None, partitions: list[int], live: list[int]) -> int:
-    """Choose the key's partition, or another if it has no leader. The source waits for each dead letter."""
+    """Choose the key's partition for a dead letter, or another one if that has no leader.
+
+    `live` has the partitions with a leader. Waiting for one would stop all forwarding until the dead letter is written.
+    """
     choose = DefaultPartitioner()
     partition: int = choose(key, partitions, live)
     return partition if partition in live or not live else int(choose(key, live, live))
@@ -202,9 +205,9 @@ class _Reader:
         self._note = note
         # Each partition's unacknowledged offsets, in order. There can be millions.
         self._held: defaultdict[TopicPartition, array[int]] = defaultdict(lambda: array("q"))
-        self._next_offsets: dict[TopicPartition, int] = {}
-        self._refresh: asyncio.Future[bool] | None = None
-        self._leaderless: set[int] = set()
+        self._next_offsets: dict[TopicPartition, int] = {}  # The offset after each partition's latest fetched record.
+        self._refresh: asyncio.Future[bool] | None = None  # The latest metadata request of `_check_cluster`.
+        self._leaderless: set[int] = set()  # The partitions that have been reported to have no leader.
 
     async def receive(self, *, wait: bool) -> list[Message]:
         received = []
@@ -240,7 +243,10 @@ class _Reader:
                 await self._consumer.commit(offsets)
 
     def _check_cluster(self) -> None:
-        """Tell an outage from an empty topic. Any broker can respond, and no partition waits for the response."""
+        """Raise `BrokerError` if no broker responds, because an outage otherwise looks like an empty topic.
+
+        Each call checks the previous metadata request and starts the next, so that fetching never waits for one.
+        """
         if self._refresh is not None:
             if not self._refresh.done():
                 return
@@ -258,6 +264,7 @@ class _Reader:
         self._leaderless = leaderless
 
     async def _fetch(self, timeout_ms: int) -> list[tuple[TopicPartition, list[ConsumerRecord]]]:
+        """Fetch records by partition. Move a partition without a valid offset to its beginning."""
         try:
             return list((await self._consumer.getmany(timeout_ms=timeout_ms, max_records=FETCH_RECORDS)).items())
         except errors.NoOffsetForPartitionError as error:

@@ -9,6 +9,7 @@ from typing import Protocol
 
 TOTALS_SECONDS = 2.0
 REPEAT_SECONDS = 30.0
+# Text such as ` in 1.5 s`. Failures that differ only in this count as repeats.
 _COUNTDOWN = re.compile(r" in [\d.,]+ s\b")
 
 
@@ -29,7 +30,7 @@ class Progress:
         self._output = output
         self._source = source
         self._status = ""
-        self._shown = (0, 0)
+        self._shown = (0, 0)  # The forwarded and dead-lettered totals that were last printed.
         self._shown_at = -inf
         self._reported_at: dict[str, float] = {}
 

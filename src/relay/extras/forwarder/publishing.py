@@ -14,7 +14,9 @@ from relay.command_errors import CommandFailed
 from relay.extras.forwarder.items import Item, Rejected
 from relay.web.problems import ErrorCode
 
+# The errors with which Relay rejects a whole request because of its body.
 _BAD_BODY = (ErrorCode.MALFORMED, ErrorCode.PAYLOAD_TOO_LARGE)
+# The errors that are an item's own fault. Any other error is retried.
 _BAD_ITEM = (
     *_BAD_BODY,
     ErrorCode.IDEMPOTENCY_KEY_REUSED,
@@ -64,6 +66,7 @@ def publish(relay: ApiClient, items: Sequence[Item]) -> list[Outcome]:
     try:
         return _post(relay, items)
     except CommandFailed as error:
+        # If an empty batch succeeds, the items caused the error. Halve the batch until the culprit is alone.
         if isinstance(error, ApiError) and error.status in (400, 413) and check_relay(relay) is None:
             if half := len(items) // 2:
                 return publish(relay, items[:half]) + publish(relay, items[half:])

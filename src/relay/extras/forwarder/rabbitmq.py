@@ -3,7 +3,11 @@
 RabbitMQ deals messages to a queue's consumers in turn, which loses their order. A forwarder therefore reads only while
 it holds a lock: an empty, exclusive queue that ends with its connection. Quorum queues ignore exclusive consumers.
 
-A stream is refused. It ignores acknowledgments, and AMQP 0-9-1 has no place to store a consumer's offset.
+A stream is not supported. It ignores acknowledgments, and AMQP 0-9-1 has no place to store a consumer's offset.
+
+RabbitMQ sends a subscription only as many unacknowledged messages as its prefetch limit allows. When a rate-limited
+tenant's messages use up that limit, the reader replaces the subscription with a new one and keeps the old one's
+messages unacknowledged. That lets it reach the other tenants' messages behind them.
 """
 
 from __future__ import annotations
@@ -86,7 +90,7 @@ class RabbitMqQueue:
 
     def __init__(self, exchange: Exchange, login: Login) -> None:
         self.url = exchange.url.replace("?routing_key=", "?queue=")
-        self.name = self.url.split("/", 3)[3]
+        self.name = self.url.split("/", 3)[3]  # Everything after `amqps://HOST/`.
         self._exchange = exchange
         self._queue = exchange.routing_key or ""
         self._login = login
@@ -119,7 +123,7 @@ class RabbitMqQueue:
         return _Writer(channel, self._exchange.name, self._queue)
 
     async def _is_stream(self, connection: AbstractConnection) -> bool:
-        """Find out with only the `read` permission.
+        """Return whether the queue is a stream, using only the `read` permission.
 
         A stream accepts an offset only with a prefetch limit. Other queues reject it, and old brokers ignore it.
         """
@@ -171,13 +175,15 @@ class _Reader:
         self.max_prefetch = max_prefetch
         self._channel = cast("aiormq.Channel", channel)
         self._queue = queue
-        self._delivered: asyncio.Queue[Message] = asyncio.Queue()
+        self._delivered: asyncio.Queue[Message] = asyncio.Queue()  # Pushed by RabbitMQ, and waiting for `receive`.
         self._delivered_bytes = 0
-        self._average_bytes = 1.0
-        self._has_overflowed = False
-        self._subscriptions = self._prefetch = self._near_limit = 0
-        self._tag = ""
-        self._held: Counter[str | None] = Counter()
+        self._average_bytes = 1.0  # A moving average of the size of about the last 100 messages.
+        self._has_overflowed = False  # Whether `_delivered` outgrew its memory, which forces a reconnection.
+        self._subscriptions = 0  # How many have been started.
+        self._tag = ""  # The current subscription's consumer tag.
+        self._prefetch = 0  # The current subscription's prefetch limit.
+        self._held: Counter[str | None] = Counter()  # The received, unacknowledged messages, by consumer tag.
+        self._near_limit = 0  # How many of those have reached `MAX_REDELIVERIES`.
 
     async def subscribe(self, prefetch: int) -> None:
         """Replace the subscription, whose prefetch limit cannot be raised. Its messages stay reserved."""
@@ -194,7 +200,7 @@ class _Reader:
         if self._has_overflowed:
             return
         if self._delivered_bytes > 2 * PREFETCH_BYTES and self._delivered.qsize() >= PREFETCH_MESSAGES:
-            # The messages have grown since the prefetch limit was chosen. Only a new connection takes it back.
+            # The messages have grown since the prefetch limit was chosen. Only a new connection can lower it.
             self._has_overflowed = True
             self.max_prefetch = self._prefetch // 2
             self._delivered = asyncio.Queue()
@@ -302,6 +308,7 @@ class _Writer:
             raise kind(failure.detail) from error
 
     def _has_returned(self, message: Message) -> bool:
+        """Return whether the message is a dead letter that this writer's route led back to the source queue."""
         return (
             isinstance(message.handle, _Handle)
             and message.handle.route == (self._exchange, self._routing_key)

@@ -1,6 +1,7 @@
 """Make pamqp decode the binary names and out-of-range timestamps that RabbitMQ accepts.
 
-Its own decoders would drop the connection at each delivery of such a message.
+Its own decoders would drop the connection at each delivery of such a message. Like them, each decoder here returns
+the number of bytes that it consumed, and the value.
 """
 
 from __future__ import annotations
@@ -18,6 +19,7 @@ def install() -> None:
 
 
 def _short_string(data: bytes) -> tuple[int, str]:
+    """Decode a length byte and that many bytes of text. Replace text that is not UTF-8 with its hash."""
     end = 1 + data[0]
     try:
         return end, data[1:end].decode()

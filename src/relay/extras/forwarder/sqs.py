@@ -61,6 +61,7 @@ _ERRORS: dict[ErrorClass | None, type[BrokerError]] = {
     ErrorClass.MESSAGE_REJECTED: Unsupported,
     ErrorClass.MISCONFIGURED: Misconfigured,
 }
+# A name that SQS accepts: up to 256 characters, without a reserved prefix, and with dots only between other characters.
 _ATTRIBUTE_NAME = re.compile(r"(?!aws\.|amazon\.|.{257})[\w-]+(?:\.[\w-]+)*", re.ASCII | re.IGNORECASE)
 
 
@@ -148,9 +149,11 @@ class _Reader:
         self.limit: str | None = None
         self._api = api
         self._visibility_seconds = visibility_seconds
-        self._risky_receives = max(max_receives - 1, 2)  # This leaves each message one more, for a restart.
-        self._held: dict[str, _Hold] = {}  # By receipt handle, oldest first.
-        self._near_limit: set[str] = set()
+        # After `max_receives`, SQS moves a message to the queue's own dead-letter queue. Stop reading ahead one receive
+        # earlier, which leaves one for a restart.
+        self._risky_receives = max(max_receives - 1, 2)
+        self._held: dict[str, _Hold] = {}  # The unacknowledged messages by receipt handle, oldest first.
+        self._near_limit: set[str] = set()  # The handles of those that have reached `_risky_receives`.
         self._check_depth_at = 0.0
         self._changing = asyncio.Lock()  # Renewing a deleted message is an error.
 
@@ -203,10 +206,12 @@ class _Reader:
             await self._api.call_for_each("DeleteMessageBatch", handles)
 
     async def release(self) -> None:
+        """Make the unacknowledged messages visible to other readers at once."""
         async with self._changing:
             await self._hide(list(self._held), 0)
 
     async def keep_hidden(self, note: Note) -> None:
+        """Renew the visibility timeouts that are due, until canceled."""
         while True:
             await asyncio.sleep(self._visibility_seconds / 6)
             now = time.monotonic()

@@ -2,6 +2,9 @@
 
 They are rows of a temporary SQLite database, which moves to an unlinked file when it outgrows its cache. The broker
 still has every one of them, so the file need not survive a crash.
+
+The window is this buffer. A message is unreadable if it could not be converted to an item of Relay's batch API. It is
+stored with its rejection instead.
 """
 
 from __future__ import annotations
@@ -20,7 +23,8 @@ MIB = 1024 * 1024
 MEMORY_BYTES = 64 * MIB
 PAGE_BYTES = 4096
 
-# `tenant` is null for an unreadable message. A message is ready if no older one has its key.
+# `position` is the order of arrival. `tenant` is null for an unreadable message. A message is ready if no older one
+# has its ordering key.
 _SCHEMA = f"""
 pragma page_size = {PAGE_BYTES};
 pragma journal_mode = off;
@@ -33,6 +37,7 @@ _ADD = "insert into message values (null, :tenant, :key, not exists (select 1 fr
 _PROMOTE = "update message set is_ready = 1 where position = (select min(position) from message where key = ?)"
 _NEXT_TENANT = "select min(tenant) from message where tenant > ?"
 _FIRST_UNREADABLE = "select min(position) from message where tenant is null and is_ready = 1"
+# A tenant's ready messages before a position. A null position means no bound.
 _READY = """
 select position, size from message
 where tenant = ? and is_ready = 1 and position < coalesce(?, 1 << 62) order by position limit ?
@@ -101,8 +106,9 @@ class Window:
         self._paused_until[_tenant(tenant)] = now + PAUSE_SECONDS
 
     def select(self, now: float) -> dict[Message, Item] | tuple[Message, Rejected]:
-        """Return a batch with the oldest item of each ordering key, or the unreadable message that comes first.
+        """Return the next batch, or else the first unreadable message with its rejection.
 
+        A batch has only the oldest item of each ordering key, and nothing that arrived after an unreadable message.
         Keys are compared across tenants, because an ID and a uid can name the same customer.
         """
         tenants = self._tenants()
@@ -136,8 +142,15 @@ class Window:
 
 
 def _fair_batch(ready: list[list[tuple[int, int]]]) -> list[int]:
-    """Fill a batch from each tenant in turn, so that long backlogs cannot crowd out the others. Keep the order."""
-    turns = sorted((turn, position, size) for rows in ready for turn, (position, size) in enumerate(rows))
+    """Fill a batch from each tenant in turn, so that long backlogs cannot crowd out the others.
+
+    `ready` has one list of (position, size) pairs per tenant. Return the chosen positions in order.
+    """
+    turns = []
+    for rows in ready:
+        for turn, (position, size) in enumerate(rows):
+            turns.append((turn, position, size))
+    turns.sort()
     chosen, total = [], 0
     for _, position, size in turns[:BATCH_ITEMS]:
         chosen.append(position)
@@ -148,6 +161,7 @@ def _fair_batch(ready: list[list[tuple[int, int]]]) -> list[int]:
 
 
 def _tenant(name: str | None) -> bytes:
+    """Encode a tenant's name, or None, as nonempty bytes. `ascii` also escapes text that is not valid Unicode."""
     return ascii(name).encode()
 
 
