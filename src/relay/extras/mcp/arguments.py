@@ -14,8 +14,9 @@ _FREE_TEXT = ("search", "customer", "endpoint")
 """These can contain any character, so their text is never changed."""
 
 _NAMES = (*_FREE_TEXT, "source", "event_type")
-"""For these, `null` and `1042` are possible values."""
+"""These hold names. The text `null` can be a name, and a number such as 1042 is read as one."""
 
+# Words that mean "not set". Those in `_EVERYTHING` do so only for a parameter with fixed choices.
 _NOTHING = ("null", "none", "undefined")
 _EVERYTHING = ("all", "any", "*")
 

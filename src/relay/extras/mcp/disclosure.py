@@ -1,8 +1,9 @@
-"""Decide how much of an outsider's text an assistant sees.
+"""Mask, truncate or withhold the text that an AI assistant sees and that Relay did not write.
 
 The tools never select a field that holds a secret, and the dispatcher redacts an endpoint's credentials from its
-responses. This module masks the secrets that were copied elsewhere, such as into a name or a payload. It masks before
-it truncates, because half of a secret is no longer recognizable.
+responses. This module masks the secrets that were copied elsewhere, such as into a name or a payload. It finds them by
+their format, and learns others from the URLs and sources that a tool reads. It masks before it truncates, because half
+of a secret is no longer recognizable.
 """
 
 from __future__ import annotations
@@ -32,9 +33,11 @@ _MAX_SECRET_LENGTH = 4096
 _MIN_HOST_TOKEN_LENGTH = 15
 
 _URL = re.compile(r"""https?://[^\s"'<>\\]+""")
+# In each pattern, the captured groups stay, and the rest of the match is masked.
 _CREDENTIALS = (
     re.compile(r"(rl[kpc]_|/in/)[\w-]{16,}"),  # A key, a portal token or code, or a source's URL.
     re.compile(r"(PRIVATE KEY-----)[^-]{16,}"),
+    # A credential's name and its value, quoted or not, as in `password=abc` or `"api_key": "abc"`.
     re.compile(
         r"""((?:secret|password|token|authorization|cookie|(?:api|access|private)[_-]?key)\\?["']?"""
         r"""\s?[:=]\s?(?:token )?)"""
@@ -42,9 +45,12 @@ _CREDENTIALS = (
         re.IGNORECASE,
     ),
 )
+# A JSON string. It is an object's key if `colon` follows.
 _JSON_STRING = re.compile(r'"(?:[^"\\]|\\.)*"(?P<colon>:)?')
 _RECEIPT_ASIDE = re.compile(r"\(rcp_[0-9a-f]{32}\)")
+# Relay's own descriptions of endpoint limits.
 _LIMIT = re.compile("|".join(map(re.escape, LIMIT_DESCRIPTIONS.values())))
+# From the first quote or parenthesis to the last one, or to the end if it is never closed.
 _QUOTATIONS = (re.compile(r'"(?:.*"|.*)', re.DOTALL), re.compile(r"\((?:.*\)|.*)", re.DOTALL))
 
 
@@ -54,7 +60,7 @@ class Disclosure:
     def __init__(self, api_key: str | None, *, payloads: bool) -> None:
         self.payloads = payloads
         self._secrets = find_credentials([api_key or ""])
-        self._possible_secrets: set[str] = set()  # These may be ordinary words, so names keep them.
+        self._possible_secrets: set[str] = set()  # These may be ordinary words, so only `content` masks them.
 
     def learn_url(self, url: str | None) -> None:
         """Mask an HTTP URL's credentials wherever they appear later."""
@@ -62,6 +68,7 @@ class Disclosure:
             return
         parts, public = urlsplit(url), mask_tokens(url)
         tokens = [token for token in url_credentials(url) if token not in public]
+        # Some services put a token in the hostname's first label.
         label = (parts.hostname or "").partition(".")[0]
         if len(label) >= _MIN_HOST_TOKEN_LENGTH and label.isalnum() and looks_random(label):
             tokens.append(label)
@@ -108,6 +115,7 @@ class Disclosure:
 
     def excerpt(self, payload: str, match: str) -> str | None:
         """Return the text around a match, preferably a whole word. Return None if the match is part of a secret."""
+        # The match, without a letter or digit on either side.
         word = re.compile(rf"(?<![^\W_]){re.escape(match)}(?![^\W_])")
         pattern = word if word.search(payload) else re.compile(re.escape(match))
         first = pattern.search(payload)
@@ -117,6 +125,7 @@ class Disclosure:
         return masked[max(0, found.start() - _EXCERPT_MARGIN) : found.end() + _EXCERPT_MARGIN] if found else None
 
     def diagnosis(self, text: str) -> str | None:
+        """Return Relay's explanation of an event's state. Without `payloads`, withhold the errors that it quotes."""
         if self.payloads:
             return self.content(text, DIAGNOSIS_LENGTH)
         return self.text(_without_quotations(text), DIAGNOSIS_LENGTH)
@@ -162,6 +171,7 @@ def _without_quotations(diagnosis: str) -> str:
 
 
 def _blank(pattern: re.Pattern[str], text: str) -> str:
+    """Replace each match with spaces, which keeps the positions of the other text."""
     return pattern.sub(lambda found: " " * len(found[0]), text)
 
 

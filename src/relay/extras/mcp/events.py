@@ -1,4 +1,8 @@
-"""The tools that find and explain an event. Assistants see their names, parameters and docstrings."""
+"""The tools that find and explain an event. Assistants see their names, parameters and docstrings.
+
+A tool reads Relay's API through `reader`. Text that Relay did not write goes under the key `untrusted`, after
+`reader.show` has masked its secrets. `reader.enter` selects a tenant, and learns which of its secrets to mask.
+"""
 
 from __future__ import annotations
 
@@ -162,7 +166,10 @@ def explain_event(
 
 
 def _not_sent(reader: Reader, excluded: ExcludedEndpointShown) -> Json:
-    """Give the API's reason with the setting behind it. Its text is left out, because it can describe the payload."""
+    """Explain why an endpoint did not get the event, with the API's reason and the setting behind it.
+
+    The API's own sentence is left out, because it can describe the payload.
+    """
     cause = excluded["reason"]
     endpoint = reader.endpoint(excluded["endpoint_id"])
     untrusted = {"endpoint": reader.show.text(endpoint["name"])}

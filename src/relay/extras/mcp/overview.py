@@ -1,4 +1,8 @@
-"""The tools that list problems, endpoints and sources. Assistants see their names, parameters and docstrings."""
+"""The tools that list problems, endpoints and sources. Assistants see their names, parameters and docstrings.
+
+A tool reads Relay's API through `reader`. Text that Relay did not write goes under the key `untrusted`, after
+`reader.show` has masked its secrets. `reader.enter` selects a tenant, and learns which of its secrets to mask.
+"""
 
 from __future__ import annotations
 
@@ -37,6 +41,7 @@ if TYPE_CHECKING:
         SourceShown,
     )
 
+# How long before an endpoint's `failing_since` a suggested recovery starts.
 _DETECTION_MARGIN = timedelta(minutes=1)
 
 

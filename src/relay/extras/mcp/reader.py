@@ -1,4 +1,8 @@
-"""Read from the API for one tool call. This is the tools' only access to Relay, and it sends only GET requests."""
+"""Read from the API for one tool call. This is the tools' only access to Relay, and it sends only GET requests.
+
+The reader passes the endpoint URLs and source tokens that it sees to `show`, which learns them: it masks those secrets
+in any text that the tool returns later.
+"""
 
 from __future__ import annotations
 
@@ -81,7 +85,7 @@ class Reader:
             return self.get(f"{collection}/{resource_id}")
 
     def enter(self, tenant: str | None = None) -> list[EndpointShown]:
-        """Continue in this tenant or the current one, and learn its secret URLs. Return its first endpoints."""
+        """Switch to this tenant, if given, and learn the tenant's secrets. Return its first page of endpoints."""
         if tenant is not None:
             self.tenant = tenant
             self._relay.act_in(tenant)

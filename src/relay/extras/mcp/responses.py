@@ -33,14 +33,14 @@ def meaning(error: str | None) -> str | None:
 
 
 def commands(reader: Reader, repairs: Iterable[Sequence[str]]) -> list[str] | None:
-    """Write shell commands that act in the reader's tenant."""
+    """Turn lists of `relay` arguments into shell commands for the reader's tenant. Omit any that contain a secret."""
     tenant = () if reader.tenant is None else ("--tenant", reader.tenant)
     lines = (shlex.join(["relay", *arguments, *tenant]) for arguments in repairs)
     return list(filter(reader.show.command, lines)) or None
 
 
 def completeness(*omissions: str | None) -> Json:
-    """Say whether a response is incomplete, and why."""
+    """Return the fields that say whether a response is incomplete, and why. Each omission is a sentence, or None."""
     return {"incomplete": any(omissions), "omitted": " ".join(filter(None, omissions)) or None}
 
 
@@ -49,6 +49,7 @@ def omitted_rows(total: int, kind: str, shown: int = MAX_ROWS) -> str | None:
 
 
 def continuation(page: ReceiptPage | EndpointPage | SourcePage) -> Json:
+    """Return the fields that tell the assistant whether a list continues, and how to get its next page."""
     has_more = page["next_cursor"] or page.get("incomplete")
     advice = "More may match, even if this page is empty. Pass next_cursor as cursor."
     return {
