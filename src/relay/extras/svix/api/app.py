@@ -50,6 +50,7 @@ class SvixApi:
     def __init__(self, deps: ServiceDeps, *, max_body_bytes: int) -> None:
         self._deps = deps
         self._reader = BodyReader(max_body_bytes)
+        # The routes by method and number of path segments, which leaves few patterns to try.
         self._routes: dict[tuple[str, int], list[Route]] = defaultdict(list)
         for route in ROUTES:
             self._routes[route.method, route.path.count("/")].append(route)
@@ -101,6 +102,7 @@ class SvixApi:
         raise error(404, "No such path exists.")
 
     async def _authenticate(self, route: Route, headers: Mapping[bytes, bytes]) -> Caller:
+        """Return the caller if it may use the route. Only a route that ingests events uses cached credentials."""
         if route.permission is None:
             return _UNAUTHENTICATED
         authenticator = self._deps.authenticator

@@ -68,10 +68,11 @@ def translate(problem: Problem) -> SvixError:
         return error(status, problem.detail, _CODES.get(status, problem.code), problem.to_response().headers)
     fields = problem.extra.get("errors")
     if isinstance(fields, list):
-        return invalid_values((_location(each["pointer"]), each["detail"], VALUE_ERROR) for each in fields)
+        return invalid_values((_location(field["pointer"]), field["detail"], VALUE_ERROR) for field in fields)
     return invalid(("body", "url") if problem.code is ErrorCode.URL_REFUSED else ("body",), problem.detail)
 
 
 def _location(pointer: str) -> list[str]:
+    """Convert a JSON Pointer such as `/event_types/0` to Svix's `["body", "eventTypes", "0"]`."""
     parts = pointer.split("/")[1:]
     return ["body", *map(to_camel, parts[:1]), *parts[1:]]

@@ -1,4 +1,8 @@
-"""What the lists of messages and attempts share: filters, paging by time, and the shape of a message."""
+"""Filter, page and format the lists of messages and attempts. A message is Svix's name for an event.
+
+IDs start with their creation time, so both a time filter and a cursor become bounds on the ID. Svix calls a cursor an
+iterator. One with a leading `-` pages backward.
+"""
 
 from __future__ import annotations
 
@@ -35,8 +39,9 @@ Channel = Annotated[str, Field(pattern=CHANNEL_PATTERN)]
 
 IDENTIFIER = re.compile(r"[a-zA-Z0-9\-_.]{1,256}")
 
+# Svix's placeholder for a payload that is no longer available.
 _EXPIRED = {"expired": True}
-_MILLISECOND = 1 << 80  # In an ID.
+_MILLISECOND = 1 << 80  # An ID has its time in milliseconds above its lowest 80 bits.
 
 _check_json = allow_lone_surrogates(msgspec.json.Decoder(msgspec.Raw).decode)
 
@@ -74,12 +79,15 @@ class Listing:
         if page.start is None and query.before is None and query.after is not None:
             # As in Svix, the page holds the rows that come right after that time.
             page = replace(page, ascending=True, is_backward=True)
-        every = Selection(query.limit, is_ascending=page.ascending, types=_event_types(request), channel=query.channel)
-        low, high = every.low, every.high
+        unbounded = Selection(
+            query.limit, is_ascending=page.ascending, types=_event_types(request), channel=query.channel
+        )
+        low, high = unbounded.low, unbounded.high
         if query.before is not None:
             high = uuids.first_at(query.before)
         if query.after is not None:
             milliseconds = (query.after - uuids.EPOCH) // timedelta(milliseconds=1)
+            # The bound is exclusive, so use the last possible ID of that millisecond.
             low = UUID(int=max((milliseconds + 1) * _MILLISECOND - 1, 0))
         if page.start is not None:
             start = ids.decode(prefix, page.start)
@@ -88,7 +96,8 @@ class Listing:
                     ("query", "iterator"), "Use the iterator or prevIterator of an earlier page of this list."
                 )
             low, high = (max(low, start), high) if page.ascending else (low, min(high, start))
-        return cls(prefix, page, replace(every, low=low, high=high, tag=storable_tag(query.tag) if query.tag else None))
+        tag = storable_tag(query.tag) if query.tag else None
+        return cls(prefix, page, replace(unbounded, low=low, high=high, tag=tag))
 
     def respond(self, found: stored.Page[T, UUID], show: Callable[[T], dict[str, Any]]) -> HttpResponse:
         document = self.page.envelope([show(item) for item in found.items])
@@ -130,7 +139,10 @@ def message_out(message: Message, payload: object = None) -> dict[str, Any]:
 
 
 def _payload_out(payload: bytes | None) -> object:
-    """Return the payload's exact bytes. Svix's shape cannot hold one that is erased or is not a JSON object."""
+    """Return the payload's exact bytes if it is a JSON object, because Svix's format allows nothing else.
+
+    Any other payload, including an erased one, appears as expired. None, for a payload that was not read, becomes `{}`.
+    """
     if payload is None:
         return {}
     payload = payload.removeprefix(BOM_UTF8)

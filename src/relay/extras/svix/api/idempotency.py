@@ -67,6 +67,7 @@ def _derive(request: Request, purpose: bytes) -> bytes:
 
 
 async def _claim(deps: ServiceDeps, lease: KeyLease) -> StoredResponse | None:
+    """Reserve the key and return None, or return its stored response. Wait while another request holds the key."""
     deadline = deps.runtime.monotonic() + WAIT_SECONDS
     while deps.runtime.monotonic() < deadline:
         try:

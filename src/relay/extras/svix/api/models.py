@@ -32,6 +32,7 @@ _CONTROL_CHARACTER = re.compile(r"[\x00-\x08]")
 MAX_BODY_VALUES = max_json_values()
 """No body within the default size limit has more keys and values."""
 
+# The name that older SDKs use for each of these fields.
 _OLDER_NAMES = {"eventTypes": "filterTypes", "throttleRate": "rateLimit"}
 
 
@@ -147,6 +148,7 @@ def parse_query(model: type[Q], parameters: Mapping[str, object]) -> Q:
 
 
 def _describe(part: str, details: ErrorDetails) -> tuple[list[str], str, str]:
+    """Convert a Pydantic error to Svix's location, message and error type. `part` is `body` or `query`."""
     kind = details["type"]
     is_undecodable = kind in ("missing", "enum", "literal_error") or kind.endswith(("_type", "_parsing"))
     message = "Input should be an object" if kind == "model_type" else details["msg"].removeprefix("Value error, ")

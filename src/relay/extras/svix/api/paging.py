@@ -36,7 +36,7 @@ class Page:
 
     @property
     def fetch_limit(self) -> int:
-        return self.limit + 1
+        return self.limit + 1  # The extra row shows whether another page follows.
 
     def envelope(self, items: Sequence[dict[str, Any]], key: str = "id") -> dict[str, Any]:
         """Return the response body for the fetched rows. `key` is the field that iterators hold."""
@@ -63,5 +63,6 @@ class ListQuery(Query):
             raise invalid(("query", "iterator"), "Use the iterator or prevIterator of an earlier page of this list.")
         if self.order is not None:
             ascending = self.order == "ascending"
-        is_backward = start != self.iterator
-        return Page(start, ascending != is_backward, is_backward, self.limit)
+        is_backward = self.iterator is not None and self.iterator.startswith("-")
+        fetch_ascending = not ascending if is_backward else ascending
+        return Page(start, fetch_ascending, is_backward, self.limit)

@@ -1,4 +1,7 @@
-"""Declare operations, and give their handlers access to the request."""
+"""Declare the operations of the Svix-compatible API, and give their handlers access to the request.
+
+An application is Svix's name for a customer. An append is the write of an event to the journal.
+"""
 
 from __future__ import annotations
 
@@ -58,7 +61,7 @@ class Request:
 
     @property
     def is_from_sdk_1(self) -> bool:
-        """Whether a 1.x SDK sent the request. The earlier ones accept only the status that hosted Svix gave then."""
+        """Whether a 1.x SDK sent the request. Early 1.x SDKs accept only the statuses that Svix returned then."""
         return self.headers.get(b"user-agent", b"").startswith(b"svix-libs/1.")
 
     def query(self, model: type[Q]) -> Q:
@@ -71,6 +74,7 @@ class Request:
         return content
 
     async def unchecked_body(self) -> bytes:
+        """Read the body without limiting its number of JSON values."""
         if self._content is None:
             self._body.tenant = self.client.caller.tenant
             self._content = await self._reader.read(self._body)
@@ -136,6 +140,7 @@ class Route:
 
     @cached_property
     def pattern(self) -> re.Pattern[str]:
+        # Each parameter, such as `{app}`, becomes a named group that matches one path segment.
         return re.compile(re.sub(r"\{(\w+)\}", r"(?P<\1>[^/]+)", self.path))
 
 

@@ -32,6 +32,7 @@ ERROR_RETRIES = 5
 
 Json = dict[str, Any]
 
+# Errors that concern only the requested item.
 _ITEM_STATUSES = frozenset({400, 404, 409, 413, 422})
 _ABSENT_STATUSES = frozenset({404, 501})
 
@@ -85,7 +86,9 @@ class SvixClient:
         return {} if is_absent else self._document(path, response)
 
     def _document(self, path: str, response: httpx.Response) -> Json:
+        """Return a response's JSON object. Raise an error if it failed, or does not look like one from Svix's API."""
         document = json_object(response) or {}
+        # A 404 or 409 without Svix's `detail` suggests a wrong URL, so it is reported as unexpected below.
         if response.is_error and ("detail" in document or response.status_code not in (404, 409)):
             raise self._failure(response)
         is_written = response.status_code == HTTPStatus.NO_CONTENT and response.request.method != "GET"

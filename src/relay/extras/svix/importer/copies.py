@@ -2,6 +2,10 @@
 
 A dry run makes the same decisions as a real run. Both decide from the lists as they were first read, and both have
 Relay validate an item before they write it. Only `Copies._send` knows the difference.
+
+An original is an item in Svix, and its copy is the item in Relay with the same key (id or name). Relay keeps a record
+for each imported copy, with facts such as when an import last wrote it. A later change is a user's edit. An edited copy
+is protected: the import replaces it only with `--overwrite`. A write with `own` counts as the import's, not as an edit.
 """
 
 from __future__ import annotations
@@ -33,13 +37,13 @@ class Copies:
     kind: Kind
     path: str
     originals: dict[str, Json]
-    limit: int | None = None
+    limit: int | None = None  # The most items that Relay allows at this path.
     items: dict[str, Json] = field(default_factory=dict)
     records: dict[str, Json] = field(default_factory=dict)
     created: set[str] = field(default_factory=set)
     unedited: set[str] = field(default_factory=set)  # Changed in Relay, but in nothing that the import replaces.
-    _leftovers: Collection[str] = ()
-    _taken_uids: set[str] = field(default_factory=set)
+    _leftovers: Collection[str] = ()  # The copies whose originals were deleted.
+    _taken_uids: set[str] = field(default_factory=set)  # Needed by an original, but held by an unrelated item.
 
     def load(self, key: str = "id", **query: str) -> None:
         self.items = self.target.by_key(key, self.path, **query)
@@ -50,13 +54,15 @@ class Copies:
         return f"{self.path}/{quote(key, safe='')}"
 
     def release_uids(self, own: Collection[str]) -> None:
-        """Clear the uids that Svix has moved from the source's `own` copies to other items.
+        """Clear the uid of each copy whose uid now belongs to another item in Svix.
 
-        This also applies to a copy that will be skipped, which would otherwise get the other item's messages.
+        Only the copies in `own`, which came from this Svix organization, are changed. That includes a copy that will be
+        skipped, which would otherwise get the other item's messages.
         """
         owners = {original["uid"]: key for key, original in self.originals.items() if original.get("uid")}
         for key, copy in self.items.items():
-            if owners.get(copy.get("uid"), key) == key:
+            owner_in_svix = owners.get(copy.get("uid"))
+            if owner_in_svix in (None, key):
                 continue
             if key in own:
                 self.write(key, "PATCH", self.path_of(key), {"uid": None})
@@ -118,6 +124,7 @@ class Copies:
         self.record(key, facts)
 
     def record(self, key: str, facts: Json) -> None:
+        """Store the facts that differ from those in the copy's record."""
         if key in self.records and (changed := fields.differences(facts, self.records[key])):
             self._send("PUT", f"/import{self.path_of(key)}", changed)
             self.records[key] |= changed

@@ -1,4 +1,7 @@
-"""Copy one endpoint.
+"""Copy one endpoint from Svix to Relay.
+
+The original is the endpoint in Svix, and the copy is the one in Relay. The copy's record holds what earlier imports
+stored about it. A copy that a user has edited is protected: an import replaces it only with `--overwrite`.
 
 A gap is something that cannot be copied: a hidden header, a private key, or a script or value that Relay rejects. Each
 new gap pauses the endpoint, and an import enables it only when none is left. A user who enables it earlier accepts its
@@ -37,6 +40,7 @@ def _script_fields(shown: Json) -> Json:
 
 
 def _script_gap(script: Json) -> dict[str, str]:
+    """Return the gap for a script that cannot be copied. A disabled script leaves none."""
     return {_TRANSFORMATION_PREFIX + digest(script["code"]): _TRANSFORMED} if script.get("enabled") else {}
 
 
@@ -50,17 +54,17 @@ class EndpointImport:
         self._copies = copies
         self._path = copies.path_of(item.id)
         self._original = copies.originals[item.id]
-        self._wanted = fields.endpoint_fields(self._original)
-        self._copy = copies.items.get(item.id, {})
+        self._wanted = fields.endpoint_fields(self._original)  # The fields that the copy should have.
+        self._copy = copies.items.get(item.id, {})  # Empty if Relay does not have the endpoint yet.
         self._record = copies.records.get(item.id, {})
-        self._state = self._record.get("state")
-        self._known_gaps = set(self._record.get("gaps") or ())
-        self._gaps: dict[str, str] = {}
+        self._state = self._record.get("state")  # The copy's state: active, paused, disabled, or None if unknown.
+        self._known_gaps = set(self._record.get("gaps") or ())  # The IDs of the gaps that earlier imports found.
+        self._gaps: dict[str, str] = {}  # The explanation of each gap that this import finds, by ID.
         self._script: Json = {}  # The transformation to write, if any.
         self._original_script: Json = {}
         self._rejected = RejectedValues(copies, self._copy, self._known_gaps)
-        self._fingerprints: Json = {}  # Of the original. They are recorded once it is copied.
-        self._has_other_credentials = False
+        self._fingerprints: Json = {}  # Hashes of the original, which are recorded once it is copied.
+        self._has_other_credentials = False  # Whether the copy's secret or headers differ from the original's.
 
     def run(self) -> None:
         item = self.item
@@ -122,6 +126,7 @@ class EndpointImport:
             self._stop()
 
         body = self._full_body(key, headers)
+        # The method, path and body of the request that updates each of the script, the secret and the headers.
         credentials = {"transformation": ("PATCH", f"{path}/transformation", self._script)} if self._script else {}
         if body["secret"] and not compared["matches"]:
             credentials["secret"] = ("POST", f"{path}/secret/rotate", {"key": key})
@@ -133,7 +138,7 @@ class EndpointImport:
         self._has_other_credentials = bool(credentials.keys() & {"secret", "headers"})
         if credentials or changed:
             key_digest = compared.get("keyDigest", "") if "secret" in credentials else digest(key)
-            self._release_if_as_imported(key_digest, copied if "headers" in credentials else headers, changed)
+            self._unprotect_if_as_imported(key_digest, copied if "headers" in credentials else headers, changed)
             copies.require_unprotected(self.item.id, [*credentials, *changed])
             copies.check(body)
         if hidden and fields.origin(self._wanted["url"]) != fields.origin(self._copy["url"]):
@@ -152,7 +157,7 @@ class EndpointImport:
     def _copyable(self, values: Json) -> Json:
         return {name: values[name] for name in self._wanted.keys() - self._rejected.fields}
 
-    def _release_if_as_imported(self, key_digest: str, headers: Json, changed: Json) -> None:
+    def _unprotect_if_as_imported(self, key_digest: str, headers: Json, changed: Json) -> None:
         """Stop protecting a copy if everything that this import would replace is what the last one copied."""
         is_state_edited = "disabled" in changed and not (changed["disabled"] and self._has_changed_in_svix())
         if is_state_edited or self._record.get("pausedByUser") or not self._copies.is_protected(self.item.id):
@@ -195,7 +200,11 @@ class EndpointImport:
             self.item.outcome, self._state = "updated", "paused"
 
     def _read_original(self) -> tuple[str, Json]:
-        """Return the key and the headers. Normalize the URL, and leave out the values that Relay rejects."""
+        """Return the original's signing key and headers. Normalize its URL, and drop the values that Relay rejects.
+
+        The headers have Svix's form: `headers` has the visible values, and `sensitive` the names of the hidden ones.
+        For an Ed25519 key pair, Svix returns only the public key.
+        """
         key = self._source.call("GET", f"{self._path}/secret")["key"]
         headers = self._source.call("GET", f"{self._path}/headers")
         headers = {**headers, "headers": patch_headers({}, headers["headers"])}
@@ -251,7 +260,10 @@ class EndpointImport:
         return fields.is_later(self._original.get("updatedAt"), version)
 
     def _stop_if_outdated(self) -> bool:
-        """Stop a skipped copy that sends requests that Svix would not send, unless only a user's edit causes that."""
+        """Stop a copy that could not be updated if it sends requests that Svix would not send. Return whether it did.
+
+        A difference that comes only from a user's edit does not stop it.
+        """
         may_be_outdated = not self._copies.is_protected(self.item.id) or self._has_changed_in_svix()
         recorded = self._record.get("credentials")
         if not self._has_other_credentials:

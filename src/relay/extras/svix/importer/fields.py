@@ -1,4 +1,8 @@
-"""The fields that an import copies, in a form in which the copies on both servers can be compared."""
+"""The fields that an import copies, in a form in which the copies on both servers can be compared.
+
+An original is an item in Svix, and its copy is the one in Relay. A record is what earlier imports stored about a copy.
+An endpoint's headers have Svix's form: `headers` has the visible values, and `sensitive` the names of the hidden ones.
+"""
 
 from __future__ import annotations
 
@@ -90,7 +94,10 @@ def is_narrower(wanted: Json, current: Json) -> bool:
 
 
 def has_edits(copy: Json, record: Json, original: Json) -> bool:
-    """Return whether a user paused the copy, or it is newer than the last import's write (or else the original)."""
+    """Return whether a user paused the copy, or changed it after the last import's write.
+
+    If no such write is recorded, the original's last change takes its place. Without either, the copy counts as edited.
+    """
     since = record.get("writtenAt") or original.get("updatedAt")
     return record.get("pausedByUser") or not since or is_later(copy["updatedAt"], since)
 
@@ -101,7 +108,10 @@ def is_later(first: str | None, second: str | None) -> bool:
 
 
 def fingerprint(key_digest: str, headers: Json, endpoint: Json | None = None, script: Json | None = None) -> str:
-    """Hash an endpoint's parts, except its state. The key is always among them, so no password can be guessed."""
+    """Hash an endpoint's parts, except its state.
+
+    The signing key's digest is always among them, so the stored hash cannot be used to guess a password in the others.
+    """
     shown = {name.lower(): value for name, value in headers["headers"].items()}
     stateless = {**(endpoint or {}), "disabled": None}
     return digest(json.dumps([key_digest, shown, sorted(_header_names(headers)), stateless, script], sort_keys=True))

@@ -5,6 +5,9 @@ An import compares each item with Relay's copy, which has the same id or name, a
 A leftover is a copy whose original was deleted. It must come from this source, be missing from a complete list, and not
 be found by its id. Leftover endpoints are disabled first, to make room for their replacements. Leftover applications
 are disabled last, once the whole source has been read.
+
+Here, `source` is the Svix organization, and `target` is Relay. An original is an item in Svix. Relay keeps a record for
+each imported copy. An application's record has a label that identifies its source, as `sources` explains.
 """
 
 from __future__ import annotations
@@ -44,6 +47,7 @@ class Importer:
     target: SvixClient
     options: Options
     report: Report = field(default_factory=Report)
+    # For each leftover application: its id, its endpoints, and the ids of those to disable at the end.
     _leftovers: list[tuple[str, Copies, Collection[str]]] = field(default_factory=list)
 
     async def run(self) -> None:
@@ -114,7 +118,11 @@ class Importer:
             self.report.leftovers.append(Item("applications", key, reasons=reasons))
 
     def _pause_similar(self, applications: Copies, similar: Collection[str]) -> None:
-        """Pause possible leftovers. A new server looks like a known one with a new token and only new applications."""
+        """Pause the endpoints of the `similar` applications that Svix no longer has.
+
+        They were imported with the same URL and JWT subject, but another token. They may be leftovers, or come from
+        another server. The import cannot tell which, so it does not disable them.
+        """
         for application in self._deleted(applications, similar):
             endpoints = self._endpoints(applications, application, {})
             for key, record in endpoints.records.items():
@@ -125,7 +133,7 @@ class Importer:
                     self.report.problems.append(item)
 
     def _copy(self, copies: Copies, key: str, read: Callable[[Json], Json], **facts: object) -> None:
-        """Create or update an event type or an application."""
+        """Create or update an event type or an application. `read` selects its fields, and `facts` go in its record."""
         item, wanted = Item(copies.kind, key), read(copies.originals[key])
         try:
             if key not in copies.items:

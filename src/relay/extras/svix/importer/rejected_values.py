@@ -1,7 +1,10 @@
 """Leave out the values of an endpoint that Relay rejects, so that the rest can be imported.
 
-Each such value is a gap. An endpoint cannot do without a URL, and without a filter it would queue messages that it must
-never get. These fields get placeholders, which send nothing and match nothing.
+Each such value is a gap: a part that could not be copied, and that pauses the endpoint. `copy` is the endpoint that
+Relay already has, if any. `known_gaps` are the IDs of the gaps that earlier imports found.
+
+The URL and the filters cannot be left out. An endpoint needs a URL, and without a filter it would queue messages that
+it must never get. These fields get placeholders, which send nothing and match nothing.
 """
 
 from __future__ import annotations
@@ -24,9 +27,9 @@ class RejectedValues:
     """One endpoint's rejected values. `remove_from` fills in the public attributes."""
 
     def __init__(self, copies: Copies, copy: Json, known_gaps: Collection[str]) -> None:
-        self.gaps: dict[str, str] = {}
-        self.fields: set[str] = set()
-        self.headers: set[str] = set()
+        self.gaps: dict[str, str] = {}  # The explanation of each gap, by ID.
+        self.fields: set[str] = set()  # The names of the rejected fields.
+        self.headers: set[str] = set()  # The lowercase names of the rejected headers.
         self._copies = copies
         self._copy = copy
         self._known_gaps = known_gaps
@@ -55,7 +58,11 @@ class RejectedValues:
         return None
 
     def _accepted_url(self) -> str:
-        """Return the URL to store. Raise `Rejected` if the copy has an earlier URL, which gets no new credentials."""
+        """Return the URL to store: the original's, or if Relay rejects that, the copy's or the placeholder.
+
+        Raise `Rejected` if the copy has a real URL and the gap is new, because that URL must not get the new
+        credentials.
+        """
         try:
             return str(self._copies.check({"url": self._url})["url"])
         except Rejected as rejection:
@@ -87,7 +94,7 @@ class RejectedValues:
                     wanted[name] = self._accepted_names(name, [], names) or [PLACEHOLDER_NAME]
 
     def _accepted_names(self, field: str, accepted: list[str], names: list[str]) -> list[str]:
-        """Return `accepted` and those of `names` that Relay accepts with them."""
+        """Return `accepted` and those of `names` that Relay accepts with them. Find the others by halving the list."""
         if not self.why_rejected({field: accepted + names}):
             return accepted + names
         if not (half := len(names) // 2):

@@ -15,6 +15,7 @@ Outcome = Literal["created", "updated", "unchanged", "skipped"]
 KINDS: tuple[Kind, ...] = ("event_types", "applications", "endpoints")
 OUTCOMES: tuple[Outcome, ...] = ("created", "updated", "unchanged", "skipped")
 
+# The `user:password` in a URL.
 _USER_INFO = re.compile(r"(?<=://)[^/?#]*(?=@)")
 
 

@@ -34,6 +34,8 @@ LIMITS: Mapping[str, object] = {
 }
 """Further options of such an endpoint. A portal session gets its organization's defaults instead."""
 
+# The events about an organization's own endpoints and deliveries. Its operational webhook endpoints subscribe to them,
+# and Relay stores those subscriptions with `SVIX_PREFIX`.
 OPERATIONAL_TYPES = (
     "endpoint.created",
     "endpoint.deleted",

@@ -17,10 +17,12 @@ from relay.domain.delivery.headers import URL_AUTHORIZATION
 from relay.domain.endpoints.config import EndpointConfig
 
 _URL = re.compile(r"(?P<scheme>https?):[/\\]*(?P<authority>[^/\\?#]*)(?P<path>[^?#]*)(?P<query>[^#]*)", re.IGNORECASE)
-_PADDING = "".join(map(chr, range(0x21)))
+_PADDING = "".join(map(chr, range(0x21)))  # The control characters and the space.
 _IGNORED = re.compile(r"[\t\n\r]")
 _NOT_VISIBLE_ASCII = re.compile(r"[^!-~]+")
+# A colon without a port, as in `host:`, or a port's leading zeros, as in `host:0080`.
 _PORT_PADDING = re.compile(r":\Z|(?<=:)0+(?=[1-9][0-9]*\Z)")
+# `Basic` and valid base64.
 _BASIC = re.compile(r"Basic ((?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}[A-Za-z0-9+/=]=)?)")
 _PLAIN_IN_USERINFO = "!$&'()*+,"
 _MAX_HOSTNAME_LENGTH = 253
@@ -87,6 +89,7 @@ def _ascii_label(label: str) -> str:
 
 
 def _resolve_dots(path: str) -> str:
+    """Resolve the `.` and `..` segments of a path. If the last segment is one of them, the result ends in a slash."""
     kept: list[str] = []
     decoded = ""
     for segment in path.replace("\\", "/").split("/")[1:]:

@@ -77,6 +77,7 @@ async def list_applications(ctx: Context, *, start: str | None, ascending: bool,
     """List applications by creation time, starting just past the application id `start`, which need not exist."""
     require_manager(ctx)
     if start is not None:
+        # Convert the id to a tenant ID. An imported id is stored, and any other one encodes the tenant ID.
         start = await ctx.tenants.find_imported(ctx.tenant, start) or ids.customer_references(start)[-1]
     return await ctx.tenants.customers(ctx.tenant, start=start, ascending=ascending, limit=limit)
 
@@ -90,11 +91,15 @@ def _with_settings(ctx: Context, config: TenantConfig, settings: Mapping[str, An
 async def _find(ctx: Context, application: str) -> TenantRow | None:
     """Find an application of the caller's organization. A caller that acts in an application finds only that one."""
     organization = ctx.caller.organization
+    # A uid can look like a tenant ID. The customer with that uid then takes precedence.
     if organization and isinstance(uid := uid_first(application), UidOrId):
         customers = await ctx.tenants.find_customers([(organization, uid)])
         application = next((customer.id for customer in customers.values()), application)
     for reference in filter(is_reference, ids.customer_references(application)):
         found = await ctx.tenants.get(reference, organization)
-        if found and organization and found.config.parent == organization and ctx.tenant in (found.id, organization):
+        if not found or not organization:
+            continue
+        is_visible = ctx.tenant in (found.id, organization)
+        if found.config.parent == organization and is_visible:
             return found
     return None

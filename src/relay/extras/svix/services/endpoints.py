@@ -1,7 +1,7 @@
 """Create, find and list endpoints as Svix names them: by an id in Svix's format, or by uid.
 
-In an application, these use cases cover its endpoints. In an organization, they cover its operational webhook
-endpoints, which are those that subscribe to `relay.svix.` types.
+In an application (a customer), these services cover its endpoints. In an organization, they cover its operational
+webhook endpoints, which subscribe to Relay's own `relay.svix.` events, such as one about a disabled endpoint.
 """
 
 from __future__ import annotations

@@ -1,4 +1,7 @@
-"""Read and write import records, and stop the endpoints that an import finds unsafe."""
+"""Read and write import records, and stop the endpoints that an import finds unsafe.
+
+An import record holds what `relay admin import svix` remembers about one copied event type, application or endpoint.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Read messages and their attempts, and erase an attempt's response."""
+"""Read messages (Svix's name for events) and their attempts, and erase an attempt's response."""
 
 from __future__ import annotations
 
@@ -58,6 +58,7 @@ async def erase_response(ctx: Context, receipt: UUID, attempt_id: UUID) -> None:
 
 
 async def _load_attempt(ctx: Context, receipt: UUID, attempt_id: UUID) -> Attempt:
+    # `low` is exclusive, so the page starts with this attempt if it exists.
     from_here = Selection(limit=1, low=UUID(int=max(attempt_id.int - 1, 0)), is_ascending=True)
     page = await ctx.deps.store(AttemptStore).list(ctx.tenant, from_here, AttemptFilter(receipt))
     if not page.items or page.items[0].id != attempt_id:

@@ -1,4 +1,8 @@
-"""Applications, which are the organization's customers."""
+"""Serve Svix's operations on applications, which are the organization's customers.
+
+An application has an id in Svix's format, a tenant ID that starts with `ID_PREFIX`, and optionally a uid. A path can
+name it by any of them.
+"""
 
 from __future__ import annotations
 
@@ -129,7 +133,10 @@ async def find_or_create(request: Request, given: ApplicationIn | None) -> Clien
 async def _get_or_create(
     client: Client, given: ApplicationIn, *, is_likely_new: bool = False
 ) -> tuple[TenantRow, bool]:
-    """Return the application with the given uid, and whether this call created it."""
+    """Return the application with the given uid, and whether this call created it.
+
+    With `is_likely_new`, try to create it without looking it up first.
+    """
     # The database rejects a uid that is taken, but not one that is another application's tenant ID.
     looks_first = not is_likely_new or (given.uid or "").startswith(ID_PREFIX)
     if given.uid is not None and looks_first and (existing := await applications.find_application(client, given.uid)):
@@ -147,6 +154,7 @@ async def _get_or_create(
 
 
 async def _change(request: Request, model: type[ApplicationPatch]) -> TenantRow | None:
+    """Apply the request's body to the path's application. Return None if that does not exist."""
     found = await applications.find_application(request.client, request.path["app"])
     shown = {} if found is None else _application_out(found)
     settings = parse_changes(model, await request.body(), shown, replace=model is ApplicationIn)

@@ -1,4 +1,4 @@
-"""Attempts, the lists that relate messages to endpoints, and resending."""
+"""Serve Svix's operations that list attempts, relate messages (events) to endpoints, and resend a message."""
 
 from __future__ import annotations
 
@@ -200,7 +200,10 @@ def _attempted_message_out(message: Message) -> dict[str, Any]:
 
 
 def _response(attempt: Attempt, *, with_content: bool) -> str:
-    """Return the response text. Even without content, an unsent attempt must differ from a timeout."""
+    """Return the text of the endpoint's response, or a placeholder without `with_content`.
+
+    Neither an unsent attempt nor a timeout has a status code, so the placeholder says if the attempt was not sent.
+    """
     text = attempt.response or ""
     if with_content:
         return mask_echoes(text, attempt.display_url or "")

@@ -1,4 +1,7 @@
-"""The signing secrets and custom headers of endpoints and operational webhook endpoints."""
+"""Serve Svix's operations on an endpoint's signing secret and custom headers.
+
+They also cover operational webhook endpoints, which get events about the organization's own endpoints and deliveries.
+"""
 
 from __future__ import annotations
 
@@ -86,7 +89,7 @@ async def rotate_secret(request: Request) -> HttpResponse:
             raise invalid(("body", "key"), failure.problem.detail) from None
         raise
     response = NO_CONTENT if request.is_from_sdk_1 else respond({"key": rotated.value.secret})
-    warnings = tuple((b"relay-warning", encode_header_value(each).encode()) for each in rotated.value.warnings)
+    warnings = tuple((b"relay-warning", encode_header_value(warning).encode()) for warning in rotated.value.warnings)
     return replace(response, headers=warnings)
 
 
@@ -107,7 +110,8 @@ async def put_headers(request: Request) -> HttpResponse:
     listed = given.sensitive if isinstance(given.sensitive, list) else []
 
     def decide(current: dict[str, str]) -> dict[str, str]:
-        kept = {name: current[name] for name in split_headers(current)[1] if name in listed}
+        _, hidden = split_headers(current)
+        kept = {name: current[name] for name in hidden if name in listed}
         return patch_headers(kept, given.headers)
 
     return await _set_headers(request, decide)

@@ -1,6 +1,11 @@
-"""An application's endpoints, and the organization's operational webhook endpoints.
+"""Serve Svix's operations on endpoints.
 
-Both kinds share their handlers. A path without an application names an operational webhook endpoint.
+An application, which is Svix's name for a customer, has ordinary endpoints. The organization has operational webhook
+endpoints, which get events such as `endpoint.disabled`. Both kinds share their request handlers. A path without an
+application names an operational webhook endpoint.
+
+A request's fields are converted to options, which are the fields of Relay's own API. Relay stores the user and password
+of a URL as a header, and records that in the marker `has_url_credentials`.
 """
 
 from __future__ import annotations
@@ -156,7 +161,7 @@ async def put_endpoint(request: Request) -> HttpResponse:
     given = parse_changes(EndpointUpdate, body, shown, replace=True)
     keeps_channels = endpoint.config.channels and "channels" not in parse_changes(EndpointUpdate, body, shown)
     if keeps_channels and (await service.get_endpoint_defaults(client)).get("channels"):
-        given.pop("channels", None)  # The caller may not know that a default has pinned the endpoint.
+        given.pop("channels", None)  # They may come from a default that the caller does not know about.
     await _check_types(client, given.get("event_types"))
     return await apply_change(client, endpoint, given)
 
@@ -231,6 +236,7 @@ async def read_new(client: Client, given: EndpointIn, type_prefix: str = "") -> 
 
 
 async def _owner(request: Request) -> Client:
+    """Return a client that acts in the path's application, or in the organization if the path has none."""
     return await request.application() if "app" in request.path else request.client
 
 
@@ -274,7 +280,10 @@ async def apply_change(client: Client, endpoint: Endpoint, given: Mapping[str, A
 async def change_options(
     client: Client, endpoint: Endpoint, decide: Callable[[EndpointConfig], Mapping[str, Any]]
 ) -> None:
-    """Set the options that `decide` returns. Headers depend on the current ones, so a race makes it decide again."""
+    """Set the options that `decide` returns for the endpoint's current configuration.
+
+    New headers are computed from the current ones. If another request changes the endpoint first, `decide` runs again.
+    """
     for _ in range(_CHANGE_ATTEMPTS):
         change = parse_body(_NativeChange, decide(endpoint.config))
         revisions = None if change.headers is None else frozenset({endpoint.revision})
@@ -316,6 +325,7 @@ async def _options(
 
 
 def _type_prefix(client: Client) -> str:
+    """Return the prefix under which Relay stores the event types. Only operational webhook endpoints have one."""
     return SVIX_PREFIX if client.caller.is_organization else ""
 
 
@@ -331,6 +341,7 @@ async def _rate_options(client: Client, rate: int | None) -> dict[str, float]:
 
 
 async def _check_types(client: Client, event_types: list[str] | None) -> None:
+    """Require types from the catalog for an application, and Svix's operational types for the organization."""
     if event_types and not client.caller.is_organization:
         await endpoints.require_registered(client, event_types)
     elif not set(event_types or ()) <= set(rules.OPERATIONAL_TYPES):

@@ -127,9 +127,8 @@ async def get_event_type(request: Request) -> HttpResponse:
 @router.operation("PUT /event-type/{name}")
 @router.describe(responses.EventTypeOut, 200, 201, body=EventTypeUpdate)
 async def put_event_type(request: Request) -> HttpResponse:
-    fields = (parse_body(EventTypeUpdate, await request.body(), decode_exact)).entry_fields(
-        EventTypeUpdate.model_fields
-    )
+    given = parse_body(EventTypeUpdate, await request.body(), decode_exact)
+    fields = given.entry_fields(EventTypeUpdate.model_fields)
     row, is_new = await event_types.put_event_type(request.client, request.path["name"], fields)
     return respond(_event_type_out(row), 201 if is_new else 200)
 
@@ -154,6 +153,7 @@ async def delete_event_type(request: Request) -> HttpResponse:
 
 def _event_type_out(row: CatalogRow) -> dict[str, Any]:
     entry = row.entry
+    # Only hosted Svix has these fields, so they appear only when they are set.
     hosted = {"featureFlags": entry.feature_flags, "groupName": entry.group_name}
     return {
         "name": row.type,

@@ -1,7 +1,9 @@
-"""The operations that Relay adds for `relay admin import svix`.
+"""Serve the operations that Relay adds to Svix's API for `relay admin import svix`.
 
-With `?own=true`, a write also records the item's resulting state as the import's own. One request does both, so after
-an interruption any newer change is a user's edit.
+Each imported item (an event type, application or endpoint) has an import record, which tracks it between imports. A
+later import must not overwrite a user's edits, so the record holds the time of the import's own last write. A write
+with `?own=true` updates that time in the same request. Even after an interruption, any newer change is therefore a
+user's edit.
 """
 
 from __future__ import annotations
@@ -78,7 +80,7 @@ class _RecordQuery(Query):
 
 
 def _recorded(write: Handler) -> Handler:
-    """Add the `own` parameter to a handler."""
+    """Wrap a handler so that, with `?own=true`, it also records its write as the import's own."""
 
     async def handle(request: Request) -> HttpResponse:
         is_own = request.query(_WriteQuery).own
@@ -181,6 +183,7 @@ async def _save(request: Request, changes: dict[str, Any]) -> None:
 
 
 async def _path_item(request: Request) -> tuple[Client, Kind, str]:
+    """Return a client in the tenant that owns the path's item, the item's kind, and its key."""
     if "endpoint" in request.path:
         client, endpoint = await path_endpoint(request)
         return client, "endpoints", str(endpoint.id)

@@ -1,7 +1,7 @@
-"""Messages, which are the events of an application.
+"""Serve Svix's operations on messages, which are the events of an application (a customer).
 
-Posting a message is a hot path. It uses cached credentials and applications, which the append verifies, and never
-decodes the payload.
+Posting a message is a hot path. It never decodes the payload, and it uses cached credentials and applications. The
+write to the journal verifies that those are still current.
 """
 
 from __future__ import annotations
@@ -46,6 +46,7 @@ router = Router()
 _USUAL_QUERIES = {b"": True, b"with_content=true": True, b"with_content=false": False}
 """The value of `with_content` for the query strings that SDKs send, which saves parsing them."""
 
+# The `Relay-` headers that apply to a message. The response warns about others that it ignores.
 _USED_HEADERS = frozenset({b"relay-deliver-at", b"relay-hops", b"relay-ordering-key", b"relay-subject", TENANT})
 
 
@@ -96,6 +97,8 @@ class MessageIn(Body):
         return None if days is None else days * 86_400
 
 
+# `_decode_fields` decodes a body's known fields, but leaves the `_RAW_FIELDS` as JSON text. `_split_fields` leaves all
+# of them as JSON text.
 _RAW_FIELDS = ("payload", "data", "tags")
 _FIELDS = {field.alias: Any for field in MessageIn.model_fields.values()} | dict.fromkeys(_RAW_FIELDS, msgspec.Raw)
 _decode_fields = msgspec.json.Decoder(TypedDict("_Fields", _FIELDS, total=False)).decode  # type: ignore[operator]  # Built at run time.
@@ -105,6 +108,7 @@ _split_fields = msgspec.json.Decoder(TypedDict("_Split", dict.fromkeys(_FIELDS, 
 def _decode(body: bytes) -> dict[str, Any]:
     """Decode a body's fields. In a large body, only the values outside the raw fields count toward the limit."""
     payloads = {}
+    # A value takes at least two bytes with its separator, so a shorter body cannot have too many.
     if len(body) > 2 * MAX_BODY_VALUES:
         others = _split_fields(body)
         payloads = {name: others.pop(name) for name in _RAW_FIELDS if name in others}
@@ -130,6 +134,7 @@ def _decode_message(body: bytes) -> dict[str, Any]:
             raise
         start = replaced.index(payload)
         end = start + len(payload)
+        # Decode the body with `{}` in place of the payload, then put the original payload back.
         fields = _decode(b"%b{}%b" % (body[:start], body[end:])) | {"payload": msgspec.Raw(body[start:end])}
     return fields
 
@@ -181,8 +186,9 @@ async def _create_message(request: Request) -> HttpResponse:
     message = Message(
         published.receipt_id, new.event_id, new.type, new.channels, payload, tags=new.tags, deliver_at=new.deliver_at
     )
-    is_checked = with_content and raw_payload is None
-    return respond(message_out(message, msgspec.Raw(new.payload) if is_checked else None), 202)
+    # Validation has shown that `payload` is a JSON object, but a `rawPayload` can be any text.
+    is_known_object = with_content and raw_payload is None
+    return respond(message_out(message, msgspec.Raw(new.payload) if is_known_object else None), 202)
 
 
 def _read_deliver_at(request: Request, given: MessageIn) -> datetime | None:
@@ -203,6 +209,7 @@ def _read_deliver_at(request: Request, given: MessageIn) -> datetime | None:
 
 
 async def _publish(request: Request, new: NewMessage, application: ApplicationIn | None) -> tuple[Client, Published]:
+    """Store the message, and return a client in its application. If that is missing, create it from `application`."""
     try:
         return await _publish_in(await request.application(cached=True), new)
     except ProblemError as failure:
