@@ -2,6 +2,9 @@
 
 Each complete request to a mode path, such as `/ok`, is recorded exactly once. It is recorded before the response is
 sent, so a client that has received the response can always find the request in the log.
+
+A mode is a simulated behavior, which the path's first segment selects. The control routes, such as `/received`, inspect
+and configure the receiver.
 """
 
 from __future__ import annotations
@@ -85,7 +88,7 @@ class ReceiverApp:
         self._acknowledger = Acknowledger(relay_url, api_key)
         self._keep_bodies = keep_bodies
         self._on_arrival = on_arrival
-        self._request_counts: OrderedDict[str, int] = OrderedDict()
+        self._request_counts: OrderedDict[str, int] = OrderedDict()  # By path, for modes such as `/toggle`.
         self._chats = ChatRouter(clock)
         self._control = ControlRoutes(self._log, keyring, self._acknowledger, self._reset)
 

@@ -51,7 +51,7 @@ class Keyring:
             return own
         registered = self._by_name[DEFAULT_NAME]
         # Default secrets that were registered with `add` come before the initial ones.
-        return (*registered, *(each for each in self._configured if each not in registered))
+        return (*registered, *(secret for secret in self._configured if secret not in registered))
 
     def forget(self, name: str | None = None) -> None:
         """Remove the secrets stored under the given name, or all secrets if no name is given."""

@@ -26,6 +26,7 @@ MAX_BOMB_MB = 1024
 
 HeaderLines = tuple[tuple[bytes, bytes], ...]
 
+# Printable ASCII without a space at either end, or nothing.
 _HEADER_VALUE = re.compile(r"[\x21-\x7e](?:[\x20-\x7e]*[\x21-\x7e])?|")
 _URL_CHARACTERS = "!#$%&'()*+,/:;=?@[]~-._"
 _TEXT: HeaderLines = ((b"content-type", b"text/plain; charset=utf-8"),)
@@ -169,6 +170,7 @@ def _flaky(request: ModeRequest) -> Reply:
     failure_rate = _number(request, "pct", 50, maximum=100) / 100
     seed = request.query.get("seed", "")
     digest = blake2b(f"{seed}\0{request.path}\0{request.request_number}".encode(), digest_size=8).digest()
+    # The hash acts as a repeatable random number below 2**64.
     fails = int.from_bytes(digest, "big") < failure_rate * 2**64
     return _plain(_status_option(request, 500)) if fails else _OK
 

@@ -37,12 +37,12 @@ MAX_HOLD_SECONDS = 3600.0
 
 _ABORT = {"type": ABORT_RESPONSE}
 _MEBIBYTE = 1024 * 1024
-_CHUNK = bytes(range(32, 127)).ljust(64, b"-") * 690
+_CHUNK = bytes(range(32, 127)).ljust(64, b"-") * 690  # About 64 KiB of printable ASCII.
 _YIELD_EVERY = 16
 """The number of chunks to send before yielding to the event loop."""
 
 _GZIP_HEADER = bytes((0x1F, 0x8B, 8, 0, 0, 0, 0, 0, 2, 255))
-_NO_LINGER = struct.pack("ii", 1, 0)
+_NO_LINGER = struct.pack("ii", 1, 0)  # With this `SO_LINGER`, closing the socket sends a TCP RST.
 _BINARY: HeaderLines = ((b"content-type", b"application/octet-stream"),)
 _GZIP: HeaderLines = ((b"content-type", b"text/plain"), (b"content-encoding", b"gzip"))
 
@@ -156,7 +156,7 @@ def _bomb_parts() -> tuple[bytes, bytes]:
 
 def _bomb_size(mebibytes: int) -> int:
     block, end = _bomb_parts()
-    return len(_GZIP_HEADER) + mebibytes * len(block) + len(end) + 8
+    return len(_GZIP_HEADER) + mebibytes * len(block) + len(end) + 8  # The trailer has a checksum and a size.
 
 
 def _bomb(mebibytes: int) -> Iterator[bytes]:

@@ -120,8 +120,13 @@ def verify(
     Header names are lowercase, and `now` is in Unix seconds. GitHub's scheme has no timestamp to check.
     """
     # Anyone can know a public key, so it is never an HMAC secret.
-    hmac_secrets = [each for each in secrets if not _PUBLIC_KEY.search(each.expose())]
-    public_keys = [base64.b64decode(key + "=") for each in secrets for key in _PUBLIC_KEY.findall(each.expose())]
+    hmac_secrets: list[Secret] = []
+    public_keys: list[bytes] = []
+    for secret in secrets:
+        if encoded_keys := _PUBLIC_KEY.findall(secret.expose()):
+            public_keys += [base64.b64decode(key + "=") for key in encoded_keys]
+        else:
+            hmac_secrets.append(secret)
     received = _Received(headers, body, hmac_secrets, public_keys, now)
     checks = [check for name, check in _CHECKS.items() if name in headers]
     if not checks:

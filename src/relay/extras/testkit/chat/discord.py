@@ -21,6 +21,7 @@ MAX_CONTENT_LENGTH = 2000
 MAX_EMBEDS = 10
 MAX_USERNAME_LENGTH = 80
 
+# The HTTP status, Discord's error code and the message of each error that a test can request.
 ERRORS: Mapping[str, tuple[int, int, str]] = {
     "unknown_webhook": (404, 10015, "Unknown Webhook"),
     "invalid_token": (401, 50027, "Invalid Webhook Token"),
@@ -49,7 +50,7 @@ VERSIONS = range(6, 11)
 DEFAULT_VERSION = 6
 
 _TOKEN = re.compile(r"[A-Za-z0-9_-]+")
-_SNOWFLAKE = re.compile(r"[0-9]{1,20}")
+_SNOWFLAKE = re.compile(r"[0-9]{1,20}")  # Discord's name for an ID.
 _VERSION = re.compile(r"v[0-9]{1,3}")
 _PINGS = {
     "everyone": re.compile(r"@(?:everyone|here)"),

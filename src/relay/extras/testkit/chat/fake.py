@@ -40,7 +40,7 @@ class ScriptedError:
     """An error that a chat is configured to return.
 
     `retry_after` is the delay for a rate limit error, and `migrate_to` is the new chat id for a Telegram migration
-    error.
+    error. `header` says whether a rate limit error has headers such as `Retry-After`.
     """
 
     error: str
@@ -89,7 +89,8 @@ class FakeChatService:
             self._messages: deque[Message] = deque(maxlen=MAX_MESSAGES)
         else:
             self._chats.pop(chat_id, None)
-            self._messages = deque((each for each in self._messages if each.to != chat_id), maxlen=MAX_MESSAGES)
+            others = (message for message in self._messages if message.to != chat_id)
+            self._messages = deque(others, maxlen=MAX_MESSAGES)
 
     def messages(self, chat_id: str | None) -> list[Message]:
         """Return one chat's messages, oldest first, or all messages if `chat_id` is None."""
@@ -160,7 +161,7 @@ def control(
 ) -> PlainResponse | None:
     """Handle a control request, or return None for an unsupported method. May raise `InvalidOption`."""
     if method == "GET":
-        return json_response(200, {"data": [asdict(each) for each in service.messages(chat_id)]})
+        return json_response(200, {"data": [asdict(message) for message in service.messages(chat_id)]})
     if method == "POST":
         if chat_id is None:
             raise InvalidOption("Specify the chat: /telegram/{chat}, /discord/{webhook} or /slack/{webhook}.")

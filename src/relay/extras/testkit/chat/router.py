@@ -39,6 +39,7 @@ USAGE = f"""\
                                    reset messages, errors and limits
 """
 
+# The start of a Telegram, Discord or Slack path, which is captured, and the token that follows it.
 _TOKEN = re.compile(r"(^/bot|/webhooks/[^/]+/|^/services/[^/]+/[^/]+/)[^/]+")
 
 

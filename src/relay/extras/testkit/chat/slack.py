@@ -34,6 +34,7 @@ WEBHOOK_LIMIT = RateLimit(10, 10.0)
 """One message per second on average. Slack allows short bursts, but does not document their size."""
 
 _TOKEN = re.compile(r"[A-Za-z0-9_-]+")
+# `<!channel>`, `<!subteam^ID>` or `<@USER>`, with an optional `|label`.
 _MENTION = re.compile(r"<(?:!(?:channel|here|everyone|subteam\^\w+)|@\w+)(?:\|[^<>]{0,100})?>")
 
 

@@ -43,7 +43,7 @@ GROUP_LIMIT = RateLimit(20, 60.0)
 """The rate limit per group or channel (https://core.telegram.org/bots/faq)."""
 
 _BOT = re.compile(r"bot[0-9]+:[A-Za-z0-9_-]+")
-_PRIVATE = re.compile(r"[0-9]+")
+_PRIVATE = re.compile(r"[0-9]+")  # A private chat's ID. A group's is negative.
 _MENTION = re.compile(r"(?<!\w)@[A-Za-z0-9_]{3,32}(?!\w)")
 
 
@@ -98,7 +98,7 @@ def _send(service: FakeChatService, chat: str, payload: Mapping[str, object], bo
     except msgspec.ValidationError:
         return _error(400, "Bad Request: can't parse MessageEntity")
     size = _utf16_length(text)
-    if not all(0 <= each.offset <= each.offset + each.length <= size for each in entities):
+    if not all(0 <= entity.offset <= entity.offset + entity.length <= size for entity in entities):
         return _error(400, "Bad Request: entity ends after the end of the text")
     number = service.store(
         Message(chat, text, _pings(text, entities), now, None if thread is None else str(thread)), body
