@@ -51,6 +51,7 @@ class LoadClient:
         self._max_connections = connections
         self._idle: list[_Connection] = []
         self._all: set[_Connection] = set()
+        # The requests that wait for a connection: each one's index, its bytes, and when it was queued.
         self._waiting: deque[tuple[int, bytes, float]] = deque()
         self._connecting: set[asyncio.Task[None]] = set()
 
@@ -127,11 +128,11 @@ class _Connection(asyncio.Protocol):
     def __init__(self, client: LoadClient) -> None:
         self._client = client
         self._transport: asyncio.Transport | None = None
-        self._index: int | None = None
+        self._index: int | None = None  # The request in progress.
         self._parser = httptools.HttpResponseParser(self)
         self._body: list[bytes] = []
-        self._completed: tuple[str, bool] | None = None
-        self.sent_at = math.inf
+        self._completed: tuple[str, bool] | None = None  # A parsed response's status, and whether to keep alive.
+        self.sent_at = math.inf  # Infinite while idle, so that the connection never times out.
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast("asyncio.Transport", transport)

@@ -60,16 +60,15 @@ class EventBodies:
     """A repeating sequence of event bodies, with one body for each combination of event type and payload size."""
 
     sizes: tuple[int, ...]
-    types: int = 0
+    types: int = 0  # The number of numbered event types, or 0 to use only `EVENT_TYPE`.
 
     def __len__(self) -> int:
         return max(1, self.types) * len(self.sizes)
 
     def __getitem__(self, index: int) -> bytes:
         types = max(1, self.types)
-        return payload(
-            self.sizes[index // types % len(self.sizes)], event_type(index % types) if self.types else EVENT_TYPE
-        )
+        size = self.sizes[index // types % len(self.sizes)]  # The size changes after each cycle through the types.
+        return payload(size, event_type(index % types) if self.types else EVENT_TYPE)
 
     @property
     def fit_in_memory(self) -> bool:
@@ -130,6 +129,7 @@ class LoadGenerator:
                     self._results.max_lag = max(self._results.max_lag, elapsed - self._schedule.due(sent))
                     for index in range(sent, due):
                         client.post(index, self._request(index))
+                    # Report whenever the load enters the next of its equal parts.
                     if due * parts // number > sent * parts // number:
                         report(self._progress(due, elapsed))
                     sent = due
@@ -167,6 +167,7 @@ class LoadGenerator:
         if status == ACCEPTED:
             results.latencies.record(time.monotonic() - due_at)
             for delivery in _ACCEPTED.decode(body).deliveries:
+                # An endpoint's name ends in its index, as in `sink-3`. A dead one refuses connections.
                 if self._is_dead is not None and self._is_dead(int(delivery.consumer.rpartition("-")[2])):
                     results.undeliverable += 1
                 else:

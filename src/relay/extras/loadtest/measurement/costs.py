@@ -19,6 +19,7 @@ from relay.store.maintenance.health import HealthStore
 SAMPLE_INTERVAL_SECONDS = 0.5
 
 LOAD = "load"
+# The sink is the server that stands in for all endpoints. `LOAD` is the load generator.
 COMPONENTS = {
     "gateway": ("relay", "gateway"),
     "dispatcher": ("relay", "dispatcher"),

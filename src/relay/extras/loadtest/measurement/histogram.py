@@ -24,12 +24,15 @@ HIGHEST = 3_600_000_000
 DIGITS = 3
 """The range is one microsecond to one hour, with three significant digits."""
 
+# Values below 2,048 each have their own bucket. Above that, each doubling of the value has 2**10 buckets.
 _HALF_BITS = 10
 
+# The magic numbers that start the plain and the compressed encoding.
 _COOKIE = 0x1C849313
 _COMPRESSED_COOKIE = 0x1C849314
+# The cookie, the length of the counts, an index offset (0), the digits, the range, and a conversion ratio (1.0).
 _HEADER = struct.Struct(">IIIIQQd")
-_OUTER = struct.Struct(">II")
+_OUTER = struct.Struct(">II")  # The compressed cookie, and the length of the compressed data.
 
 
 class InvalidHistogram(ValueError):
@@ -103,7 +106,7 @@ class Histogram:
         index = 0
         for number in _decode_varints(encoded):
             if number < 0:
-                index -= number
+                index -= number  # Skip a run of empty buckets.
                 continue
             if index >= len(self._counts):
                 raise InvalidHistogram("the histogram has more buckets than its range allows")
@@ -119,14 +122,15 @@ def percentiles(seconds: Iterable[float]) -> dict[str, float]:
 
 def _index(value: int) -> int:
     """Return the index of a value's bucket."""
-    bucket = max(0, value.bit_length() - _HALF_BITS - 1)
-    return (bucket << _HALF_BITS) + (value >> bucket)
+    dropped_bits = max(0, value.bit_length() - _HALF_BITS - 1)
+    return (dropped_bits << _HALF_BITS) + (value >> dropped_bits)
 
 
 def _highest_value(index: int) -> int:
     """Return the largest value in the bucket at this index."""
-    bucket = max(0, (index >> _HALF_BITS) - 1)
-    return ((index - (bucket << _HALF_BITS) + 1) << bucket) - 1
+    dropped_bits = max(0, (index >> _HALF_BITS) - 1)
+    leading_bits = index - (dropped_bits << _HALF_BITS)
+    return ((leading_bits + 1) << dropped_bits) - 1
 
 
 def _encode_counts(counts: array[int]) -> Iterator[bytes]:

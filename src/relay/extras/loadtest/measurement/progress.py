@@ -53,6 +53,7 @@ class BacklogTrend:
 class LoadObserver:
     """Samples progress, backlog and memory while a load runs.
 
+    `sink` is the server that stands in for all endpoints. `seconds` is the load's duration.
     `rate` is in deliveries per second. `trees` maps each component's name to the PID of its root process.
     """
 
@@ -73,14 +74,15 @@ class LoadObserver:
     async def until_done(self, generator: ChildProcess) -> dict[str, Any]:
         """Take samples until all requests have completed, and return the generator's results."""
         await self._sample_memory(0.0)
-        part = 0
+        parts_before = 0
         while True:
             line = await asyncio.to_thread(generator.read_json)
-            if "statuses" in line:
+            if "statuses" in line:  # Only the final line has this field.
                 return line
-            passed = int(line["share"] * self.parts)
-            quarters = passed * QUARTERS // self.parts - part * QUARTERS // self.parts
-            part = passed
+            parts_sent = int(line["share"] * self.parts)
+            # The number of quarters of the load that have ended since the previous line.
+            quarters = parts_sent * QUARTERS // self.parts - parts_before * QUARTERS // self.parts
+            parts_before = parts_sent
             self._report_progress(line)
             if quarters:  # Several quarters can pass at once if the generator was delayed.
                 pending = max(0, await self.env.count_pending() - int(line["undeliverable"]))

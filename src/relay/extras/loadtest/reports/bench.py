@@ -1,6 +1,9 @@
 """The report of `relay admin loadtest bench`: rates, costs, and how they compare with the targets.
 
 The targets assume an idle two-core machine. The report says if the machine was busy or had a different number of cores.
+
+The drain is the delivery of a prepared backlog. Its two baselines (floors) are the HTTP client alone and the queue
+alone. The sink is the server that stands in for all endpoints.
 """
 
 from __future__ import annotations

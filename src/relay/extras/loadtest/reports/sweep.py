@@ -1,6 +1,9 @@
 """Format the results of a parameter sweep as text, as a generated section of a Markdown page, and as plots.
 
 The output is deterministic: the same results always produce the same page.
+
+A sweep varies one setting, called a knob, at a time. Each step either drains a backlog or runs a steady load. The
+baseline is the default configuration.
 """
 
 from __future__ import annotations
@@ -30,6 +33,7 @@ from relay.extras.loadtest.scenarios.sweep import (
 MIN_GAIN = 1.1
 """The smallest speedup for which a change is recommended. `gain_threshold` raises it if the runs were noisy."""
 
+# The generated part of a page, between two marker comments.
 SECTION = re.compile(r"(?P<start><!-- sweep: made by [^>]*-->\n\n)(.*?)(?P<end>\n<!-- sweep: end -->)", re.DOTALL)
 TIMES_PLOT = "times.svg"
 _QUANTILES = (0.0, 0.25, 0.5, 0.75, 0.9, 0.95, 0.98, 0.99, 0.995, 0.998, 0.999)
@@ -275,6 +279,7 @@ def _plain(knob: Knob) -> str:
 
 def text(sweep: SweepResult) -> str:
     """Format the report as plain text, without plots."""
+    # Remove Markdown's image lines, bold markers and backticks.
     return re.sub(r"^!\[.*\n\n|\*\*|`", "", render_section(sweep, "."), flags=re.MULTILINE).rstrip()
 
 

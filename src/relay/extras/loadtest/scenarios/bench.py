@@ -2,6 +2,9 @@
 
 The same run measures two baselines: the HTTP client alone and the queue alone. Timings vary between machines, so
 compare the ratios to these baselines. No test depends on the timings.
+
+A baseline is also called a floor. The sink is the server that stands in for all endpoints. Fields that end in `_us` are
+CPU microseconds.
 """
 
 from __future__ import annotations

@@ -75,11 +75,11 @@ class FairnessReport:
         }
 
     def _ratio(self, name: str, percentile: str) -> float:
-        each: list[float] = [
+        by_round: list[float] = [
             getattr(measured, name).arrived_ms[percentile] / max(measured.alone.arrived_ms[percentile], 0.001)
             for measured in self.rounds
         ]
-        return round(statistics.median(each), 2)
+        return round(statistics.median(by_round), 2)
 
     @property
     def worst(self) -> float:
@@ -101,8 +101,11 @@ def run(plan: FairnessPlan, on_progress: ProgressCallback) -> FairnessReport:
         _blackhole() as blackhole,
     ):
         # c-ares reports `.onion` hostnames as nonexistent without querying a DNS server (RFC 7686).
-        dead = tuple((refused, blackhole, f"http://dead-{index}.onion/")[index % 3] for index in range(plan.dead))
-        beside_dead = BacklogSpec(dead, max(1, plan.owed // max(1, plan.dead)))
+        dead = []
+        for index in range(plan.dead):
+            unreachable_urls = (refused, blackhole, f"http://dead-{index}.onion/")
+            dead.append(unreachable_urls[index % len(unreachable_urls)])
+        beside_dead = BacklogSpec(tuple(dead), max(1, plan.owed // max(1, plan.dead)))
         rounds = tuple(
             asyncio.run(_round(plan, env, BacklogSpec((hanging,), plan.owed), beside_dead)) for _ in range(plan.rounds)
         )

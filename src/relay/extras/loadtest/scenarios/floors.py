@@ -92,6 +92,8 @@ async def queue(dsn: str, batch: int) -> None:
 async def claims_of(store: Queue, batch: int) -> AsyncIterator[Claim]:
     """Claim from the endpoints in turn, as a dispatcher does, until a whole scan finds nothing due."""
     count = min(MAX_ENDPOINTS_PER_CLAIM, batch)
+    # A scan reads the endpoints page by page. The cursor `after` returns to `FIRST_ENDPOINT` after the last page.
+    # `is_idle` is true while the current scan has found nothing due.
     after, is_idle = FIRST_ENDPOINT, True
     while True:
         page = await store.scans.page(after)
@@ -100,6 +102,7 @@ async def claims_of(store: Queue, batch: int) -> AsyncIterator[Claim]:
         while due:
             claim = await store.claims.claim(due[:count], batch=batch, token=new_id(), lease_seconds=600)
             due = due[count:]
+            # No other page is waiting, so return at once to the endpoints that still have due deliveries.
             if is_only_page:
                 due += [endpoint for endpoint, left in claim.remainders.items() if left.seconds <= 0]
             yield claim

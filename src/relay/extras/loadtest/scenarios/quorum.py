@@ -134,6 +134,7 @@ def text(report: QuorumReport) -> str:
         latency_row(f"{QUORUM} servers: delivered", quorum.arrived_ms),
         latency_header("baseline latency by step, ms"),
         latency_row("local commit", floor.commit_ms),
+        # The barrier is a second commit that waits for the standbys. See `quorum_floor`.
         latency_row("barrier", floor.barrier_ms),
         latency_row("confirmation", floor.proof_ms),
         *(_outcome(steady) for steady in (alone, quorum)),

@@ -1,6 +1,7 @@
 """Send events at a constant rate, and measure how long each takes to be accepted and delivered.
 
-All latencies use one machine's monotonic clock and start at the request's scheduled time.
+All latencies use one machine's monotonic clock and start at the request's scheduled time. The sink is the server that
+stands in for all endpoints. A dead endpoint is one that refuses connections.
 """
 
 from __future__ import annotations
@@ -103,6 +104,7 @@ class SteadyResult:
 
     load: LoadSpec
     answers: dict[str, int]
+    """The number of the gateway's responses, by status code or error."""
     answered_ms: dict[str, float]
     """Percentiles of the latency until Relay returned 202."""
     arrived_ms: dict[str, float]
@@ -124,7 +126,9 @@ class SteadyResult:
     owed: int = 0
     """The number of deliveries counted in `lost` that are still pending in the database."""
     undeliverable: int = 0
+    """The number of deliveries to dead endpoints."""
     refusals: dict[str, int] = field(default_factory=dict)
+    """The number of requests that the sink failed, throttled or delayed, or whose client disconnected (`cut`)."""
     late_ms: float = 0.0
     """The furthest that sending fell behind schedule."""
     generator_us: float = 0.0
@@ -246,7 +250,7 @@ def with_arrivals(
     for delivery in due.keys() & arrivals.keys():
         arrived.record(arrivals[delivery] - due[delivery])
     missing = len(due) - arrived.total
-    gone, late = missing, 0
+    gone, late = missing, 0  # A late delivery is still pending in the database. One that is gone is not.
     if check_backlog:
         # Subtract the dead endpoints' backlog first, because it never shrinks.
         late = min(missing, max(0, steady.owed - steady.undeliverable))
