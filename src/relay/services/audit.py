@@ -109,8 +109,10 @@ async def list_audit(ctx: Context, params: AuditQuery) -> AuditPage:
         hides_users=ctx.customer_access is not None,
         hides_outside_actors=ctx.is_restricted,
     )
-    named = tenant if isinstance(tenant, str) else None
-    bound_to = (named, params.actor, params.action, params.subject, isoformat(params.since), isoformat(params.until))
+    one_tenant = tenant if isinstance(tenant, str) else None
+    period = (isoformat(params.since), isoformat(params.until))
+    # A cursor is valid only with the same filter values.
+    bound_to = (one_tenant, params.actor, params.action, params.subject, *period)
     listing = paging.Paginator("audit", _BY_TIME, bound_to)
     before = AUDIT_NEWEST if params.cursor is None else listing.read_cursor(params.cursor)
     page = await ctx.deps.store(AuditLog).list(tenant, matching, before=before, limit=params.limit)

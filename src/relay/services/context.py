@@ -1,10 +1,15 @@
 """The rules shared by all use cases: authorization, tenant scoping, audit logging and waiting for replication.
 
-A caller needs one of the scopes that a use case declares. A portal session also needs `portal=True`.
-A customer's restrictions apply in every use case. Its quota of changes covers only those with `portal=True`.
-
 The `@query` and `@command` decorators apply these rules and turn the caller's `Client` into a `Context`. Every use case
 needs a `Context`, so it cannot skip the rules by accident.
+
+A caller needs one of the scopes that a use case declares. A portal session also needs `portal=True`.
+
+A customer is restricted if it uses a portal session, or a key under its organization's `restrict_customer_keys`. The
+restrictions apply in every use case. The quota of changes counts only the use cases with `portal=True`.
+
+The `Barrier` is the object that waits until enough standbys have a commit. Its `missing` says why the quorum is
+unavailable, and is otherwise None.
 """
 
 from __future__ import annotations
@@ -66,8 +71,9 @@ class Client:
 
     `selected_tenant` is the tenant that the caller chose explicitly, for example with the `Relay-Tenant` header.
 
-    `is_planned` marks the calls inside an apply's transaction. They skip the checks that wait for another process,
-    because planning ran them and the transaction holds locks. The apply also waits for the quorum itself.
+    `is_planned` marks a step of `relay apply`, which plans a configuration file's changes and then makes them in one
+    transaction. Such a call skips the checks that wait for another process, because planning ran them and the
+    transaction holds locks. The apply also waits for the quorum itself.
 
     `looks_in_customers` marks an organization's API request that names no tenant. See `relay.services.owners`.
     """
@@ -170,7 +176,7 @@ class Context:
             return await self.resolve_tenant(requested, bad_filter)
         if self.manages_own_customers:
             return AllTenants(self.tenant)
-        await self.resolve_tenant(requested, bad_filter)
+        await self.resolve_tenant(requested, bad_filter)  # Rejects everyone but an operator.
         return AllTenants(None)
 
     @property
@@ -196,6 +202,7 @@ class UseCase(Generic[P, R]):
     async def __call__(self, client: Client, /, *args: P.args, **kwargs: P.kwargs) -> R:
         require_permission(client.caller, self.permission)
         try:
+            # `borrowing_for` makes the call wait for database connections in its tenant's turn.
             with store_errors(), borrowing_for(client.caller.tenant):
                 if self.is_repair:
                     client.deps.disk.require_space_for_repair(client.caller.actors_tenant, client.caller.actor)
@@ -262,9 +269,12 @@ def command(
 ) -> _Decorator:
     """Declare a use case that writes data, and that returns only after the replicas have confirmed the write.
 
-    Set `confirms_itself` if the use case already waits for that confirmation. Set `on_full_disk` if it may use the last
-    of the disk's reserve, because it completes deliveries, revokes access or removes data. Set `is_repair` instead if
-    it may be needed there, but adds a row however often it is repeated. Its calls are then limited.
+    Set `confirms_itself` if the use case already waits for that confirmation.
+
+    A command is normally rejected when the disk is full. There are two exceptions:
+
+    - Set `on_full_disk` if it completes deliveries, revokes access or removes data. It may use all of the reserve.
+    - Set `is_repair` if users may need it then, but every call adds a row. On a full disk, its calls are limited.
     """
     return _Decorator(
         Permission(scope, portal, alternatives),

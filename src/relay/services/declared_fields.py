@@ -13,6 +13,7 @@ from relay.services.fields import M, Text, without_nul
 
 
 def validated_type(option: Declaration) -> Any:  # noqa: ANN401 - a type built at run time
+    """Return the option's type, annotated with its limits so that pydantic enforces them."""
     if issubclass(option.value_type, Enum):
         return option.value_type
     if option.value_type is str:
@@ -23,7 +24,7 @@ def validated_type(option: Declaration) -> Any:  # noqa: ANN401 - a type built a
 
 
 def add_fields(model: type[M], fields: Mapping[str, Any], order: Iterable[str]) -> type[M]:
-    """Return the model with more fields. `order` names both the new fields and its own."""
+    """Return a subclass of the model with more fields. `order` lists all field names, both old and new."""
     # Pydantic takes the order of the fields from the last base class.
     placeholders: dict[str, Any] = dict.fromkeys(order, (Any, ...))
     bases = (model, create_model("FieldOrder", **placeholders))

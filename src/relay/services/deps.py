@@ -57,7 +57,8 @@ class EndpointLimits:
     `in_flight` is an endpoint's default concurrency limit, and `max_in_flight` is the highest allowed.
     `max_timeout_seconds` is the longest request timeout that leaves time to record the result before the delivery's
     lease expires. `retry` and `timeout_seconds` are the defaults for those options. `max_payload_bytes` limits a
-    script's output.
+    script's output, and `is_payload_limit_default` says that the operator did not set it. `silence_seconds` is
+    RELAY_READ_TIMEOUT_SECS.
     """
 
     in_flight: int
@@ -88,7 +89,7 @@ class ServiceDeps:
 
     database: Database
     endpoints: EndpointStore
-    destinations: Destinations
+    destinations: Destinations  # Endpoints as a dispatcher sees them, with their decrypted secrets.
     receipts: ReceiptReader
     search: EventSearch
     search_cursors: SearchCursors
@@ -102,28 +103,28 @@ class ServiceDeps:
     credentials: CredentialStore
     authenticator: Authenticator
     health: HealthStore
-    intake: HealthStore
-    barrier: Barrier
+    intake: HealthStore  # Like `health`, but on the connections that store events.
+    barrier: Barrier  # Waits until enough standbys have a commit.
     publisher: Publisher
-    rejections: RejectionStore
-    retrier: Retrier
+    rejections: RejectionStore  # The requests that vendor sources rejected and kept.
+    retrier: Retrier  # Verifies those requests again.
     source_tester: SourceTester
     disk: DiskForecast
     runtime: Runtime
     emit: Listener
     egress: EgressPolicy
-    platforms: Platforms
+    platforms: Platforms  # The settings for chat platforms and cloud providers, such as their URLs.
     send_request: Callable[[OutboundRequest], Awaitable[SendResult]]
     limits: EndpointLimits
     secret_overlap_seconds: float
-    ready_late_seconds: float
+    ready_late_seconds: float  # How overdue a delivery may be before the readiness check fails.
     wake: Callable[[], None]
     is_leaving: Callable[[], bool]
     is_draining: Callable[[], bool]
     portal_origin: str | None = None
     ready_check_seconds: float = CHECK_SECONDS
     credential_turn_seconds: float = 5.0
-    rejection_retry_seconds: float = 10.0
+    rejection_retry_seconds: float = 10.0  # How long one call keeps retrying rejections.
 
     def store(self, store_class: Callable[[Database], S]) -> S:
         """Return this process's instance of a store, as in `deps.store(ReplayStore)`."""

@@ -109,6 +109,7 @@ async def _covered(ctx: Context, reference: str | None) -> str | AllTenants:
 
 
 def _count_closed(ctx: Context, closed: int) -> None:
+    """Report the number of receipts that an erasure closed, for the metrics."""
     if closed:
         ctx.deps.emit(ReceiptsClosed(ReceiptOutcome.CLOSED_INCOMPLETE, closed))
 

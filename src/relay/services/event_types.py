@@ -169,10 +169,8 @@ async def check_example(ctx: Context, name: str) -> list[str]:
 async def remove_event_type(ctx: Context, name: str) -> None:
     """Remove a catalog entry. The type's schemas remain."""
     try:
-        if not (
-            await find_event_type(ctx, name)
-            and await ctx.deps.store(EventTypeStore).remove(ctx.tenant, name, ctx.author)
-        ):
+        found = await find_event_type(ctx, name)
+        if not found or not await ctx.deps.store(EventTypeStore).remove(ctx.tenant, name, ctx.author):
             raise ProblemError(NO_SUCH_EVENT_TYPE)
     except CatalogInherited:
         raise ProblemError(_INHERITED) from None

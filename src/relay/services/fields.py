@@ -42,7 +42,8 @@ TENANT_HELP = (
 CONSUMER_HELP = "Filter by endpoint name. The names of removed endpoints also work."
 
 _UUID = "^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$"
-# RFC 3339, section 5.6. An unencoded plus sign in a query string arrives as a space.
+# A date, or an RFC 3339 timestamp such as `2026-11-30T09:05:00.120+01:00`. The groups are the day, the time, and the
+# offset's sign and size. An unencoded plus sign in a query string arrives as a space.
 _TIMESTAMP = re.compile(r"(\d{4}-\d\d-\d\d)(?:[Tt ](\d\d:\d\d:\d\d(?:\.\d+)?)(?:[Zz]|([ +-])(\d\d:\d\d)))?", re.ASCII)
 
 
@@ -59,8 +60,9 @@ def parse_timestamp(text: object) -> datetime:
         raise ValueError(f"Use a date such as 2026-11-30, or a timestamp with Z or an offset such as {EXAMPLE_TIME}")
     day, time, sign, offset = found.groups()
     zone = f"{'-' if sign == '-' else '+'}{offset or '00:00'}"
+    time = (time or "00:00")[: len("HH:MM:SS.ffffff")]
     try:
-        return datetime.fromisoformat(f"{day}T{(time or '00:00')[:15]}{zone}").astimezone(UTC)
+        return datetime.fromisoformat(f"{day}T{time}{zone}").astimezone(UTC)
     except (ValueError, OverflowError):
         raise ValueError("Use a valid date and time between the years 1 and 9999") from None
 
@@ -146,7 +148,7 @@ def request_config(example: JsonDict, *, nullable: Collection[str] = ()) -> Conf
         schema["examples"] = [example]
         for name, field in schema["properties"].items():
             if name not in nullable and "anyOf" in field:
-                (only,) = [each for each in field.pop("anyOf") if each != {"type": "null"}]
+                (only,) = [variant for variant in field.pop("anyOf") if variant != {"type": "null"}]
                 field.update(only)
                 field.pop("default", None)
 
@@ -180,7 +182,7 @@ class Idempotent(Generic[M]):
 
 def _reject_unknown(value: OpenEnum) -> OpenEnum:
     if not value.is_known:
-        *others, last = (repr(each.value) for each in type(value))
+        *others, last = (repr(member.value) for member in type(value))
         raise PydanticKnownError("enum", {"expected": f"{', '.join(others)} or {last}"})
     return value
 

@@ -12,9 +12,10 @@ from relay.domain.vendors.schemes import ALGORITHMS, ENCODINGS, TOLERANCES
 from relay.services.fields import Text, request_config
 from relay.services.request_model import RequestModel
 
+# The fields that only an endpoint has, or for which it has its own choices.
 _SENDING: dict[str, Any] = {
-    each.name: Field(None, description=each.help, json_schema_extra={"enum": [*each.choices]})
-    for each in ENDPOINT_HMAC_FIELDS
+    field.name: Field(None, description=field.help, json_schema_extra={"enum": [*field.choices]})
+    for field in ENDPOINT_HMAC_FIELDS
 }
 
 

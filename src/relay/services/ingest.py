@@ -65,16 +65,15 @@ async def send_test_event(ctx: Context, endpoint_id: UUID, event_type: str | Non
 
 @query(Scope.ADMIN, Scope.SUPPORT, portal=True)
 async def version_warnings(ctx: Context, endpoint_id: UUID) -> list[str]:
-    """Return the warnings about sending a catalog example to an endpoint."""
+    """Warn if the endpoint has channels, because a catalog example may not be the payload version that it expects."""
     endpoint = await load_endpoint(ctx, endpoint_id)
     return [OTHER_VERSION] if endpoint.config.channels else []
 
 
 async def publish_test(ctx: Context, event: NewEvent, endpoint: Endpoint) -> Idempotent[EventAccepted]:
     """Publish a test event to one endpoint, and let it probe an open circuit breaker."""
-    await ctx.deps.store(AuditLog).record_test(
-        ctx.author, endpoint, event.type
-    )  # First, so that none is sent unrecorded.
+    # Write the audit entry first, so that no test is sent unrecorded.
+    await ctx.deps.store(AuditLog).record_test(ctx.author, endpoint, event.type)
     accepted = await ctx.deps.publisher.publish_to(ctx.caller, event, endpoint.id)
     try:
         for delivery in accepted.result.deliveries:

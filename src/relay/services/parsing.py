@@ -121,6 +121,7 @@ def _message(error: ErrorDetails) -> str:
 
 
 def _escape(part: str | int) -> str:
+    """Shorten and escape a field name for an error message. The slice drops the quotes that `ascii` adds."""
     return ascii(part[:MAX_ECHOED_CHARACTERS])[1:-1] if isinstance(part, str) else str(part)
 
 

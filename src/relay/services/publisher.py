@@ -110,7 +110,7 @@ class Publisher(Protocol):
 
 
 class Retrier(Protocol):
-    """Turns a vendor source's rejections into events."""
+    """Verifies a vendor source's rejected requests again, and stores those that now pass as events."""
 
     async def for_source(self, source_id: UUID, base_url: str) -> Verify:
         """Return a function that verifies with the source's latest secrets. `base_url` is Relay's public address."""

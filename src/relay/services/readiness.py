@@ -2,6 +2,9 @@
 
 Concurrent callers share one run of the checks, and results are cached to limit database load. The ingest checks can run
 separately, so that a lock on the delivery queue does not delay them.
+
+The `Barrier` waits until enough standbys have a commit. Its `missing` says why the quorum is unavailable, and is
+otherwise None.
 """
 
 from __future__ import annotations
@@ -34,7 +37,7 @@ HEARTBEAT_CACHE_SECONDS = 0.05
 """How long a missing heartbeat is cached. This check is cheap, and a dispatcher often starts just after a gateway."""
 
 OK = "ok"
-_NO_DISPATCHER = "no dispatcher has"
+_NO_DISPATCHER = "no dispatcher has"  # Starts both messages about a missing heartbeat.
 
 
 Checks = Mapping[str, str]
@@ -65,7 +68,9 @@ class Readiness:
         self._ingest_only = _CachedChecks(partial(self._storage_checks, intake), runtime, self._lacks_quorum)
         self._heartbeat = _CachedChecks(self._heartbeat_check, runtime, self._lacks_quorum, HEARTBEAT_CACHE_SECONDS)
         self._scan_position = FIRST_ENDPOINT
+        # The worst lateness in the current pass over all endpoints, and in the previous pass.
         self._late_so_far = self._late_before = 0.0
+        # The argument for `Barrier.confirmed` at a quorum of 1. It is None without synchronous standbys.
         self._epoch: int | None = None
         self.warnings: tuple[str, ...] = ()
         """Problems that the latest checks found, but that do not affect readiness."""
@@ -108,7 +113,8 @@ class Readiness:
     async def _database(self, health: HealthStore) -> str:
         await health.check_writable()
         settings = await health.commit_settings()
-        self._epoch, self.warnings = settings.epoch, () if settings.fsync else (FSYNC_OFF,)
+        self._epoch = settings.epoch
+        self.warnings = () if settings.fsync else (FSYNC_OFF,)
         return OK
 
     async def _synchronous_standbys(self) -> str:
@@ -151,8 +157,9 @@ class Readiness:
         scan = await self._health.sample_lag(self._scan_position)
         self._late_so_far = max(self._late_so_far, scan.late or 0.0)
         found = max(self._late_so_far, self._late_before)
-        if scan.resume_after is None:
-            found = self._late_so_far if self._scan_position == FIRST_ENDPOINT else found
+        if scan.resume_after is None:  # The pass is complete.
+            if self._scan_position == FIRST_ENDPOINT:  # One batch covered all endpoints.
+                found = self._late_so_far
             self._late_before, self._late_so_far = self._late_so_far, 0.0
         self._scan_position = scan.resume_after or FIRST_ENDPOINT
         return found

@@ -32,12 +32,12 @@ def could_fit_in(max_bytes: int) -> BeforeValidator:
     def check(value: object) -> object:
         remaining, unread = max_bytes // 2, [value]  # A nested value needs at least a digit and a comma.
         while unread:
-            each = unread.pop()
-            if isinstance(each, (dict, list)):
-                remaining -= len(each)
+            item = unread.pop()
+            if isinstance(item, (dict, list)):
+                remaining -= len(item)
                 if remaining < 0:
                     raise ValueError(f"Input must be at most {max_bytes} bytes")
-                unread.extend(each.values() if isinstance(each, dict) else each)
+                unread.extend(item.values() if isinstance(item, dict) else item)
         return value
 
     return BeforeValidator(check)
@@ -104,6 +104,7 @@ class RequestModel(BaseModel):
         if not isinstance(given, dict) or len(given) <= MAX_FIELD_ERRORS or cls.model_config.get("extra") != "forbid":
             return given
         known = {field.alias or name for name, field in cls.model_fields.items()}
+        # Keep every known field, and only enough unknown ones to fill the list of errors.
         first = dict(islice(given.items(), len(known) + MAX_FIELD_ERRORS))
         return first | {name: given[name] for name in known if name in given}
 

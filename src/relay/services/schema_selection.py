@@ -1,4 +1,8 @@
-"""Choose the schema for an event, and describe a violation. Ingest and previews share these rules."""
+"""Choose the schema for an event, and describe a violation. Ingest and previews share these rules.
+
+A catalog's `numbers` maps a tenant and an event type to its schemas' version numbers, in ascending order. Its `strict`
+has the tenants that require a schema for every type.
+"""
 
 from __future__ import annotations
 

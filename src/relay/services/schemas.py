@@ -88,7 +88,7 @@ class SchemaSaved:
 MAX_SCHEMA_BYTES = 128 * 1024
 
 _VERSION_BYTES = 4
-_EXACT = msgspec.json.Decoder(float_hook=msgspec.Raw)
+_EXACT = msgspec.json.Decoder(float_hook=msgspec.Raw)  # Keeps each float as it was written.
 
 
 @command()
@@ -160,7 +160,7 @@ async def example_warnings(ctx: Context, name: SchemaName, schema: bytes, exampl
         errors = await ctx.deps.validators.validate(ctx.tenant, schema, example)
     except (ValidationLimitExceeded, ProblemError):
         return [f"The example was not checked against {name}, because validation is too slow or busy."]
-    return [f"The example does not match {name} at {each.pointer or '/'}: {each.detail}." for each in errors[:1]]
+    return [f"The example does not match {name} at {error.pointer or '/'}: {error.detail}." for error in errors[:1]]
 
 
 @query(portal=True)
@@ -191,6 +191,7 @@ async def list_schemas(ctx: Context, params: SchemaQuery) -> SchemaPage:
 
 
 def _encode_name(name: SchemaName) -> bytes:
+    """Encode a page cursor as the version number, followed by the event type."""
     return name.number.to_bytes(_VERSION_BYTES, "big") + name.type.encode()
 
 

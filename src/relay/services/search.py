@@ -37,7 +37,7 @@ class Matches:
 
 @query()
 async def search(ctx: Context, text: str) -> Matches:
-    """Find an id that Relay generated, or else everything that users gave this id, uid or name."""
+    """Find the resource with an ID that Relay generated, or else everything with this event ID, uid or name."""
     if (located := await _locate(ctx, text)) is not None:
         return Matches(resources=[located])
     within = visible_tenant(ctx)
@@ -53,7 +53,10 @@ async def search(ctx: Context, text: str) -> Matches:
 
 
 async def named_event(client: Client, params: ReceiptQuery, first_page: ReceiptPage) -> ReceiptShown | None:
-    """Return the one event whose whole ID is a search's text, even if the first page does not have every match."""
+    """Return the event whose ID is exactly the search text, or None unless there is exactly one.
+
+    If `first_page` of the search does not have every match, look the ID up directly.
+    """
     named = [receipt for receipt in first_page.data if _is_whole_id_match(receipt.match)]
     if first_page.next_cursor is not None and params.event_id in (None, params.search):
         by_id = params.model_copy(update={"search": None, "event_id": params.search, "limit": 2})

@@ -15,8 +15,9 @@ async def check_readiness(deps: ServiceDeps, *, ingest_only: bool = False) -> Re
     checks = dict(await (deps.readiness.ingest_checks() if ingest_only else deps.readiness.checks()))
     if deps.is_leaving():
         checks["gateway"] = "this process is stopping"
-    confirmed, of = deps.barrier.durability
-    durability, warnings = DurabilityShown(confirmed=confirmed, of=of), list(deps.readiness.warnings)
+    copies_needed, servers = deps.barrier.durability
+    durability = DurabilityShown(confirmed=copies_needed, of=servers)
+    warnings = list(deps.readiness.warnings)
     with suppress(StoreUnavailable):  # The database check reports a volume that is gone.
         if (disk := deps.disk.cached_status()) is not None and disk.state is not DiskState.OK:
             warnings.append(f"{TITLES[disk.state]}.")

@@ -19,7 +19,10 @@ MAX_LISTENERS = 100
 """Maximum number of calls to `/v1/listen` that wait in one process."""
 
 MAX_WAITERS = 1_000
-"""The waiting requests per watcher, before the reserve of `fair_share`. This also limits the polling query's size."""
+"""Maximum number of waiting requests per watcher, which also limits the polling query's size.
+
+`fair_share` admits a few more for the tenants that have only a small share of them.
+"""
 
 
 class Watcher(Generic[K]):
@@ -79,7 +82,7 @@ class Watcher(Generic[K]):
         return waiter
 
     def _forget_finished(self, key: K) -> None:
-        if remaining := [each for each in self._waiters.pop(key, ()) if not each.done()]:
+        if remaining := [waiter for waiter in self._waiters.pop(key, ()) if not waiter.done()]:
             self._waiters[key] = remaining
 
     async def _poll(self) -> None:

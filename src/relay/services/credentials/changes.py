@@ -1,4 +1,8 @@
-"""Change API keys, sources and tenants, and make sure that the caller's own credential is still valid."""
+"""Change API keys, sources and tenants, and make sure that the caller's own credential is still valid.
+
+All credentials share one version number, which is used for optimistic locking. Within a process, changes also take
+turns: each holds a lock while it runs. An apply is a run of `relay apply`, which makes many changes in one transaction.
+"""
 
 from __future__ import annotations
 
@@ -68,7 +72,7 @@ async def apply_change(ctx: Context, change: Callable[[int], Awaitable[T]], *, t
 
 
 async def _in_turn(ctx: Context, change: Callable[[int], Awaitable[T]]) -> T:
-    """Give up the turn while waiting for an apply, so that other tenants' changes can run."""
+    """Run `change` under the process's lock. Release the lock while waiting for an apply, so others can proceed."""
     for _ in range(_MAX_ATTEMPTS):
         try:
             async with _turn(ctx):
@@ -100,10 +104,10 @@ async def apply_source_change(
     A rotation between the check and the write changes the credentials' version, which repeats both.
     """
 
-    async def checked(seen: int) -> T:
+    async def checked(credentials_version: int) -> T:
         if secret_version and (await ctx.sources.source(ctx.tenant, source_id)).secret_version != secret_version:
             raise ProblemError(_STALE)
-        return await change(seen)
+        return await change(credentials_version)
 
     return await apply_change(ctx, checked)
 

@@ -34,7 +34,7 @@ async def create_key(ctx: Context, new: KeyNew) -> KeyCreated:
     try:
         key = await apply_change(
             ctx,
-            lambda seen: ctx.credentials.create_key(
+            lambda version: ctx.credentials.create_key(
                 tenant,
                 ctx.new_id(),
                 name,
@@ -43,7 +43,7 @@ async def create_key(ctx: Context, new: KeyNew) -> KeyCreated:
                 source=new.source,
                 expires_at=expires_at,
                 endpoint=None if new.endpoint is None else ids.parse(ids.ENDPOINT, new.endpoint),
-                credentials_version=seen,
+                credentials_version=version,
             ),
         )
     except NameTaken:
@@ -91,8 +91,8 @@ async def revoke_key(ctx: Context, key_id: UUID) -> None:
     try:
         await apply_change(
             ctx,
-            lambda seen: ctx.credentials.revoke_key(
-                ctx.tenant, key_id, by_operator=ctx.is_operator, credentials_version=seen
+            lambda version: ctx.credentials.revoke_key(
+                ctx.tenant, key_id, by_operator=ctx.is_operator, credentials_version=version
             ),
         )
     except NoSuchKey:

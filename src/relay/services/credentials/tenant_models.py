@@ -1,4 +1,8 @@
-"""Request and response models for tenants."""
+"""Request and response models for tenants.
+
+Most fields are generated from `SETTINGS`, which declares each tenant setting once. The API nests the settings named in
+`LIMITS` under `limits`, and has the others at the top level.
+"""
 
 from __future__ import annotations
 
@@ -41,8 +45,9 @@ def _check_nested(value: object, depth: int) -> None:
     if isinstance(value, str) and "\0" in value:
         raise ValueError("Input must not contain a NUL character")
     if isinstance(value, dict | list):
-        for each in (*value, *value.values()) if isinstance(value, dict) else value:
-            _check_nested(each, depth + 1)
+        children = (*value, *value.values()) if isinstance(value, dict) else value
+        for child in children:
+            _check_nested(child, depth + 1)
 
 
 def check_storable(value: dict[str, Any]) -> dict[str, Any]:
@@ -68,8 +73,8 @@ Address = Annotated[
 
 
 _TOP_LEVEL = [name for name in SETTINGS if name not in LIMITS]
-_ORDER = ["id", *(each.name for each in fields(TenantConfig)), "created_at", "warnings"]
-_ORDER.insert(_ORDER.index("events_per_second"), "limits")
+_FIELD_ORDER = ["id", *(field.name for field in fields(TenantConfig)), "created_at", "warnings"]
+_FIELD_ORDER.insert(_FIELD_ORDER.index("events_per_second"), "limits")
 _EXAMPLE_LIMITS: dict[str, Any] = {"events_per_second": 100, "max_endpoints": 20}
 
 
@@ -80,15 +85,19 @@ def _request_field(setting: Setting) -> tuple[object, object]:
 def _response_field(setting: Setting) -> tuple[object, object]:
     description = "Null if the organization's value or the default applies." if setting.fallback else None
     examples = [_EXAMPLE_LIMITS[setting.name]] if setting.name in _EXAMPLE_LIMITS else None
-    return setting.value_type | None if setting.nullable else setting.value_type, Field(
-        description=description, examples=examples
-    )
+    value_type = setting.value_type | None if setting.nullable else setting.value_type
+    return value_type, Field(description=description, examples=examples)
 
 
 def _with_settings(make_field: Callable[[Setting], object], names: Iterable[str]) -> Callable[[type[M]], type[M]]:
     """Return a class decorator that adds a field from `make_field` for each of the named settings."""
     added = {name: make_field(SETTINGS[name]) for name in names}
-    return lambda model: add_fields(model, added, sorted([*model.model_fields, *added], key=_ORDER.index))
+
+    def decorate(model: type[M]) -> type[M]:
+        order = sorted([*model.model_fields, *added], key=_FIELD_ORDER.index)
+        return add_fields(model, added, order)
+
+    return decorate
 
 
 @_with_settings(_request_field, LIMITS)
@@ -209,7 +218,7 @@ class TenantShown(ResponseModel):
         config = tenant.config
         is_organization = config.kind is TenantKind.ORGANIZATION
         settings = {name: getattr(config, name) for name in SETTINGS}
-        settings["operational_events"] |= is_organization
+        settings["operational_events"] |= is_organization  # An organization always receives them.
         return cls(
             id=tenant.id,
             name=config.name,

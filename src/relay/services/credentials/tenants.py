@@ -2,6 +2,9 @@
 
 An operator manages every tenant. An organization manages its customers, and its own settings other than `kind` and
 `limits`. A standard tenant's admin can change only its notices. Everyone else can only read their own tenant.
+
+A `reference` is a tenant's ID or a customer's uid. `caller.home` is set only while a caller acts in a tenant other than
+its credential's own.
 """
 
 from __future__ import annotations
@@ -61,9 +64,10 @@ async def create_tenant(ctx: Context, new: TenantNew) -> TenantShown:
     if not ctx.is_operator and new.id is not None:
         # Ids are global, so choosing one would reveal whether another tenant has it.
         raise invalid_field("id", "Relay generates a customer's id. Put your own id in `uid`.")
-    tenant, initial = new.id or ID_PREFIX + ctx.new_id().hex, _initial_config(ctx, new)
+    tenant = new.id or ID_PREFIX + ctx.new_id().hex
+    initial = _initial_config(ctx, new)
     config = with_fields(ctx, initial, new, await _parent_defaults(ctx, initial, new))
-    shown = await _write(ctx, config, lambda seen: ctx.tenants.create(tenant, config, credentials_version=seen))
+    shown = await _write(ctx, config, lambda version: ctx.tenants.create(tenant, config, credentials_version=version))
     shown.warnings += warn_of_defaults(ctx, None, config)
     return shown
 
@@ -139,7 +143,8 @@ async def change_tenant(ctx: Context, reference: str, change: TenantChange) -> T
         require_scope(ctx.caller, Scope.OPERATOR)
     inherited = await _parent_defaults(ctx, tenant.config, change)
     shown = await update_tenant(ctx, tenant, lambda old: with_fields(ctx, old, change, inherited))
-    if "endpoint_defaults" in change.model_fields_set and not ctx.client.is_planned:  # An apply counts while it plans.
+    # `relay apply` has already produced these warnings in its plan.
+    if "endpoint_defaults" in change.model_fields_set and not ctx.client.is_planned:
         changed = replace(tenant.config, kind=shown.kind, endpoint_defaults=shown.endpoint_defaults)
         shown.warnings += await old_default_warnings(ctx, tenant, changed)
     return shown
@@ -148,9 +153,9 @@ async def change_tenant(ctx: Context, reference: str, change: TenantChange) -> T
 async def update_tenant(ctx: Context, tenant: TenantRow, update: Callable[[TenantConfig], TenantConfig]) -> TenantShown:
     """Apply `update` to the tenant's latest settings. First check the permission with `require_changeable`."""
 
-    async def apply(seen: int | None) -> TenantRow:
+    async def apply(version: int | None) -> TenantRow:
         try:
-            return await ctx.tenants.change(tenant.id, update, credentials_version=seen)
+            return await ctx.tenants.change(tenant.id, update, credentials_version=version)
         except NoSuchTenant:
             raise not_found("tenant") from None
         except HasCustomers:
@@ -172,9 +177,9 @@ async def remove_tenant(ctx: Context, reference: str) -> None:
         return
     require_scope(ctx.caller, Scope.OPERATOR)
 
-    async def remove(seen: int) -> None:
+    async def remove(version: int) -> None:
         try:
-            await ctx.credentials.remove_tenant(tenant.id, credentials_version=seen)
+            await ctx.credentials.remove_tenant(tenant.id, credentials_version=version)
         except NoSuchTenant:
             raise not_found("tenant") from None
 
@@ -244,10 +249,10 @@ def with_fields(
     _check_name_change(config.name, request.name)
     _check_uid_change(config.uid, request.uid)
     given = {name: getattr(request, name) for name in request.model_fields_set - {"id", "limits"}}
-    if "limits" in request.model_fields_set:
-        given |= (
-            TenantLimits().model_dump() if request.limits is None else request.limits.model_dump(exclude_unset=True)
-        )
+    if request.limits is not None:
+        given |= request.limits.model_dump(exclude_unset=True)
+    elif "limits" in request.model_fields_set:  # An explicit null removes every limit.
+        given |= TenantLimits().model_dump()
     if "notification_emails" in given:
         given["notification_emails"] = tuple(without_duplicates(request.notification_emails or []))
     if request.portal is not None:
@@ -272,8 +277,9 @@ def _checked(changed: TenantConfig, given: Mapping[str, Any]) -> TenantConfig:
         defaults: dict[str, Any] = {
             name: setting.default for name, setting in SETTINGS.items() if setting.organization_only
         }
-        if names := [name for name, default in defaults.items() if given.get(name, default) != default]:
-            raise invalid_field(names[0], "Only an organization has this setting.")
+        for name, default in defaults.items():
+            if given.get(name, default) != default:
+                raise invalid_field(name, "Only an organization has this setting.")
         changed = replace(changed, **defaults)
     try:
         return check_config(changed)
@@ -291,7 +297,7 @@ def _check_name_change(old: str, new: str | None) -> None:
 
 
 def _check_uid_change(old: str | None, new: str | None) -> None:
-    """Reject a new uid that looks like a tenant ID. One that the Svix-compatible API set can be sent back."""
+    """Reject a new uid that looks like a tenant ID. Accept an unchanged one, which the Svix API may have set."""
     if new and new != old and new.startswith(ID_PREFIX):
         raise invalid_field("uid", f"A new uid cannot start with {ID_PREFIX}.")
 
@@ -299,7 +305,10 @@ def _check_uid_change(old: str | None, new: str | None) -> None:
 async def _write(
     ctx: Context, config: TenantConfig, write: Callable[[int | None], Awaitable[TenantRow]]
 ) -> TenantShown:
-    """Run `write`. Customers are not cached with the credentials, so they need not wait for credential changes."""
+    """Run `write` with the current version of the credentials, or with None for a customer.
+
+    Customers are not cached with the credentials, so their writes need not wait for credential changes.
+    """
     try:
         return TenantShown.of(await (apply_change(ctx, write) if config.parent is None else write(None)))
     except NameTaken as error:
@@ -338,4 +347,4 @@ async def _suggest_organizations(ctx: Context) -> list[str]:
     found = await ctx.tenants.page(
         None, kind=TenantKind.ORGANIZATION, search=None, after="", limit=_MAX_SUGGESTED_ORGANIZATIONS
     )
-    return [each.id for each in found]
+    return [organization.id for organization in found]

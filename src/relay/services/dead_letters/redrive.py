@@ -2,6 +2,8 @@
 
 Each call runs in one transaction, and at most once per idempotency key. Dispatchers are woken and telemetry is emitted
 only after the commit.
+
+To re-drive is to resend.
 """
 
 from __future__ import annotations
@@ -70,12 +72,12 @@ async def redrive_receipt(
             raise not_found("receipt")
         shown = [
             RedrivenShown(
-                id=str(each.id),
-                endpoint_id=ids.write(ids.ENDPOINT, each.endpoint_id),
-                consumer=each.consumer,
-                generation=each.generation,
+                id=str(delivery.id),
+                endpoint_id=ids.write(ids.ENDPOINT, delivery.endpoint_id),
+                consumer=delivery.consumer,
+                generation=delivery.generation,
             )
-            for each in redriven
+            for delivery in redriven
         ]
         return ReceiptRedriven(receipt_id=ids.write(ids.RECEIPT, receipt_id), redriven=shown)
 
@@ -177,6 +179,8 @@ async def _run_bulk(
 async def _run_once(
     ctx: Context, key: RequestKey | None, model: type[M], work: Callable[[RedriveTransaction], Awaitable[M]]
 ) -> Idempotent[M]:
+    """Run `work` in a transaction and store its result. If `key` was used before, return the stored result instead."""
+
     async def serialized(redrive: RedriveTransaction) -> StoredResponse:
         return StoredResponse(_ACCEPTED, (await work(redrive)).model_dump_json().encode())
 
@@ -203,7 +207,7 @@ async def _with_retries(
 ) -> RedriveResult:
     runtime = ctx.deps.runtime
     deadline = runtime.monotonic() + _WAIT_SECONDS
-    attempts, pause = _MAX_ATTEMPTS, _PAUSE_SECONDS
+    attempts_left, pause = _MAX_ATTEMPTS, _PAUSE_SECONDS
     while True:
         try:
             return await ctx.deps.redrives.perform(ctx.tenant, key, work, ctx.author)
@@ -212,7 +216,8 @@ async def _with_retries(
                 raise
             pause = min(2 * pause, _MAX_PAUSE_SECONDS)
         except StoreBusy:
-            attempts -= 1
-            if not attempts:
+            attempts_left -= 1
+            if not attempts_left:
                 raise
+        # Jitter: `draw` returns a random number from 0 to 1.
         await runtime.sleep(pause * (1 + runtime.draw()))

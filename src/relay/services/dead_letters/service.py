@@ -31,9 +31,10 @@ from relay.web import paging, timestamps
 from relay.web.problems import ErrorCode, reject
 
 _NUMBERED_REASONS = tuple(DeadReason)[:13]
-"""The reasons that 0.5.0's cursors identify by number. A cursor has any other reason's name at its end."""
+"""The reasons that existed in 0.5.0, whose cursors identify a reason by its index here."""
 
 _NAMED = 255
+"""Takes the place of that index in the cursor of any other reason."""
 
 
 @query(portal=True)
@@ -56,11 +57,12 @@ async def list_dead_letters(ctx: Context, params: DeadLetterQuery) -> DeadLetter
 @query(portal=True)
 async def group_dead_letters(ctx: Context, params: PageQuery) -> DeadGroupPage:
     after = FIRST_GROUP if params.cursor is None else _GROUPS.read_cursor(params.cursor)
+    # A reason that this version does not know is valid only if a stored dead letter has it.
     if not DeadReason(after.reason).is_known and after.reason not in await ctx.deps.dead_letters.stored_reasons():
         raise reject(ErrorCode.BAD_CURSOR, "The cursor is not valid for this list. Start again without a cursor.")
     page = await ctx.deps.dead_letters.groups(ctx.tenant, after=after, limit=params.limit)
     return DeadGroupPage(
-        data=[_group(each) for each in page.groups],
+        data=[_group(group) for group in page.groups],
         next_cursor=None if page.next is None else _GROUPS.write_cursor(page.next),
         as_of=timestamps.write(page.as_of),
     )
@@ -79,6 +81,7 @@ def store_filter(params: DeadLetterQuery | DeadLettersWanted) -> DeadLetterFilte
 
 
 def listing_of(name: str, matching: DeadLetterFilter) -> paging.Paginator[DeadLetterCursor]:
+    """Return a paginator whose cursors are valid only for this list and filter."""
     receipt = None if matching.receipt is None else str(matching.receipt)
     times = isoformat(matching.since), isoformat(matching.until)
     return paging.Paginator(
@@ -89,6 +92,7 @@ def listing_of(name: str, matching: DeadLetterFilter) -> paging.Paginator[DeadLe
 
 
 def _encode_position(position: GroupCursor) -> bytes:
+    """Encode a cursor as the reason's index (1 byte), the endpoint's ID (16 bytes) and, if `_NAMED`, the reason."""
     if position.reason not in _NUMBERED_REASONS:
         return bytes([_NAMED]) + position.endpoint.bytes + position.reason.encode()
     return bytes([_NUMBERED_REASONS.index(DeadReason(position.reason))]) + position.endpoint.bytes

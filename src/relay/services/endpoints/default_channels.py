@@ -1,4 +1,7 @@
-"""Name the event types that an organization's new default channels would keep from new endpoints."""
+"""Warn about the event types that new endpoints would miss after an organization changes its default `channels`.
+
+An endpoint with channels gets only the events that have one of them. The check samples recent events of each type.
+"""
 
 from __future__ import annotations
 

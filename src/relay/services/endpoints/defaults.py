@@ -1,4 +1,7 @@
-"""An organization's defaults for new endpoints: their starting values, validation and application."""
+"""An organization's defaults for new endpoints: their starting values, validation and application.
+
+A customer can have its own defaults for the request format: the signature and the event headers (`CUSTOMER_FIELDS`).
+"""
 
 from __future__ import annotations
 
@@ -33,6 +36,7 @@ from relay.store.auth.tenants import TenantStore
 from relay.transports.registry import DRIVERS, option_errors
 from relay.web.problems import FieldError, ProblemError, invalid, pointer
 
+# The defaults of a new organization.
 _STARTING = {
     "signature": SignatureProfile.STANDARD,
     "retry": {"preset": "patient"},
@@ -63,6 +67,7 @@ def changed_defaults(
         given = parse_body(EndpointChange, {name: value for name, value in change.items() if value is not None})
         validation.check_change(deps, given)
         removes_hmac = "hmac" in change and change["hmac"] is None
+        # Removing `hmac` also removes the defaults that cannot work without it.
         usable = usable_defaults(current, {"hmac": None}, is_webhook=True) if removes_hmac else current
         kept = {name: value for name, value in usable.items() if name not in change}
         changed = kept | given.model_dump(mode="json", exclude_unset=True, exclude_none=True)
@@ -125,12 +130,13 @@ def with_defaults(inherited: Mapping[str, Any], new: EndpointNew) -> EndpointNew
 async def with_default_channels(
     ctx: Context, inherited: Mapping[str, Any], new: EndpointNew, config: EndpointConfig
 ) -> EndpointConfig:
+    """Give a new endpoint the default `channels`, unless it asks only for events that never have any."""
     if "channels" in new.model_fields_set or not inherited.get("channels"):
         return config
     flows = ctx.deps.endpoints.flows
     sources = await (flows.find_sources({(ctx.tenant, config.source)}) if config.source else flows.sources(ctx.tenant))
-    is_pinned = can_pin(Subscriber.of(config), sources.values())
-    return replace(config, channels=tuple(inherited["channels"])) if is_pinned else config
+    can_use_channels = can_pin(Subscriber.of(config), sources.values())
+    return replace(config, channels=tuple(inherited["channels"])) if can_use_channels else config
 
 
 async def skipped_format_warnings(ctx: Context, new: EndpointNew, config: EndpointConfig) -> list[str]:

@@ -38,12 +38,14 @@ class DeliveryQuery(PageQuery):
 @query(portal=True)
 async def list_deliveries(ctx: Context, endpoint_id: UUID, params: DeliveryQuery) -> DeliveryPage:
     await load_endpoint(ctx, endpoint_id)
+    # A cursor is valid only with the same filter values.
     bound_to = (endpoint_id.hex, params.status, *filter(None, [params.state]))
     listing = paging.Paginator("deliveries", paging.BY_ID, bound_to)
     before = NEWEST if params.cursor is None else listing.read_cursor(params.cursor)
-    status, states = None, None if params.state is None else [params.state]
+    status = None
+    states = None if params.state is None else [params.state]
     if params.status == "failed":
-        states = [each for each in FAILED_STATES if params.state in (None, each)]
+        states = [state for state in FAILED_STATES if params.state in (None, state)]
     elif params.status is not None:
         status = DeliveryStatus(params.status)
     page = await ctx.deps.store(History).deliveries(

@@ -221,8 +221,9 @@ class EndpointHealthShown(ResponseModel):
 
 def _summary(endpoint: Endpoint, health: EndpointHealth) -> EndpointHealthListed:
     queue = health.queue
-    found = [each for each in health.attempts if each.outcome_class is not OutcomeClass.DEFERRED]
-    counted = rates(found, since=found[-1].at if found else queue.at, until=queue.at)
+    # The attempts are ordered newest first. `queue.at` is the time of the reading.
+    attempts = [attempt for attempt in health.attempts if attempt.outcome_class is not OutcomeClass.DEFERRED]
+    counted = rates(attempts, since=attempts[-1].at if attempts else queue.at, until=queue.at)
     return EndpointHealthListed(
         id=write(ENDPOINT, endpoint.id),
         name=endpoint.config.name,
@@ -238,7 +239,7 @@ def _summary(endpoint: Endpoint, health: EndpointHealth) -> EndpointHealthListed
         succeeded=counted.succeeded,
         p50_ms=counted.p50_ms,
         p95_ms=counted.p95_ms,
-        last_attempt_at=timestamps.write_optional(found[0].at if found else None),
+        last_attempt_at=timestamps.write_optional(attempts[0].at if attempts else None),
     )
 
 
@@ -277,7 +278,7 @@ def _detail(
 
 
 def _error_detail(endpoint: Endpoint, health: EndpointHealth, *, for_customer: bool) -> str | None:
-    """Explain the last error. A customer gets only a service's own text, because others can name Relay's settings."""
+    """Explain the last error. A customer gets only a queue's or bucket's own text, which names no Relay setting."""
     error, driver = endpoint.health.last_error, DRIVERS[endpoint.config.transport]
     if driver.is_webhook and not for_customer and error in (ErrorClass.SILENCE_TIMEOUT, ErrorClass.TOTAL_TIMEOUT):
         return (
@@ -286,7 +287,7 @@ def _error_detail(endpoint: Endpoint, health: EndpointHealth, *, for_customer: b
         )
     if error is None or not (error in SERVICE_ERRORS or (driver.is_queue and not for_customer)):
         return None
-    reason = next((each.reason for each in health.attempts if each.error_class == error), None)
+    reason = next((attempt.reason for attempt in health.attempts if attempt.error_class == error), None)
     return mask_error(reason and reason.removeprefix(f"{error}: "))
 
 
@@ -351,7 +352,7 @@ def _failures(group: FailureGroup) -> FailuresShown:
 async def list_endpoint_health(ctx: Context, params: EndpointQuery) -> EndpointHealthPage:
     endpoints, cursor = await load_endpoint_page(ctx, params, ctx.tenant)
     found = await ctx.deps.store(EndpointHealthReader).get_many(ctx.tenant, [endpoint.id for endpoint in endpoints])
-    health = {each.queue.endpoint_id: each for each in found}
+    health = {entry.queue.endpoint_id: entry for entry in found}
     # Skip endpoints that were removed after the page was read.
     data = [_summary(endpoint, health[endpoint.id]) for endpoint in endpoints if endpoint.id in health]
     return EndpointHealthPage(data=data, next_cursor=cursor)
@@ -360,10 +361,10 @@ async def list_endpoint_health(ctx: Context, params: EndpointQuery) -> EndpointH
 @query()
 async def summarize_endpoints(ctx: Context, endpoints: Sequence[str]) -> dict[str, EndpointSummary]:
     """Return the owner and backlog of some endpoints of the tenant or its customers, by ID."""
-    keys = [ids.parse(ENDPOINT, each) for each in endpoints]
+    keys = [ids.parse(ENDPOINT, endpoint_id) for endpoint_id in endpoints]
     return {
-        write(ENDPOINT, each.id): each
-        for each in await ctx.deps.store(EndpointHealthReader).summaries(ctx.tenant, keys)
+        write(ENDPOINT, summary.id): summary
+        for summary in await ctx.deps.store(EndpointHealthReader).summaries(ctx.tenant, keys)
     }
 
 

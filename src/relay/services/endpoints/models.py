@@ -117,14 +117,15 @@ else:
 
 
 def _only_for(field: str) -> str:
-    names = (f"`{name}`" for name, each in DRIVERS.items() if field not in unsupported_fields(each))
+    names = (f"`{name}`" for name, driver in DRIVERS.items() if field not in unsupported_fields(driver))
     return f"Only for {', '.join(names)}."
 
 
 _GIVEN_CREDENTIALS = {
-    name: (given_model(each) | None, Field(None, description=_only_for(name))) for name, each in CREDENTIALS.items()
+    name: (given_model(credential) | None, Field(None, description=_only_for(name)))
+    for name, credential in CREDENTIALS.items()
 }
-_SHOWN_CREDENTIALS = {name: (shown_model(each) | None, ...) for name, each in CREDENTIALS.items()}
+_SHOWN_CREDENTIALS = {name: (shown_model(credential) | None, ...) for name, credential in CREDENTIALS.items()}
 
 
 def _check_name(text: str) -> str:
@@ -190,7 +191,8 @@ def _with_options(
         for name in credentials:
             names.insert(names.index("tls"), name)
         for option in OPTIONS:
-            names.insert(names.index(option.api_before) if option.api_before in names else len(names), option.name)
+            position = names.index(option.api_before) if option.api_before in names else len(names)
+            names.insert(position, option.name)
         return add_fields(model, {option.name: make_field(option) for option in OPTIONS} | dict(credentials), names)
 
     return decorate
@@ -239,8 +241,9 @@ class EndpointNew(RequestModel):
         default_factory=str,
         description=(
             "Where to send events. The URL must use HTTPS unless the installation allows HTTP. Its scheme selects "
-            f"the transport: {', '.join(f'`{each}`' for each in URL_FORMATS)}. For a chat, add `?thread_id=` to post "
-            "in a thread or forum topic. Required unless `transport` is `pull`."
+            f"the transport: {', '.join(f'`{url_format}`' for url_format in URL_FORMATS)}. "
+            "For a chat, add `?thread_id=` to post in a thread or forum topic. "
+            "Required unless `transport` is `pull`."
         ),
     )
     name: Name | None = Field(None, description="Unique within the tenant. Generated from the URL's host if omitted.")
@@ -294,7 +297,7 @@ class EndpointNew(RequestModel):
         """Drop a pull endpoint's null URL, and make any other endpoint's missing URL fail validation."""
         if not isinstance(given, dict) or given.get("url") is not None:
             return given
-        if any(each.is_pulled and given.get("transport") == name for name, each in DRIVERS.items()):
+        if any(driver.is_pulled and given.get("transport") == name for name, driver in DRIVERS.items()):
             return {name: value for name, value in given.items() if name != "url"}
         return {**given, "url": None}
 
@@ -460,13 +463,14 @@ def config_fields(config: EndpointConfig, *, full_url: bool) -> dict[str, Any]:
         "hmac": config.hmac,
         "tls": TlsShown.of(config.tls) if config.tls else None,
         "oauth2": OAuth2Shown.of(config.oauth2) if config.oauth2 else None,
-        **{name: shown_values(each, config.credentials.get(name)) for name, each in CREDENTIALS.items()},
+        **{name: shown_values(credential, config.credentials.get(name)) for name, credential in CREDENTIALS.items()},
         **{option.name: getattr(config, option.name) for option in OPTIONS},
         "public_only": config.public_only,
     }
 
 
 def _vendor_rules(config: EndpointConfig, default_retry: RetryPolicy) -> VendorRules | None:
+    """Return the retry rules for vendors' events, or None if they are the same as the endpoint's own."""
     own = endpoint_policy(default_retry, config)
     policy = own.for_vendors
     retry_on = vendor_retry_on(config.retry_on, is_webhook=DRIVERS[config.transport].is_webhook)
@@ -477,11 +481,12 @@ def _vendor_rules(config: EndpointConfig, default_retry: RetryPolicy) -> VendorR
 
 
 def _fields(endpoint: Endpoint, deps: ServiceDeps, *, full_url: bool) -> dict[str, Any]:
+    _, retry_seconds = planned_retries(endpoint_policy(deps.limits.retry, endpoint.config))
     return {
         "id": write(ENDPOINT, endpoint.id),
         "tenant": endpoint.tenant,
         **config_fields(endpoint.config, full_url=full_url),
-        "retry_duration_seconds": round(planned_retries(endpoint_policy(deps.limits.retry, endpoint.config))[1]),
+        "retry_duration_seconds": round(retry_seconds),
         "vendor_rules": _vendor_rules(endpoint.config, deps.limits.retry) if endpoint.has_vendor_source else None,
         "rotation_warning": describe_rotation(deps, endpoint),
         "state": endpoint.state,

@@ -1,4 +1,10 @@
-"""Count the endpoints that a changed default leaves on the old value, and give the command that updates them."""
+"""Warn that existing endpoints keep an organization's old default, and give the command that updates them.
+
+The store counts the endpoints in groups that have the same transport and options. A group `is_own` if it belongs to the
+organization itself, not to its customers. `is_complete` is false if the count stopped at `MAX_COUNTED`.
+
+To pin an endpoint is to give it `channels`, which select a version of the payloads.
+"""
 
 from __future__ import annotations
 
@@ -78,6 +84,7 @@ async def _count_endpoints(
 
 
 def _changes(deps: ServiceDeps, before: Mapping[str, Any], after: Mapping[str, Any]) -> Iterator[_Change]:
+    """Yield a change for each default whose value differs. Options in a `_COUPLED` group share one change."""
     old, new = _new_endpoint(deps, before), _new_endpoint(deps, after)
     changed = []
     for name in FIELDS_WITH_DEFAULTS:
@@ -103,6 +110,7 @@ def _coupled_with(name: str) -> tuple[str, ...]:
 
 
 def _new_endpoint(deps: ServiceDeps, defaults: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the options that a new endpoint would have with these defaults."""
     in_flight = default_in_flight(deps, adaptive=defaults.get("adaptive_concurrency", False))
     return {**config_fields(EndpointConfig("", "", max_in_flight=in_flight), full_url=True), **defaults}
 
@@ -110,7 +118,11 @@ def _new_endpoint(deps: ServiceDeps, defaults: Mapping[str, Any]) -> dict[str, A
 def _describe(
     organization: str, change: _Change, groups: Sequence[EndpointGroup], lead: str, *, is_complete: bool
 ) -> Iterator[str]:
-    """Leave out the endpoints that would not inherit the new value, adding a condition only where one is needed."""
+    """Yield the warnings about one change. `lead` is the text that introduces the command.
+
+    The command must select only the endpoints that would inherit the new value if they were created today. It gets a
+    condition on `source` or `transport` only where that is needed.
+    """
     conditions = dict(change.old)
     names = ", ".join(f"`{name}`" for name in change.new)
     at_least = "" if is_complete else "At least "
@@ -161,6 +173,7 @@ def _count_by_transport(
 
 
 def _inherits(transport: str, change: _Change) -> bool:
+    """Return whether a new endpoint with this transport would get the new values."""
     driver = DRIVERS[transport]
     return driver.defaults.keys().isdisjoint(change.new) and not any(option_errors(driver, change.new))
 

@@ -1,4 +1,12 @@
-"""Apply the rules of `relay.domain.endpoints.portal` to requests. The functions here raise `ProblemError`."""
+"""Read a request to create or change an endpoint, and enforce the limits on what a customer can do to it.
+
+The organization's credentials must never follow an endpoint to a host that a customer chose. A restricted customer has
+further limits: it can choose only public addresses, and its options are capped at the organization's defaults. Portal
+sessions are restricted, and so are customers' keys under `restrict_customer_keys`.
+
+`ctx.customer_access` is set if a customer calls for itself. `relay.domain.endpoints.portal` has the rules. The
+functions here raise `ProblemError`.
+"""
 
 from __future__ import annotations
 
@@ -87,6 +95,7 @@ def _changed_by_caller(ctx: Context, old: EndpointConfig, change: ConfigChange, 
 def _changed_by_customer(
     customer: portal.CustomerAccess, old: EndpointConfig, new: EndpointConfig, body: EndpointChange
 ) -> EndpointConfig:
+    """Apply a customer's change. Credentials that it sent in full, instead of masked, become its own."""
     supplied = set()
     for name, value in (body.headers or {}).items():
         if value != MASK:
@@ -126,6 +135,7 @@ def _check_caps(caps: portal.PortalCaps, old: EndpointConfig | None, new: Endpoi
 
 
 def _check_same_format(expected: EndpointConfig, new: EndpointConfig, body: EndpointNew | EndpointChange) -> None:
+    """Reject a change to the request format: the custom signature and the event headers."""
     for name in FORMAT_FIELDS:
         if name in body.model_fields_set and getattr(new, name) != getattr(expected, name):
             raise invalid_field(name, "Only the organization can change this option. Omit it.")

@@ -1,4 +1,8 @@
-"""Apply the rule in `relay.domain.endpoints.retry_changes` to a new endpoint, a changed one, or a tenant's defaults."""
+"""Warn if a request makes retries end sooner than before, or sooner than a limit that it sets.
+
+The request can create an endpoint, change one, or change an organization's defaults. `FIELDS` are the options that
+decide when retries end. `relay.domain.endpoints.retry_changes` has the rule.
+"""
 
 from __future__ import annotations
 
@@ -20,7 +24,11 @@ from relay.wording.retries import describe_retries
 def with_default_retries(
     ctx: Context, inherited: Mapping[str, Any], config: EndpointConfig, given: Collection[str], *, is_vendors: bool
 ) -> EndpointConfig:
-    """Return a new endpoint as it would be if the `given` fields had left its retries to the defaults."""
+    """Return a new endpoint as it would be with the default retries.
+
+    `inherited` has the tenant's defaults, and `given` names the fields that the request set. `is_vendors` says whether
+    the endpoint can get a vendor's events.
+    """
     driver = DRIVERS[config.transport]
     usable = for_own_endpoint(inherited, config.event_types) if ctx.is_organization else inherited
     defaults = {**usable, **driver.defaults_for(config.url)}
@@ -58,5 +66,6 @@ def warn_of_defaults(ctx: Context, before: TenantConfig | None, after: TenantCon
 
 
 def _inheriting(defaults: Mapping[str, Any] | None) -> EndpointConfig:
+    """Return a placeholder endpoint that has the retry options of these defaults."""
     options: dict[str, Any] = {name: (defaults or {}).get(name) for name in FIELDS}
     return EndpointConfig(name="", url="", **options)

@@ -1,6 +1,9 @@
 """Create, read, change and remove endpoints.
 
 If the caller passes `revisions`, a change is applied only if the endpoint's current revision is among them.
+
+An endpoint's link is its `source` and `sign_as_vendor`. Version 0.4.0 had neither field, so Relay infers the link of an
+endpoint that is written in the old way. The `source_links` package has those rules.
 """
 
 from __future__ import annotations
@@ -153,7 +156,11 @@ async def store_endpoint(
     svix_id: str | None = None,
     replacing: int = 0,
 ) -> tuple[Endpoint, Secret]:
-    """Validate and store a new endpoint, and return it with its secret. A copy of a source's secret is masked."""
+    """Validate and store a new endpoint, and return it with its secret.
+
+    The returned secret is masked if Relay copied it from the source. `replacing` is the number of endpoints that the
+    caller is about to remove, which do not count toward the tenant's limit.
+    """
     inherited = await inherited_defaults(ctx)
     defaults = for_own_endpoint(inherited, new.event_types) if ctx.is_organization else inherited
     new = with_defaults(defaults, await handlers.complete_new(ctx, new))
@@ -164,12 +171,12 @@ async def store_endpoint(
     for _ in range(1 if new.name else _NAME_ATTEMPTS):
         config = replace(await portal.read_new(ctx, new), svix_id=svix_id)
         await verify_credentials(ctx, None, config)
-        config, shared = await source_rules.read_new(ctx, new, config, supplied)
+        config, source_secret = await source_rules.read_new(ctx, new, config, supplied)
         if new.source is None:
             config = await handlers.complete_older_config(ctx, config)
         config = await with_default_channels(ctx, defaults, new, config)
         is_ed25519 = config.signature is SignatureProfile.ED25519
-        secret = shared or supplied or generate_secret(ctx, ed25519=is_ed25519, hmac=config.hmac)
+        secret = source_secret or supplied or generate_secret(ctx, ed25519=is_ed25519, hmac=config.hmac)
         try:
             endpoint = await ctx.endpoints.create(
                 ctx.tenant,
@@ -188,7 +195,8 @@ async def store_endpoint(
         except LimitReached as error:
             detail = f"The tenant's max_endpoints is {error.limit}. Remove an endpoint, or ask for a higher limit."
             raise reject(ErrorCode.LIMIT_REACHED, detail, limit=error.limit) from None
-        return endpoint, secret if shared in (None, supplied) else Secret(MASK)
+        is_copied = source_secret not in (None, supplied)
+        return endpoint, Secret(MASK) if is_copied else secret
     raise invalid_field("name", _NAME_TAKEN)
 
 
@@ -292,25 +300,27 @@ async def plan_change(
 ) -> PlannedChange:
     """Validate a change and add what it implies, without saving it or sending any request."""
     change = await handlers.complete_change(ctx, endpoint.config, requested)
+    # Added handler options depend on the stored ones, so the change then needs the same revision.
     is_completed = change is not requested
     validation.check_change(ctx.deps, change)
     update = await portal.read_change(ctx, endpoint, change)
+    # If the change conflicts with the vendor's signature, plan it again with `sign_as_vendor` turned off.
     if await vendor_conflicts.reasons_to_stop(ctx, endpoint, update, change):
         planned = await plan_change(ctx, endpoint, change.model_copy(update={"sign_as_vendor": False}), secret)
         return replace(planned, needs_same_revision=planned.needs_same_revision or is_completed)
-    update, relinking = await source_rules.read_change(ctx, endpoint, change, update)
+    update, link_rotation = await source_rules.read_change(ctx, endpoint, change, update)
     if "source" not in change.model_fields_set and change.model_fields_set & {"filter", "metadata", "signature"}:
         update = await handlers.complete_older_change(ctx, endpoint.config, update)
     if not (change.model_fields_set & {"signature", "hmac"} and DRIVERS[endpoint.config.transport].signs):
-        return PlannedChange(update, relinking, is_completed)
+        return PlannedChange(update, link_rotation, is_completed)
     destination = (await ctx.deps.destinations.read([endpoint.id]))[endpoint.id]
     if not isinstance(destination, Destination):
         raise destination
-    if relinking is not None:
-        destination = replace(destination, secret=relinking.secret, previous_secret=None)
+    if link_rotation is not None:
+        destination = replace(destination, secret=link_rotation.secret, previous_secret=None)
     rotation = rotation_for_change(ctx, destination, update(endpoint.config), secret)
     # A concurrent rotation could add a secret that does not fit the profile.
-    return PlannedChange(update, rotation or relinking, needs_same_revision=True)
+    return PlannedChange(update, rotation or link_rotation, needs_same_revision=True)
 
 
 @command(portal=True, on_full_disk=True)
@@ -365,7 +375,10 @@ async def load_revision(ctx: Context, endpoint_id: UUID, revisions: frozenset[in
 
 
 async def with_checked_link(ctx: Context, endpoint: Endpoint) -> Endpoint:
-    """Link a handler that an earlier release wrote since the last migration, before an edit can remove the evidence."""
+    """Infer and store the link of an endpoint that an earlier release wrote since the last migration.
+
+    Call this before a change, which could remove the filter or the secret that shows the link.
+    """
     if endpoint.is_link_checked:
         return endpoint
     await ctx.endpoints.check_link(endpoint.tenant, endpoint.id)
@@ -418,9 +431,10 @@ def _shown(ctx: Context, endpoint: Endpoint) -> EndpointShown:
 
 
 async def _checked(ctx: Context, endpoints: Sequence[Endpoint]) -> list[EndpointShown]:
-    shown = [_shown(ctx, each) for each in endpoints]
-    for each, warnings in zip(shown, await flow.check_endpoints(ctx, endpoints), strict=True):
-        each.warnings += warnings
+    """Return the endpoints as the caller may see them, with the warnings about their sources."""
+    shown = [_shown(ctx, endpoint) for endpoint in endpoints]
+    for item, warnings in zip(shown, await flow.check_endpoints(ctx, endpoints), strict=True):
+        item.warnings += warnings
     return shown
 
 

@@ -52,8 +52,8 @@ from relay.transports.interface import TransportDriver, ValidUrl
 from relay.transports.registry import CREDENTIALS, DRIVERS, option_errors, transport_for_url
 from relay.web.problems import ErrorCode, FieldError, invalid, pointer, reject
 
-_USERINFO = re.compile(r"[^/]*//[^?]*@")
-_USER_AGENT = re.compile(r"[!-~]([ -~]*[!-~])?")
+_USERINFO = re.compile(r"[^/]*//[^?]*@")  # The start of a URL such as `amqp://user:password@host`.
+_USER_AGENT = re.compile(r"[!-~]([ -~]*[!-~])?")  # Printable ASCII without leading or trailing spaces.
 
 
 def read_new(ctx: Context, body: EndpointNew) -> EndpointConfig:
@@ -139,9 +139,10 @@ def read_change(ctx: Context, transport: str, body: EndpointChange) -> ConfigCha
 
 
 def _changed(newest: EndpointConfig, ctx: Context, body: EndpointChange, changed: Mapping[str, Any]) -> EndpointConfig:
+    """Apply a change to the `newest` configuration. Masked values in the request keep the stored ones."""
     values = {**changed, "credentials": read_declared(given_credentials(body), newest.credentials, ctx.egress)}
     if body.url == newest.url:
-        values["url"] = newest.url  # Sending back a URL keeps its literals.
+        values["url"] = newest.url  # Do not normalize an unchanged URL, which could escape more characters.
     elif body.url is not None and _is_masked(newest.transport, body.url):
         values["url"] = restore_url(body.url, newest.url, "url")
     if "headers" in values:
@@ -170,6 +171,7 @@ def has_default_in_flight(deps: ServiceDeps, config: EndpointConfig) -> bool:
 
 
 def _with_max_age(config: EndpointConfig) -> EndpointConfig:
+    """Give a pull endpoint the default `max_age_seconds` if it has none."""
     is_unbounded = DRIVERS[config.transport].is_pulled and config.max_age_seconds is None
     return replace(config, max_age_seconds=DEFAULT_MAX_AGE_SECONDS) if is_unbounded else config
 
@@ -224,6 +226,7 @@ def _check_signature_headers(config: EndpointConfig) -> None:
 
 
 def _restored(headers: Mapping[str, str], known: Mapping[str, str]) -> dict[str, str]:
+    """Validate custom headers, after replacing each masked value with the `known` one."""
     try:
         return dict(check_custom_headers(unmask_headers(headers, known)))
     except InvalidHeaders as error:
@@ -243,6 +246,7 @@ def _transport_errors(transport: str, body: EndpointNew | EndpointChange) -> lis
 
 def _read_url(ctx: Context, transport: str, text: str, body: EndpointNew | EndpointChange) -> ValidUrl:
     valid = validate_url(ctx, transport, text)
+    # The Svix-compatible API escapes only the characters that Svix would.
     if body.keeps_url_literals and DRIVERS[transport].is_webhook:
         return valid._replace(url=keep_literals(valid.url, text))
     return valid

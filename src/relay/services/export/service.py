@@ -28,6 +28,16 @@ MEDIA_TYPES = {"csv": "text/csv", "jsonl": "application/x-ndjson"}
 # An attempt that an earlier version stored may still contain a token. Consecutive attempts share their URL.
 _masked_url = lru_cache(maxsize=16)(mask_tokens)
 
+
+def _response(row: ExportedAttempt) -> str | None:
+    """Return the masked start of a response's body, or a queue's confirmation."""
+    if not row.snippet:
+        return row.snippet
+    if not (row.status_code or row.is_success):
+        return None
+    return mask_echoes(row.snippet, row.display_url or "")
+
+
 COLUMNS: Mapping[str, Callable[[ExportedAttempt], object]] = {
     "at": lambda row: timestamps.write(row.at),
     "tenant": lambda row: row.tenant,
@@ -45,9 +55,7 @@ COLUMNS: Mapping[str, Callable[[ExportedAttempt], object]] = {
     "error_class": lambda row: row.error_class,
     "reason": lambda row: mask_error(row.reason, row.display_url),
     "total_ms": lambda row: row.total_ms and round(row.total_ms, 1),
-    "response": lambda row: (
-        row.snippet and (row.status_code or row.is_success or None) and mask_echoes(row.snippet, row.display_url or "")
-    ),
+    "response": _response,
 }
 _PORTAL_COLUMNS = {name: read for name, read in COLUMNS.items() if name not in ("tenant", "tenant_uid", "reason")}
 
@@ -72,6 +80,7 @@ async def export_attempts(ctx: Context, params: ExportQuery) -> Download:
     pages = ctx.deps.exports.attempts(scope, endpoints, params.since or ids.EPOCH, min(params.until or now, now))
     chunks = _encode(ctx, pages, is_csv=params.format == "csv")
     name = f"attempts-{now:%Y%m%d-%H%M%S}.{params.format}"
+    # Reading the first chunk takes the slot, so that a busy process rejects the request before the response starts.
     return Download(name, MEDIA_TYPES[params.format], await anext(chunks), chunks)
 
 

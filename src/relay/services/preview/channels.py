@@ -1,6 +1,7 @@
-"""Find the events that an endpoint would not get on its new channels.
+"""Find the event types that an endpoint would not get at all after a change to its channels.
 
-The counts cannot show them. Joining a channel removes nothing, and leaving one removes the old copies on purpose.
+A preview counts the events that an endpoint would lose, but that count does not reveal this mistake. Joining a channel
+loses nothing, even if the filter excludes all of its events. Leaving one loses its events on purpose.
 """
 
 from __future__ import annotations
@@ -26,7 +27,10 @@ class Routed(NamedTuple):
 def find_unreached(
     endpoint: str, old: Collection[str] | None, new: Collection[str], events: Sequence[Routed]
 ) -> list[ImpactUnreached]:
-    """Compare an endpoint's `old` and `new` channels. `old` is None for a new endpoint."""
+    """Return the types that the filter excludes in a new channel, and those that no new channel carries.
+
+    `old` and `new` are the endpoint's channels. `old` is None for a new endpoint.
+    """
     if not new or set(old or ()) == set(new):
         return []
     received = [routed.event for routed in events if routed.before]
@@ -37,8 +41,9 @@ def find_unreached(
         in_channel = [routed for routed in events if channel in routed.event.channels]
         passing_types = {routed.event.type for routed in in_channel if routed.after}
         excluded_types = {routed.event.type for routed in in_channel} - passing_types
-        # An endpoint without channels was already subscribed to this one.
+        # An existing endpoint without channels was already getting the events of every channel.
         is_first_subscription = channel in joined and (old is None or bool(old))
+        # Report only the types that the endpoint gets today, unless it would get nothing from a channel that it joins.
         if passing_types or not is_first_subscription:
             excluded_types &= received_types
         if excluded_types:

@@ -1,4 +1,8 @@
-"""Run recent events through an endpoint's present and proposed rule and script."""
+"""Preview a change to an endpoint: run recent events through its present and its proposed rule and script.
+
+An endpoint's rule is its event types, source, channels and filter. A `Treatment` is what one version of the endpoint
+does with an event: it sends it, does not route it, or its script cancels it or fails.
+"""
 
 from __future__ import annotations
 
@@ -34,7 +38,11 @@ _MAX_SOURCES = 5
 
 
 class _Result(NamedTuple):
-    """A treatment, and why the event is not sent. `if_lifted` is the reason to show when that no longer applies."""
+    """What one version of an endpoint does with an event.
+
+    `reason` says why the event is not sent. `if_lifted` is shown instead if this is the old result, and the new version
+    would get the event.
+    """
 
     treatment: Treatment
     reason: str = ""
@@ -66,6 +74,7 @@ class _Version:
     proposal: Proposal
 
     def type_of(self, event: SampledEvent | FilterInput) -> str:
+        """Return the event's type as it would be after a proposed change to its source's `type_prefix`."""
         old, new = self.proposal.type_prefixes.get(event.source, ("", ""))
         return new + event.type.removeprefix(old) if event.type.startswith(old) else event.type
 
@@ -89,13 +98,14 @@ def active_script(config: EndpointConfig) -> Script | None:
 
 
 def is_risky(change: ProposedEndpoint) -> bool:
-    """Return whether an existing endpoint's rule or script changes."""
+    """Return whether the change deletes an endpoint, or changes an existing one's rule or script."""
     if change.before is None or change.after is None:
         return change.after is None
     return any(getattr(change.before.config, name) != getattr(change.after, name) for name in TRIED_FIELDS)
 
 
 async def try_endpoint(trial: Trial, proposal: Proposal, change: ProposedEndpoint) -> None:
+    """Compare the endpoint's two versions on a sample of events, and add the results to the trial's tally."""
     ctx, tally, endpoint = trial.ctx, trial.tally, change.before
     old = await _load_version(ctx, endpoint, endpoint.config, Proposal()) if endpoint else None
     new = await _load_version(ctx, endpoint, change.after, proposal) if change.after else None
@@ -204,7 +214,7 @@ def _route(version: _Version | None, event: SampledEvent, content: FilterInput |
         return None
     if exclusion is ExclusionReason.CHANNELS:
         return _CHANNELS if event.channels else _UNLABELED
-    given.steps_left = MAX_STEPS
+    given.steps_left = MAX_STEPS  # Each filter gets a fresh limit of work.
     if rule.filter is None or rule.accepts(given):
         return _SENT
     path = missing_field(rule.filter, given)

@@ -20,8 +20,8 @@ class ProposedEndpoint:
 class Proposal:
     """Changes to the caller's tenant. A schema of None is withdrawn. A `strict_schemas` of None is unchanged.
 
-    `type_prefixes` has the old and the new start of a source's event types. A change to a source is tried only on the
-    listed endpoints, so list the unchanged ones that it can reach too.
+    `type_prefixes` maps a source's name to the old and the new prefix of its event types. A change to a source is tried
+    only on `endpoints`, so also list the unchanged endpoints that the source can reach.
     """
 
     endpoints: list[ProposedEndpoint] = field(default_factory=list)

@@ -2,6 +2,8 @@
 
 The search starts with a window of the tenant's newest events. Busy types can fill that window, so if it is full, the
 rule's types are also looked up one by one. A preview's sample takes turns among types, so that it includes rare ones.
+
+An endpoint's `Rule` is its event types, source, channels and filter.
 """
 
 from __future__ import annotations
@@ -42,7 +44,11 @@ def rule_of(tenant: str, endpoint_id: UUID, config: EndpointConfig) -> Rule:
 
 
 class Sampler:
-    """One request's searches in the caller's tenant. `may_miss_types` is set if a search for older types was cut."""
+    """One request's searches in the caller's tenant.
+
+    `window` is the number of newest events to search. `may_miss_types` is set if a search for older types hit its
+    limit.
+    """
 
     def __init__(self, ctx: Context, window: int = MAX_SCANNED) -> None:
         self.may_miss_types = False
@@ -72,8 +78,10 @@ class Sampler:
             groups = []
             for events in (old_events, lost, new_events, gained):
                 groups += _sample_groups(events)
-        if old_rule.reads_event or self.may_miss_types:  # Other traffic may hide the endpoint's own events.
+        # If the rule looks at more than the type, other events of the same types may crowd out the endpoint's own.
+        if old_rule.reads_event or self.may_miss_types:
             groups.append(await self._samples.of_endpoint(old_rule.endpoint_id, limit))
+        # One more than the limit lets the caller notice that the sample is truncated.
         return interleave(group[: limit + 1] for group in groups)
 
     async def _scan_window(self) -> TypeByReceipt:

@@ -1,7 +1,10 @@
-"""Validate recent events against the present and the proposed schemas.
+"""Preview a change to schemas: validate recent events against the present and the proposed ones.
 
-A stored event names the version that validated it, and says whether its producer pinned that version. An event that a
-release before 0.7.0 stored does not say. It counts as pinned only if a newer version has been active ever since.
+An event is validated against its type's newest version, unless its producer pins one by naming it in the request. In a
+strict tenant, every type needs a schema. A catalog's `numbers` maps a tenant and a type to the version numbers.
+
+A stored event names the version that validated it, and says whether that was pinned. An event that a release before
+0.7.0 stored does not say. It counts as pinned only if a newer version has been active ever since.
 """
 
 from __future__ import annotations
@@ -35,7 +38,7 @@ from relay.wording.impact import ASSUMES_NO_PIN, assumes_pins, count_events
 
 _MAX_NEWER_VERSIONS = 5
 _FULL_SHARES = 5
-"""More tenants than this share the candidates of this many."""
+"""Up to this many tenants each contribute a full sample. More tenants divide the same total among them."""
 
 
 class SchemaTrial:
@@ -65,6 +68,7 @@ class SchemaTrial:
         return sorted(types) + sorted(others - with_schema) + sorted(with_schema)
 
     async def try_type(self, event_type: str) -> None:
+        """Validate a sample of one type's events with both catalogs. `is_current` means that an event passes today."""
         tally = self._trial.tally
         tally.start(event_type=event_type)
         still_rejected = 0
@@ -188,11 +192,9 @@ def _with_proposal(catalog: SchemaCatalog, tenant: str, proposal: Proposal) -> S
             numbers.discard(name.number)
         else:
             numbers.add(name.number)
+    # For `with_changes`, a value of None removes its key.
+    versions_by_key = {key: tuple(sorted(versions)) or None for key, versions in changed.items()}
     strict = {} if proposal.strict_schemas is None else {tenant: proposal.strict_schemas or None}
     return replace(
-        catalog,
-        numbers=catalog.numbers.with_changes(
-            {key: tuple(sorted(versions)) or None for key, versions in changed.items()}
-        ),
-        strict=catalog.strict.with_changes(strict),
+        catalog, numbers=catalog.numbers.with_changes(versions_by_key), strict=catalog.strict.with_changes(strict)
     )

@@ -1,4 +1,8 @@
-"""Preview changes. Each use case needs the permission of its change, and validates it as the change does."""
+"""Preview a change to endpoints or schemas on recent events, without saving it.
+
+Each use case needs the same permission as the real change, and validates it in the same way. The result is an `Impact`:
+the events that the change would treat differently.
+"""
 
 from __future__ import annotations
 
@@ -77,16 +81,23 @@ async def preview_schema_changes(ctx: Context, changes: SchemaChanges) -> Impact
 
 
 async def _preview(ctx: Context, proposal: Proposal, limits: PreviewLimits = DEFAULT_LIMITS) -> Impact:
+    """Run a preview. It has one part for each endpoint and each event type, and they share a budget.
+
+    The parts that can harm existing traffic run first, in case the budget runs out.
+    """
     require_permission(ctx.caller, get_payload.permission)
     turns = ctx.deps.preview_turns
     async with turns.hold(ctx.caller.actors_tenant, by_customer=ctx.customer_access is not None):
         trial = Trial(ctx, limits)
-        parts = [partial(try_endpoint, trial, proposal, each) for each in proposal.endpoints if is_risky(each)]
+        parts = [partial(try_endpoint, trial, proposal, change) for change in proposal.endpoints if is_risky(change)]
         if proposal.schemas or proposal.strict_schemas:
             turns.catalog = await ctx.deps.store(SchemaStore).catalog(turns.catalog)
             schemas = SchemaTrial(trial, proposal, turns.catalog)
-            parts = interleave([parts, [partial(schemas.try_type, each) for each in await schemas.affected_types()]])
-        parts += (partial(try_endpoint, trial, proposal, each) for each in proposal.endpoints if not is_risky(each))
+            schema_parts = [partial(schemas.try_type, event_type) for event_type in await schemas.affected_types()]
+            parts = interleave([parts, schema_parts])
+        parts += (
+            partial(try_endpoint, trial, proposal, change) for change in proposal.endpoints if not is_risky(change)
+        )
         for number, part in enumerate(parts):
             if not trial.start_part(number, len(parts)):
                 trial.tally.gaps.append(f"Only {number} of {len(parts):,} endpoints and event types were tried.")

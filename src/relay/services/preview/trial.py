@@ -1,4 +1,7 @@
-"""One preview's budget, and the reading of its events within that budget."""
+"""One preview's budget of time and payload bytes, and the reading of its events within that budget.
+
+A preview has one part for each endpoint or event type that it tries. The parts run in turn and share the budget.
+"""
 
 from __future__ import annotations
 
@@ -21,7 +24,7 @@ MAX_SECONDS = 5.0
 MAX_BYTES = 32 * 1024 * 1024
 
 _FULL_PARTS = 10
-"""More parts than this share the events of this many."""
+"""Up to this many parts each get a full sample. More parts divide the same total of events among them."""
 
 _BATCH_BYTES = 1024 * 1024
 _YIELD_SECONDS = 0.001
@@ -53,26 +56,27 @@ class Trial:
         self._clock = ctx.deps.runtime.monotonic
         self._deadline = self._part_deadline = self._clock() + limits.seconds
         self._bytes_left = limits.payload_bytes
-        self._bytes_kept = 0
+        self._bytes_reserved = 0  # For the parts after the current one.
 
     def start_part(self, number: int, total: int) -> bool:
-        """Return whether a part, counted from 0, can start.
+        """Set the budget of a part, counted from 0, and return whether it can start.
 
-        It must leave half of the remaining budget to any later parts, and at least half of an equal share to each.
+        The part must leave half of the remaining budget to any later parts. Each of them keeps at least half of an
+        equal share.
         """
         now, total = self._clock(), min(total, self.limits.parts)
-        later = (total - number - 1) / total
+        later_share = (total - number - 1) / total
 
-        def kept(left: float, budget: float) -> float:
-            return max(left, later * budget) / 2 if later else 0
+        def reserved(left: float, budget: float) -> float:
+            return max(left, later_share * budget) / 2 if later_share else 0
 
-        self._part_deadline = self._deadline - kept(self._deadline - now, self.limits.seconds)
-        self._bytes_kept = int(kept(self._bytes_left, self.limits.payload_bytes))
+        self._part_deadline = self._deadline - reserved(self._deadline - now, self.limits.seconds)
+        self._bytes_reserved = int(reserved(self._bytes_left, self.limits.payload_bytes))
         self.max_events = self.limits.events * _FULL_PARTS // max(total, _FULL_PARTS)
         return number < total and now < self._deadline
 
     async def describe(self, tenants: Sequence[str], receipts: Sequence[UUID]) -> Sequence[SampledEvent]:
-        """Return the first events. There are up to twice `max_events`, because the caller leaves some out."""
+        """Load the metadata of up to twice `max_events` events, because the caller leaves some out."""
         return await self.ctx.deps.store(StoredEvents).samples.describe(tenants, receipts[: 2 * self.max_events])
 
     async def read(
@@ -82,13 +86,13 @@ class Trial:
 
         Reading a large payload would take the memory that ingest waits for.
         """
-        if len(events) > self.max_events and len({(each.tenant, each.type) for each in events}) > 1:
+        if len(events) > self.max_events and len({(event.tenant, event.type) for event in events}) > 1:
             self.tally.assumptions.append("The sample favors rare types and quiet customers over busy ones.")
         events, yielded_at = events[: self.max_events], self._clock()
         contents: dict[UUID, FilterInput | None] = {}
         for number, event in enumerate(events):
             must_read = with_payloads and _is_readable(event) and event.receipt not in contents
-            if self._clock() >= self._part_deadline or (must_read and self._bytes_left <= self._bytes_kept):
+            if self._clock() >= self._part_deadline or (must_read and self._bytes_left <= self._bytes_reserved):
                 self.tally.skip(event, Skipped.BUDGET)
                 continue
             if must_read:
@@ -99,8 +103,9 @@ class Trial:
                 yielded_at = self._clock()
 
     async def _read_batch(self, events: Sequence[SampledEvent]) -> dict[UUID, FilterInput | None]:
+        """Read the first events' payloads, up to about `_BATCH_BYTES`. An event that is gone maps to None."""
         by_tenant: dict[str, list[UUID]] = {}
-        floor = max(self._bytes_left - _BATCH_BYTES, self._bytes_kept)
+        floor = max(self._bytes_left - _BATCH_BYTES, self._bytes_reserved)
         for event in filter(_is_readable, events):
             by_tenant.setdefault(event.tenant, []).append(event.receipt)
             self._bytes_left -= event.size
@@ -109,7 +114,8 @@ class Trial:
         contents: dict[UUID, FilterInput | None] = {}
         unread: Sequence[UUID]
         for tenant, receipts in by_tenant.items():
-            contents |= dict.fromkeys(unread := receipts)
+            contents |= dict.fromkeys(receipts)
+            unread = receipts
             while unread:
                 found, unread = await self.ctx.deps.store(StoredEvents).read(tenant, unread)
                 contents |= found

@@ -1,7 +1,8 @@
 """Limit the share of a process that previews can take.
 
-Customers share one queue, and all other callers another, so that customers cannot keep their provider waiting. Each
-queue runs one preview at a time, which holds at most one database connection and one sandbox. It rests between two.
+Customers share one queue, and all other callers another, so that customers cannot keep their organization waiting. Each
+queue runs one preview at a time, which holds at most one database connection and one script sandbox. After a preview,
+the queue rests for as long as the preview took, up to `MAX_REST_SECONDS`.
 """
 
 from __future__ import annotations
@@ -24,7 +25,10 @@ _BUSY = Problem(
 
 
 class PreviewTurns:
-    """One process's queues of previews. `catalog` is the last one loaded, so that the next loads only the changes."""
+    """One process's queues of previews.
+
+    `catalog` is the schema catalog that the last preview loaded, so that the next one loads only the changes.
+    """
 
     def __init__(self, runtime: Runtime, wait_seconds: float = WAIT_SECONDS) -> None:
         self.catalog: SchemaCatalog | None = None

@@ -1,4 +1,7 @@
-"""Describe how a source's own endpoints get its events, so that a listener can send the same request."""
+"""Describe how a source's handlers get its events, so that `relay listen` can send the same request.
+
+A listener is a running `relay listen`, which forwards copies of events to a developer's machine.
+"""
 
 from __future__ import annotations
 
@@ -40,14 +43,23 @@ class Handlers:
 
     @classmethod
     async def load(cls, ctx: Context, source: str, *, is_selected: bool) -> Handlers:
-        """Load a source's handlers. If a selected source has none, the listener stands in for the first."""
-        endpoints = [each for each in await linked_endpoints(ctx, source) if DRIVERS[each.config.transport].is_webhook]
-        signing = [each for each in endpoints if each.config.sign_as_vendor]
+        """Load a source's handlers. If some sign as the vendor, only those count.
+
+        `is_selected` means that the listener asked for this source. If it has no handler yet, the listener gets events
+        as a first handler would: signed as the vendor.
+        """
+        endpoints = [
+            endpoint
+            for endpoint in await linked_endpoints(ctx, source)
+            if DRIVERS[endpoint.config.transport].is_webhook
+        ]
+        signing = [endpoint for endpoint in endpoints if endpoint.config.sign_as_vendor]
         signs = signing or (is_selected and not endpoints)
         return cls(signing or endpoints, await find_vendor(ctx, source) if signs else None)
 
     @property
     def can_sign(self) -> bool:
+        """Whether Relay can sign as the vendor for this caller, who must be allowed to use the source's secret."""
         vendor = self.vendor
         return vendor is not None and vendor.is_controlled and not (vendor.lacks_secret or vendor.has_inherited_scheme)
 
@@ -59,6 +71,7 @@ class Handlers:
         )
 
     def endpoint_for(self, event: FeedEvent) -> Endpoint | None:
+        """Return the newest handler that subscribes to the event, or else the newest handler."""
         return next(iter(self._subscribed(event) or self.endpoints), None)
 
     async def skip(self, event: FeedEvent) -> bool:
@@ -77,9 +90,11 @@ class Handlers:
             content_type=event.content_type,
             forwarded=tuple(event.forwarded),
         )
-        for each in self._subscribed(event):
-            config = each.config
-            rule = Rule(each.id, config.name, each.tenant, config.event_types, check_filter(config.filter or {}))
+        for endpoint in self._subscribed(event):
+            config = endpoint.config
+            rule = Rule(
+                endpoint.id, config.name, endpoint.tenant, config.event_types, check_filter(config.filter or {})
+            )
             if await accepts(rule, content):
                 return False
         return bool(self.endpoints)
@@ -91,10 +106,12 @@ class Handlers:
             source=self.vendor.name,
             provider=self.vendor.options.provider.name,
             options=self.vendor.options.to_json(),
-            stored_headers=[list(each) for each in original.without_signatures(event.from_vendor)],
+            stored_headers=[list(header) for header in original.without_signatures(event.from_vendor)],
             has_public_key=self.vendor.has_public_key,
             can_sign=self.can_sign,
         )
 
     def _subscribed(self, event: FeedEvent) -> list[Endpoint]:
-        return [each for each in self.endpoints if subscribes(each.config.event_types, event.type, event.source)]
+        return [
+            endpoint for endpoint in self.endpoints if subscribes(endpoint.config.event_types, event.type, event.source)
+        ]

@@ -2,6 +2,9 @@
 
 A listener's only state is a journal position, which the client keeps. It creates no endpoint and no delivery, so it
 cannot affect a receipt or a signal, and it leaves nothing to clean up.
+
+An event is returned only after the quorum has confirmed it. The `barrier` waits for that. It needs PostgreSQL's
+`timeline` from before the read, so that it cannot confirm an event that a failover lost.
 """
 
 from __future__ import annotations
@@ -148,7 +151,8 @@ async def stored_event(ctx: Context, receipt_id: UUID) -> FeedEvent:
 async def _confirmed(ctx: Context, receipts: Sequence[UUID], timeline: int) -> list[FeedEvent]:
     if not await is_replicated(ctx.deps.barrier, timeline):
         raise ProblemError(NOT_REPLICATED)
-    # An event cannot be voided after the confirmation, so those that are not void now are final.
+    # Relay voids (withdraws) an event that the quorum did not confirm in time. That cannot happen after this
+    # confirmation, so the events that the feed returns now are final.
     return await ctx.deps.store(JournalFeed).events(ctx.tenant, receipts)
 
 
@@ -200,7 +204,7 @@ def _newest_subscriber(event: FeedEvent, subscriptions: Sequence[Subscription]) 
 async def _select(ctx: Context, options: ListenOptions, after: int, head: JournalPosition) -> tuple[list[UUID], int]:
     """Return the receipt IDs of the matching events that fit in one response, and the number to continue after."""
     if head.number > after + MAX_BATCH:
-        # A restore skips too many positions to page through.
+        # Restoring a backup leaves a gap in the positions, which is too large to page through.
         after = await ctx.deps.store(JournalFeed).skip_gap(after, head)
     last = JournalPosition(head.partition, min(head.number, after + MAX_BATCH))
     receipts: list[UUID] = []

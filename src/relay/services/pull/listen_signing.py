@@ -1,6 +1,6 @@
-"""Sign a stored event as its vendor, for a listener whose key may set the source's secret.
+"""Sign a stored event as its vendor would, for `relay listen`. The caller must be allowed to set the source's secret.
 
-A listener asks just before it sends each event, because some handlers allow a signature only a few seconds.
+`relay listen` asks just before it sends each event, because some handlers accept a signature for only a few seconds.
 """
 
 from __future__ import annotations
@@ -86,7 +86,8 @@ async def sign_event(ctx: Context, given: EventToSign) -> EventSigned:
         raise invalid_field(None, f"Relay cannot sign the event: {error}.") from None
     headers = dict(signed.headers + signed.authentication)
     original = find_original(event.from_vendor)
-    has_password = any(isinstance(each, Password) and each.header in headers for each in vendor.options.schemes)
+    has_password = any(isinstance(scheme, Password) and scheme.header in headers for scheme in vendor.options.schemes)
+    # The response then contains a credential in plain text, so it is audited like reading the secret.
     if has_password or (original and original.encrypted_tokens):
         ctx.deps.disk.require_space_for_repair(ctx.caller.actors_tenant, ctx.caller.actor)
         await vendor.audit(ctx, AuditAction.SOURCE_READ_SECRET, receipt_id=given.receipt_id)

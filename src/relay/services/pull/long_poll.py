@@ -1,4 +1,8 @@
-"""The wait of a long-polling request, and the quorum check that precedes its response."""
+"""The wait of a long-polling request, and the quorum check that precedes its response.
+
+`until_disconnected` returns when the client has closed its connection. Its result is true if the connection may be only
+half-closed, so that the client could still read a response.
+"""
 
 from __future__ import annotations
 
@@ -18,7 +22,11 @@ NOT_REPLICATED = Problem(
 
 
 async def is_replicated(barrier: Barrier, timeline: int) -> bool:
-    """Wait until everything that was committed on `timeline` has reached the quorum. Return False if it did not."""
+    """Wait until all earlier commits have reached the quorum. Return False if they did not.
+
+    `timeline` is PostgreSQL's timeline at those commits, which changes in a failover. `barrier.missing` is set while
+    the quorum is known to be unavailable.
+    """
     return not barrier.standbys_needed or (barrier.missing is None and await barrier.confirmed(timeline))
 
 

@@ -44,21 +44,26 @@ async def receive(
         while True:
             endpoint = await _require_pull_endpoint(ctx, endpoint_id)
             if endpoint.config.ordering is not Ordering.NONE:
+                # Make the next delivery of each ordering key due, without waiting for a dispatcher to do it.
                 for closed in (await ctx.deps.store(PullQueue).release_ordered()).closed:
                     ctx.deps.emit(closed)
             token = ctx.new_id()
             pulled = await _lease(ctx, endpoint, options, token)
             if pulled and poll.is_abandoned:
-                await ctx.deps.queue.release([Lease(each.id, token) for each in pulled])
+                await ctx.deps.queue.release([Lease(delivery.id, token) for delivery in pulled])
                 pulled = []
             if pulled or not await poll.wait(ctx.deps.pull_watcher, endpoint_id):
-                return ReceivedDeliveries(data=[ReceivedDelivery.of(each, token) for each in pulled])
+                return ReceivedDeliveries(data=[ReceivedDelivery.of(delivery, token) for delivery in pulled])
 
 
 async def _lease(ctx: Context, endpoint: Endpoint, options: ReceiveOptions, token: UUID) -> list[PulledDelivery]:
+    """Lease due deliveries, and return them once the quorum has confirmed their events.
+
+    `barrier` waits for the standbys. It needs PostgreSQL's `timeline` from before the read, to detect a failover.
+    """
     deps, timeline = ctx.deps, ctx.deps.barrier.timeline
     policy = deps.destinations.retry_policy(endpoint.config.retry)
-    pulled, missing = await deps.store(PullQueue).lease(
+    pulled, without_event = await deps.store(PullQueue).lease(
         ctx.tenant,
         endpoint.id,
         batch=options.max,
@@ -67,19 +72,23 @@ async def _lease(ctx: Context, endpoint: Endpoint, options: ReceiveOptions, toke
         seconds=options.visibility_seconds,
         max_bytes=MAX_RESPONSE_BYTES,
     )
-    await _dead_letter(ctx, missing, DeadReason.EVENT_MISSING, "the event is not in the journal")
-    others = {each.id for each in pulled if not may_receive(endpoint.config.source, each.source)}
-    await _dead_letter(ctx, [Lease(each, token) for each in others], DeadReason.SOURCE_CHANGED, OTHER_SOURCE)
-    pulled = [each for each in pulled if each.id not in others]
+    await _dead_letter(ctx, without_event, DeadReason.EVENT_MISSING, "the event is not in the journal")
+    # An endpoint's `source` can change after a delivery was created.
+    others = {delivery.id for delivery in pulled if not may_receive(endpoint.config.source, delivery.source)}
+    await _dead_letter(
+        ctx, [Lease(delivery_id, token) for delivery_id in others], DeadReason.SOURCE_CHANGED, OTHER_SOURCE
+    )
+    pulled = [delivery for delivery in pulled if delivery.id not in others]
     if not pulled or not deps.barrier.standbys_needed:
         return pulled
-    leases = [Lease(each.id, token) for each in pulled]
+    leases = [Lease(delivery.id, token) for delivery in pulled]
     if not await is_replicated(deps.barrier, timeline):
         await deps.queue.release(leases)
         raise ProblemError(NOT_REPLICATED)
-    # An event may have been voided before the confirmation arrived. None can be voided after it.
+    # Relay voids (withdraws) an event that the quorum did not confirm in time, which ends its leases. That may have
+    # happened during the wait, but cannot happen after it.
     held = await deps.queue.still_held(leases)
-    return [each for each in pulled if each.id in held]
+    return [delivery for delivery in pulled if delivery.id in held]
 
 
 async def _dead_letter(ctx: Context, leases: list[Lease], reason: DeadReason, error: str) -> None:
@@ -94,45 +103,49 @@ async def ack(ctx: Context, endpoint_id: UUID, given: LeasesGiven) -> LeasesAppl
     await _require_pull_endpoint(ctx, endpoint_id)
     deps, leases = ctx.deps, given.parsed()
     leased = await deps.store(PullQueue).find(endpoint_id, leases)
-    result = await deps.queue.record([acked_attempt(each) for each in leased])
+    result = await deps.queue.record([acked_attempt(delivery) for delivery in leased])
     unchanged = result.lost | result.acked_concurrently
-    acked = [each for each in leased if each.lease not in unchanged]
+    acked = [delivery for delivery in leased if delivery.lease not in unchanged]
     if acked:
         now = deps.runtime.now()
         telemetry = (
             AckTelemetry(
-                each.id,
-                each.receipt_id,
+                delivery.id,
+                delivery.receipt_id,
                 ctx.tenant,
-                each.consumer,
-                delivery_seconds(each.receipt_id, each.scheduled_for, now),
+                delivery.consumer,
+                delivery_seconds(delivery.receipt_id, delivery.scheduled_for, now),
                 endpoint_id,
             )
-            for each in acked
+            for delivery in acked
         )
         deps.emit(DeliveriesAcked(tuple(telemetry)))
     for outcome, count in Counter(result.closed.values()).items():
         deps.emit(ReceiptsClosed(outcome, count))
-    late = await _ack_late(ctx, endpoint_id, leases - {each.lease for each in acked})
+    late = await _ack_late(ctx, endpoint_id, leases - {delivery.lease for delivery in acked})
     return _applied(len(acked) + late, leases)
 
 
 async def _ack_late(ctx: Context, endpoint_id: UUID, leases: set[Lease]) -> int:
+    """Acknowledge the deliveries whose leases have expired. Return how many were not acknowledged before."""
     lapsed = await ctx.deps.store(PullQueue).find_lapsed(endpoint_id, leases) if leases else {}
     requests = [AckRequest(ctx.tenant, receipt_id, delivery_id, None) for delivery_id, receipt_id in lapsed.items()]
     acks = await asyncio.gather(*map(ctx.deps.ack_batcher.acknowledge, requests))
-    return sum(each is not None and each.is_new for each in acks)
+    return sum(result is not None and result.is_new for result in acks)
 
 
 @command(Scope.CONSUME, on_full_disk=True)
 async def nack(ctx: Context, endpoint_id: UUID, given: LeasesGiven) -> LeasesApplied:
+    """Record a failed attempt for each delivery whose lease has not expired."""
     await _require_pull_endpoint(ctx, endpoint_id)
     deps, leases = ctx.deps, given.parsed()
     _, policy = (await deps.destinations.retry_policies([endpoint_id]))[endpoint_id]
     leased = [
-        each for each in await deps.store(PullQueue).find(endpoint_id, leases, with_origin=True) if not each.is_expired
+        delivery
+        for delivery in await deps.store(PullQueue).find(endpoint_id, leases, with_origin=True)
+        if not delivery.is_expired
     ]
-    attempts = [nacked_attempt(each, policy, deps.runtime.draw()) for each in leased]
+    attempts = [nacked_attempt(delivery, policy, deps.runtime.draw()) for delivery in leased]
     result = await deps.queue.record(attempts)
     for event in dead_lettered(leased, attempts, result):
         deps.emit(event)
@@ -151,7 +164,9 @@ async def release(ctx: Context, endpoint_id: UUID, given: LeasesGiven) -> Leases
     await _require_pull_endpoint(ctx, endpoint_id)
     leases = given.parsed()
     leased = await ctx.deps.store(PullQueue).find(endpoint_id, leases)
-    return _applied(await ctx.deps.queue.release([each.lease for each in leased if not each.is_expired]), leases)
+    return _applied(
+        await ctx.deps.queue.release([delivery.lease for delivery in leased if not delivery.is_expired]), leases
+    )
 
 
 async def _require_pull_endpoint(ctx: Context, endpoint_id: UUID) -> Endpoint:

@@ -1,8 +1,8 @@
 """Batch concurrent acknowledgments into shared transactions.
 
 Only one transaction runs at a time. Acknowledgments that arrive while it runs go into the next one. This avoids
-contention for a receipt's lock when many endpoints acknowledge the same event. After a lock conflict, such as with an
-apply, each acknowledgment is retried alone, so that it does not delay the others.
+contention for a receipt's lock when many endpoints acknowledge the same event. After a lock conflict, such as with
+`relay apply`, each acknowledgment is retried alone, so that it does not delay the others.
 """
 
 from __future__ import annotations
@@ -87,9 +87,9 @@ class AckBatcher:
                 return ack
 
     def _emit_events(self, acks: Sequence[Ack]) -> None:
-        if new := tuple([_telemetry(each) for each in acks if each.is_new]):
+        if new := tuple([_telemetry(ack) for ack in acks if ack.is_new]):
             self._emit(DeliveriesAcked(new))
-        for outcome, count in Counter(each.outcome for each in acks if each.closed).items():
+        for outcome, count in Counter(ack.outcome for ack in acks if ack.closed).items():
             assert outcome is not None, "a closed receipt has an outcome"
             self._emit(ReceiptsClosed(outcome, count))
 

@@ -3,6 +3,9 @@
 It is a pure function of recorded facts. It describes the delivery that most needs attention: its state, its last
 attempt, and what happens next. An attempt's result comes from the attempt's own record until that expires, because a
 delivery's `last_error` also holds other causes. The text has no relative times, so it changes only when the facts do.
+
+The `Evidence` has the further facts that only a diagnosis needs. A try is an attempt, or a failure inside Relay that
+left no attempt on record. A skipped endpoint is one that got no delivery, because it was disabled at the time.
 """
 
 from __future__ import annotations
@@ -31,6 +34,7 @@ from relay.wording.repairs import SkipRemedy
 
 MAX_QUOTED = 200
 
+# `Code` lists the most urgent diagnosis first.
 _RANK = {code: rank for rank, code in enumerate(Code)}
 
 _DEAD_LETTER_CAUSES = {
@@ -57,6 +61,7 @@ _GIVEN_UP = (ReceiptOutcome.EXPIRED, ReceiptOutcome.CLOSED_INCOMPLETE)
 
 _RESULT_LOST = (ErrorClass.LEASE_EXPIRED, ErrorClass.CUT_SHORT)
 
+# For these reasons, `last_error` describes the reason itself. Any attempt's error follows "; last error: ".
 _REPLACE_LAST_ERROR = (
     DeadReason.TOO_OLD,
     DeadReason.ENDPOINT_DISABLED,
@@ -110,6 +115,7 @@ def _join(*sentences: str) -> str:
 
 
 def _completed(receipt: ReceiptView, skipped: str) -> Diagnosis:
+    """Diagnose an event whose deliveries were all acknowledged or canceled."""
     sent = [delivery for delivery in receipt.deliveries if delivery.state is DeliveryState.DELIVERED]
     canceled: dict[CanceledBy, list[DeliveryView]] = {cause: [] for cause in reversed(CanceledBy)}
     for delivery in receipt.deliveries:
@@ -167,6 +173,7 @@ def _recipients(deliveries: Sequence[DeliveryView]) -> str:
 
 
 def _unrouted(receipt: ReceiptView, skipped: str) -> Diagnosis:
+    """Diagnose an event that has no deliveries."""
     unsubscribed = f"Not sent: no enabled endpoint subscribed to {receipt.type} when the event arrived."
     advice = ""
     if receipt.names_no_customer:
@@ -218,7 +225,10 @@ def _advice_for_skip(receipt: ReceiptView, endpoint: SkippedEndpoint) -> str:
 
 
 def _remedy_for_skip(receipt: ReceiptView, endpoint: SkippedEndpoint) -> SkipRemedy | None:
-    """Prefer a recovery, because live events overtake the missed ones between a resume and a replay."""
+    """Return how to send the event to an endpoint that skipped it, or None if it cannot be sent.
+
+    A recovery is preferred. Between a resume and a resend, new events would overtake the missed ones.
+    """
     if endpoint.state == "removed" or not endpoint.is_subscribed:
         return None
     if endpoint.is_recoverable and (receipt.deliveries or receipt.outcome not in _GIVEN_UP):
@@ -370,6 +380,7 @@ def _stopped_endpoint(delivery: DeliveryView, facts: DeliveryEvidence) -> _Findi
 
 
 def _out_of_turn(receipt: ReceiptView, delivery: DeliveryView, facts: DeliveryEvidence) -> _Finding | None:
+    """Explain a delivery that waits because its endpoint receives events in order, or return None."""
     if facts.awaits_recovery and facts.has_dispatcher:
         return _Finding(Code.ORDER, "the endpoint receives events in order, and a recovery is queuing its missed ones")
     if delivery.awaited is None:
@@ -409,9 +420,10 @@ def _waiting(delivery: DeliveryView, facts: DeliveryEvidence) -> _Finding:
         return _Finding(Code.SCHEDULED, "it is scheduled for later", f"{step}{exception}.")
     limit, until = delivery.held_reason, delivery.held_until
     if not facts.is_due and (until is None or until <= delivery.due_at):
-        code, cause = (
-            (Code.RETRY, "a retry is scheduled") if _was_tried(delivery, facts) else (Code.QUEUED, "it is queued")
-        )
+        if _was_tried(delivery, facts):
+            code, cause = Code.RETRY, "a retry is scheduled"
+        else:
+            code, cause = Code.QUEUED, "it is queued"
         step = joins_backlog if delivery.is_behind_backlog else f"The next attempt is due at {at}"
         return _Finding(code, cause, f"{step}.")
     if limit == Code.BREAKER:
@@ -431,6 +443,7 @@ def _was_tried(delivery: DeliveryView, facts: DeliveryEvidence) -> bool:
 
 
 def _due(limit: str | None, facts: DeliveryEvidence) -> _Finding:
+    """Examine a delivery that is due, but has not been claimed. `limit` is the one that blocks it, if any."""
     if not (facts.is_pull or facts.has_dispatcher):
         return _Finding(Code.NO_DISPATCHER, "it is queued, but no dispatcher is running", "Start a dispatcher.")
     if limit:
@@ -451,7 +464,7 @@ def _describe_last_try(delivery: DeliveryView, facts: DeliveryEvidence) -> tuple
         detail = mask_error(delivery.last_error, last.url if last else None)
         return f"The last try failed inside Relay{_aside(detail)}.", None
     is_sending = delivery.status is DeliveryStatus.IN_FLIGHT and not delivery.awaits_ack
-    ended = delivery.attempts - 1 if is_sending else delivery.attempts
+    ended = delivery.attempts - 1 if is_sending else delivery.attempts  # The number of finished attempts.
     if ended and last is None and (stored := _stored_error(delivery)):
         return f'The last error was "{_shorten(stored)}".', _error_code(stored)
     if ended > (last.number if last else 0):
@@ -470,6 +483,7 @@ def _stored_error(delivery: DeliveryView) -> str:
 
 
 def _error_code(stored: str) -> str | None:
+    """Return the code at the start of a stored error, such as `http_503` for "503 Service Unavailable"."""
     code = stored.partition(" ")[0].removesuffix(":")
     if code.isdecimal():
         return f"http_{code}"

@@ -90,7 +90,7 @@ async def list_excluded_endpoints(ctx: Context, receipt_id: UUID, endpoint: str 
                 changed_after_event=excluded.is_changed,
             )
         )
-        await ctx.deps.runtime.sleep(0)  # Each filter can use a whole work limit.
+        await ctx.deps.runtime.sleep(0)  # A filter can be slow, so let other tasks run.
     return ExcludedEndpointList(data=shown, total=total)
 
 
@@ -144,7 +144,10 @@ def _cause_today(receipt: ReceiptView, endpoint: ExcludedEndpoint, content: Filt
 
 
 def _failed_condition(rule: Rule, event: FilterInput) -> _Cause | None:
-    """Return the first condition that excludes the event. No text has its source, which a customer may not know."""
+    """Return the first condition that excludes the event.
+
+    The text never names the event's source, because a customer may not be allowed to know it.
+    """
     reason = exclusion_before_filter(rule, event)
     if reason is Reason.EVENT_TYPES:
         return _Cause(reason, wording.describe_types(rule.patterns, event.type, event.source))
@@ -152,7 +155,7 @@ def _failed_condition(rule: Rule, event: FilterInput) -> _Cause | None:
         return _Cause(reason, f"It gets only the events of the source {rule.source}.")
     if reason is Reason.CHANNELS:
         return _Cause(reason, wording.describe_channels(rule.channels or (), event.channels))
-    event.steps_left = MAX_STEPS
+    event.steps_left = MAX_STEPS  # Each filter gets a fresh limit of work.
     if rule.filter is None or rule.accepts(event):
         return None
     if path := missing_field(rule.filter, event):

@@ -1,4 +1,7 @@
-"""Recompute the outputs of a delivery's transformations, and check them against the stored hashes."""
+"""Recompute the outputs of a delivery's transformations, and check them against the stored hashes.
+
+Relay does not store a script's output. It stores a `ScriptRun`, with the script's revision and the output's hash.
+"""
 
 from __future__ import annotations
 
@@ -59,9 +62,8 @@ async def recompute(
         except (WorkerUnavailable, DecryptionFailed):
             break  # The attempts are still worth showing, with `verified` set to null.
         outcome = result.outcome
-        is_verified = run == describe_run(
-            outcome, generation=run.generation, attempt=run.attempt, revision=run.revision
-        )
+        repeated = describe_run(outcome, generation=run.generation, attempt=run.attempt, revision=run.revision)
+        is_verified = run == repeated
         is_shown = is_verified and await _may_read(ctx, delivery, run)
         output = outcome if is_shown and isinstance(outcome, Transformed) else None
         recomputed[run] = Recomputed(script, is_verified, output)
@@ -69,7 +71,10 @@ async def recompute(
 
 
 async def _may_read(ctx: Context, delivery: DeliveryView, run: ScriptRun) -> bool:
-    """Return whether the caller can read the run's variables. A customer can only for its own current script."""
+    """Return whether the caller may read the run's output, which can contain the script's variables.
+
+    A customer may read only the output of its own current script.
+    """
     if Scope.ADMIN not in ctx.caller.scopes:
         return False
     if ctx.customer_access is None:

@@ -67,6 +67,7 @@ async def reconstruct_requests(
             if output.url != destination.url:
                 url = mask_url(Redactor(find_credentials(script.variables.values())).redact_text(output.url))
         claimed = _claim(delivery, event, attempt, destination.revision)
+        # Any entropy works, because `traceparent` is not shown.
         request = target.request(claimed, timestamp=int(attempt.at.timestamp()), entropy=b"1" * TRACE_ENTROPY_BYTES)
         return RequestShown(
             method=PUBLISH if isinstance(request, Message) else method,
@@ -99,6 +100,7 @@ def mask_destination(destination: Destination, mask: Callable[[str, str], str]) 
 
 
 def _claim(delivery: DeliveryView, event: DeliveryEvent, attempt: AttemptView, revision: int) -> ClaimedDelivery:
+    """Rebuild the claimed delivery that a dispatcher had for this attempt."""
     return ClaimedDelivery(
         id=delivery.id,
         lease_token=UUID(int=0),

@@ -112,7 +112,9 @@ async def list_receipts(ctx: Context, params: ReceiptQuery) -> ReceiptPage:
         raise bad_filter("source", "Use the name of one of your own sources.")
     if are_contradictory(params.state, params.consumer, params.delivery_state):
         raise bad_filter("state", "Events that were not sent have no delivery. Omit the endpoint and delivery filters.")
-    is_open = None if params.state in (None, "not_sent") else params.state not in ("closed", "delivered")
+    is_open = None  # Both open and closed receipts.
+    if params.state not in (None, "not_sent"):
+        is_open = params.state not in ("closed", "delivered")
     if is_open is None and params.delivery_state in OPEN_STATES:
         is_open = True
     matching = ReceiptFilter(
@@ -128,6 +130,7 @@ async def list_receipts(ctx: Context, params: ReceiptQuery) -> ReceiptPage:
         source=source,
         delivery_state=params.delivery_state,
     )
+    # A cursor is valid only with the same filter values. Changing how they are written would invalidate issued cursors.
     state = {"open": "True", "closed": "False"}.get(params.state or "", params.state)
     bound_to = (state, params.type, params.event_id, params.consumer, isoformat(params.since), isoformat(params.until))
     optional = [params.search, source and f"source={source}", params.subject and f"subject={params.subject}"]
@@ -170,13 +173,14 @@ async def _search_page(
     cursors = ctx.deps.search_cursors
     listing = paging.Paginator("receipts", paging.CursorCodec(cursors.write, cursors.read), bound_to)
     start = Position() if params.cursor is None else listing.read_cursor(params.cursor)
-    named = uuid_in(params.search.strip())
+    searched_id = uuid_in(params.search.strip())
     within = tenant if isinstance(tenant, str) else tenant.organization
-    located = None if named is None else await ctx.deps.store(History).lookup.by_id(within, named)
+    located = None if searched_id is None else await ctx.deps.store(History).lookup.by_id(within, searched_id)
     wanted = Query(tenant, params.search, matching, None if located is None else located.id)
     page = await ctx.deps.search.page(wanted, start, limit=params.limit, deliveries=params.deliveries)
     reached = params.since
     if page.next is not None:
+        # The position is a receipt ID, which encodes a time.
         searched_to = min(page.next.searched_to, ids.first_at(ctx.deps.runtime.now()))
         reached = ids.EPOCH + timedelta(milliseconds=ids.unix_ms(searched_to))
     return ReceiptPage(
@@ -204,7 +208,7 @@ class ExplainedReceipt(NamedTuple):
 @query(portal=True)
 async def explain_receipt(ctx: Context, receipt_id: UUID) -> ExplainedReceipt:
     receipt, evidence = await _load(ctx, receipt_id)
-    explanations = {str(each.id): explanation for each, explanation in explain_deliveries(receipt, evidence)}
+    explanations = {str(delivery.id): explanation for delivery, explanation in explain_deliveries(receipt, evidence)}
     return ExplainedReceipt(_detail(ctx, receipt, evidence), explanations)
 
 
@@ -220,6 +224,7 @@ async def wait_for_receipt(
             await ctx.deps.receipt_watcher.until_ready(
                 receipt_id, tenant=ctx.tenant, seconds=seconds, gone=disconnected
             )
+            # A true result means that the connection may be only half-closed, so the client still gets a response.
             if disconnected.done() and not disconnected.result():
                 raise Disconnected
         finally:

@@ -1,4 +1,9 @@
-"""Convert stored receipts and deliveries into response models. Timelines contain only recorded times."""
+"""Convert stored receipts and deliveries into response models. Timelines contain only recorded times.
+
+A delivery's `held_reason` and `held_until` describe a limit that blocks its endpoint. Its `awaited` is the earlier
+event that it waits for at an ordered endpoint. A receipt's `routed_at` is set only if the event matched no endpoint on
+arrival, and a later re-drive (resend) routed it.
+"""
 
 from __future__ import annotations
 
@@ -152,11 +157,12 @@ def next_attempt_at(view: DeliveryView) -> datetime | None:
 
 
 def _scheduled_attempt(view: DeliveryView) -> datetime:
+    """Return when a scheduled delivery can be sent: at its own time, or when its endpoint is unblocked if later."""
     return max(filter(None, (view.scheduled_for, view.held_until)))
 
 
 def _awaits_resend(view: DeliveryView) -> bool:
-    """Return whether a delivery is still due from the moment that it was resent, or waits for its key's turn."""
+    """Return whether a resent delivery still waits for its first new attempt, or for an earlier event."""
     return view.redriven_at is not None and (view.awaited is not None or view.due_at <= view.redriven_at)
 
 

@@ -1,4 +1,8 @@
-"""Start, read and cancel recoveries."""
+"""Start, read and cancel recoveries.
+
+A recovery is a background job that sends the events that endpoints missed during an outage. Its scope is one tenant, an
+organization with its customers, or the whole installation.
+"""
 
 from __future__ import annotations
 
@@ -27,7 +31,8 @@ async def create_recovery(ctx: Context, new: RecoveryNew, tenants: str | None = 
     await ctx.use_portal_quota(PortalQuota.REPLAYS)
     resolved = await ctx.resolve_tenants(tenants)
     if isinstance(resolved, str):
-        tenant, scope = resolved, RecoveryScope.ORGANIZATION if new.include_customers else RecoveryScope.TENANT
+        tenant = resolved
+        scope = RecoveryScope.ORGANIZATION if new.include_customers else RecoveryScope.TENANT
     else:
         tenant, scope = ctx.tenant, _visible_scope(ctx)
     endpoint_id = None
@@ -49,8 +54,8 @@ async def create_recovery(ctx: Context, new: RecoveryNew, tenants: str | None = 
 @query(portal=True)
 async def recent_recoveries(ctx: Context) -> list[RecoveryShown]:
     return [
-        RecoveryShown.of(each)
-        for each in await ctx.deps.store(RecoveryStore).list(ctx.tenant, _visible_scope(ctx), RECENT)
+        RecoveryShown.of(recovery)
+        for recovery in await ctx.deps.store(RecoveryStore).list(ctx.tenant, _visible_scope(ctx), RECENT)
     ]
 
 
@@ -91,6 +96,7 @@ async def _load(ctx: Context, recovery_id: UUID) -> Recovery:
 
 
 async def _look_up(ctx: Context, tenant: str, scope: RecoveryScope, id_or_name: str) -> tuple[str, UUID] | None:
+    """Return the endpoint's tenant and ID, or None if the scope has no such endpoint."""
     try:
         endpoint_id = ids.parse(ids.ENDPOINT, id_or_name)
     except ValueError:

@@ -1,4 +1,4 @@
-"""Request and response models for replays."""
+"""Request and response models for replays, which resend past events to one endpoint."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Start, read and cancel replays."""
+"""Start, read and cancel replays. A replay is a background job that resends past events to one endpoint."""
 
 from __future__ import annotations
 
@@ -29,6 +29,7 @@ async def create_replay(ctx: Context, endpoint_id: UUID, new: ReplayNew) -> Repl
     await ctx.use_portal_quota(PortalQuota.REPLAYS)
     types = None if new.types is None else tuple(new.types)
     now = ctx.deps.runtime.now()
+    # Limit both times to the range in which events can exist.
     since, until = (min(max(time, ids.EPOCH), now) for time in (new.since, new.until or now))
     spec = ReplaySpec(new.mode, since, until, types, new.dry_run, new.as_listed)
     try:

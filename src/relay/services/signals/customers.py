@@ -30,13 +30,13 @@ async def list_failing_customers(ctx: Context, params: PageQuery) -> CustomerPag
     store = ctx.deps.signals.customers
     before = None if params.cursor is None else _FAILING.read_cursor(params.cursor)
     rows = await store.failing(visible_tenant(ctx), before=before, limit=params.limit + 1)
-    failing, cursor = _FAILING.page(rows, params.limit, lambda each: (each.failing_since, each.endpoint_id))
-    return CustomerPage(await store.get_many([each.tenant for each in failing]), cursor)
+    failing, cursor = _FAILING.page(rows, params.limit, lambda row: (row.failing_since, row.endpoint_id))
+    return CustomerPage(await store.get_many([row.tenant for row in failing]), cursor)
 
 
 @query()
 async def list_customers(ctx: Context, params: TenantQuery) -> CustomerPage:
     """List customers by id. Within a page, the failing ones come first."""
     tenants, cursor = await load_tenant_page(ctx, params.model_copy(update={"kind": TenantKind.CUSTOMER}))
-    customers = await ctx.deps.signals.customers.get_many([each.id for each in tenants])
-    return CustomerPage(sorted(customers, key=lambda each: not each.failing), cursor)
+    customers = await ctx.deps.signals.customers.get_many([tenant.id for tenant in tenants])
+    return CustomerPage(sorted(customers, key=lambda customer: not customer.failing), cursor)

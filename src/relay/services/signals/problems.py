@@ -1,4 +1,7 @@
-"""The API's form of an open problem."""
+"""The API's form of an open problem, such as a failing endpoint or a silent source.
+
+A producer is an application that publishes events.
+"""
 
 from __future__ import annotations
 
@@ -18,7 +21,10 @@ from relay.wording.problems import describe_problem
 
 
 def has_failed_long_enough(failing_since: datetime, now: datetime) -> bool:
-    """Apply the list's threshold to an endpoint that it does not cover, such as a customer's."""
+    """Return whether an endpoint has failed for long enough to count as a problem.
+
+    Use this for an endpoint that the list of problems does not cover, such as a customer's.
+    """
     return now - failing_since >= FAILING_TIME
 
 

@@ -1,4 +1,8 @@
-"""Report a tenant's health signals (commit latency, oldest open receipt, new dead letters) and related statistics."""
+"""Report a tenant's health signals (commit latency, oldest open receipt, new dead letters) and related statistics.
+
+Some released names are unusual. A `lane` is an endpoint's queue, and it is `closed` if it is blocked. `marks` are
+thresholds, a `verdict` is a status, and `page` means critical. `inflow` is new dead letters.
+"""
 
 from __future__ import annotations
 
@@ -389,6 +393,7 @@ async def find_troubled_endpoints(
     snapshot = (await ctx.deps.signals_cache.get(ctx.tenant)).including_customers()
     queues = snapshot.queues
     failing = queues.failing or [ref.endpoint for ref in queues.with_open_breaker]
+    # `gates` groups the blocked endpoints by cause.
     disabled = [ref.endpoint for ref in queues.gates[DISABLED].first] if DISABLED in queues.gates else []
     limited = [ids.parse(ids.ENDPOINT, backlog.notice.endpoint_id) for backlog in snapshot.limited_backlogs]
     grouped = [problem for problem in problems if problem.kind in GROUPED_KINDS]
@@ -406,7 +411,11 @@ async def read_signals(ctx: Context, params: SignalsQuery) -> SignalsShown:
 
 
 async def _read_problems(ctx: Context) -> ProblemSummary:
-    """The search is slowest in a large outage, and must not hide the other signals then. It continues for the cache."""
+    """Return the open problems, or an incomplete summary if the query fails or is slow.
+
+    The query is slowest in a large outage, and must not hide the other signals then. After a timeout, it keeps running
+    and fills the cache.
+    """
     try:
         async with asyncio.timeout(PROBLEMS_SECONDS):
             return await ctx.deps.problems_cache.get(ctx.tenant)

@@ -21,11 +21,14 @@ from relay.web.problems import Problem, ProblemError
 async def add_handler(
     ctx: Context, source_id: UUID, base_url: str, *, url: str, name: str | None, since: str
 ) -> EndpointCreated:
-    """Create a handler, and send it the events since a time. For a first handler, also retry the kept rejections."""
+    """Create a handler, and send it the events since a time.
+
+    For a first handler, also retry the requests that the source rejected and kept.
+    """
     with source_errors():
         source = await ctx.sources.source(ctx.tenant, source_id)
     handlers = await list_handlers(ctx.client, source.name)
-    if any(each.url == url for each in handlers):
+    if any(handler.url == url for handler in handlers):
         raise invalid_field("url", "A handler of this source already has this URL. It would get each event twice.")
     missed = parse_body(ReplayNew, {"since": since, "mode": "missing"})
     created = await forwarding.create_handler(ctx, source, url, name)

@@ -197,9 +197,9 @@ class SourceShown(ResponseModel):
 
     def with_links(self, links: Iterable[SourceLink]) -> Self:
         endpoints = [
-            LinkedEndpoint(id=ids.write(ids.ENDPOINT, each.id), name=each.name, sign_as_vendor=each.sign_as_vendor)
-            for each in links
-            if each.source == self.name
+            LinkedEndpoint(id=ids.write(ids.ENDPOINT, link.id), name=link.name, sign_as_vendor=link.sign_as_vendor)
+            for link in links
+            if link.source == self.name
         ]
         return self.model_copy(update={"endpoints": endpoints})
 

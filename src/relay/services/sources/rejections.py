@@ -89,7 +89,7 @@ async def list_rejections(ctx: Context, source_id: UUID, params: PageQuery) -> R
 async def retry_rejections(ctx: Context, source_id: UUID, cursor: str | None, base_url: str) -> RejectionsRetried:
     """Verify the rejections again, one at a time and oldest first, until none is left or the call's time is up.
 
-    A restricted source's retry goes at its tenant's rate limit.
+    If the tenant's rate limit applies to the source, the retry pauses whenever it reaches that limit.
     """
     deps, source, pages = ctx.deps, await _find_source(ctx, source_id), _paginator(source_id)
     after = START if cursor is None else pages.read_cursor(cursor)
@@ -104,11 +104,12 @@ async def retry_rejections(ctx: Context, source_id: UUID, cursor: str | None, ba
             if error.problem.code is not ErrorCode.RATE_LIMITED:
                 raise
             await deps.runtime.sleep(_RATE_LIMIT_PAUSE_SECONDS)
-            step = after, ()
+            step = after, ()  # Stay at the same position, with no outcomes.
         if step is None:
             break
         after, outcomes = step
-        results.update(each if isinstance(each, Retried) else "rejected" for each in outcomes)
+        # An outcome that is not a `Retried` is the cause of another rejection.
+        results.update(outcome if isinstance(outcome, Retried) else "rejected" for outcome in outcomes)
         if deps.runtime.monotonic() >= deadline:
             break
     return RejectionsRetried(

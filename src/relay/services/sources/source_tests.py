@@ -60,11 +60,11 @@ async def send_source_test(ctx: Context, source_id: UUID, test: SourceTest) -> S
     # The entry comes first, so that no test is sent unrecorded.
     await vendor.audit(ctx, AuditAction.SOURCE_TEST, type=event_type)
     accepted = await ctx.deps.source_tester.append_test(source_id, request)
-    reached = {ids.parse(ids.ENDPOINT, each.endpoint_id) for each in accepted.deliveries}
+    reached = {ids.parse(ids.ENDPOINT, delivery.endpoint_id) for delivery in accepted.deliveries}
     notes = _routing_notes(linked, reached)
     if guesses_type(options, given):
         notes.append(f"The vendor names the type in a header, so Relay chose {event_type}. Set the type to change it.")
-    signs = any(each.config.sign_as_vendor for each in linked if each.id in reached)
+    signs = any(endpoint.config.sign_as_vendor for endpoint in linked if endpoint.id in reached)
     return SourceTested(
         **dict(accepted),
         type=event_type,
@@ -86,12 +86,12 @@ def _routing_notes(linked: list[Endpoint], reached: set[UUID]) -> list[str]:
     if not linked:
         return ["A test goes only to endpoints that have this source, and none does. Set an endpoint's source."]
     notes = []
-    for each in linked:
-        if each.id not in reached:
-            cause = "it is disabled" if each.state is EndpointState.DISABLED else "of its event types or filter"
-            notes.append(f"{each.config.name} skips this event, because {cause}.")
-        elif each.state is not EndpointState.ACTIVE:
-            notes.append(f"{each.config.name} is {each.state}, so the test waits until you resume it.")
+    for endpoint in linked:
+        if endpoint.id not in reached:
+            cause = "it is disabled" if endpoint.state is EndpointState.DISABLED else "of its event types or filter"
+            notes.append(f"{endpoint.config.name} skips this event, because {cause}.")
+        elif endpoint.state is not EndpointState.ACTIVE:
+            notes.append(f"{endpoint.config.name} is {endpoint.state}, so the test waits until you resume it.")
     return notes
 
 

@@ -1,4 +1,8 @@
-"""Manage sources. A secret is returned only by the call that generates it."""
+"""Manage sources. A secret is returned only by the call that generates it.
+
+A source with a `provider` is a vendor's, and the `vendors` module stores it. Any other is an application's. A
+`secret_version` comes from a console form, whose change is rejected if the secret has changed since.
+"""
 
 from __future__ import annotations
 
@@ -76,8 +80,8 @@ async def list_sources(ctx: Context, params: PageQuery, base_url: str) -> Source
     shown = [_shown(ctx, source, base_url).with_links(links) for source in sources]
     if shown:
         flow = await load_flow(ctx, ctx.tenant)
-        for each in shown:
-            each.warnings = flow.source_warnings(each.name) + flow.unchecked([each.name])
+        for item in shown:
+            item.warnings = flow.source_warnings(item.name) + flow.unchecked([item.name])
     return SourcePage(data=shown, next_cursor=cursor)
 
 
@@ -108,7 +112,7 @@ async def change_source(
             source, secret = await vendors.change(ctx, source_id, vendor, change, secret_version), None
             warnings = await forwarding.follow_prefix(ctx, source, vendor)
             if change.secret is not None:
-                warnings += await forwarding.share_secret(ctx, source, 0.0, cutoffs)
+                warnings += await forwarding.share_secret(ctx, source, overlap_seconds=0.0, old_cutoffs=cutoffs)
                 warnings += await _warn_of_waiting(ctx, source, vendor)
     changed = SourceChanged.of(
         source, base_url, ctx.deps.limits.payload, is_admin=True, is_restricted=ctx.is_restricted, secret=secret
@@ -131,10 +135,8 @@ async def rotate_source(
         else:
             await forwarding.check_links(ctx)
             cutoffs = await forwarding.read_cutoffs(ctx, source)
-            source, secret = (
-                await vendors.rotate(ctx, source_id, vendor.provider, rotation.secret, secret_version),
-                None,
-            )
+            source = await vendors.rotate(ctx, source_id, vendor.provider, rotation.secret, secret_version)
+            secret = None
             warnings = await forwarding.share_secret(ctx, source, ctx.deps.secret_overlap_seconds, cutoffs)
             warnings += await _warn_of_waiting(ctx, source, vendor)
     shown = _shown(ctx, source, base_url)
@@ -152,7 +154,9 @@ async def remove_source(ctx: Context, source_id: UUID) -> None:
     with source_errors():
         if (await ctx.sources.source(ctx.tenant, source_id)).vendor is not None:
             await forwarding.check_links(ctx)
-        await apply_change(ctx, lambda seen: ctx.sources.remove_source(ctx.tenant, source_id, credentials_version=seen))
+        await apply_change(
+            ctx, lambda version: ctx.sources.remove_source(ctx.tenant, source_id, credentials_version=version)
+        )
 
 
 async def _create_forwarding(ctx: Context, tenant: str, new: SourceNew, url: str, base_url: str) -> SourceCreated:
@@ -179,7 +183,7 @@ async def _create_forwarding(ctx: Context, tenant: str, new: SourceNew, url: str
 
 async def _warn_of_waiting(ctx: Context, source: SourceRow, before: VendorRow) -> list[str]:
     assert source.vendor is not None, "a source's provider cannot change"
-    if ctx.client.is_planned:  # An apply warns in its plan.
+    if ctx.client.is_planned:  # `relay apply` warns in its plan.
         return []
     return await warn_of_waiting_events(ctx, replace(source, vendor=before), source.vendor.secret)
 
@@ -187,6 +191,7 @@ async def _warn_of_waiting(ctx: Context, source: SourceRow, before: VendorRow) -
 async def _with_endpoints(
     ctx: Context, source: SourceRow, shown: S, warnings: Sequence[str] = (), before: SourceRow | None = None
 ) -> S:
+    """Add the source's endpoints and warnings to a response. `before` is the source before a change."""
     shown.warnings = [*warnings, *await check_source(ctx, source, before)]
     return shown.with_links(await ctx.endpoints.links(shown.tenant, [shown.name]))
 
@@ -196,14 +201,14 @@ def read_new(new: SourceNew) -> SourceConfig:
     if new.auth is None:
         raise invalid_field("auth", "Set auth, or set provider to receive a vendor's webhooks.")
     _reject_vendor_settings(new)
-    return SourceConfig(tuple(each for each in Proof if each in new.auth), new.certificate_subject, new.type_from)
+    return SourceConfig(tuple(method for method in Proof if method in new.auth), new.certificate_subject, new.type_from)
 
 
 async def _create(ctx: Context, tenant: str, new: SourceNew) -> tuple[SourceRow, Secret | None]:
     config = read_new(new)
     secret = _generate_secret(ctx) if Proof.BEARER in config.auth or Proof.HMAC in config.auth else None
 
-    async def create(seen: int) -> SourceRow:
+    async def create(version: int) -> SourceRow:
         return await ctx.sources.create_source(
             tenant,
             ctx.new_id(),
@@ -212,7 +217,7 @@ async def _create(ctx: Context, tenant: str, new: SourceNew) -> tuple[SourceRow,
             secret=secret,
             secret_id=ctx.new_id(),
             is_operator=ctx.is_operator,
-            credentials_version=seen,
+            credentials_version=version,
         )
 
     return await apply_change(ctx, create), secret
@@ -223,7 +228,7 @@ async def _change(
 ) -> tuple[SourceRow, Secret | None]:
     secret, update = _generate_secret(ctx), partial(read_change, change)
 
-    async def apply(seen: int) -> tuple[SourceRow, bool]:
+    async def apply(version: int) -> tuple[SourceRow, bool]:
         return await ctx.sources.change_source(
             ctx.tenant,
             source_id,
@@ -231,7 +236,7 @@ async def _change(
             secret=secret,
             secret_id=ctx.new_id(),
             is_operator=ctx.is_operator,
-            credentials_version=seen,
+            credentials_version=version,
         )
 
     source, has_new_secret = await apply_source_change(ctx, source_id, secret_version, apply)
@@ -241,14 +246,14 @@ async def _change(
 async def _rotate(ctx: Context, source_id: UUID, secret_version: str | None) -> tuple[SourceRow, Secret]:
     secret = _generate_secret(ctx)
 
-    async def rotate(seen: int) -> SourceRow:
+    async def rotate(version: int) -> SourceRow:
         return await ctx.sources.rotate_source(
             ctx.tenant,
             source_id,
             secret=secret,
             secret_id=ctx.new_id(),
             overlap_seconds=ctx.deps.secret_overlap_seconds,
-            credentials_version=seen,
+            credentials_version=version,
         )
 
     return await apply_source_change(ctx, source_id, secret_version, rotate), secret

@@ -23,7 +23,14 @@ from relay.web.problems import ErrorCode, reject
 
 @dataclass(frozen=True, slots=True)
 class Vendor:
-    """A vendor source as a caller can use it. `is_controlled` means that the caller may sign with its secret."""
+    """A vendor source as one caller can use it.
+
+    - `is_controlled`: The caller may sign with the source's secret.
+    - `has_inherited_scheme`: A restricted customer chose how the source uses its organization's secret, so Relay does
+      not sign with it.
+    - `unmarked_period`: When only a vendor could use the source's name. Version 0.3.0 did not mark vendors' events, so
+      their time identifies them.
+    """
 
     id: UUID
     name: str
@@ -43,7 +50,7 @@ class Vendor:
         return bool(self.secrets) and has_public_key(self.options, self.secrets[0])
 
     def has_sent(self, event: FeedEvent) -> bool:
-        """Return whether an event with this source's name is the vendor's."""
+        """Return whether the vendor sent the event, and not an application that has or had the source's name."""
         return not is_from_namesake(self.unmarked_period, event.received_at, is_marked=bool(event.from_vendor))
 
     def require_control(self) -> None:
@@ -67,7 +74,7 @@ async def find_vendor(ctx: Context, name: str) -> Vendor | None:
     secrets, is_controlled = source.secrets(ctx.deps.runtime.monotonic()), controls_secret(ctx)
     stored = (await ctx.sources.vendor_secrets(ctx.tenant)).get(name)
     if not is_controlled and stored:
-        # The cached secrets may be older than the owner.
+        # A customer controls a secret that it set itself. The cache may still hold its organization's earlier one.
         is_controlled = controls_secret(ctx, is_customers=stored.is_customers and all(map(stored.matches, secrets)))
     is_inherited = bool(stored and stored.has_inherited_scheme)
     period = await ctx.sources.unmarked_period(ctx.tenant, name)
@@ -76,4 +83,4 @@ async def find_vendor(ctx: Context, name: str) -> Vendor | None:
 
 async def linked_endpoints(ctx: Context, source: str) -> list[Endpoint]:
     """List the endpoints that have this source, newest first."""
-    return [each async for each in all_endpoints(ctx, ctx.tenant, source)]
+    return [endpoint async for endpoint in all_endpoints(ctx, ctx.tenant, source)]

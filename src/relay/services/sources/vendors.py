@@ -33,7 +33,7 @@ async def create(ctx: Context, tenant: str, provider: str, new: SourceNew) -> So
     verify_token = _new_token(ctx).expose() if options.provider.uses_verify_token else None
     return await apply_change(
         ctx,
-        lambda seen: VendorStore(ctx.credentials, tenant, seen).create(
+        lambda version: VendorStore(ctx.credentials, tenant, version).create(
             ctx.new_id(),
             new.name,
             options,
@@ -54,7 +54,7 @@ async def change(
         ctx,
         source_id,
         secret_version,
-        lambda seen: VendorStore(ctx.credentials, ctx.tenant, seen).change(
+        lambda version: VendorStore(ctx.credentials, ctx.tenant, version).change(
             source_id, body.settings(), secret, is_restricted=ctx.is_restricted
         ),
     )
@@ -70,7 +70,7 @@ async def rotate(
         ctx,
         source_id,
         secret_version,
-        lambda seen: VendorStore(ctx.credentials, ctx.tenant, seen).rotate(source_id, secret, overlap),
+        lambda version: VendorStore(ctx.credentials, ctx.tenant, version).rotate(source_id, secret, overlap),
     )
 
 

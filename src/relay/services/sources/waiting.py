@@ -1,4 +1,8 @@
-"""Say how many stored events a source's new secret will sign. Relay cannot tell a rotation from another account."""
+"""Warn how many waiting events will be signed with a vendor source's new secret.
+
+The secret may belong to another account at the vendor, as in a switch from test mode to live mode. Relay cannot
+distinguish that from a rotation, and would sign the old account's events as the new one's.
+"""
 
 from __future__ import annotations
 
@@ -29,6 +33,6 @@ def _changes_signatures(before: SourceRow, secret: Secret | None) -> bool:
     options = stored_options(vendor.provider, vendor.overrides)
     if options is None or not options.provider.needs_secret or has_public_key(options, secret):
         return False
-    # An event keeps its account's secret while that stays in the list.
+    # A source can list several accounts' secrets. Adding one changes nothing for the events of the others.
     parts = options.provider.secret_parts
     return not set(parts(vendor.secret.expose())) <= set(parts(secret.expose()))

@@ -1,4 +1,8 @@
-"""Decide who can use a transport and its declared credentials. The functions here raise `ProblemError`."""
+"""Decide who can use a transport and its credentials. The functions here raise `ProblemError`.
+
+`CREDENTIALS` has the credential objects that transports declare, such as `aws`. `ctx.customer_access` is set if a
+customer calls for itself. It is restricted in a portal session, or under `restrict_customer_keys`.
+"""
 
 from __future__ import annotations
 
@@ -25,7 +29,8 @@ async def allowed_transports(ctx: Context) -> list[str]:
     if not ctx.is_restricted:
         return [name for name, driver in DRIVERS.items() if driver.customer_use is not CustomerUse.NONE]
     organization = await ctx.tenants.get(ctx.caller.organization or ctx.tenant)
-    listed = organization.config.portal.transports if organization and organization.config.portal else ()
+    settings = organization.config.portal if organization else None
+    listed = settings.transports if settings else ()
     return [name for name in PORTAL_TRANSPORTS if name in listed or DRIVERS[name].customer_use is CustomerUse.ALL]
 
 
@@ -44,7 +49,8 @@ def destination_changes(old: EndpointConfig, new: EndpointConfig) -> list[str]:
 def with_real_secrets(body: EndpointChange) -> Iterator[str]:
     """Yield the name of each credential in the request that has an unmasked secret."""
     for name in CREDENTIALS:
-        values = dict(getattr(body, name) or ()).values()
+        credential = getattr(body, name)
+        values = dict(credential).values() if credential else ()
         if any(isinstance(value, SecretStr) and value.get_secret_value() != MASK for value in values):
             yield name
 

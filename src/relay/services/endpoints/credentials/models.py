@@ -1,6 +1,8 @@
 """Request and response models for an endpoint's `tls`, `oauth2` and declared credential objects.
 
 A response can be sent back unchanged in an update, because a masked value keeps the stored one.
+
+A declared credential is one that a transport defines, such as `aws`. Its models are generated from that declaration.
 """
 
 from __future__ import annotations
@@ -144,7 +146,9 @@ def given_model(credential: Credential[Any]) -> type[RequestModel]:
 def _given_field(field: CredentialField) -> tuple[object, object]:
     def check_secret(secret: SecretStr) -> SecretStr:
         text = secret.get_secret_value()
-        return SecretStr(field.normalize_file(text)) if field.normalize_file and text != MASK else _check_secret(secret)
+        if field.normalize_file and text != MASK:  # The secret is a file's content, so it can have several lines.
+            return SecretStr(field.normalize_file(text))
+        return _check_secret(secret)
 
     length = Field(min_length=1, max_length=field.max_length)
     validated: dict[type, Any] = {

@@ -1,6 +1,8 @@
-"""Validate the receiver's credentials in a request, and replace masked values with the stored ones.
+"""Validate the credentials with which Relay authenticates to an endpoint. Invalid input raises `ProblemError`.
 
-The functions here raise `ProblemError` for invalid input.
+Responses mask secrets as `***`. A request can send that mask back, and the functions here replace it with the stored
+value. A declared credential is one that a transport defines, such as `aws`. A `field` argument is the path to report in
+an error.
 """
 
 from __future__ import annotations
@@ -67,12 +69,12 @@ def read_declared(
     given: Mapping[str, Any], stored: Mapping[str, CredentialValues], policy: EgressPolicy
 ) -> dict[str, CredentialValues]:
     """Return the declared credentials after a request. Each object in `given` replaces the stored one as a whole."""
-    kept = {name: values for name, values in stored.items() if name not in given}
-    return kept | {
-        name: _read_values(CREDENTIALS[name], fields, stored.get(name, CredentialValues({}, {})), policy)
-        for name, fields in given.items()
-        if fields is not None
-    }
+    credentials = {name: values for name, values in stored.items() if name not in given}
+    for name, fields in given.items():
+        if fields is not None:  # None removes the credential.
+            stored_values = stored.get(name, CredentialValues({}, {}))
+            credentials[name] = _read_values(CREDENTIALS[name], fields, stored_values, policy)
+    return credentials
 
 
 def _read_values(
@@ -90,7 +92,7 @@ def _read_values(
         else:
             values.plain[field.name] = check_server_url(value, policy, *path) if field.is_url else value
     try:
-        credential.read({credential.name: values})
+        credential.read({credential.name: values})  # Validates the values together.
     except ValueError as error:
         raise _error((credential.name,), str(error)) from None
     return values
@@ -99,6 +101,7 @@ def _read_values(
 def _require_same_identity(
     credential: Credential[Any], given: Mapping[str, Any], stored: CredentialValues, *secret_field: str
 ) -> None:
+    """Refuse to keep a stored secret if the request changes whose secret it is, such as the username."""
     for field in credential.fields:
         if field.is_identity and given.get(field.name) not in (None, stored.plain.get(field.name)):
             raise _error(secret_field, f"The stored value belongs to the previous {field.name}. Enter it in full.")

@@ -1,4 +1,7 @@
-"""Verify declared credentials with their provider before they are saved. Transports cannot, because they do no I/O."""
+"""Verify a transport's credentials, such as `aws`, with their provider before they are saved.
+
+The check is here because a transport's own validation does no I/O.
+"""
 
 from __future__ import annotations
 
@@ -15,10 +18,11 @@ _VERIFIERS: Mapping[str, Callable[[Context, EndpointConfig], Awaitable[None]]] =
 
 
 async def verify_credentials(ctx: Context, old: EndpointConfig | None, new: EndpointConfig) -> None:
-    """Verify the credentials that are new or changed, or have a new owner."""
-    if ctx.client.is_planned:
+    """Verify the credentials that are new or changed, or that pass between a customer and its organization."""
+    if ctx.client.is_planned:  # `relay apply` verified them while it planned.
         return
-    verified = old.credentials if old and has_customer_credentials(old) == has_customer_credentials(new) else {}
+    has_same_owner = old is not None and has_customer_credentials(old) == has_customer_credentials(new)
+    verified = old.credentials if old and has_same_owner else {}
     for name, values in new.credentials.items():
         if name in _VERIFIERS and verified.get(name) != values:
             await _VERIFIERS[name](ctx, new)

@@ -36,6 +36,7 @@ async def try_filter(ctx: Context, endpoint_id: UUID, given: FilterToTest) -> Fi
     examined = work = 0
     matches: list[FilterSample] = []
     while unread and work < MAX_WORK:
+        # Each call reads one batch of events, and returns the receipts that remain.
         events, unread = await ctx.deps.store(StoredEvents).read(ctx.tenant, unread)
         for receipt, event in events.items():
             if await accepts(rule, event):
@@ -47,8 +48,10 @@ async def try_filter(ctx: Context, endpoint_id: UUID, given: FilterToTest) -> Fi
                         received_at=timestamps.write(event.received_at),
                     )
                 )
-            examined += unfiltered.accepts(event)
-            work += len(event.payload) + MAX_STEPS - event.steps_left
+            if unfiltered.accepts(event):  # Count only the events that the endpoint would get without a filter.
+                examined += 1
+            filter_steps = MAX_STEPS - event.steps_left
+            work += len(event.payload) + filter_steps
     warnings = filter_warnings(given.filter, config.event_types) + quoted_number_warnings(given.filter)
     if config.source is not None:
         link = (ctx.tenant, config.source)

@@ -1,4 +1,9 @@
-"""Replace an endpoint's secret. `rotation` has the rules that this shares with other changes."""
+"""Rotate an endpoint's signing secret, or replace a chat's token.
+
+After a rotation, the old secret also signs for a while, which is called the overlap. A chat's token has no overlap.
+`hmac` is an endpoint's custom signature format. If `revisions` is given, the endpoint's current revision must be among
+them. The `rotation` module has the rules that other changes share.
+"""
 
 from __future__ import annotations
 
@@ -60,7 +65,7 @@ async def rotate_secret(
 async def _rotate(
     ctx: Context, endpoint_id: UUID, given: SecretGiven, revisions: frozenset[int] | None, overlap_seconds: float
 ) -> tuple[Endpoint | None, Secret, str | None]:
-    """Return the endpoint, its secret, and a warning about a format with one signature."""
+    """Try the rotation once. Return the endpoint, its secret, and a warning if `hmac` fits only one signature."""
     endpoint = await load_revision(ctx, endpoint_id, revisions)
     signs = DRIVERS[endpoint.config.transport].signs
     if not signs:
@@ -74,8 +79,10 @@ async def _rotate(
     if supplied and signs:
         current = (await ctx.deps.destinations.read([endpoint_id])).get(endpoint_id)
         if isinstance(current, Destination) and current.revision == endpoint.revision:
-            # The Svix API's grace period ends an overlap only for `hmac`. Otherwise, its repeats change nothing.
-            if not is_rotation(current, supplied, overlap_seconds if current.hmac else given.overlap_seconds):
+            # Sending the current secret again changes nothing, unless an overlap of 0 ends the current overlap.
+            # The Svix API passes its overlap outside `given`, and that value counts here only with `hmac`.
+            requested_overlap = overlap_seconds if current.hmac else given.overlap_seconds
+            if not is_rotation(current, supplied, requested_overlap):
                 return endpoint, supplied, None
             overlap_seconds = 0.0 if is_undo(current, endpoint.config, supplied) else overlap_seconds
     if (supplied and signs) or endpoint.config.hmac:
@@ -83,6 +90,7 @@ async def _rotate(
         revisions = frozenset({endpoint.revision})
     secret = supplied or generate_secret(ctx, ed25519=endpoint.public_key is not None, hmac=endpoint.config.hmac)
     rotation = Rotation(ctx.new_id(), secret, overlap_seconds if signs else 0.0)
+    # A new secret can also change `source` and `sign_as_vendor`, depending on whether it is a vendor's secret.
     linked = await source_rules.read_rotation(ctx, endpoint, secret)
     if profile is not endpoint.config.signature or linked != endpoint.config:
         link = partial(replace, signature=profile, source=linked.source, sign_as_vendor=linked.sign_as_vendor)

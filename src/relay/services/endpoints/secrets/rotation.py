@@ -1,4 +1,9 @@
-"""Choose an endpoint's signing secret when it is created, rotated or given another signature profile or format."""
+"""Choose an endpoint's signing secret when it is created, rotated or given another signature profile or format.
+
+After a rotation, the previous secret also signs for a while, which is called the overlap. The profile is the built-in
+signature scheme that `signature` selects, and `hmac` is a custom format. A `Destination` is the stored endpoint with
+its decrypted secrets.
+"""
 
 from __future__ import annotations
 
@@ -23,14 +28,20 @@ def is_rotation(current: Destination, secret: Secret | None, overlap: float | No
 
 
 def is_undo(current: Destination, new: EndpointConfig, secret: Secret | None) -> bool:
-    """Return whether a single signature returns to the secret that still signs it. An overlap would interrupt that."""
+    """Return whether a rotation goes back to the previous secret, in a format that holds only one signature.
+
+    During an overlap, such a format is still signed with the previous secret. A new overlap would interrupt that.
+    """
     return has_one_signature(new.hmac) and secret == current.previous_secret
 
 
 def planned_overlap(
     ctx: Context, current: Destination, new: EndpointConfig, secret: Secret | None, requested: float | None
 ) -> float:
-    """Return the overlap for a file's secret. One that arrives with its format is already the receiver's."""
+    """Return the overlap for a secret that `relay apply` sets.
+
+    If the same change adds a format with one signature, the receiver already has the secret, so the default is 0.
+    """
     is_import = current.hmac is None and has_one_signature(new.hmac)
     if is_undo(current, new, secret) or (is_import and requested is None):
         return 0.0
@@ -42,8 +53,10 @@ def rotation_for_change(
 ) -> Rotation | None:
     """Return the rotation that a new `signature` or `hmac` needs, or raise `ProblemError` if the secrets do not fit."""
     if current.hmac or new.hmac:
-        secrets = filter(None, (current.secret, current.previous_secret))
-        if error := next(filter(None, (_misfit(current, new, each) for each in secrets)), None):
+        error = _misfit(current, new, current.secret)
+        if not error and current.previous_secret:
+            error = _misfit(current, new, current.previous_secret)
+        if error:
             if supplied is not None:
                 return Rotation(ctx.new_id(), supplied, 0.0)
             if _misfit(current, new, current.secret):

@@ -1,4 +1,7 @@
-"""Find the endpoints that each source feeds, and the event types that it has sent."""
+"""Find the endpoints that each source feeds, and the event types that it has sent.
+
+A `Producer` is a source, and a `Subscriber` is an endpoint, each reduced to the settings that decide routing.
+"""
 
 from __future__ import annotations
 
@@ -28,7 +31,11 @@ MAX_HANDLERS = MAX_LIMIT
 
 @dataclass(frozen=True, slots=True)
 class FanOut:
-    """The first of a source's `total` endpoints. `is_partial` means that the tenant has more than were `examined`."""
+    """The endpoints of one source.
+
+    `endpoints` has the first of the `total`. `is_partial` means that the tenant has more endpoints than were
+    `examined`.
+    """
 
     endpoints: list[EndpointShown]
     total: int
@@ -40,6 +47,7 @@ class FanOut:
 
     @property
     def is_unreceived(self) -> bool:
+        """Whether it is certain that no endpoint gets the source's events."""
         return self.total == len(self.unreachable) and not (self.is_partial or self.may_send_to_customers)
 
 
@@ -81,12 +89,13 @@ def _match(sources: Sequence[Producer], subscribers: Mapping[UUID, Subscriber]) 
         # An endpoint for Relay's own notices would otherwise appear under every application.
         is_for_notices = all(pattern.startswith(RESERVED_PREFIX) for pattern in subscriber.event_types)
         if subscriber.source or not is_for_notices:
+            # Endpoints that differ only in their names share a key.
             subscription = repr(replace(subscriber, name=""))
             by_subscription.setdefault(subscription, []).append(endpoint_id)
     ranks = {endpoint_id: rank for rank, endpoint_id in enumerate(subscribers)}
     matches = []
     for source in sources:
-        solver = Solver(MAX_STEPS)
+        solver = Solver(MAX_STEPS)  # Decides whether a filter can match, within a limit of work.
         reached: list[UUID] = []
         unreachable: list[UUID] = []
         for endpoint_ids in by_subscription.values():

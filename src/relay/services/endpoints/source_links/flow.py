@@ -1,6 +1,10 @@
-"""Warn about sources and endpoints that do not reach each other. `relay.domain.endpoints.flow` has the rules.
+"""Warn about sources that no endpoint receives, and endpoints that ask for events that their source cannot send.
 
-An apply checks its whole plan at once, so its single steps are not checked.
+A `Flow` holds a tenant's sources (`Producer`) and endpoints (`Subscriber`), reduced to the settings that decide
+routing. It is incomplete for a very large tenant, and its `unchecked` then returns a warning that says so. Operational
+events are those that Relay itself publishes. `relay.domain.endpoints.flow` has the rules.
+
+The steps of `relay apply` (`is_planned`) are not checked here, because it checks its whole plan at once.
 """
 
 from __future__ import annotations
@@ -34,7 +38,8 @@ async def endpoint_removal_warnings(ctx: Context, endpoint_id: UUID) -> list[str
         raise not_found("endpoint")
     flow = await _load_if_sources(ctx)
     unchecked = flow.unchecked(_received(flow, endpoint), without=endpoint.config.name)
-    return flow.with_endpoint(endpoint.config.name, None).unreceived_since(flow) + unchecked
+    after_removal = flow.with_endpoint(endpoint.config.name, None)
+    return after_removal.unreceived_since(flow) + unchecked
 
 
 @query()
@@ -92,7 +97,8 @@ async def check_endpoint(ctx: Context, endpoint: Endpoint, before: Endpoint | No
         warnings.extend(await source_rules.format_warnings(ctx, endpoint))
         if before is not None and subscriber(before) != subscriber(endpoint):
             flow = await _load_if_sources(ctx)
-            warnings.extend(flow.unreceived_since(flow.with_endpoint(endpoint.config.name, subscriber(before))))
+            old_flow = flow.with_endpoint(endpoint.config.name, subscriber(before))
+            warnings.extend(flow.unreceived_since(old_flow))
             warnings.extend(flow.unchecked(_received(flow, before)))
     return warnings
 
@@ -114,7 +120,8 @@ async def check_source(ctx: Context, source: SourceRow, before: SourceRow | None
     with _collecting() as warnings:
         flow = await load_flow(ctx, source.tenant)
         warnings.extend(flow.source_warnings(source.name) + flow.unchecked([source.name]))
-        warnings.extend(flow.disconnected_since(flow.with_source(source.name, producer(before or source))))
+        old_flow = flow.with_source(source.name, producer(before or source))
+        warnings.extend(flow.disconnected_since(old_flow))
     return warnings
 
 
@@ -132,6 +139,7 @@ def producer(source: SourceRow) -> Producer:
     vendor = source.vendor
     if vendor is None:
         return Producer(source.name)
+    # Sources created since 0.5.0 get their provider's current event types, unless `type_from` overrides them.
     has_new_types = vendor.created_since_0_5 and "type_from" not in vendor.overrides
     lacks_ordering_key = "ordering_key_from" not in vendor.overrides
     return Producer(source.name, vendor.type_prefix, vendor.provider, has_new_types, lacks_ordering_key)
@@ -144,14 +152,17 @@ def _received(flow: Flow, endpoint: Endpoint) -> Iterator[str]:
 
 
 async def _load_if_sources(ctx: Context) -> Flow:
-    """Skip the endpoints of a tenant without sources, such as nearly every customer. A portal session sees none."""
+    """Load the tenant's flow. It is empty for a portal session, and without sources, as for nearly every customer."""
     has_sources = not ctx.is_portal and await ctx.deps.endpoints.flows.sources(ctx.tenant)
     return await load_flow(ctx, ctx.tenant) if has_sources else Flow({}, {})
 
 
 @contextmanager
 def _collecting() -> Iterator[list[str]]:
-    """Turn an outage into a warning. A change may have been made, and its secret is shown only once."""
+    """Yield a list for warnings, and turn a database outage into one.
+
+    The request must not fail, because its change may already be saved, and a new secret is shown only once.
+    """
     warnings: list[str] = []
     try:
         yield warnings

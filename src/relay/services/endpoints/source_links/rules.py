@@ -1,7 +1,16 @@
-"""Apply the rules of `relay.domain.endpoints.source_link` to requests. The functions here raise `ProblemError`.
+"""Check and apply changes to an endpoint's link: its `source` and `sign_as_vendor`.
 
-An endpoint can forge a vendor if it has `sign_as_vendor`, or holds a source's secret as its own. Only a caller who
-controls that secret decides what such an endpoint sends, and where.
+An endpoint can forge a vendor's requests if it has `sign_as_vendor`, or holds a source's secret as its own. Only a
+caller who controls that secret decides what such an endpoint sends, and where. Otherwise, the functions here raise
+`ProblemError`.
+
+- An endpoint follows its source's secret if it has `sign_as_vendor`, and its signature profile uses the same header as
+  the vendor. It then keeps a copy of that secret as its own.
+- A secret's `origins` are the sources that have it, or once had it.
+- `is_customers` means that a customer's own key set the source's secret.
+- A request written for 0.4.0 has no link fields. `with_requested_link` infers them from its secret and filter.
+
+`relay.domain.endpoints.source_link` has the rules.
 """
 
 from __future__ import annotations
@@ -63,7 +72,7 @@ class _Secrets:
         """Return whether the caller controls every vendor's secret that the endpoint signs with."""
         if config.sign_as_vendor and not _controls_source(ctx, self.vendor(config)):
             return False
-        return all(controls_secret(ctx, is_customers=each.is_customers) for each in self.origins)
+        return all(controls_secret(ctx, is_customers=origin.is_customers) for origin in self.origins)
 
 
 def controls_secret(ctx: Context, *, is_customers: bool = False) -> bool:
@@ -119,13 +128,15 @@ async def read_change(
         return change, None
     old, secrets = endpoint.config, await _load_secrets(ctx, endpoint)
     new = change(old)
-    if (new.source, new.sign_as_vendor) not in ((old.source, old.sign_as_vendor), (old.source, False)):
+    starts_signing = new.sign_as_vendor and not old.sign_as_vendor
+    if new.source != old.source or starts_signing:
         await _check_link(ctx, new, secrets.vendors)
     if _LINK.isdisjoint(body.model_fields_set) and controls_secret(ctx) and not old.sign_as_vendor:
-        before, after = (
-            with_requested_link(each, secrets.current.value, secrets.vendors, WEBHOOKS) for each in (old, new)
-        )
-        new = after if after.sign_as_vendor and not before.sign_as_vendor else new
+        # Infer a link only if this change is what implies it.
+        before = with_requested_link(old, secrets.current.value, secrets.vendors, WEBHOOKS)
+        after = with_requested_link(new, secrets.current.value, secrets.vendors, WEBHOOKS)
+        if after.sign_as_vendor and not before.sign_as_vendor:
+            new = after
 
     def apply(latest: EndpointConfig) -> EndpointConfig:
         if any(getattr(latest, name) != getattr(old, name) for name in (*_LINK, "signature")):
@@ -134,7 +145,8 @@ async def read_change(
         for name in PROTECTED_FIELDS:
             if getattr(changed, name) != getattr(latest, name) and not secrets.are_controlled(ctx, latest):
                 raise _denied(f"change its {name}")
-        if old.source and new.source not in (None, old.source) and not ctx.client.is_planned:  # An apply plans this.
+        # Remove the 0.4.0 settings that imply the old source. `relay apply` plans that itself.
+        if old.source and new.source not in (None, old.source) and not ctx.client.is_planned:
             return without_implied_link(changed, old.source)
         return changed
 
@@ -143,7 +155,11 @@ async def read_change(
 
 
 async def read_rotation(ctx: Context, endpoint: Endpoint, secret: Secret) -> EndpointConfig:
-    """Return the endpoint as it is with a new secret. One header cannot carry both that and the vendor's signature."""
+    """Return the endpoint's configuration with the link that it has after a rotation to `secret`.
+
+    An endpoint that follows the source's secret loses `sign_as_vendor` if it gets another secret, because one header
+    cannot carry both signatures.
+    """
     config, secrets = endpoint.config, await _load_secrets(ctx, endpoint)
     vendor = secrets.vendor(config)
     if (follows_secret(config, vendor) or secrets.origins) and not secrets.are_controlled(ctx, config):
@@ -171,12 +187,13 @@ async def format_warnings(ctx: Context, endpoint: Endpoint) -> list[str]:
     if not (endpoint.config.hmac and controls_secret(ctx) and gets_api_events(endpoint.config)):
         return []
     return [
-        f'The endpoint signs API keys\' events with the secret of the source "{each.source}". Set `source`.'
-        for each in (await _load_secrets(ctx, endpoint)).current.origins
+        f'The endpoint signs API keys\' events with the secret of the source "{origin.source}". Set `source`.'
+        for origin in (await _load_secrets(ctx, endpoint)).current.origins
     ]
 
 
 def change_warnings(body: EndpointChange, old: Endpoint, new: Endpoint) -> list[str]:
+    """Warn about an inferred link, and about a new secret that replaced the copy of the vendor's."""
     warnings = implied_changes(body, old.config, new.config)
     is_relinked = any(getattr(old.config, name) != getattr(new.config, name) for name in _LINK)
     is_rotated = old.previous_secret_expires_at != new.previous_secret_expires_at
@@ -193,7 +210,8 @@ def _secret_after(ctx: Context, old: EndpointConfig, new: EndpointConfig, secret
         return after.secret if has_moved or not followed else None
     if followed and (has_moved or not new.sign_as_vendor):
         return generate_secret(ctx, ed25519=False, hmac=new.hmac)
-    if has_moved and secrets.origins and all(each.source != new.source for each in secrets.origins):
+    # The endpoint must not take a copy of one source's secret to another source.
+    if has_moved and secrets.origins and all(origin.source != new.source for origin in secrets.origins):
         return generate_secret(ctx, ed25519=False, hmac=new.hmac) if secrets.current.origins else secrets.current.value
     return None
 

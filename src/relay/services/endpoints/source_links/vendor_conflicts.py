@@ -1,4 +1,8 @@
-"""Apply the rules of `relay.domain.endpoints.vendor_conflicts` to requests."""
+"""Find the settings of an endpoint that do not work together with `sign_as_vendor`.
+
+A change that adds such a setting turns `sign_as_vendor` off, unless the request also names that option or `source`.
+Either way, the response has a warning. `relay.domain.endpoints.vendor_conflicts` has the rules.
+"""
 
 from __future__ import annotations
 
@@ -24,7 +28,7 @@ async def check_endpoints(ctx: Context, endpoints: Sequence[Endpoint]) -> list[l
 
 
 async def reasons_to_stop(ctx: Context, old: Endpoint, update: ConfigChange, change: EndpointChange) -> list[str]:
-    """Return the warnings of a change that turns off `sign_as_vendor`, or none if it leaves the option alone."""
+    """Return why the change must turn off `sign_as_vendor`, as warnings. The list is empty if it need not."""
     given = change.model_fields_set
     if not old.config.sign_as_vendor or given & {"source", "sign_as_vendor"} or given.isdisjoint(_CAN_CONFLICT):
         return []
@@ -34,11 +38,13 @@ async def reasons_to_stop(ctx: Context, old: Endpoint, update: ConfigChange, cha
 
 
 async def needs_same_body(ctx: Context, endpoint: Endpoint) -> bool:
+    """Return whether only the vendor can sign, because it uses a private key. A changed body would not verify."""
     (source,) = await _load_sources(ctx, [endpoint])
     return source.options is not None and has_public_key(source.options, source.secret)
 
 
 async def _load_sources(ctx: Context, endpoints: Sequence[Endpoint]) -> list[SigningSource]:
+    """Return each endpoint's vendor source. An endpoint without `sign_as_vendor` gets an empty placeholder."""
     handlers = {}
     for endpoint in endpoints:
         if endpoint.config.sign_as_vendor:

@@ -71,8 +71,10 @@ class TransformationToTest(RequestModel):
 
     @model_validator(mode="after")
     def _one_event(self) -> TransformationToTest:
-        is_sample = self.receipt_id is None
-        if (self.type is not None, "payload" in self.model_fields_set) != (is_sample, is_sample):
+        has_type, has_payload = self.type is not None, "payload" in self.model_fields_set
+        is_sample = self.receipt_id is None and has_type and has_payload
+        is_stored = self.receipt_id is not None and not has_type and not has_payload
+        if not (is_sample or is_stored):
             raise ValueError("Set either receipt_id, or both type and payload")
         return self
 

@@ -74,7 +74,7 @@ async def stored_attempt(ctx: Context, endpoint_id: UUID, receipt: UUID) -> Clai
     if receipt not in events or stored is None or view is None:
         raise not_found("receipt")
     claimed = first_attempt(endpoint_id, events[receipt], receipt)
-    delivery_id = next((each.id for each in view.deliveries if each.endpoint_id == endpoint_id), claimed.id)
+    delivery_id = next((delivery.id for delivery in view.deliveries if delivery.endpoint_id == endpoint_id), claimed.id)
     return claimed._replace(id=delivery_id, position=stored.position, hops=stored.hops)
 
 
@@ -87,7 +87,10 @@ async def run_script(
     has_restricted_author: bool,
     with_warnings: bool = False,
 ) -> tuple[ScriptInput, ScriptResult]:
-    """Run a script with a dispatcher's limits and checks. The result is not masked."""
+    """Run a script with a dispatcher's limits and checks. The result is not masked.
+
+    With `has_restricted_author`, a restricted customer wrote the script, so it can choose only a public URL.
+    """
     given = script_input(config, claimed, max_json_values())
     limit = size_limit(claimed.forwarded, ctx.deps.limits.max_payload_bytes)
     run = partial(ctx.deps.scripts.run, ctx.tenant, script, max_body_bytes=limit)
@@ -124,14 +127,16 @@ async def preview_request(
     request = TransformedDestination(destination, prepared, script, replace(output, headers=headers)).request(
         claimed._replace(endpoint_revision=destination.revision),
         timestamp=int(ctx.deps.runtime.now().timestamp()),
-        entropy=b"1" * TRACE_ENTROPY_BYTES,
+        entropy=b"1" * TRACE_ENTROPY_BYTES,  # Any value works, because `traceparent` is not shown.
     )
+    # A `Message` goes to a queue or bucket. `output.message` is a chat message that the script built.
     display_url = prepared.display_url if isinstance(request, Message) or not output.message else request.display_url
     url = mask(output.url) if given.is_http else display_url
+    # In the body, mask only the variables and the parts of the URL that look like credentials.
     secrets = [value for name, value in script.variables.items() if is_credential(name, value)]
     if given.is_http:
         without_tokens = mask_tokens(given.url)
-        secrets += [each for each in url_credentials(given.url) if each not in without_tokens]
+        secrets += [credential for credential in url_credentials(given.url) if credential not in without_tokens]
     in_body = Redactor(find_credentials(with_encodings(secrets)))
     return RequestPreview(
         method=PUBLISH if isinstance(request, Message) else output.method,

@@ -1,7 +1,11 @@
 """Decide who can write an endpoint's script, and validate it. The functions here raise `ProblemError`.
 
-A customer needs `portal.transformations` and a system that confines scripts. It can always remove its own script, and
-can never use or change the organization's. A script belongs to the tenant that last changed its code or variables.
+A customer can write scripts only if its organization has turned on `portal.transformations`, and the server can confine
+them in an operating system sandbox. It can always remove its own script, and can never use or change the
+organization's. A script belongs to the tenant that last changed its code or variables.
+
+`ctx.customer_access` is set if a customer calls for itself. Messages to a customer call its organization "your
+provider".
 """
 
 from __future__ import annotations
@@ -89,7 +93,10 @@ async def check_takeover(ctx: Context, endpoint: Endpoint, given: Transformation
 
 
 def merge(stored: Transformation | None, given: TransformationGiven) -> Transformation:
-    """Apply a request to the stored transformation. A changed script starts as the organization's."""
+    """Apply a request to the stored transformation. A changed script is marked as the organization's, for now.
+
+    The caller marks it as the customer's if a customer made the request.
+    """
     if stored is None:
         if given.code is None:
             raise _invalid("The endpoint has no script yet. Set `code`.", "code")
@@ -97,9 +104,9 @@ def merge(stored: Transformation | None, given: TransformationGiven) -> Transfor
     script = stored.script
     code, variables = given.code or script.code, script.variables
     if given.variables is not None:
-        variables = {
-            name: variables.get(name, MASK) if each == MASK else each for name, each in given.variables.items()
-        }
+        variables = {}
+        for name, value in given.variables.items():
+            variables[name] = script.variables.get(name, MASK) if value == MASK else value  # A mask keeps the value.
     if (code, variables) != (script.code, script.variables):
         script = Script(code, variables)
         check_variables(script)
@@ -125,7 +132,10 @@ def check_exposure(ctx: Context, old: EndpointConfig, new: EndpointConfig) -> No
 
 
 def check_token_change(ctx: Context, config: EndpointConfig) -> None:
-    """Reject a customer's new chat token, which selects the recipient, if the output may contain private values."""
+    """Stop a customer from changing a chat token while the script has private values.
+
+    A new token could send them to another chat.
+    """
     if portal.hides_secrets(ctx.customer_access, config):
         detail = "Your provider's transformation has private values for this chat. Ask it to change the token."
         raise invalid_field("secret", detail)

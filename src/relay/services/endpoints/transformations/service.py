@@ -69,7 +69,11 @@ class RecentResults:
 
 @dataclass(frozen=True, slots=True)
 class _Draft:
-    """A script to try, and its endpoint as the caller may see it."""
+    """A script to try, and its endpoint as the caller may see it.
+
+    `has_restricted_author` means that a restricted customer wrote the script, so it can choose only public URLs.
+    `needs_same_body` means that the endpoint passes on a vendor's signature, which a changed body would break.
+    """
 
     config: EndpointConfig
     script: Script
@@ -130,7 +134,8 @@ async def try_on_recent_events(
                 continue
             result = await _run(ctx, draft, first_attempt(endpoint_id, event, receipt), with_request=False)
             results.examined += 1
-            results.canceled += result.canceled
+            if result.canceled:
+                results.canceled += 1
             results.warnings += result.warnings
             if result.error is not None:
                 label = event_label(event.type, event.event_id)
@@ -163,8 +168,8 @@ async def _prepare(ctx: Context, endpoint_id: UUID, given: TransformationGiven |
     shown = portal.shown_to(ctx.customer_access, config)
     # The content type decides how the body is encoded, and is no secret.
     public = {name: value for name, value in config.headers.items() if name.lower() in PUBLIC_HEADERS}
-    is_fixed = config.sign_as_vendor and await needs_same_body(ctx, await load_endpoint(ctx, endpoint_id))
-    return _Draft(replace(shown, headers={**shown.headers, **public}), script, is_restricted, is_fixed)
+    keeps_body = config.sign_as_vendor and await needs_same_body(ctx, await load_endpoint(ctx, endpoint_id))
+    return _Draft(replace(shown, headers={**shown.headers, **public}), script, is_restricted, keeps_body)
 
 
 def _sample(ctx: Context, given: TransformationToTest) -> FilterInput:
